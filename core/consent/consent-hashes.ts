@@ -45,8 +45,19 @@ export function wordHash(
   proposal: string,
   { by, version, said, authorisation, detail, untilWallUs, wallUs }: Omit<Word, 'signature'>,
 ): string {
-  const spoken = { what: LOCKS[lock], pod, proposal, by, version, said, authorisation };
-  return hashDocument(pure, spokenShape, { ...spoken, detail, untilWallUs, wallUs });
+  const spoken = {
+    what: LOCKS[lock],
+    pod,
+    proposal,
+    by,
+    version,
+    said,
+    authorisation,
+    detail,
+    untilWallUs,
+    wallUs,
+  };
+  return hashDocument(pure, spokenShape, spoken);
 }
 
 export function patternHash(pure: Pure, terms: PatternTerms): string {

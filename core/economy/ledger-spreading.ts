@@ -1,7 +1,7 @@
 import { namesIn, type NameSet } from '../kernel/name-set.ts';
 import { takeNews } from '../kernel/news.ts';
 import type { Peer } from '../kernel/peers.ts';
-import { flag, integer, list, record, upTo, type Of } from '../kernel/shape.ts';
+import { flag, integer, list, record, shared, upTo, type Of } from '../kernel/shape.ts';
 import { NEVER_US } from '../kernel/time.ts';
 import { kindOf } from '../schema/kinds.ts';
 import { documentId, ledgerDocumentShape, type LedgerDocument } from './documents.ts';
@@ -17,7 +17,7 @@ const MAX_PARTS = 256;
 const MAX_NAMES = 1_024;
 
 export const toldShape = record({
-  documents: list(ledgerDocumentShape, MAX_TOLD),
+  documents: list(shared(ledgerDocumentShape), MAX_TOLD),
   /** Whoever has not heard of it passes it on; else it is what only the receiver lacked. */
   isNews: flag,
 });

@@ -27,8 +27,9 @@ export function write(
   key: string,
   document: string | null,
 ): number {
-  const { features } = node;
-  if (features.writes === null) node.features = { ...features, writes: new Map(), writesByKey: new Map() };
+  const features = node.hooks.ownFeatures(node);
+  features.writes ??= new Map();
+  features.writesByKey ??= new Map();
   const { writes, writesByKey } = node.features;
   const before = writesByKey!.get(key);
   // What the disk has refused under this key is out of date.
@@ -47,21 +48,20 @@ function ask(node: Node, out: Outbox, asked: Write): number {
 
 /** The disk has answered. What it has refused is asked again, unless something newer is to stand there. Null: no feature has asked it. */
 export function endWrite(node: Node, now: Now, asked: number, isKept: boolean): Write | null {
-  const { features } = node;
+  const features = node.hooks.ownFeatures(node);
   const { writes, writesByKey } = features;
   const ended = writes?.get(asked);
   if (ended === undefined) return null;
   writes!.delete(asked);
-  let { writeAgainUs } = features;
   if (writesByKey!.get(ended.key) === asked) {
     if (isKept) writesByKey!.delete(ended.key);
     else {
       writes!.set(asked, { ...ended, hasFailed: true });
-      writeAgainUs ??= now.monoUs + AGAIN_US;
+      features.writeAgainUs ??= now.monoUs + AGAIN_US;
     }
   }
-  const open = writes!.size === 0 ? { writes: null, writesByKey: null } : {};
-  node.features = { ...features, ...open, writeAgainUs, nextUs: null };
+  if (writes!.size === 0) features.writes = features.writesByKey = null;
+  features.nextUs = null;
   return ended;
 }
 
@@ -72,7 +72,8 @@ export function nextWriteUs({ features }: Node): number {
 /** Asks the disk again for all that it has refused. */
 export function writeAgain(node: Node, now: Now, out: Outbox): void {
   if (now.monoUs < nextWriteUs(node)) return;
-  node.features = { ...node.features, writeAgainUs: null, nextUs: null };
+  const features = node.hooks.ownFeatures(node);
+  features.writeAgainUs = features.nextUs = null;
   const refused = [...(node.features.writes ?? [])].filter(([, { hasFailed }]) => hasFailed);
   for (const [asked, one] of refused.sort(([left], [right]) => left - right)) {
     node.features.writes!.delete(asked);

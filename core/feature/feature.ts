@@ -108,7 +108,7 @@ export class Step<State> {
 
   set state(state: State | null) {
     const { node, feature } = this;
-    node.features = { ...node.features, [feature.name]: state };
+    node.hooks.ownFeatures(node)[feature.name] = state;
     if (feature.configure !== undefined) node.config = node.hooks.configInForce(node);
   }
 
@@ -153,7 +153,7 @@ export class Step<State> {
     return (hash) => {
       const { node, feature } = this;
       const n = sign(node, this.out, 'features', hash);
-      node.features = { ...node.features, asked: new Map(node.features.asked).set(n, feature.name) };
+      (node.hooks.ownFeatures(node).asked ??= new Map()).set(n, feature.name);
       return n;
     };
   }

@@ -15,17 +15,16 @@ export const FOR_ALL = {
   writeAgainUs: added(integer),
 };
 
-type ForAll = { readonly [Name in keyof typeof FOR_ALL]: Of<(typeof FOR_ALL)[Name]> };
-/** What all features of a node hold, by name. Replaced, and never changed but for `nextUs`. */
-export type Features = ForAll & Readonly<Record<string, unknown>>;
+/** What all features of a node hold, by name. Nodes that hold nothing share one: it is changed through `hooks.ownFeatures`. */
+export type Features = Readonly<OwnFeatures>;
+export type OwnFeatures = { [Name in keyof typeof FOR_ALL]: Of<(typeof FOR_ALL)[Name]> } & Record<
+  string,
+  unknown
+>;
 
 /** To be called when a feature gets a step: it may have something else to do afterwards. */
-export function forgetNextWake({ features }: Node): void {
-  if (features.nextUs !== null) setNextWake(features, null);
-}
-
-export function setNextWake(features: Features, nextUs: number | null): void {
-  (features as { nextUs: number | null }).nextUs = nextUs;
+export function forgetNextWake(node: Node): void {
+  if (node.features.nextUs !== null) node.hooks.ownFeatures(node).nextUs = null;
 }
 
 /** A node that may have features. */
@@ -38,4 +37,6 @@ export interface Node extends directory.Node {
 export interface FeatureHooks extends AgentHooks {
   /** What the node goes by, with all that its features change of it. */
   configInForce(node: Pick<Node, 'given' | 'features'>): NodeConfig;
+  /** What its features hold, to be changed. */
+  ownFeatures(node: Pick<Node, 'features'>): OwnFeatures;
 }

@@ -58,8 +58,10 @@ export function rulesAt(
   wallUs: number,
 ): Rules {
   const rules = {
-    seats: charter.tellers.map((seat, place): Seat => ({
-      ...seat,
+    seats: charter.tellers.map(({ operator, teller, boot }, place): Seat => ({
+      operator,
+      teller,
+      boot,
       votesFromWallUs: 0,
       place: seatAt(charter.scope, place),
     })),

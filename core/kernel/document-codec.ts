@@ -148,11 +148,9 @@ const MAX_LETTERS = 4_096;
 
 /** What `writeDocument` has written; null if it is nothing of that shape. */
 export function readDocument<T>(ids: Ids, shape: Shape<T>, text: string): T | null {
-  return decodeDocument(
-    Uint8Array.from(text, (letter) => letter.charCodeAt(0)),
-    shape,
-    ids,
-  );
+  const bytes = new Uint8Array(text.length);
+  for (let i = 0; i < text.length; i++) bytes[i] = text.charCodeAt(i);
+  return decodeDocument(bytes, shape, ids);
 }
 
 const MAX_HASH_BYTES = 128;
@@ -326,21 +324,10 @@ export function sizeOfValue(shape: Shape, value: unknown): number {
       return sizeBytes;
     }
     case 'shared':
-      return sizeOfShared(shape.shape, value as object);
+      return sizeOfValue(shape.shape, value);
     default:
       return 0;
   }
-}
-
-/** Of values that never change, and by which shape they were measured: many say the same document again and again. */
-const sizes = new WeakMap<object, { readonly shape: Shape; readonly sizeBytes: number }>();
-
-function sizeOfShared(shape: Shape, value: object): number {
-  const known = sizes.get(value);
-  if (known !== undefined && known.shape === shape) return known.sizeBytes;
-  const sizeBytes = sizeOfValue(shape, value);
-  sizes.set(value, { shape, sizeBytes });
-  return sizeBytes;
 }
 
 function isLate(shape: Shape): boolean {

@@ -42,11 +42,10 @@ export function withName({ parts, sums, sum }: NameSet, name: string): NameSet {
   const at = partOf(name);
   const place = parts[at].findIndex((other) => other > name);
   const part = parts[at].toSpliced(place < 0 ? parts[at].length : place, 0, name);
-  return {
-    parts: parts.with(at, part),
-    sums: sums.with(at, addName(sums[at], name)),
-    sum: addName(sum, name),
-  };
+  const more = { parts: parts.slice(), sums: sums.slice(), sum: addName(sum, name) };
+  more.parts[at] = part;
+  more.sums[at] = addName(sums[at], name);
+  return more;
 }
 
 /** The next names after one, in order; '' comes before all. */

@@ -80,7 +80,12 @@ export class RequestTable<E extends RequestEntry> implements Own {
 
   /** Entries in the order in which they were opened. */
   entries(): E[] {
-    return [...(this.byKey?.values() ?? [])].sort((left, right) => left.key - right.key);
+    if (this.byKey === null) return [];
+    const entries = [...this.byKey.values()];
+    // They are in order unless the table was copied otherwise, and to see that takes a fraction of the time of sorting.
+    for (let i = 1; i < entries.length; i++)
+      if (entries[i - 1].key > entries[i].key) return entries.sort((left, right) => left.key - right.key);
+    return entries;
   }
 
   clone(): RequestTable<E> {

@@ -1,4 +1,4 @@
-import type { NodeConfig } from '../schema/config.ts';
+import { plainConfig, type NodeConfig } from '../schema/config.ts';
 import { FEATURES } from './features.ts';
 import type { Node } from './node-state.ts';
 
@@ -8,9 +8,7 @@ export function configInForce({ given, features }: Pick<Node, 'given' | 'feature
   for (const { name, configure } of FEATURES) {
     const state = features[name];
     if (configure === undefined || state === null) continue;
-    const changed = Object.getOwnPropertyDescriptors(configure(state, config));
-    // A prototype and no copy, since drivers compute many fields lazily, and a copy would compute them all.
-    config = Object.create(config, changed) as NodeConfig;
+    config = Object.assign(config === given ? plainConfig(given) : config, configure(state, config));
   }
   return config;
 }

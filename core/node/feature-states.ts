@@ -1,6 +1,6 @@
 import { assert } from '../kernel/assert.ts';
 import { added, record, type Shape } from '../kernel/shape.ts';
-import { FOR_ALL, type Features } from '../feature/node.ts';
+import { FOR_ALL, type Features, type OwnFeatures } from '../feature/node.ts';
 import { FEATURES } from './features.ts';
 
 /** What other parts of a node begin the keys of their records with: see `disk-records.ts`. */
@@ -30,7 +30,13 @@ export const featuresShape = record({
   ...Object.fromEntries(FEATURES.map(({ name, state }) => [name, added(state as Shape)])),
 });
 
-/** Replaced, and never changed: all nodes begin with this one. */
+/** Never changed: all nodes begin with this one. */
 export const NO_FEATURES = Object.fromEntries(
   [...Object.keys(FOR_ALL), ...FEATURES.map(({ name }) => name)].map((name) => [name, null]),
 ) as Features;
+
+export function ownFeatures(node: { features: Features }): OwnFeatures {
+  // Not by a spread, whose result the engine would lay out otherwise than the original.
+  if (node.features === NO_FEATURES) node.features = Object.assign({}, NO_FEATURES);
+  return node.features;
+}

@@ -6,8 +6,7 @@ import type { Envelope, Outbox } from '../kernel/envelope.ts';
 import { Step, type Feature } from '../feature/feature.ts';
 import { endWrite, nextWriteUs, writeAgain } from '../feature/feature-writes.ts';
 import { readDocument } from '../kernel/document-codec.ts';
-import { setNextWake } from '../feature/node.ts';
-import { NO_FEATURES } from './feature-states.ts';
+import { NO_FEATURES, ownFeatures } from './feature-states.ts';
 import { FEATURES } from './features.ts';
 import type { Answer } from '../schema/request-bodies.ts';
 import type { StepDone } from '../agents/node.ts';
@@ -64,7 +63,7 @@ export function nextFeaturesUs(node: Node): number {
   if (features.nextUs !== null) return features.nextUs;
   let nextUs = nextWriteUs(node);
   for (const feature of FEATURES) nextUs = Math.min(nextUs, nextFeatureUs(feature, node));
-  setNextWake(features, nextUs);
+  ownFeatures(node).nextUs = nextUs;
   return nextUs;
 }
 
@@ -95,10 +94,10 @@ export function onFeatureStored(node: Node, now: Now, out: Outbox, n: number, co
 
 /** KEYS has answered a feature. */
 export function onFeatureSigned(node: Node, now: Now, out: Outbox, n: number, signature: string): boolean {
-  const asked = new Map(node.features.asked);
-  const name = asked.get(n);
-  asked.delete(n);
-  node.features = { ...node.features, asked: asked.size === 0 ? null : asked };
+  const features = ownFeatures(node);
+  const name = features.asked!.get(n);
+  features.asked!.delete(n);
+  if (features.asked!.size === 0) features.asked = null;
   const feature = FEATURES.find((one) => one.name === name)!;
   feature.onSigned?.(new Step(feature, node, now, out), n, signature);
   return true;

@@ -1,4 +1,5 @@
 import type { FeatureHooks } from '../feature/node.ts';
+import { ownFeatures } from './feature-states.ts';
 import { configInForce } from './config-in-force.ts';
 import {
   findExportFault,
@@ -22,4 +23,5 @@ export const HOOKS: FeatureHooks = {
   onStepDone,
   findExportFault,
   configInForce,
+  ownFeatures,
 };

@@ -135,9 +135,10 @@ function askLease(
 function peerHostOf(peerHosts: PeerHosts, peer: Peer): PeerHost {
   let peerHost = peerHosts.get(peer);
   if (peerHost === undefined) {
-    const none = { region: '', trust: EXPERIMENTAL, attestations: [] };
     peerHost = {
-      ...none,
+      region: '',
+      trust: EXPERIMENTAL,
+      attestations: [],
       agreement: '',
       isLeaving: false,
       heardUs: 0,

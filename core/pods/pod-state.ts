@@ -337,7 +337,7 @@ export function ruleOf({ policy, deletion }: PodEntry['law']): PlaceRule | null 
 export function holdersRuleOf({ law, copy }: Pick<PodEntry, 'law' | 'copy'>): PlaceRule | null {
   const rule = ruleOf(law);
   const needsKey = (copy?.versions ?? []).some(({ content }) => content.keyId !== 0);
-  return rule === null || !needsKey ? rule : { ...rule, needsKey };
+  return rule === null || !needsKey ? rule : Object.assign({}, rule, { needsKey });
 }
 
 /** Whether a legal hold keeps all that is in the pod, what was written over included (R6.1-5). */

@@ -260,7 +260,7 @@ function forwarded(search: Search, now: Now): RequestSpec {
 }
 
 function runOf(search: Search, now: Now): Run {
-  return { ...forwarded(search, now), priority: search.priority };
+  return Object.assign({}, forwarded(search, now), { priority: search.priority });
 }
 
 /** This node as a candidate for its own request, or null if it does not offer the model. */

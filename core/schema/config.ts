@@ -92,3 +92,37 @@ export interface NodeConfig {
   /** Never given, and only there once there is something. */
   readonly decided?: Decided;
 }
+
+/** What was given, as a plain record: drivers may work fields out only when they are asked for. */
+export function plainConfig(config: NodeConfig): NodeConfig {
+  const { manifest, genesis, certificate, address, seeds, orderedBy, attestations, attestors } = config;
+  const { detector, indexNodes, record, peerings, seedBridges, models, installedModels } = config;
+  const { vouches, audits, auditors } = config;
+  const { publishers, wantedModels, modelDiskBytes, slots, queueLimit, parameters } = config;
+  return {
+    manifest,
+    genesis,
+    certificate,
+    address,
+    seeds,
+    orderedBy,
+    attestations,
+    attestors,
+    detector,
+    indexNodes,
+    record,
+    peerings,
+    seedBridges,
+    models,
+    installedModels,
+    vouches,
+    audits,
+    auditors,
+    publishers,
+    wantedModels,
+    modelDiskBytes,
+    slots,
+    queueLimit,
+    parameters,
+  };
+}

@@ -7,7 +7,7 @@ import { Encoder } from '../../core/node/codec.ts';
 import type { NodeConfig } from '../../core/schema/config.ts';
 import { attestationBytes } from '../../core/trust/attestation.ts';
 import { certify, configureNodes, operatorNames } from '../../sim/base/configure.ts';
-import { plainConfig } from '../../sim/base/shared-config.ts';
+import { plainConfig } from '../../core/schema/config.ts';
 import type { ResolvedNode, ResolvedScenario } from '../../sim/scenario/resolved.ts';
 import type { ModelFile, Provider } from '../devices/accelerator.ts';
 import { CONFIG_FILE, writeNodeConfig, type LiveConfig } from '../node/config.ts';

@@ -1,8 +1,10 @@
 import { measureVarint } from '../../core/kernel/bytes.ts';
 import { memberShape, type Member } from '../../core/membership/member.ts';
-import { sizeOfValue } from '../../core/kernel/document-codec.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
+import type { Shape } from '../../core/kernel/shape.ts';
+import { sizeOfHead } from '../../core/node/codec.ts';
 import { KINDS } from '../../core/node/protocol.ts';
+import { measureOf, type Measure } from './measures.ts';
 
 const PLACES = 1 << 10;
 /** At most. */
@@ -14,6 +16,18 @@ const MEMBER_FIELDS = Int32Array.from(KINDS, (entry) =>
     ? entry.body.shapes.findIndex((shape) => shape.tag === 'list' && shape.item === memberShape)
     : -1,
 );
+
+/** By kind, once one of it has been sent. */
+const MEASURES = KINDS.map((): Measure | null => null);
+
+function sizeOfBody(kind: number, body: unknown): number {
+  return (MEASURES[kind] ??= measureOf(KINDS[kind]!.body))(body);
+}
+
+/** What `sizeOfEnvelope` says, sooner. */
+export function measureEnvelope(envelope: Envelope): number {
+  return sizeOfHead(envelope) + sizeOfBody(envelope.kind, envelope.body);
+}
 
 /** The bytes of bodies. Those that were sent last are known: most nodes say the same over and over, and many say what others say. */
 export class BodySizes {
@@ -40,14 +54,14 @@ export class BodySizes {
   }
 
   private measure(kind: number, body: unknown): number {
-    const shape = KINDS[kind]!.body;
     const list = MEMBER_FIELDS[kind];
-    if (list < 0 || shape.tag !== 'record') return sizeOfValue(shape, body);
+    if (list < 0) return sizeOfBody(kind, body);
+    const shape = KINDS[kind]!.body as Extract<Shape, { tag: 'record' }>;
     const fields = body as Record<string, unknown>;
     const members = fields[shape.names[list]] as readonly Member[];
     let sizeBytes = measureVarint(members.length);
     for (let i = 0; i < shape.names.length; i++)
-      if (i !== list) sizeBytes += sizeOfValue(shape.shapes[i], fields[shape.names[i]]);
+      if (i !== list) sizeBytes += measureOf(shape.shapes[i])(fields[shape.names[i]]);
     const { members: known, memberBytes } = this;
     const mask = known.length - 1;
     for (const member of members) {
@@ -59,7 +73,7 @@ export class BodySizes {
 
   /** Of a newcomer all say the same, in one value: that is kept. */
   private sizeOfMember(member: Member, place: number): number {
-    const sizeBytes = sizeOfValue(memberShape, member);
+    const sizeBytes = measureOf(memberShape)(member);
     if (member.certificate === null) return sizeBytes;
     // Small worlds need few places, and there are thousands of such worlds.
     if (this.members[place] !== null && this.members.length < MEMBER_PLACES) this.makePlaces();

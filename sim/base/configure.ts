@@ -245,10 +245,8 @@ export function certify(
 ): Certificate {
   const terms = { genesis: genesisHash(pure, genesis), ...about };
   const hash = admissionHash(pure, terms);
-  return {
-    ...terms,
-    signatures: signers.map((operator) => ({ operator, signature: sign(operator, hash) })),
-  };
+  const signatures = signers.map((operator) => ({ operator, signature: sign(operator, hash) }));
+  return Object.assign({}, terms, { signatures });
 }
 
 /** A year from the start of the world: how long what is attested and certified in a scenario holds. */

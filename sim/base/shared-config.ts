@@ -153,37 +153,3 @@ export class SharedConfig implements NodeConfig {
     return this.cluster.parameters;
   }
 }
-
-/** The same with nothing behind it: a record that can be taken as the ground of another. */
-export function plainConfig(config: NodeConfig): NodeConfig {
-  const { manifest, genesis, certificate, address, seeds, orderedBy, attestations, attestors } = config;
-  const { detector, indexNodes, record, peerings, seedBridges, models, installedModels } = config;
-  const { vouches, audits, auditors } = config;
-  const { publishers, wantedModels, modelDiskBytes, slots, queueLimit, parameters } = config;
-  return {
-    manifest,
-    genesis,
-    certificate,
-    address,
-    seeds,
-    orderedBy,
-    attestations,
-    attestors,
-    detector,
-    indexNodes,
-    record,
-    peerings,
-    seedBridges,
-    models,
-    installedModels,
-    vouches,
-    audits,
-    auditors,
-    publishers,
-    wantedModels,
-    modelDiskBytes,
-    slots,
-    queueLimit,
-    parameters,
-  };
-}

@@ -2,14 +2,13 @@ import { assert } from '../../core/kernel/assert.ts';
 import type { Ids, Peer, Pure } from '../../core/kernel/peers.ts';
 import { clusterRecordShape, peeringShape, revocationShape } from '../../core/schema/border-documents.ts';
 import { decodeEnvelope, Encoder } from '../../core/node/codec.ts';
-import type { NodeConfig } from '../../core/schema/config.ts';
+import { plainConfig, type NodeConfig } from '../../core/schema/config.ts';
 import { Envelope } from '../../core/kernel/envelope.ts';
 import { nameOfKind } from '../../core/node/protocol.ts';
 import { list, optional, record, type Shape } from '../../core/kernel/shape.ts';
 import { auditShape, MAX_AUDITS, MAX_SUBJECTS, vouchShape } from '../../core/schema/standing-documents.ts';
 import type { Certificate } from '../../core/schema/admission-documents.ts';
 import type { Identities } from './identities.ts';
-import { plainConfig } from './shared-config.ts';
 
 /**
  * What a run that checks puts between a node and the world: the node knows its peers by numbers of its own, every

@@ -10,8 +10,9 @@ import type { World } from '../world/world.ts';
 
 const BUSY: readonly number[] = [OVERLOADED, DEADLINE_EXCEEDED];
 
-/** How often it looks. All conditions have several seconds at least. */
+/** How often it looks, and how often while nothing lasts. All conditions have several seconds at least. */
 const LOOK_US = 2_000_000;
+const QUIET_LOOK_US = 4_000_000;
 
 /** Of what has stood there for too long so many are told. */
 const MOST_TOLD = 20;
@@ -47,7 +48,8 @@ export class CalmWatch {
   }
 
   onTick(world: World): void {
-    if (world.nowUs < this.fromUs || world.nowUs < this.lookedUs + LOOK_US || this.core.size === 0) return;
+    const dueUs = this.lookedUs + (this.isPending ? LOOK_US : QUIET_LOOK_US);
+    if (world.nowUs < this.fromUs || world.nowUs < dueUs || this.core.size === 0) return;
     this.lookedUs = world.nowUs;
     for (const machine of world.machines) {
       const { node, spec } = machine;

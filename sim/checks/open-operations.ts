@@ -194,24 +194,26 @@ function listMembership(
 /** When a node is to do something next; before `nextStrangerUs` it is not to. */
 const ALARM = /^next(?!Stranger)[A-Z]\w*Us$/;
 
+/** By part of a node: which of its fields are such times. */
+const alarms = new Map<string, readonly string[]>();
+
 /** What a node is to do next, by whatever name that has in its state, and has not done in time. */
-function listAlarms(
-  { presence, membership, gateway, index, bridge, pods, models }: Node,
-  monoUs: number,
-  add: Add,
-): void {
-  const parts = { presence, membership, index, bridge, pods, models };
-  const inner = {
-    searcher: gateway?.searcher,
-    outward: bridge?.outward,
-    inward: bridge?.inward,
-    sessions: bridge?.sessions,
-    clusters: bridge?.directory,
-  };
-  for (const [part, state] of Object.entries({ ...parts, ...inner })) {
-    if (state === null || state === undefined) continue;
-    for (const [name, us] of Object.entries(state))
-      if (typeof us === 'number' && us + LATE_US < monoUs && ALARM.test(name))
+function listAlarms(node: Node, monoUs: number, add: Add): void {
+  const { gateway, bridge } = node;
+  const list = (part: string, state: object | null | undefined): void => {
+    if (state === null || state === undefined) return;
+    let names = alarms.get(part);
+    if (names === undefined)
+      alarms.set(part, (names = Object.keys(state).filter((name) => ALARM.test(name))));
+    for (const name of names)
+      if ((state as Readonly<Record<string, number>>)[name] + LATE_US < monoUs)
         add(`is late with what its ${part} do at ${name}`, LATE_US);
-  }
+  };
+  for (const part of ['presence', 'membership', 'index', 'bridge', 'pods', 'models'] as const)
+    list(part, node[part]);
+  list('searcher', gateway?.searcher);
+  list('outward', bridge?.outward);
+  list('inward', bridge?.inward);
+  list('sessions', bridge?.sessions);
+  list('clusters', bridge?.directory);
 }

@@ -10,8 +10,16 @@ export interface Roots {
   readonly nemesis: number;
 }
 
+/** Those of the last seed: each part of a storm asks for them. */
+let last: { readonly seed: number; readonly roots: Roots } | null = null;
+
 /** The root words of a run. All other chance of the world is integer mixing of these. */
 export function createRoots(seed: number): Roots {
+  if (last?.seed !== seed) last = { seed, roots: drawRoots(seed) };
+  return last.roots;
+}
+
+function drawRoots(seed: number): Roots {
   const word = (purpose: string): number => seedrandom(`watershed/${seed}/${purpose}`).int32();
   return {
     network: word('network'),

@@ -78,11 +78,15 @@ function balancesOf(
     for (const charge of chargesOf(scenario.parameters, tariffs, terms, uses.get(user) ?? [], wallUs)) {
       const { fixedMicros, renewalPpm, jobsPpm, levyPpm } = charge.tariff;
       const earned = fixedMicros + Math.floor(charge.thousandths / 1_000);
-      const given = { renewal: renewalPpm, jobs: jobsPpm, levy: levyPpm };
       let left = microsOf(charge);
       add(accountOf(user), left);
       const income = 1_000_000 - renewalPpm - jobsPpm - levyPpm;
-      for (const [account, ppm] of Object.entries({ ...given, income })) {
+      for (const [account, ppm] of Object.entries({
+        renewal: renewalPpm,
+        jobs: jobsPpm,
+        levy: levyPpm,
+        income,
+      })) {
         const micros = Number((BigInt(earned) * BigInt(ppm)) / 1_000_000n);
         add(account, -micros);
         left -= micros;

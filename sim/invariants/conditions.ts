@@ -45,9 +45,13 @@ export function rangesOf({ scenario }: World): readonly [least: Parameters, most
 }
 
 /** Where a node holds requests: as a gateway, on their way out of its cluster, and on their way in. */
-export function searchersOf({ gateway, bridge }: Machine['node']): Searcher[] {
-  return [gateway?.searcher, bridge?.outward, bridge?.inward].filter((one) => one !== undefined);
+export function searchersOf({ gateway, bridge }: Machine['node']): readonly Searcher[] {
+  if (bridge === null) return gateway === null ? NO_SEARCHERS : [gateway.searcher];
+  return gateway === null
+    ? [bridge.outward, bridge.inward]
+    : [gateway.searcher, bridge.outward, bridge.inward];
 }
+const NO_SEARCHERS: readonly Searcher[] = [];
 
 /** By world: when it was last looked at, and since when nothing keeps each of its nodes from doing what is due. */
 const eased = new WeakMap<World, { atUs: number; readonly sinceUs: Float64Array }>();

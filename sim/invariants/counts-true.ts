@@ -36,6 +36,8 @@ export class CountsTrue extends Invariant {
   readonly watches = { sent: [BEAT, RUN, CROSS, REFUSED], ticks: true } as const;
   private turn = 0;
   private doubt: Doubt | null = null;
+  /** By node: its ledger when that was judged last. Names are replaced, and never changed. */
+  private readonly ledgers: ({ readonly names: Ledger['names']; readonly size: number } | undefined)[] = [];
   /** How many requests have been under way since the last tick, at most. */
   private readonly underWay = new WeakMap<Searcher, number>();
 
@@ -215,8 +217,10 @@ export class CountsTrue extends Invariant {
   }
 
   /** Members compare what operators have signed by sums, first of all, then of parts: who lacks something is found by both. */
-  private judgeLedger(world: World, { spec }: Machine, { names, documents }: Ledger): void {
-    if (names === null) return;
+  private judgeLedger(world: World, { spec, index }: Machine, { names, documents }: Ledger): void {
+    const judged = this.ledgers[index];
+    if (names === null || (judged?.names === names && judged.size === documents.size)) return;
+    this.ledgers[index] = { names, size: documents.size };
     this.checked++;
     const sum = names.sums.reduce((all, one) => (all + one) % SUMS_BELOW, 0);
     const count = names.parts.reduce((all, part) => all + part.length, 0);

@@ -7,6 +7,8 @@ import { isPaidFor } from './known-prices.ts';
 
 /** Bridges look at least this often, and are so late with it at most. */
 const LOOKED_US = 25_000_000;
+/** So many seconds lie between two looks. */
+const EVERY = 4;
 const PERIODS = 3;
 const MEMORY = 12;
 
@@ -22,8 +24,10 @@ export class DebtsTrue extends Invariant {
     { readonly limitedWallUs: number | null; readonly sinceUs: number }
   >();
 
+  private turn = 0;
+
   override onTick(world: World): void {
-    if (!isPaidFor(world)) return;
+    if (++this.turn % EVERY !== 0 || !isPaidFor(world)) return;
     for (const machine of world.own) {
       const state = machine.node.features['settlement'] as Settlement | null;
       if (state === null || !isHonest(machine)) continue;

@@ -141,20 +141,19 @@ interface Kind {
 }
 
 function kindOf({ proposal, ballot, delegation, appointment, poll }: GovernanceDocument): Kind | null {
-  const plain = { about: '', version: 0 };
   if (proposal !== null)
-    return { ...plain, what: 'proposal', by: proposal.author, words: proposal.signature };
+    return { what: 'proposal', by: proposal.author, about: '', version: 0, words: proposal.signature };
   if (ballot !== null)
     return {
-      ...plain,
       what: 'ballot',
       by: ballot.operator,
       about: ballot.proposal,
+      version: 0,
       words: ballot.choice.join(),
     };
   if (poll !== null) {
     const what = poll.isEarly ? 'early list' : 'list';
-    return { ...plain, what, by: poll.operator, about: poll.proposal, words: poll.signature };
+    return { what, by: poll.operator, about: poll.proposal, version: 0, words: poll.signature };
   }
   const one = delegation ?? appointment;
   if (one === null) return null;

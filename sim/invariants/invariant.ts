@@ -101,7 +101,7 @@ export function hasLied({ scenario }: World, name?: string): boolean {
 /** Whether the disk of a node may bring back what was: it lies about what it has synced, or a backup of it is put back. */
 export function mayRegress(world: World, name: string): boolean {
   const isRestored = world.scenario.faults.some(
-    ({ kind, ...fault }) => kind === 'restore' && 'nodes' in fault && fault.nodes.includes(name),
+    (fault) => fault.kind === 'restore' && fault.nodes.includes(name),
   );
   return isRestored || hasLied(world, name);
 }

@@ -114,7 +114,9 @@ export function dayOf({ scenario }: Pick<World, 'scenario'>, wallUs: number): nu
 
 /** What a node has of one subscriber. */
 export function usesOf(account: Account | undefined): Use[] {
-  return [...(account?.months.values() ?? [])].flatMap((month) => [...month.values()]);
+  const uses: Use[] = [];
+  for (const month of account?.months.values() ?? []) for (const use of month.values()) uses.push(use);
+  return uses;
 }
 
 export function tokensOf({ contextTokens, generatedTokens }: Use): number {

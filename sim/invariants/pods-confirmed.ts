@@ -57,8 +57,6 @@ const FORGOTTEN_US = 120_000_000;
 /** Steady clocks may differ by so much over a lease. */
 const DRIFT_US = 10_000;
 
-const NOTHING_SAID = { pod: '', policy: null, deletion: null };
-
 /** What a host was told, and has to have on disk when it says that it keeps it. */
 interface Told {
   readonly atUs: number;
@@ -103,7 +101,7 @@ export class PodsConfirmed extends Invariant {
     else if (kind === POD_OFFER) copy = this.offered.get(body as object) ?? null;
     else if (kind === POD_LAW) policies = (body as PodMetadataTold).law;
     else if (kind === POD_CONSENT)
-      policies = { ...NOTHING_SAID, book: (body as PodConsent).told } as PodMetadata;
+      policies = { pod: '', policy: null, deletion: null, book: (body as PodConsent).told } as PodMetadata;
     if (copy === null && policies === null && kind !== POD_RULE) return;
     const said = kind === POD_RULE || kind === POD_CONSENT ? wordsIn(body as PodRule | PodConsent) : '';
     const sinceUs = this.said.get(said) ?? world.nowUs;

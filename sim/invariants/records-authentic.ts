@@ -76,14 +76,17 @@ export class RecordsAuthentic extends Invariant {
 function findUnmet({ node }: Machine, wallUs: number): number[] {
   const { agreements, directory, sessions } = node.bridge!;
   const suspended = node.config.decided?.suspendedClusters ?? [];
-  return [...agreements.held].flatMap(([key, { peering, isProven, revocation }]) => {
+  const unmet: number[] = [];
+  for (const [key, { peering, isProven, revocation }] of agreements.held) {
     const isInForce = wallUs >= peering.fromWallUs && wallUs < peering.untilWallUs;
     const record = directory.entries.get(key)?.record;
-    if (!isProven || revocation !== null || !isInForce || record === undefined) return [];
-    if (suspended.includes(record.genesis.cluster)) return [];
-    const met = sessions.sessions.filter(({ genesis }) => genesis === key).map(({ peer }) => peer);
-    return record.bridges.map(({ peer }) => peer).filter((peer) => peer !== node.self && !met.includes(peer));
-  });
+    if (!isProven || revocation !== null || !isInForce || record === undefined) continue;
+    if (suspended.includes(record.genesis.cluster)) continue;
+    for (const { peer } of record.bridges)
+      if (peer !== node.self && !sessions.sessions.some((one) => one.peer === peer && one.genesis === key))
+        unmet.push(peer);
+  }
+  return unmet;
 }
 
 /** `brazil` for `operator 1 of brazil`; '' of whoever operates no cluster. */

@@ -206,13 +206,25 @@ export class RefusedForCause extends Invariant {
 }
 
 function createHearing(life: number): Hearing {
-  const nothing = { attempt: 0, candidates: null, asked: 0, found: null, foundUs: 0 };
-  return { life, ...nothing, tried: [], triedAs: 0, isAbroad: false, isFinal: false };
+  return {
+    life,
+    attempt: 0,
+    candidates: null,
+    asked: 0,
+    found: null,
+    foundUs: 0,
+    tried: [],
+    triedAs: 0,
+    isAbroad: false,
+    isFinal: false,
+  };
 }
 
 function noteTried(hearing: Hearing, { to, attempt }: Envelope, isAbroad: boolean): void {
   hearing.tried.push(to);
-  Object.assign(hearing, { attempt, triedAs: attempt, isAbroad, isFinal: false });
+  hearing.attempt = hearing.triedAs = attempt;
+  hearing.isAbroad = isAbroad;
+  hearing.isFinal = false;
 }
 
 function keyOf({ machines }: World, { index }: UserRequest, node: number): number {

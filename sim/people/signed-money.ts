@@ -14,5 +14,5 @@ export function signMoney<Sort extends keyof LedgerDocument>(
 ): Signed<Sort> {
   const name = nameOf(identities, sort, terms as never);
   const signatures = signers.map((operator) => ({ operator, signature: identities.mint(operator, name) }));
-  return { ...terms, signatures } as Signed<Sort>;
+  return Object.assign({}, terms, { signatures }) as unknown as Signed<Sort>;
 }

@@ -3,7 +3,7 @@ import { Digest } from '../../core/kernel/digest.ts';
 import { ACCELERATOR, DISK, KEYS, OBSERVER, type Peer } from '../../core/kernel/peers.ts';
 import { NEVER_US, type Now } from '../../core/kernel/time.ts';
 import { numberBoot } from '../../core/node/boot-number.ts';
-import { sizeOfEnvelope, sizeOfHead } from '../../core/node/codec.ts';
+import { sizeOfHead } from '../../core/node/codec.ts';
 import { Outbox, type Envelope } from '../../core/kernel/envelope.ts';
 import { classOfKind, Inbox, stepCostUs, STEPS_A_TURN } from '../../core/node/inbox.ts';
 import { INFERRED, STORED, type Inferred } from '../../core/node/kinds.ts';
@@ -11,7 +11,7 @@ import { nameOfKind } from '../../core/node/protocol.ts';
 import { boot, receive, wake } from '../../core/node/node.ts';
 import { DOWN, READY } from '../../core/node/node-state.ts';
 import { readClock, restartClock, WALL_EPOCH_US, worldUsAt } from '../base/clocks.ts';
-import { BodySizes } from '../base/body-sizes.ts';
+import { BodySizes, measureEnvelope } from '../base/body-sizes.ts';
 import { answerOf } from '../devices/devices.ts';
 import { completeWrite, losePower } from '../devices/disk.ts';
 import { completeKeys } from '../devices/keys.ts';
@@ -227,15 +227,17 @@ export class Stepper {
   /** Acts on what a step left in the outbox, once the step's own time has passed. */
   private finishStep(machine: Machine, costUs: number): void {
     const { world } = this;
-    const { computer } = machine;
+    const { computer, wire } = machine;
     const sendUs = scaleToSpeed(machine.costs.messageUs, machine);
     let doneUs = (computer === null ? world.nowUs : computer.beginStep(world.nowUs)) + costUs;
     machine.busyUntilUs = doneUs;
     world.watcher?.onStep?.(world, machine, this.now.monoUs);
     for (let i = 0; i < this.out.count; i++) {
       const envelope = this.out.at(i);
-      envelope.sizeBytes = sizeOfHead(envelope) + this.sizes.of(machine.index, envelope);
-      machine.wire?.outward(envelope);
+      // What a node says to its own devices travels nowhere, and only runs that check ask how large it is.
+      if (envelope.to >= 0 || wire !== null)
+        envelope.sizeBytes = sizeOfHead(envelope) + this.sizes.of(machine.index, envelope);
+      wire?.outward(envelope);
       if (envelope.to === OBSERVER) world.watcher?.onNoted?.(world, envelope);
       else if (envelope.to < 0) this.sendToDevice(machine, envelope, doneUs);
       else if (machine.adversary === null || machine.adversary.letsOut(envelope)) {
@@ -260,7 +262,7 @@ export class Stepper {
     sent.body = answer.body;
     sent.from = envelope.to;
     sent.to = machine.peer;
-    sent.sizeBytes = sizeOfEnvelope(sent);
+    sent.sizeBytes = measureEnvelope(sent);
     const isShared =
       answer.kind === INFERRED &&
       (answer.body as Inferred).error === '' &&

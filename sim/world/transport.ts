@@ -1,12 +1,11 @@
 import { assert } from '../../core/kernel/assert.ts';
 import { NETWORK, type Peer } from '../../core/kernel/peers.ts';
-import { sizeOfEnvelope } from '../../core/node/codec.ts';
+import { measureEnvelope } from '../base/body-sizes.ts';
 import { Envelope } from '../../core/kernel/envelope.ts';
 import { classOfKind } from '../../core/node/inbox.ts';
 import { ASK, DIALLED, TYPES, typeOfKind, type Dialled } from '../../core/node/kinds.ts';
 import { CLASSES } from '../../core/node/message-classes.ts';
-import { KINDS } from '../../core/node/protocol.ts';
-import { visitRefs } from '../../core/kernel/shape.ts';
+import { refsIn } from '../invariants/contents.ts';
 import { EnvelopePool } from './envelope-pool.ts';
 import type { Machine } from './machine.ts';
 import { CUT, HELD, LOST } from './network.ts';
@@ -39,7 +38,7 @@ export class Transport {
   /** Sends what a user says. */
   sendFromUser(user: Peer, region: number, to: Machine, envelope: Envelope): void {
     const { world } = this;
-    envelope.sizeBytes = sizeOfEnvelope(envelope);
+    envelope.sizeBytes = measureEnvelope(envelope);
     world.noteSent(envelope);
     const key = world.keyOf(user);
     const word = world.network.wordOf(envelope, key, to.key, key, world.nowUs);
@@ -91,7 +90,7 @@ export class Transport {
     const told = new Envelope();
     const body: Dialled = { peer: machine.peer, isReached: false, detail: '' };
     Object.assign(told, { kind: DIALLED, from: NETWORK, to: from, origin: from, body });
-    told.sizeBytes = sizeOfEnvelope(told);
+    told.sizeBytes = measureEnvelope(told);
     const word = network.wordOf(told, machine.key, asker.key, this.world.keyOf(origin), nowUs);
     this.pushArrival(machine.peer, nowUs + network.delayUs(machine.region, asker.region, word), told);
   }
@@ -202,7 +201,6 @@ function transferUs({ bandwidthBytesPerSecond }: Machine, sizeBytes: number): nu
 /** The size of an envelope with the contents that it names. */
 function bytesOf(envelope: Envelope): number {
   let { sizeBytes } = envelope;
-  const entry = KINDS[envelope.kind]!;
-  if (entry.hasRefs) visitRefs(entry.body, envelope.body, (content) => (sizeBytes += content.sizeBytes));
+  for (const content of refsIn(envelope.kind, envelope.body)) sizeBytes += content.sizeBytes;
   return sizeBytes;
 }

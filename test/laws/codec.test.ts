@@ -8,6 +8,7 @@ import { diffValues } from '../../core/kernel/snapshot.ts';
 import { ALL_KINDS, anyEnvelopes, envelopesOfKind, type Pool } from '../arbitraries.ts';
 import { Cast } from '../cast.ts';
 import { FEDERATION, namesOf } from '../rig.ts';
+import { measureEnvelope } from '../../sim/base/body-sizes.ts';
 import { law } from './law.ts';
 
 const cast = new Cast(namesOf(FEDERATION));
@@ -70,6 +71,7 @@ describe('laws of the codec', () => {
         for (const field of HEADER) expect(back[field], field).to.equal(envelope[field]);
         expect(diffValues(entry.body, envelope.body, back.body)).to.deep.equal([]);
         expect(back.sizeBytes).to.equal(sizeOfEnvelope(envelope));
+        expect(measureEnvelope(envelope), 'as the simulator measures it').to.equal(back.sizeBytes);
         expect(bytes.length, 'names that repeat make it shorter').to.be.at.most(back.sizeBytes);
 
         const other = new Cast([...cast.names].reverse());

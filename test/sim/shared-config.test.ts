@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { plainConfig } from '../../sim/base/shared-config.ts';
+import { plainConfig } from '../../core/schema/config.ts';
 import { World } from '../../sim/world/world.ts';
 import { tinyScenario } from './tiny-scenario.ts';
 

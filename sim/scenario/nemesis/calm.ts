@@ -41,17 +41,19 @@ export function settleCalm(scenario: ResolvedScenario, mayBeWhole = false): Reso
   for (const cluster of clusters) core.add(cluster);
   const probes = clusters.flatMap((cluster) => probeOf(scenario, cluster, nodes, fromUs, withinUs) ?? []);
   const first = scenario.workloads.length;
-  return {
-    ...scenario,
+  // No spreads: what begins as one has a layout of its own each time, and these are read throughout each of thousands of runs.
+  return Object.assign({}, scenario, {
     workloads: [...scenario.workloads, ...probes],
-    faults: scenario.faults.flatMap((fault) => calmDown(fault, fromUs, core)),
+    faults: scenario.faults.flatMap((fault) =>
+      calmDown(fault, fromUs, core).map((one) => Object.assign({}, one)),
+    ),
     calm: {
       fromUs,
       withinUs,
       clusters,
       settled: { core: nodes.map(({ name }) => name), probes: probes.map((_, i) => first + i) },
     },
-  };
+  });
 }
 
 /** A majority of the clusters; one with an adversary in it only if there are not enough others. */

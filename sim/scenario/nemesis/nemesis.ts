@@ -271,7 +271,7 @@ export function underStorm(scenario: ResolvedScenario, storm: Storm): ResolvedSc
   const { deciding, trade, ...others } = rest;
   const isOther = costs !== undefined || room !== undefined;
   const nodes = isOther
-    ? scenario.nodes.map((node) => ({ ...node, ...(costs === undefined ? {} : { costs }), ...room }))
+    ? scenario.nodes.map((node) => Object.assign({}, node, costs === undefined ? {} : { costs }, room))
     : scenario.nodes;
   const clusters = withMoney(scenario.clusters, economies);
   const judged = {
