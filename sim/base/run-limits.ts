@@ -25,3 +25,6 @@ export function eventBudgetOf({ nodes, durationUs }: ResolvedScenario): number {
 export class BudgetExceeded extends Error {
   override readonly name = 'BudgetExceeded';
 }
+
+/** No run is longer than its scenario by more than this: so long it goes on for what is still owed after a storm. */
+export const MOST_LONGER_US = 120_000_000;

@@ -4,6 +4,7 @@ import { Checker, type Verdict } from '../checks/checker.ts';
 import type { Machine } from '../world/machine.ts';
 import { FRAME_PERIOD_US, Recorder, type Reel } from '../record/recorder.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
+import { MOST_LONGER_US } from '../base/run-limits.ts';
 import type { WorldEvent } from '../base/world-events.ts';
 import { World, type Fate, type Watcher } from '../world/world.ts';
 
@@ -19,9 +20,6 @@ export interface SimulationOptions {
   /** With more events than this the run throws BudgetExceeded. Default: as many as it takes. */
   readonly mostEvents?: number;
 }
-
-/** No run is longer than its scenario by more than this. */
-const MOST_LONGER_US = 120_000_000;
 
 /** A run that can be watched, and stopped between two simulated seconds. */
 export class Simulation {

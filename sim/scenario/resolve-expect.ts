@@ -1,4 +1,5 @@
 import { SECOND_US } from '../../core/kernel/time.ts';
+import { MOST_LONGER_US } from '../base/run-limits.ts';
 import type { Calm, Expect } from './expect-schema.ts';
 import type { Problems } from './problems.ts';
 import type {
@@ -112,9 +113,13 @@ export function resolveCalm(
   const { place, value } = item;
   const { at, core, within } = value;
   const withinUs = within ?? WITHIN_US;
-  if (at !== undefined && at + withinUs > durationUs) {
+  if (at !== undefined && (at >= durationUs || at + withinUs > durationUs + MOST_LONGER_US)) {
     const found = `calm from ${formatDuration(at)} for ${formatDuration(withinUs)}, and the scenario ends at ${formatDuration(durationUs)}`;
-    problems.add(place, found, 'an end before that of the scenario');
+    problems.add(
+      place,
+      found,
+      'a beginning before the end of the scenario, and an end at most 2min after it',
+    );
   }
   const named = core === 'all' ? undefined : core;
   named?.forEach((name, i) => {

@@ -458,7 +458,8 @@ describe('expectations in a scenario', () => {
       ['expect: { levels: [{ phase: during }] }', 'a level that asks for nothing'],
       ['expect: { levels: [{ where: asia, ok: 1% }] }', 'there is no region of a cluster "asia"'],
       ['calm: { core: [spain] }', 'there is no cluster "spain"'],
-      ['calm: { at: 90s, within: 1min }', 'calm from 1.5min for 1min, and the scenario ends at 2min'],
+      ['calm: { at: 90s, within: 3min }', 'calm from 1.5min for 3min, and the scenario ends at 2min'],
+      ['calm: { at: 2min }', 'calm from 2min for 1min, and the scenario ends at 2min'],
     ]) {
       const [problem, ...others] = told(changed(EXPECT, text));
       expect(problem, text).to.include(found);

@@ -14,6 +14,7 @@ const told = (swarm: string): string[] =>
 
 describe('a swarm', () => {
   it('draws the orders, the adversaries and some of the faults of the storm of its seed, in order of time', () => {
+    let compared = 0;
     for (let seed = 1; seed <= 20; seed++) {
       const {
         faults,
@@ -23,6 +24,9 @@ describe('a swarm', () => {
       } = loadScenarioText(withSwarm('{}'), 's.yaml', { seed });
       const calm = loadScenarioText(changed(PLANNED, ''), 's.yaml', { seed });
       const storm = drawStorm({ ...calm, start: 'cold' }, seed);
+      // A briefer run has its harm sooner.
+      if (storm.durationUs !== calm.durationUs) continue;
+      compared++;
       expect(storm).to.deep.include({ malice });
       // A storm draws more than that.
       expect(storm.orders).to.include.deep.members([...orders]);
@@ -32,6 +36,7 @@ describe('a swarm', () => {
       );
       expect(rest.seed).to.equal(seed);
     }
+    expect(compared).to.be.above(4);
   });
 
   it('stays within its bounds', () => {

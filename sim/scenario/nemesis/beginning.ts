@@ -12,11 +12,12 @@ const START = 301;
 const LENGTH = 302;
 
 /**
- * Most bugs show in the first two minutes, and many seeds find more than long runs: two of three seeds run no longer, and the others so many
- * seconds of all nodes together.
+ * Most bugs take one rare order or meeting and show within seconds of it, so many seeds find more than long runs. Of six seeds three are
+ * brief, two run for two minutes, in which what the protocol waits for comes to pass, and one for so many seconds of all nodes together.
  */
+const BRIEF_US = 40_000_000;
+const USUAL_US = 120_000_000;
 const MOST_NODE_SECONDS = 30_000;
-const LEAST_US = 120_000_000;
 
 /** Under half of the seeds nodes begin settled, unless the scenario says how they do. Then the tenth of the run is saved in which they find one another. */
 export function drawBeginning(scenario: ResolvedScenario, seed: number): Beginning {
@@ -26,8 +27,8 @@ export function drawBeginning(scenario: ResolvedScenario, seed: number): Beginni
   // Who says when harm or calm come has planned for the whole run.
   if (swarm !== undefined || calm !== undefined) return { start, durationUs };
   const neededUs = start === 'settled' ? Math.floor((durationUs * 9) / 10) : durationUs;
-  const isShort = drawKeyed(createRoots(seed).nemesis, LENGTH, 0) % 3 > 0;
-  const wholeUs = Math.floor((MOST_NODE_SECONDS * 1_000_000) / nodes.length);
-  const mostUs = isShort ? LEAST_US : Math.max(LEAST_US, wholeUs);
+  const wholeUs = Math.max(USUAL_US, Math.floor((MOST_NODE_SECONDS * 1_000_000) / nodes.length));
+  const lengthsUs = [wholeUs, USUAL_US, USUAL_US, BRIEF_US, BRIEF_US, BRIEF_US];
+  const mostUs = lengthsUs[drawKeyed(createRoots(seed).nemesis, LENGTH, 0) % lengthsUs.length];
   return { start, durationUs: Math.min(neededUs, mostUs) };
 }

@@ -12,6 +12,9 @@ const WHOLE = 104;
 /** Three quarters, as a word of chance. */
 const WHOLE_SHARE = 0xc0000000;
 
+/** What a core has to recover from a storm, however brief: the run goes on for it. */
+const LEAST_WITHIN_US = 44_000_000;
+
 /** Probes of each cluster: a queue may be full once. */
 const PROBES = 3;
 
@@ -29,7 +32,8 @@ export function settleCalm(scenario: ResolvedScenario, mayBeWhole = false): Reso
   const root = createRoots(scenario.seed).nemesis;
   const drawn = 45 + (drawKeyed(root, WHEN, 0) % 15);
   const fromUs = calm.fromUs ?? Math.floor((durationUs * drawn) / 100);
-  const withinUs = Math.min(calm.withinUs, durationUs - fromUs);
+  const leftUs = Math.max(durationUs - fromUs, mayBeWhole ? LEAST_WITHIN_US : 0);
+  const withinUs = calm.fromUs === null ? Math.min(calm.withinUs, leftUs) : calm.withinUs;
   const adversaries = new Set(scenario.malice?.map(({ node }) => node));
   const honest = scenario.nodes.filter(({ name }) => !adversaries.has(name));
   const isDrawnWhole = mayBeWhole && adversaries.size === 0 && drawKeyed(root, WHOLE, 0) < WHOLE_SHARE;

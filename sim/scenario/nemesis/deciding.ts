@@ -96,8 +96,9 @@ function drawGovernance(
   const times = Array.from({ length: count }, () =>
     isCrowded ? Math.min(lengthMs, crowdMs + draw(2_000)) : draw(lengthMs),
   );
-  for (const ms of times.sort((left, right) => left - right)) {
-    const proposal = drawProposal(stage, fromUs + ms * MS_US, isCrowded, draw);
+  // No two at once: a story that is written down could have them in another order.
+  for (const [i, ms] of times.sort((left, right) => left - right).entries()) {
+    const proposal = drawProposal(stage, fromUs + (ms + i) * MS_US, isCrowded, draw);
     if (proposal === null) continue;
     drawn.push(proposal);
     names.push(proposal.name);

@@ -292,7 +292,23 @@ export function underStorm(scenario: ResolvedScenario, storm: Storm): ResolvedSc
     parameters,
     expectations: suspended(expectations, storm),
   };
-  return settleCalm({ ...judged, calm: scenario.calm ?? DRAWN_CALM }, scenario.calm === undefined);
+  return settleCalm(
+    { ...judged, ...withoutLate(judged), calm: scenario.calm ?? DRAWN_CALM },
+    scenario.calm === undefined,
+  );
+}
+
+/** A storm may be shorter than the story. While the run goes on for what is still owed nobody begins anything new. */
+function withoutLate(scenario: ResolvedScenario): Partial<ResolvedScenario> {
+  const { durationUs, workloads, pods, agents, orders } = scenario;
+  const stop = <Group extends { readonly untilUs: number }>(group: Group): Group =>
+    group.untilUs > durationUs ? { ...group, untilUs: durationUs } : group;
+  return {
+    workloads: workloads.map(stop),
+    ...(pods === undefined ? {} : { pods: pods.map(stop) }),
+    ...(agents === undefined ? {} : { agents: agents.map(stop) }),
+    ...(orders === undefined ? {} : { orders: orders.filter(({ atUs }) => atUs < durationUs) }),
+  };
 }
 
 function decideBy(
