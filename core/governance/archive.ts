@@ -17,8 +17,13 @@ import { nameOf, type Sort } from './names.ts';
 /** Entries that one chain can have: years of decisions. */
 const MAX_HEIGHT = 1 << 16;
 
-/** Lists that are made when they are first asked for. */
-type Order = Map<'all' | keyof GovernanceDocument, readonly unknown[]>;
+type Named = readonly [name: string, document: GovernanceDocument];
+
+/** Lists that are made when they are first asked for, of all and by sort: documents with their names, and what they say. */
+export interface Order {
+  readonly named: Map<'all' | keyof GovernanceDocument, readonly Named[]>;
+  readonly said: Map<keyof GovernanceDocument, readonly unknown[]>;
+}
 
 /** What a node holds of its cluster's decisions. All honest nodes come to hold the same. */
 export const archiveShape = record({
@@ -31,7 +36,7 @@ export const archiveShape = record({
   heard: table(documentId, integer),
   /** What follows from the charter and the decisions. */
   chain: derived<Chain>(),
-  /** What is open in its order, all and by sort; forgotten with each change. */
+  /** What is open in its order, all and by sort; replaced with each change. */
   order: derived<Order>(),
 });
 export type Archive = Of<typeof archiveShape>;
@@ -73,7 +78,7 @@ export function openArchive(pure: Pure, genesis: Genesis, charter: Charter): Arc
     open: new Map(),
     heard: new Map(),
     chain: beginChain(pure, genesis, charter),
-    order: new Map(),
+    order: { named: new Map(), said: new Map() },
   };
 }
 
@@ -111,19 +116,49 @@ export function put({ archive, keep, now }: Keeper, name: string, document: Gove
 export function open(archive: Archive, name: string, document: GovernanceDocument, wallUs: number): void {
   archive.open.set(name, document);
   if (document.proposal !== null) archive.heard.set(name, wallUs);
-  archive.order = new Map();
+  reorder(archive, name, document);
 }
 
-type Named = readonly [name: string, document: GovernanceDocument];
-
-/** All that is open, in an order that does not depend on what came first. */
-export function openInOrder({ open, order }: Archive): readonly Named[] {
-  let all = order.get('all') as readonly Named[] | undefined;
-  if (all === undefined) {
-    all = [...open].sort(([left], [right]) => compareTexts(left, right));
-    order.set('all', all);
+/** Has the lists follow what has come or gone under a name: where many vote, sorting anew each time was a third of a run. */
+function reorder(archive: Archive, name: string, document: GovernanceDocument): void {
+  const sort = sortOf(document) as keyof GovernanceDocument;
+  const order = { named: new Map(archive.order.named), said: new Map(archive.order.said) };
+  const now: Named[] = archive.open.has(name) ? [[name, document]] : [];
+  for (const which of ['all', sort] as const) {
+    const before = order.named.get(which);
+    if (before === undefined) continue;
+    const at = placeIn(before, name);
+    order.named.set(which, before.toSpliced(at, before[at]?.[0] === name ? 1 : 0, ...now));
   }
-  return all;
+  order.said.delete(sort);
+  archive.order = order;
+}
+
+/** Where a name is, or would be. */
+function placeIn(all: readonly Named[], name: string): number {
+  let [low, high] = [0, all.length];
+  while (low < high) {
+    const middle = (low + high) >> 1;
+    if (all[middle][0] < name) low = middle + 1;
+    else high = middle;
+  }
+  return low;
+}
+
+/** All that is open, or all of one sort, in an order that does not depend on what came first. */
+export function openInOrder(
+  archive: Archive,
+  sort: 'all' | keyof GovernanceDocument = 'all',
+): readonly Named[] {
+  let named = archive.order.named.get(sort);
+  if (named === undefined) {
+    named =
+      sort === 'all'
+        ? [...archive.open].sort(([left], [right]) => compareTexts(left, right))
+        : openInOrder(archive).filter(([, document]) => document[sort] !== null);
+    archive.order.named.set(sort, named);
+  }
+  return named;
 }
 
 /** What is open of one sort. */
@@ -131,20 +166,16 @@ export function openOf<S extends keyof GovernanceDocument>(
   archive: Archive,
   sort: S,
 ): readonly NonNullable<GovernanceDocument[S]>[] {
-  const known = archive.order.get(sort) as readonly NonNullable<GovernanceDocument[S]>[] | undefined;
-  if (known !== undefined) return known;
-  const all: NonNullable<GovernanceDocument[S]>[] = [];
-  for (const [, document] of openInOrder(archive)) {
-    const one = document[sort];
-    if (one !== null) all.push(one);
-  }
-  archive.order.set(sort, all);
-  return all;
+  let said = archive.order.said.get(sort);
+  if (said === undefined)
+    archive.order.said.set(sort, (said = openInOrder(archive, sort).map((named) => named[1][sort])));
+  return said as readonly NonNullable<GovernanceDocument[S]>[];
 }
 
 export function drop({ archive, keep }: Keeper, name: string): void {
+  const document = archive.open.get(name);
   archive.open.delete(name);
   archive.heard.delete(name);
-  archive.order = new Map();
+  if (document !== undefined) reorder(archive, name, document);
   keep(`open/${name}`, null);
 }

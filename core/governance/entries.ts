@@ -117,10 +117,9 @@ export function makeEntry(pure: Pure, chain: Chain, proposal: Proposal, heard: H
 
 /** The latest poll of each teller, in the order of operators. */
 function pollsOf(operators: readonly Peer[], id: string, polls: readonly Poll[], isEarly: boolean): Poll[] {
-  return operators.flatMap((operator) => {
-    const own = polls.filter(
-      (one) => one.operator === operator && one.proposal === id && one.isEarly === isEarly,
-    );
+  const all = polls.filter((one) => one.proposal === id && one.isEarly === isEarly);
+  return (all.length === 0 ? [] : operators).flatMap((operator) => {
+    const own = all.filter((one) => one.operator === operator);
     return own.sort((left, right) => right.wallUs - left.wallUs).slice(0, 1);
   });
 }

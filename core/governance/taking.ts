@@ -1,4 +1,4 @@
-import { drop, KNOWN, nameOfDocument, put, sortOf, type Keeper } from './archive.ts';
+import { drop, KNOWN, nameOfDocument, openInOrder, put, sortOf, type Keeper } from './archive.ts';
 import { settle, takeDecision } from './decisions.ts';
 import { findDocumentFault } from './document-faults.ts';
 import type { GovernanceDocument } from './documents.ts';
@@ -21,9 +21,7 @@ export function takeDocument(keeper: Keeper, document: GovernanceDocument): stri
   if (fault !== null) return fault;
   const crowd = crowdOf(document);
   const sort = sortOf(document) as keyof GovernanceDocument;
-  const others = [...archive.open].filter(
-    ([, other]) => other[sort] !== null && crowdOf(other).of === crowd.of,
-  );
+  const others = openInOrder(archive, sort).filter((other) => crowdOf(other[1]).of === crowd.of);
   const all = [...others, [name, document] as const].sort((left, right) => compare(left, right));
   const latest = Math.max(...all.map(([, one]) => crowdOf(one).version));
   const left = all.filter(([, one]) => crowdOf(one).version === latest).slice(0, crowd.most);
@@ -52,7 +50,16 @@ interface Crowd {
   readonly place: number;
 }
 
+/** Documents never change, and each is compared with all that come after it. */
+const crowds = new WeakMap<GovernanceDocument, Crowd>();
+
 function crowdOf(document: GovernanceDocument): Crowd {
+  let crowd = crowds.get(document);
+  if (crowd === undefined) crowds.set(document, (crowd = findCrowd(document)));
+  return crowd;
+}
+
+function findCrowd(document: GovernanceDocument): Crowd {
   const { proposal, ballot, delegation, appointment, poll, offer, vote, resolution, position, comment } =
     document;
   const crowd = (of: string, most: number, place = 0, version = 0): Crowd => ({ of, most, place, version });

@@ -62,23 +62,23 @@ function signPolls(step: GovernanceStep, state: Governance, operator: Peer): num
   const { now } = step;
   const { archive } = state;
   const { chain } = archive;
-  const polls = openOf(state.archive, 'poll').filter((poll) => poll.operator === operator);
   const allBallots = openOf(archive, 'ballot');
   const signing = [...state.signing.values()].flatMap(({ poll }) => poll ?? []);
+  const polls = [...openOf(archive, 'poll').filter((poll) => poll.operator === operator), ...signing];
+  const electorate = chain.electorate.map((seat) => seat.operator);
   let nextWallUs = NEVER_US;
-  for (const [id, { proposal }] of openInOrder(archive)) {
+  for (const [id, { proposal }] of openInOrder(archive, 'proposal')) {
     const track = proposal === null ? undefined : trackOf(chain, proposal);
     if (proposal === null || track === undefined || isCounted(chain, id) || isSeating(chain, proposal))
       continue;
     const { earlyWallUs, closesWallUs } = timesOf(chain, id, proposal, track);
     const ballots = allBallots.filter((ballot) => ballot.proposal === id);
-    const electorate = chain.electorate.map((seat) => seat.operator);
     const endsWallUs = endOf(archive, id, proposal, track);
     const isOver = now.wallUs >= endsWallUs || isSettled(track, electorate, ballots);
     const isEarly = !isOver && earlyWallUs !== null && now.wallUs >= earlyWallUs;
     // What it has said as soon as the outcome seemed settled may not have sufficed: at the end it says it again.
     const hasEnded = now.wallUs >= endsWallUs;
-    const isSaid = [...polls, ...signing].some(
+    const isSaid = polls.some(
       (poll) =>
         poll.proposal === id && poll.isEarly === isEarly && (!hasEnded || poll.wallUs >= closesWallUs),
     );

@@ -43,6 +43,18 @@ export class Digest {
     return this.word(text.length);
   }
 
+  /** A word for each byte, and one for their number. */
+  bytes(bytes: Uint8Array): this {
+    let { high, low } = this;
+    for (let i = 0; i < bytes.length; i++) {
+      low = mixWord(low, bytes[i]);
+      high = mixWord(Math.imul(high, 31) ^ low, bytes[i]);
+    }
+    this.high = high;
+    this.low = low;
+    return this.word(bytes.length);
+  }
+
   /** Adds another chain as a number of 64 bits: the sum does not depend on the order of its terms. */
   add(high: number, low: number): this {
     const lowSum = (this.low >>> 0) + (low >>> 0);

@@ -23,21 +23,15 @@ export interface Place {
 }
 
 /** Every pod draws an order of hosts of its own, which hosts that come and go do not change (rendezvous hashing). */
-function weightOf(node: Node, pod: string, host: Peer): number {
-  const word = parseInt(pod.slice(0, 12), 16);
-  return mixInteger(mixInteger(0x70d, Number.isNaN(word) ? 0 : word), node.pure.rank(host)) >>> 0;
-}
-
-/** Orders hosts by the pod's own order. */
 export function rankPlaces<P extends Pick<Place, 'peer'>>(
   node: Node,
   pod: string,
   places: readonly P[],
 ): P[] {
-  return places
-    .map((place) => ({ place, weight: weightOf(node, pod, place.peer), rank: node.pure.rank(place.peer) }))
-    .sort((left, right) => right.weight - left.weight || left.rank - right.rank)
-    .map(({ place }) => place);
+  const key = mixInteger(0x70d, parseInt(pod.slice(0, 12), 16) || 0);
+  const rankOf = ({ peer }: P): number => node.pure.rank(peer);
+  const weightOf = (place: P): number => mixInteger(key, rankOf(place)) >>> 0;
+  return places.toSorted((left, right) => weightOf(right) - weightOf(left) || rankOf(left) - rankOf(right));
 }
 
 export function ownPlace(node: Node, now: Now): Place {
@@ -104,10 +98,10 @@ export function eligiblePlaces(
   rule: PlaceRule,
 ): Place[] {
   const may = placesOf(node, peerHosts, now).filter((place) => mayHold(rule, place));
-  const ranked = rankPlaces(node, pod, may);
-  const order = (place: Place): number =>
-    mayLead(rule, place) ? 0 : isDurablePlace(rule, place.region) ? 1 : 2;
-  return [0, 1, 2].flatMap((at) => ranked.filter((place) => order(place) === at));
+  const [leading, durable, others]: Place[][] = [[], [], []];
+  for (const place of rankPlaces(node, pod, may))
+    (mayLead(rule, place) ? leading : isDurablePlace(rule, place.region) ? durable : others).push(place);
+  return leading.concat(durable, others);
 }
 
 /** Whether a host is there as far as this node knows, and not suspected. */

@@ -64,9 +64,7 @@ export class Identities implements Pure {
   }
 
   hash(bytes: Uint8Array): string {
-    const digest = new Digest();
-    for (let i = 0; i < bytes.length; i++) digest.word(bytes[i]);
-    return digest.word(bytes.length).hex();
+    return new Digest().bytes(bytes).hex();
   }
 
   mint(signer: Peer, hash: string): string {

@@ -17,7 +17,7 @@ import {
   type Wrapped,
 } from '../../core/node/kinds.ts';
 import type { RequestSpec } from '../../core/schema/request-spec.ts';
-import { refsIn } from '../invariants/contents.ts';
+import { refsIn } from '../base/contents.ts';
 import type { Machine } from '../world/machine.ts';
 import type { OwnedPod, PodRequest } from '../people/owned-pod.ts';
 import type { UserRequest } from '../people/users.ts';

@@ -10,7 +10,8 @@ import {
 } from '../../core/schema/disk-records.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import { LOADED, STORED, type Load, type Loaded, type Store, type Stored } from '../../core/node/kinds.ts';
-import { mayHoldRefs, visitRefs, type Ref, type Shape } from '../../core/kernel/shape.ts';
+import type { Ref, Shape } from '../../core/kernel/shape.ts';
+import { readerOf } from '../base/contents.ts';
 import { actingOn } from '../base/acting.ts';
 import type { ArmedFault } from '../faults/harm.ts';
 import type { ModelCatalogue } from '../base/model-catalogue.ts';
@@ -164,7 +165,7 @@ export function completeWrite(world: World, machine: Machine, { n }: Envelope): 
   platter.writes = platter.writes.length === synced.length ? NONE : platter.writes.slice(at + 1);
   const lying = actingOn(machine, 'lostWrite');
   for (const fault of lying) fault.affected++;
-  for (const { key, record } of synced.flatMap(({ writes }) => writes)) {
+  for (const { key, record } of at === 0 ? synced[0].writes : synced.flatMap(({ writes }) => writes)) {
     if (lying.length > 0 && !platter.unflushed.has(key))
       platter.unflushed.set(key, {
         record: platter.records.get(key) ?? null,
@@ -270,7 +271,11 @@ function contentUs(entries: readonly { readonly record: DiskRecord | null }[]): 
 }
 
 function visitContents(record: DiskRecord | null, visit: (content: Ref) => void): void {
-  if (MAY_HOLD_CONTENTS && record !== null) visitRefs(diskRecordShape as Shape, record, visit);
+  // What features keep names none, and most records are theirs.
+  if (record === null || record.feature !== null) return;
+  const found: Ref[] = [];
+  readContents(record, found);
+  for (const content of found) visit(content);
 }
 
 function countContents(platter: Platter, record: DiskRecord | null, by: 1 | -1): void {
@@ -282,7 +287,7 @@ function countContents(platter: Platter, record: DiskRecord | null, by: 1 | -1):
   });
 }
 
-const MAY_HOLD_CONTENTS = mayHoldRefs(diskRecordShape as Shape);
+const readContents = readerOf(diskRecordShape as Shape)!;
 
 /** Whether a fault waits for just this moment; it then takes the power, once. */
 export function isTrapped(world: World, machine: Machine, point: 'before-sync' | 'before-ack'): boolean {

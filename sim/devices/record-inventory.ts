@@ -7,6 +7,9 @@ const FEW = 3;
 const fewShape = list(diskEntryShape, FEW);
 const NONE: DiskEntry[] = [];
 
+const KEYS = { pod: new Map<string, string>(), 'pod-law': new Map<string, string>() };
+const MOST_KEYS = 1 << 16;
+
 /**
  * The records of a disk by key. Most of a million disks hold the same two records all their lives. So a few records are
  * an immutable list that disks share, and more are a map.
@@ -22,6 +25,15 @@ export class RecordInventory {
   get(key: string): DiskRecord | undefined {
     if (this.many !== null) return this.many.get(key);
     return this.few.find((entry) => entry.key === key)?.record;
+  }
+
+  /** The record of a pod, or its metadata. Judges ask for these all the time, and a key that is joined anew is hashed anew. */
+  under(sort: 'pod' | 'pod-law', pod: string): DiskRecord | undefined {
+    const keys = KEYS[sort];
+    let key = keys.get(pod);
+    if (keys.size >= MOST_KEYS) keys.clear();
+    if (key === undefined) keys.set(pod, (key = `${sort}/${pod}`));
+    return this.get(key);
   }
 
   has(key: string): boolean {

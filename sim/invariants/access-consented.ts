@@ -5,7 +5,7 @@ import type { ConsentFlow } from '../people/consent-flow.ts';
 import type { OwnedPod } from '../people/owned-pod.ts';
 import type { World } from '../world/world.ts';
 import { rangesOf } from './conditions.ts';
-import { refsIn } from './contents.ts';
+import { refsIn } from '../base/contents.ts';
 import { Invariant } from './invariant.ts';
 import { podHostsOf } from './pod-knowledge.ts';
 import { nameOf } from './pods-at-home.ts';

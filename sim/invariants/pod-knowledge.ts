@@ -82,11 +82,11 @@ function isWordLost(owner: number, before: Word | null, after: Word | null): boo
 }
 
 export function copyOn({ platter }: Machine, pod: string): PodCopy | null {
-  return platter.records.get(`pod/${pod}`)?.pod?.copy ?? null;
+  return platter.records.under('pod', pod)?.pod?.copy ?? null;
 }
 
 export function policiesOn({ platter }: Machine, pod: string): PodMetadata | null {
-  return platter.records.get(`pod-law/${pod}`)?.podLaw ?? null;
+  return platter.records.under('pod-law', pod)?.podLaw ?? null;
 }
 
 /** The pod hosts of a cluster that have ever run. */

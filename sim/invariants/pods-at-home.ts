@@ -2,7 +2,7 @@ import type { Envelope } from '../../core/kernel/envelope.ts';
 import { POD_COPY, POD_FOUND, POD_KEY_COPY, POD_KEY_GIVEN, POD_WRITE } from '../../core/node/kinds.ts';
 import type { OwnedPod, OwnedPolicy } from '../people/owned-pod.ts';
 import type { World } from '../world/world.ts';
-import { refsIn } from './contents.ts';
+import { refsIn } from '../base/contents.ts';
 import { Invariant, isCovered } from './invariant.ts';
 
 /** The outcome of which nobody knows, on the wire: what was asked for may still be done, until it is surely too late. */

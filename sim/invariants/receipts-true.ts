@@ -192,7 +192,7 @@ export class ReceiptsTrue extends Invariant {
     );
     if (!isCalm || pod.policies.length > 1) return false;
     return hosts.some(({ index, platter }) => {
-      const copy = platter.records.get(`pod/${pod.id}`)?.pod?.copy;
+      const copy = platter.records.under('pod', pod.id)?.pod?.copy;
       return index !== host.index && (copy?.versions.length ?? 0) > 0;
     });
   }
@@ -314,7 +314,7 @@ function isComing({ joinsUs, leavesUs }: Machine['spec']): boolean {
 }
 
 function receiptsOn({ platter }: Machine, { id }: OwnedPod): readonly Receipt[] {
-  return platter.records.get(`pod/${id}`)?.pod?.copy.receipts ?? NONE;
+  return platter.records.under('pod', id)?.pod?.copy.receipts ?? NONE;
 }
 
 function keyIn(receipt: Receipt): string {

@@ -4,7 +4,7 @@ import { KINDS } from '../../core/node/protocol.ts';
 import type { Asked } from '../checks/lineage.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
-import { refsIn } from './contents.ts';
+import { refsIn } from '../base/contents.ts';
 import { Invariant, isCovered, labelOf } from './invariant.ts';
 
 /** Whatever can name a content and crosses the network. */

@@ -4,7 +4,7 @@ import { KINDS } from '../../core/node/protocol.ts';
 import type { PodCopied } from '../../core/schema/pod-records.ts';
 import type { OwnedPod, PodRequest } from '../people/owned-pod.ts';
 import type { World } from '../world/world.ts';
-import { refsIn } from './contents.ts';
+import { refsIn } from '../base/contents.ts';
 import { Invariant } from './invariant.ts';
 import { nameOf } from './pods-at-home.ts';
 

@@ -5,7 +5,7 @@ import { Envelope } from '../../core/kernel/envelope.ts';
 import { classOfKind } from '../../core/node/inbox.ts';
 import { ASK, DIALLED, TYPES, typeOfKind, type Dialled } from '../../core/node/kinds.ts';
 import { CLASSES } from '../../core/node/message-classes.ts';
-import { refsIn } from '../invariants/contents.ts';
+import { refsIn } from '../base/contents.ts';
 import { EnvelopePool } from './envelope-pool.ts';
 import type { Machine } from './machine.ts';
 import { CUT, HELD, LOST } from './network.ts';

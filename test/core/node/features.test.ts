@@ -74,7 +74,7 @@ describe('features', () => {
           const again = [...(node.features.writes?.values() ?? [])].map(({ document }) => document);
           expect(again).not.to.include('old');
           if (refused === 1) expect(again).to.deep.equal(['new']);
-          node.features = { ...node.features, writes: null, writeAgainUs: null };
+          node.features = { ...node.features, writes: null, writesByKey: null, writeAgainUs: null };
         }
     });
 
