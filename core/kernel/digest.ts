@@ -83,7 +83,7 @@ export class Digest {
 }
 
 export function hexWord(word: number): string {
-  return (word >>> 0).toString(16).padStart(8, '0');
+  return hexWords(word, 0).slice(0, 8);
 }
 
 /** Two words as 16 hexadecimal digits, in one piece: a text joined of two keeps both, and takes three times the room. */

@@ -72,7 +72,7 @@ function mintRecord(
     exports: [...exports],
     version: { epoch: Math.floor(startWallUs / 1_000_000), version: 1 },
   };
-  return { ...terms, signatures: signWith(genesis, clusterRecordHash(pure, terms), registrar) };
+  return Object.assign(terms, { signatures: signWith(genesis, clusterRecordHash(pure, terms), registrar) });
 }
 
 export function mintPeering(
@@ -98,8 +98,8 @@ export function mintPeering(
   const hash = peeringHash(pure, terms);
   return {
     ...terms,
-    left: { ...terms.left, signatures: signWith(left, hash, registrar) },
-    right: { ...terms.right, signatures: signWith(right, hash, registrar) },
+    left: Object.assign({}, terms.left, { signatures: signWith(left, hash, registrar) }),
+    right: Object.assign({}, terms.right, { signatures: signWith(right, hash, registrar) }),
   };
 }
 

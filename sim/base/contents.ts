@@ -45,11 +45,21 @@ const READERS = KINDS.map((entry) => (entry === undefined ? null : readerOf(entr
 
 const NONE: readonly Ref[] = [];
 
+/** The world and several judges ask about the same envelope, one after the other. Bodies never change. */
+let last: { readonly kind: number; readonly body: unknown; readonly found: readonly Ref[] } = {
+  kind: -1,
+  body: null,
+  found: NONE,
+};
+
 /** The contents that the body of an envelope names, in order; the same content as often as it is named. */
 export function refsIn(kind: number, body: unknown): readonly Ref[] {
   const read = READERS[kind];
   if (read === null || read === undefined) return NONE;
-  const found: Ref[] = [];
-  read(body, found);
-  return found;
+  if (last.body !== body || last.kind !== kind) {
+    const found: Ref[] = [];
+    read(body, found);
+    last = { kind, body, found };
+  }
+  return last.found;
 }

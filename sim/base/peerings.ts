@@ -18,7 +18,9 @@ export interface SignedPeering extends ResolvedPeering {
 /** Every peering that operators of a scenario sign, in order of time: its own, and what is ordered later. */
 export function signedPeerings({ peerings, orders = [] }: ResolvedScenario): SignedPeering[] {
   const unbroken = { withdrawnUs: Infinity, withdrawnBy: '' };
-  const signed = peerings.map((one): SignedPeering => ({ ...one, version: 1, signedUs: 0, ...unbroken }));
+  const signed = peerings.map((one): SignedPeering =>
+    Object.assign({}, one, { version: 1, signedUs: 0 }, unbroken),
+  );
   for (const order of orders) {
     if (order.kind !== 'peer' && order.kind !== 'unpeer') continue;
     const [left, right] = order.between;

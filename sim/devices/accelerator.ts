@@ -30,7 +30,7 @@ export function isDerived(answer: Ref, prompt: Ref, model: string): boolean {
 export function infer(world: World, machine: Machine, n: number, body: Infer): DeviceAnswer {
   const { model, prompt, contexts, contextTokens, maxTokens } = body;
   const error = failureOf(machine, n);
-  if (error !== '') return answer({ ...NOTHING, error }, FAILURE_US);
+  if (error !== '') return answer(failed(error), FAILURE_US);
   const rates = world.scenario.models.find(({ name }) => name === model);
   assert(rates !== undefined, 'an accelerator runs models of the scenario');
   const version = world.library?.find(body.version);
@@ -38,7 +38,7 @@ export function infer(world: World, machine: Machine, n: number, body: Infer): D
     version !== undefined &&
     drawKeyed(machine.key, machine.lives, n, version.version) * 1_000_000 < version.failsPpm * 4294967296
   )
-    return answer({ ...NOTHING, error: 'the model yields nothing' }, FAILURE_US);
+    return answer(failed('the model yields nothing'), FAILURE_US);
   const secondsPpm = contextTokens / rates.readTokensPerSecond + maxTokens / rates.writeTokensPerSecond;
   const slowPpm = version?.slowPpm ?? 1_000_000;
   const neededUs = (rates.requestUs ?? 0) + secondsPpm * 1e6;
@@ -75,7 +75,9 @@ export function unloadModel(id: string): DeviceAnswer {
   return { kind: MODEL_UNLOADED, body: { id }, delayUs: UNLOAD_US };
 }
 
-const NOTHING = { answer: null, generatedTokens: 0, provider: 'simulated', computedUs: 0 };
+function failed(error: string): Inferred {
+  return { answer: null, generatedTokens: 0, provider: 'simulated', computedUs: 0, error };
+}
 
 function answer(body: Inferred, delayUs: number): DeviceAnswer {
   return { kind: INFERRED, body, delayUs };

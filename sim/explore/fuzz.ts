@@ -64,6 +64,7 @@ export function runUnder(
   }
   const { world } = simulation;
   const { verdict, reasons } = simulation.verdict();
+  const witnesses = simulation.checker.witnesses(world);
   return {
     seed,
     verdict,
@@ -73,8 +74,8 @@ export function runUnder(
     events: world.events,
     kinds: namesOf(world.faults.counts.filter(hasTouched).map(({ kind }) => kind)),
     roles: namesOf(world.adversaries.filter(hasTouched).map(({ role }) => role.as)),
-    witnesses: Object.keys(simulation.checker.witnesses(world)),
-    figures: takeFigures(world, simulation.checker),
+    witnesses: Object.keys(witnesses),
+    figures: takeFigures(world, witnesses),
     branches: simulation.checker.coverage.taken(world),
   };
 }

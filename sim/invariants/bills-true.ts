@@ -71,7 +71,9 @@ export class BillsTrue extends Invariant {
   /** The tariffs that these nodes have, each list once: they hear of new ones one after the other. */
   private viewsOf(members: readonly Machine[]): (readonly Begun[])[] {
     const views = members.map((one) => this.accounts.tariffsOf(one));
-    return [...new Map(views.map((all) => [all.map(({ fromWallUs }) => fromWallUs).join(), all])).values()];
+    const isSame = (one: readonly Begun[], other: readonly Begun[]): boolean =>
+      one.length === other.length && one.every(({ fromWallUs }, i) => fromWallUs === other[i].fromWallUs);
+    return views.filter((all, i) => views.findLastIndex((other) => isSame(all, other)) === i);
   }
 
   private judge(

@@ -2,7 +2,6 @@ import { KINDS } from '../../core/node/protocol.ts';
 import { nodeStateShape } from '../../core/node/node-state.ts';
 import type { Shape } from '../../core/kernel/shape.ts';
 import { OK } from '../../core/schema/outcomes.ts';
-import type { Checker } from '../checks/checker.ts';
 import { endedOf } from '../checks/service-levels.ts';
 import type { World } from '../world/world.ts';
 
@@ -10,13 +9,13 @@ import type { World } from '../world/world.ts';
 export type Figures = Readonly<Record<string, number>>;
 
 /** What was said, seen and kept in a run, and how long people waited: counts and milliseconds. */
-export function takeFigures(world: World, checker: Checker): Figures {
+export function takeFigures(world: World, witnesses: Readonly<Record<string, number>>): Figures {
   const figures: Record<string, number> = {};
   const add = (name: string, count: number): void => {
     if (count > 0) figures[name] = (figures[name] ?? 0) + count;
   };
   world.tally.sent.forEach((count, kind) => add(`messages ${KINDS[kind]?.name ?? kind}`, count));
-  for (const [witness, count] of Object.entries(checker.witnesses(world))) add(witness, count);
+  for (const [witness, count] of Object.entries(witnesses)) add(witness, count);
   const ended = endedOf(world.users.requests);
   const [answered, refused] = [
     ended.filter(({ code }) => code === OK),
@@ -61,12 +60,9 @@ function countEntries(shape: Shape, value: unknown, path: string, add: Add): voi
     const { size } = value as { readonly size?: number };
     if (typeof size === 'number') add(`entries of ${path}`, size);
   } else if (shape.tag === 'record')
-    shape.names.forEach((name, i) =>
-      countEntries(
-        shape.shapes[i],
-        (value as Record<string, unknown>)[name],
-        path === '' ? name : `${path}.${name}`,
-        add,
-      ),
-    );
+    shape.names.forEach((name, i) => {
+      const field = (value as Record<string, unknown>)[name];
+      if (typeof field === 'object' && field !== null)
+        countEntries(shape.shapes[i], field, path === '' ? name : `${path}.${name}`, add);
+    });
 }
