@@ -71,9 +71,10 @@ describe('nodes that begin settled', () => {
     const nodes = Array.from({ length: 100 }, () => PILOT.nodes[0]);
     const large: ResolvedScenario = { ...PILOT, start: 'cold', nodes, durationUs: 1_200_000_000 };
     const lengths = seeds.map((seed) => drawBeginning(large, seed).durationUs);
-    expect(new Set(lengths)).to.deep.equal(new Set([120_000_000, 300_000_000]));
-    expect(lengths.filter((us) => us === 300_000_000).length).to.be.within(40, 100);
-    const whole = drawBeginning({ ...PILOT, start: 'cold', durationUs: 60_000_000 }, 1);
-    expect(whole.durationUs).to.equal(60_000_000);
+    expect(new Set(lengths)).to.deep.equal(new Set([40_000_000, 120_000_000, 300_000_000]));
+    expect(lengths.filter((us) => us === 40_000_000).length).to.be.within(75, 125);
+    expect(lengths.filter((us) => us === 300_000_000).length).to.be.within(18, 50);
+    const short: ResolvedScenario = { ...PILOT, start: 'cold', durationUs: 30_000_000 };
+    expect(seeds.every((seed) => drawBeginning(short, seed).durationUs === 30_000_000)).to.equal(true);
   });
 });

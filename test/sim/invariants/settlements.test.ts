@@ -131,7 +131,7 @@ describe('promises about money between clusters', () => {
   it('debts-true sees debts that nobody has, and those that nobody sees', () => {
     const judge = (): string[] => {
       const invariant = new DebtsTrue(new Lineage());
-      for (const nowUs of [world.nowUs, world.nowUs + 30e6]) invariant.onTick({ ...world, nowUs } as World);
+      for (let s = 0; s < 32; s++) invariant.onTick({ ...world, nowUs: world.nowUs + s * 1e6 } as World);
       expect(invariant.checked).to.be.above(0);
       return invariant.breaches.map(({ what }) => what);
     };
