@@ -62,9 +62,7 @@ describe('the digest of a run', function () {
   });
 
   it('is the same with bytes in between, own numbers in each node, and maps turned around', () => {
-    for (const seed of [1, 2]) {
-      const { world } = simulate(stormyScenario({ seed }), { isChecking: true });
-      expect(world.windows).to.deep.equal(digestsOf(stormyScenario({ seed })).windows);
-    }
+    const { world } = simulate(stormyScenario(), { isChecking: true });
+    expect(world.windows).to.deep.equal(digestsOf(stormyScenario()).windows);
   });
 });

@@ -2,20 +2,17 @@ import { expect } from 'chai';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import type { Page } from 'playwright-core';
 import type { Frame, FrameHeader } from '../../sim/record/frame.ts';
 import { headerOf } from '../../sim/record/recorder.ts';
-import { loadScenario } from '../../sim/scenario/load.ts';
 import type { Summary } from '../../sim/record/summary.ts';
 import { buildPage } from '../../viz/build.ts';
 import { MemoryFrameSource } from '../../viz/data/frame-source.ts';
 import { serveView, type ServedView } from '../../viz/server.ts';
+import { briefQuickstart } from '../determinism/brief-quickstart.ts';
 import { tinyScenario } from '../sim/tiny-scenario.ts';
 import { startBrowser, type TestBrowser } from './browser.ts';
 import { recordRun } from './recorded-run.ts';
-
-const QUICKSTART = fileURLToPath(new URL('../../scenarios/quickstart.yaml', import.meta.url));
 
 describe('the page, in a browser', function () {
   this.timeout(60_000);
@@ -32,7 +29,7 @@ describe('the page, in a browser', function () {
   before(async () => {
     browser = await startBrowser();
     await buildPage(pageFolder);
-    const scenario = loadScenario(QUICKSTART);
+    const scenario = briefQuickstart();
     summary = recordRun(run, scenario);
     header = headerOf(scenario);
     served = await serveView({ source: run, port: 0, pageFolder });
@@ -206,9 +203,9 @@ describe('the page, in a browser', function () {
   });
 
   it('opens at the moment and the story that an address names', async () => {
-    const other = await openPage(`${served.url}#t=600&request=r1`);
+    const other = await openPage(`${served.url}#t=60&request=r1`);
     await other.waitForSelector(at('story-outcome'));
-    expect(await other.getAttribute(at('clock'), 'data-us')).to.equal('600000000');
+    expect(await other.getAttribute(at('clock'), 'data-us')).to.equal('60000000');
     await other.close();
   });
 

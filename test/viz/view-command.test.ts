@@ -5,12 +5,10 @@ import { mkdirSync, mkdtempSync, rmSync, utimesSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { buildPage } from '../../viz/build.ts';
 import { tinyScenario } from '../sim/tiny-scenario.ts';
 import { recordRun } from './recorded-run.ts';
 
-const MAIN = fileURLToPath(new URL('../../cli/start.ts', import.meta.url));
-const LOADER = import.meta.resolve('tsx/esm');
+const MAIN = fileURLToPath(new URL('../../cli/watershed.js', import.meta.url));
 const SECOND_US = 1_000_000;
 
 describe('watershed view', function () {
@@ -18,12 +16,11 @@ describe('watershed view', function () {
   const folder = mkdtempSync(join(tmpdir(), 'watershed-command-'));
   let running: ChildProcess | null = null;
 
-  before(() => buildPage());
   afterEach(() => running?.kill('SIGKILL'));
   after(() => rmSync(folder, { recursive: true }));
 
   function view(...args: string[]): { child: ChildProcess; said: () => string; errors: () => string } {
-    const child = spawn(process.execPath, ['--import', LOADER, MAIN, 'view', ...args], { cwd: folder });
+    const child = spawn(process.execPath, [MAIN, 'view', ...args], { cwd: folder });
     running = child;
     const texts = { out: '', err: '' };
     child.stdout.on('data', (chunk: Buffer) => (texts.out += chunk.toString()));
