@@ -61,14 +61,19 @@ export function sayTestimony(node: Node, now: Now, out: Outbox, index: Peer): vo
   if (testimony !== null) sendTestimony(node, out, index, testimony, node.config.parameters.maxHops);
 }
 
-/** With each heartbeat: what has become due since the last one is said. */
+/**
+ * With each heartbeat: what has become due since the last one is said. Nobody acknowledges it, and the index nodes may all have missed or
+ * forgotten it, so it is said again as often as they compare what they know.
+ */
 export function sayWhatIsDue(node: Node, now: Now, out: Outbox): void {
   const { vouches, audits } = node.config;
   if (vouches.length === 0 && audits.length === 0) return;
   let due = 0;
   for (const { fromWallUs } of vouches) if (fromWallUs <= now.wallUs) due++;
   for (const { fromWallUs } of audits) if (fromWallUs <= now.wallUs) due++;
-  if (due === node.presence.vouched) return;
+  const { exchangeUs, heartbeatUs } = node.config.parameters;
+  const isAgain = node.presence.beats % Math.ceil(exchangeUs / heartbeatUs) === 0;
+  if (due === node.presence.vouched && !isAgain) return;
   node.presence.vouched = due;
   for (const index of firstToHear(node, indexNodesOf(node))) sayTestimony(node, now, out, index);
 }

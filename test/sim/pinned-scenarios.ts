@@ -3,7 +3,7 @@ export const PINNED: Readonly<Record<string, { digest: string; verdict: string }
   'agents-at-work.yaml': { digest: '224f40006719cf2e', verdict: 'pass' },
   'busy-neighbour.yaml': { digest: 'ad55eb5d3d1be964', verdict: 'pass' },
   'bad-model.yaml': { digest: 'cbfb99c5e0f3ef13', verdict: 'pass' },
-  'captured-vouchers.yaml': { digest: 'fbfff589cffe0ffb', verdict: 'pass' },
+  'captured-vouchers.yaml': { digest: '0187afc6ccef01b9', verdict: 'pass' },
   // It must fail: otherwise no verdict is worth anything.
   'canary.yaml': { digest: 'dc90a005fbe6d20c', verdict: 'violated' },
   'captured-key.yaml': { digest: '08fec105a7f00801', verdict: 'pass' },
@@ -36,7 +36,7 @@ export const PINNED: Readonly<Record<string, { digest: string; verdict: string }
   'rolling-restart.yaml': { digest: '29756af3805bba78', verdict: 'pass' },
   'seat-recalled.yaml': { digest: '81e5a2ec2ce6a2ad', verdict: 'pass' },
   'slow-bridge.yaml': { digest: 'b5a6db2155dd4171', verdict: 'pass' },
-  'small-world.yaml': { digest: '11c54b1e2970a96c', verdict: 'pass' },
+  'small-world.yaml': { digest: '34ac6dbd770ceb81', verdict: 'pass' },
   'untrusted-newcomer.yaml': { digest: '5b459902fd1a4e52', verdict: 'pass' },
   'consent-revoked.yaml': { digest: 'c6dfd3e1e2bf8698', verdict: 'pass' },
   'disk-trouble.yaml': { digest: '71391b9638be2de9', verdict: 'pass' },

@@ -216,6 +216,19 @@ describe('§8.1 Earned trust', () => {
       });
     }
 
+    it('R8.1-3: a node falls, too, if no index node has heard at first that its vouch is taken back', () => {
+      const vouches = [{}, { version: 2, level: 0, fromWallUs: at(41) }];
+      const told = vouches.map((vouch) => ({ subject: 'compute-1', ...vouch }));
+      const rig = new Rig([front, steward('steward', 'north', ...told), newcomer]).start();
+      rig.advance(at(40) - WALL_START_US - rig.nowUs);
+      rig.drops = ({ kind }) => kind === kinds.TESTIMONY;
+      rig.advance(3 * SECOND_US);
+      rig.drops = () => false;
+      expect(levelAt(rig)).to.equal(2);
+      rig.advance(DEFAULT_PARAMETERS.exchangeUs);
+      expect(levelAt(rig)).to.equal(1);
+    });
+
     it('R8.1-3: a voucher that equivocates takes its vouches with it', () => {
       const rig = new Rig([front, steward('steward', 'north', { subject: 'compute-1' }), newcomer]).start();
       rig.advance(30 * SECOND_US);
