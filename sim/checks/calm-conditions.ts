@@ -2,6 +2,7 @@ import { GONE } from '../../core/membership/affiliation.ts';
 import type { Parameters } from '../../core/schema/parameters.ts';
 import type { Machine } from '../world/machine.ts';
 import { openOperations, type Operation } from './open-operations.ts';
+import { unheardTestimony } from './unmet-trust.ts';
 import { isLive, FIND_UNMET, type FindUnmet } from './unmet.ts';
 import { unsettledMonths, unsignedMonths, unspreadMoney } from './unmet-money.ts';
 import { missingExports } from './unmet-exports.ts';
@@ -33,6 +34,7 @@ export const DUTIES: readonly Duty[] = [
   { find: FIND_UNMET['live-nodes-listed'], withinUs: regroupUs },
   { find: FIND_UNMET['membership-agrees'], withinUs: regroupUs },
   { find: FIND_UNMET['directories-converge'], withinUs: (of) => regroupUs(of) + 2 * of.exchangeUs },
+  { find: unheardTestimony, withinUs: (of) => regroupUs(of) + 2 * of.exchangeUs },
   { find: FIND_UNMET['sessions-up'], withinUs: (of) => of.sessionSilentUs + 3 * of.sessionUs + SPARE_US },
   { find: missingExports, withinUs: (of) => of.sessionSilentUs + 3 * of.sessionUs + 2 * SPARE_US },
   { find: FIND_UNMET['decisions-made'], withinUs: (of) => regroupUs(of) + 6 * SPARE_US },

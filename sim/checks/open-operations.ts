@@ -177,6 +177,8 @@ function listMembership(
       add(`has news of ${names.peer(peer)} to pass on, ${times} times`, LATE_US + 10 * parameters.passUs);
     if (index.keepsakes.storing !== 0)
       add(`waits for its disk to keep evidence, STORE ${index.keepsakes.storing}`, DEVICE_US);
+    for (const peer of index.keepsakes.unsaved)
+      add(`does not store its proof against ${names.peer(peer)}`, DEVICE_US);
   }
   if (membership === null) return;
   const { probe, relays, suspicions, storing } = membership;

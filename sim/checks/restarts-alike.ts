@@ -1,12 +1,12 @@
 import { compareTexts } from '../../core/kernel/texts.ts';
 import { DISK, KEYS } from '../../core/kernel/peers.ts';
 import { copyEnvelope, Envelope, Outbox } from '../../core/kernel/envelope.ts';
-import { boot, receive } from '../../core/node/node.ts';
+import { boot, receive, wake } from '../../core/node/node.ts';
 import { createNode, READY, type Node } from '../../core/node/node-state.ts';
 import { LOAD, LOADED, SIGN, SIGNED, STORE, STORED, type Load } from '../../core/node/kinds.ts';
 import { DISK_FINE } from '../../core/schema/disk-conditions.ts';
 import { load } from '../devices/disk.ts';
-import { easeUs } from '../invariants/conditions.ts';
+import { CLOCKS_APART_US, easeUs } from '../invariants/conditions.ts';
 import { hadFullDisk, Invariant, mayForget } from '../invariants/invariant.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
@@ -48,7 +48,18 @@ export class RestartsAlike extends Invariant {
         `${machine.spec.name} would know ${what} otherwise after a restart: ${known ?? 'nothing'}, and then ${remembered ?? 'nothing'}`,
       );
     }
+    if (isShutOut(world, machine, again))
+      this.violate(world, `${machine.spec.name} is a member, and would be none after a restart`);
   }
+}
+
+/** A member checks its own admission only when it starts, and again at its first alarm, by all that has been decided. */
+function isShutOut(world: World, machine: Machine, again: Node): boolean {
+  const now = world.stepper.clockOf(machine);
+  const untilWallUs = machine.node.membership?.table.untilWallUsAt(0) ?? 0;
+  if (again.membership !== null || now.wallUs >= untilWallUs) return false;
+  wake(again, now, new Outbox());
+  return again.membership === null && !world.settlements.wasRemoved(machine, world.nowUs + CLOCKS_APART_US);
 }
 
 function isAtRest(world: World, machine: Machine): boolean {

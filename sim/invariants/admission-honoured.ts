@@ -18,7 +18,7 @@ import {
 import { WALL_EPOCH_US } from '../base/clocks.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
-import { ownPeerOf } from './conditions.ts';
+import { GONE, ownPeerOf } from './conditions.ts';
 import { hadFullDisk, Invariant } from './invariant.ts';
 
 /** What members say to one another. */
@@ -132,7 +132,11 @@ export class AdmissionHonoured extends Invariant {
   private judgeTurnedAway(world: World, machine: Machine, to: number): void {
     const other = world.machines[to];
     const isOfCluster = other !== undefined && other.cluster === machine.cluster && other !== machine;
-    if (!isOfCluster || machine.adversary !== null || machine.node.membership === null) return;
+    if (!isOfCluster || machine.adversary !== null) return;
+    // That is final, and another node of the cluster would have done it.
+    if (machine.node.affiliation?.leaving?.stage === GONE)
+      this.violate(world, `${machine.spec.name} has left, and says that ${other.spec.name} is not admitted`);
+    if (machine.node.membership === null) return;
     if (other.node.membership === null || !world.operators.isMember(other)) return;
     this.checked++;
     const isKnown = machine.node.membership.table.find(ownPeerOf(world, machine, to)) >= 0;

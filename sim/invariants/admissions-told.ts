@@ -1,11 +1,22 @@
 import type { Peer } from '../../core/kernel/peers.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
-import { APPROVE, JOIN, LEAVE, NOTE_EXPIRED, PENDING, REFUSED, type Noted } from '../../core/node/kinds.ts';
+import {
+  APPROVE,
+  JOIN,
+  JOINED,
+  LEAVE,
+  NOTE_EXPIRED,
+  PENDING,
+  REFUSED,
+  type Noted,
+} from '../../core/node/kinds.ts';
 import type { Approve, Join, Pending } from '../../core/membership/affiliation-bodies.ts';
-import { WALL_EPOCH_US } from '../base/clocks.ts';
+import { MAX_DRIFT_PPM, WALL_EPOCH_US } from '../base/clocks.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
+import { holdsAt, isHonest } from './conditions.ts';
 import { Invariant } from './invariant.ts';
+import { Owed } from './owed.ts';
 
 /** By then news of a renewal have gone round, where nothing is harmed; and what was harmed is over. */
 const NEWS_US = 15_000_000;
@@ -20,16 +31,18 @@ interface Ticket {
   readonly untilUs: number;
   /** Who were its operators: others have to sign another. */
   readonly term: string;
+  /** Who has signed it, where the operators are always the same. */
+  readonly signers: Set<number>;
 }
 
 /** R5.1-2. */
 export class AdmissionsTold extends Invariant {
   readonly name = 'admissions-told';
   readonly promise =
-    'a sponsor knows its tickets for as long as operators have to sign them, who hear of each that a newcomer waits with, and members hear of renewals in time';
+    'a sponsor knows its tickets for as long as operators have to sign them, who hear of each that a newcomer waits with, lets in whom they have signed for, and members hear of renewals in time';
   readonly watches = {
     handled: [JOIN, APPROVE, LEAVE],
-    sent: [PENDING, REFUSED],
+    sent: [PENDING, JOINED, REFUSED],
     notes: [NOTE_EXPIRED],
     ticks: true,
   } as const;
@@ -43,11 +56,17 @@ export class AdmissionsTold extends Invariant {
   private readonly harmedUs: number[] = [];
   private readonly linkHarmUs: number[] = [];
 
+  private readonly owed = new Owed();
+  /** The event in which a member gets an application that it has no reason to refuse. */
+  private welcomeEvent = -1;
+
   override onHandled(world: World, { kind, from, to, body }: Envelope): void {
     if (kind === APPROVE) {
       this.approved = { event: world.events, by: from, ticket: (body as Approve).ticket };
+      this.countSignature(world, from, to, (body as Approve).ticket);
       return;
     }
+    if (kind === JOIN) this.hearApplication(world, from, to, body as Join);
     // Who applies anew, and otherwise, is given another ticket; who is told to leave keeps none, even if it is told to stay at once.
     const isAnew =
       kind === JOIN && (body as Join).application !== null && (body as Join).certificate !== null;
@@ -55,18 +74,66 @@ export class AdmissionsTold extends Invariant {
       if (sponsor === to && (kind === LEAVE || (isAnew && subject === from))) this.tickets.delete(ticket);
   }
 
-  override onSent(world: World, { kind, from, to, body }: Envelope): void {
+  private countSignature(world: World, operator: Peer, sponsor: Peer, name: string): void {
+    const ticket = this.tickets.get(name);
+    const machine = world.machines[sponsor];
+    if (ticket?.sponsor !== sponsor || !isOpen(world, ticket)) return;
+    if (world.scenario.clusters[machine.cluster].governance !== undefined) return;
+    ticket.signers.add(operator);
+    if (isSigned(world, ticket))
+      this.owed.add(world, machine, JOINED, ticket.subject, 'has all signatures for, and does not let in');
+  }
+
+  /** A member turns nobody away who has no fault, and one that leaves takes nobody on: it would not be there for the signatures. */
+  private hearApplication(world: World, from: Peer, to: Peer, { application, certificate }: Join): void {
+    const [applicant, machine] = [world.machines[from], world.machines[to]];
+    if (application === null || applicant?.adversary !== null || !isHonest(machine)) return;
+    const { membership, affiliation, config } = machine.node;
+    const own = membership?.table.certificateAt(0) ?? null;
+    const isFull = (affiliation?.candidacies.length ?? 0) >= config.parameters.maxTickets;
+    const isSound =
+      applicant.cluster === machine.cluster && (certificate === null || holdsAt(world, machine, certificate));
+    if ((affiliation?.leaving ?? null) !== null)
+      this.owed.add(world, machine, REFUSED, from, 'leaves, and is to let in');
+    else if (own !== null && holdsAt(world, machine, own) && isSound && !isFull)
+      this.welcomeEvent = world.events;
+  }
+
+  override onSent(world: World, envelope: Envelope): void {
+    const { kind, from, to, body } = envelope;
     const machine = world.machines[from];
-    if (machine === undefined) return;
+    this.owed.onSent(world, envelope);
+    if (machine === undefined || kind === JOINED) return;
+    if (kind === REFUSED && this.welcomeEvent === world.events)
+      this.violate(
+        world,
+        `${machine.spec.name} turns ${world.identities.names[to]} away, whose application is sound`,
+      );
     if (kind === PENDING && (body as Pending).terms.subject === from)
       this.shown.set(from, (body as Pending).ticket);
     if (machine.adversary !== null) return;
     if (kind === PENDING) {
       const { ticket, sponsor, terms } = body as Pending;
+      const known = this.tickets.get(ticket);
+      if (known?.sponsor === from && isOpen(world, known) && isSigned(world, known))
+        this.violate(world, `${machine.spec.name} waits for signatures that it has been given`);
       if (sponsor !== from || to !== terms.subject || this.tickets.has(ticket)) return;
-      const untilUs = world.nowUs + machine.node.config.parameters.ticketUs;
+      const { ticketUs, admissionUs } = machine.node.config.parameters;
+      const untilUs = world.nowUs + ticketUs - 2 - (ticketUs * MAX_DRIFT_PPM) / 1_000_000;
+      if (terms.untilWallUs !== world.stepper.clockOf(machine).wallUs + admissionUs)
+        this.violate(
+          world,
+          `${machine.spec.name} has an admission signed for another time than its cluster grants`,
+        );
       const term = this.termOf(world, machine);
-      this.tickets.set(ticket, { sponsor, life: machine.lives, subject: to, untilUs, term });
+      this.tickets.set(ticket, {
+        sponsor,
+        life: machine.lives,
+        subject: to,
+        untilUs,
+        term,
+        signers: new Set(),
+      });
       return;
     }
     const { approved } = this;
@@ -88,6 +155,8 @@ export class AdmissionsTold extends Invariant {
   }
 
   override onTick(world: World): void {
+    const unsaid = this.owed.takeUnsaid(world);
+    if (unsaid !== null) this.violate(world, unsaid);
     for (const { node, peer, spec, adversary } of world.machines) {
       const ticket = node.affiliation?.joining?.pending?.ticket;
       if (ticket === undefined || adversary !== null) continue;
@@ -155,4 +224,13 @@ function isKnownToMost(
     return row >= 0 && table.untilWallUsAt(row) >= untilWallUs;
   });
   return 2 * knowing.length > others.length;
+}
+
+/** Whether its sponsor is to know a ticket still. */
+function isOpen({ machines, nowUs }: World, { sponsor, life, untilUs }: Ticket): boolean {
+  return machines[sponsor].lives === life && isHonest(machines[sponsor]) && nowUs < untilUs;
+}
+
+function isSigned({ machines, scenario }: World, { sponsor, signers }: Ticket): boolean {
+  return signers.size >= (scenario.clusters[machines[sponsor].cluster].operators?.threshold ?? 1);
 }

@@ -35,22 +35,28 @@ import { MemoryReserved } from './memory-reserved.ts';
 import { ModelsWhole } from './models-whole.ts';
 import { ModelsRemembered } from './models-remembered.ts';
 import { RequestsRelayed } from './requests-relayed.ts';
+import { SilencesTimed } from './silences-timed.ts';
 import { RevokedNotServed } from './revoked-not-served.ts';
 import { ManifestsAuthentic } from './manifests-authentic.ts';
 import { IncarnationOwn } from './incarnation-own.ts';
 import { ProbesKept } from './probes-kept.ts';
 import { SuspicionsTimed } from './suspicions-timed.ts';
 import { LostSought } from './lost-sought.ts';
+import { NewsTaken } from './news-taken.ts';
 import { CountsTrue } from './counts-true.ts';
 import { AlarmsKept } from './alarms-kept.ts';
 import { DiscoveryTrue } from './discovery-true.ts';
 import { ChoicesBetter } from './choices-better.ts';
 import { RefusalsTrue } from './refusals-true.ts';
 import { BordersTold } from './borders-told.ts';
+import { CrossingsTried } from './crossings-tried.ts';
 import { LevelsEarned } from './levels-earned.ts';
+import { LevelsDue } from './levels-due.ts';
 import { BreakersTrue } from './breakers-true.ts';
 import { DirectoriesJoined } from './directories-joined.ts';
+import { DirectoriesCompared } from './directories-compared.ts';
 import { LeavingDone } from './leaving-done.ts';
+import { OrdersFollowed } from './orders-followed.ts';
 import type { Invariant } from './invariant.ts';
 import { MessagesConserved } from './messages-conserved.ts';
 import { NoFalseDeath } from './no-false-death.ts';
@@ -107,10 +113,12 @@ export function createInvariants(lineage: Lineage, isChecking: boolean): Invaria
     new OneOutcome(lineage),
     new RefusedForCause(lineage),
     new RequestsRelayed(lineage),
+    new SilencesTimed(lineage),
     new RefusalsTrue(lineage),
     new TrustHonoured(lineage),
     new TrustEarned(lineage),
     new LevelsEarned(lineage),
+    new LevelsDue(lineage),
     new RegionsHonoured(lineage),
     new AnswersDerived(lineage),
     new AgentsConsented(lineage),
@@ -134,15 +142,18 @@ export function createInvariants(lineage: Lineage, isChecking: boolean): Invaria
     new OneCrossing(lineage),
     new RecordsAuthentic(lineage),
     new BordersTold(lineage),
+    new CrossingsTried(lineage),
     new ManifestsAuthentic(lineage),
     new QuarantineHolds(lineage),
     new DiscoveryTrue(lineage),
     new DirectoriesJoined(lineage),
+    new DirectoriesCompared(lineage),
     new IncarnationOwn(lineage),
     new NoFalseDeath(lineage),
     new ProbesKept(lineage),
     new SuspicionsTimed(lineage),
     new LostSought(lineage),
+    new NewsTaken(lineage),
     new RecalledTrue(lineage),
     new RoundTripsTrue(lineage),
     new RatesKept(lineage),
@@ -150,6 +161,7 @@ export function createInvariants(lineage: Lineage, isChecking: boolean): Invaria
     new AdmissionsTold(lineage),
     new ServicesTimed(lineage),
     new LeavingDone(lineage),
+    new OrdersFollowed(lineage),
     new PeeringsKept(lineage),
     new PodsAtHome(lineage),
     new PodsInReach(lineage),

@@ -135,8 +135,10 @@ export class BordersTold extends Invariant {
     const { clusterHops } = machine.node.config.parameters;
     if (hops > clusterHops)
       this.violate(world, `${told} over ${hops} bridges, at most ${clusterHops} are allowed`);
-    // Of its own cluster a bridge speaks itself; a namesake it has heard of.
-    else if (heard === undefined) {
+    else if (isOwn && record.genesis.operators[0] === world.operators.operatorOf(machine)) {
+      // Others would forget a cluster that is there.
+      if (ageUs > 0 || hops > 1) this.violate(world, `${told}, its own, as if it had heard that of others`);
+    } else if (heard === undefined) {
       if (!isOwn) this.violate(world, `${told}, of which it has not heard`);
     } else if (heard.isDoubtful) return;
     else if (!isOwn && hops <= heard.hops)

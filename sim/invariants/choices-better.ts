@@ -12,6 +12,8 @@ import { isEligible, isGone } from './refused-for-cause.ts';
 /** What was reported of a queue counts for half after so long; a node that has not served yet is taken to need so long. */
 const HALF_LIFE_US = 2_000_000;
 const UNKNOWN_SERVICE_US = 1_000_000;
+/** The stage in which a gateway asks itself, by what it knows of itself now. */
+const LOCAL = 0;
 /** So many standard deviations beyond what chance explains is no chance: once in a thousand million runs. */
 const BEYOND_CHANCE = 6;
 
@@ -29,7 +31,7 @@ interface Chance {
 export class ChoicesBetter extends Invariant {
   readonly name = 'choices-better';
   readonly promise =
-    'of two nodes drawn by chance a request goes to the one where it can be expected to wait less';
+    'of two nodes drawn by chance a request goes to the one where it can be expected to wait less, and to none where that is too long before others were asked';
   readonly watches = { sent: [RUN] } as const;
   private worse = 0;
   private variance = 0;
@@ -45,6 +47,7 @@ export class ChoicesBetter extends Invariant {
       const search = searcher?.searches.get(origin, originBoot, n);
       if (search === undefined || search.asked !== to || search.candidates === null) continue;
       const isFirst = search.tried.length === 1;
+      this.judgeWait(world, machine, search, searcher === gateway?.searcher);
       // Whoever is protected may take the place of others that wait (R2-5).
       const mayDisplace = (search.priority ?? NO_ACCOUNT) < NO_ACCOUNT;
       const waits = waitsIn(
@@ -58,6 +61,22 @@ export class ChoicesBetter extends Invariant {
       if (waits?.has(to) === true && waits.size > 1) this.count(world, rankOf(waits, to));
       return;
     }
+  }
+
+  /** R5.3-1: by what the chosen one has reported; what was sent to it since only makes that longer. */
+  private judgeWait(world: World, { node, spec }: Machine, search: Search, isAtHome: boolean): void {
+    const { candidates, asked, hasLeft, want, waitUs, stage } = search;
+    const load = candidates!.find(({ peer }) => peer === asked)?.load;
+    if (load === undefined || stage === LOCAL || (isAtHome ? hasLeft || want.pods.length > 0 : waitUs === 0))
+      return;
+    const slots = Math.max(1, load.slots);
+    const leastUs =
+      ((load.running + load.queued - slots + 1) * (load.serviceUs || UNKNOWN_SERVICE_US)) / slots;
+    if (leastUs > (isAtHome ? node.config.parameters.leaveAfterUs : waitUs))
+      this.violate(
+        world,
+        `${spec.name} has a request wait for ${Math.ceil(leastUs)} µs, ${isAtHome ? 'and asks no other cluster' : 'which is served sooner at home'}`,
+      );
   }
 
   private count(world: World, { rank, expected, variance }: Chance): void {

@@ -1,7 +1,12 @@
 import type { Directory } from '../../core/directory/directory.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
+import type { FindMembers, GossipUpdates, Members } from '../../core/membership/member-messages.ts';
+import type { Member } from '../../core/membership/member.ts';
+import { FIND_MEMBERS, MEMBERS } from '../../core/node/kinds.ts';
+import type { Certificate } from '../../core/schema/admission-documents.ts';
 import type { ManifestVersion } from '../../core/schema/manifest.ts';
 import type { ParameterName, Parameters } from '../../core/schema/parameters.ts';
+import { WALL_EPOCH_US } from '../base/clocks.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 import type { Searcher } from '../../core/requests/search-state.ts';
 import type { Machine } from '../world/machine.ts';
@@ -13,6 +18,8 @@ export const ALIVE = 0;
 export const SUSPECT = 1;
 export const DEAD = 2;
 export const LEFT = 3;
+/** The last stage of leaving. */
+export const GONE = 2;
 
 export const SECOND_US = 1_000_000;
 /** A node that nothing happens to may be so late. */
@@ -105,10 +112,14 @@ export function versionListed(directory: Directory, peer: Peer): ManifestVersion
 
 /** Whether a node takes another for a member of its cluster, and so hears what only members say. */
 export function listensTo(world: World, machine: Machine, peer: Peer): boolean {
-  const { membership, config } = machine.node;
-  if (membership === null) return config.detector === 'heartbeat';
-  const row = membership.table.find(ownPeerOf(world, machine, peer));
-  return row >= 0 && membership.table.stateAt(row) !== LEFT;
+  const { membership, config, phase } = machine.node;
+  if (membership === null) return config.detector === 'heartbeat' && phase === READY;
+  const { table } = membership;
+  const row = table.find(ownPeerOf(world, machine, peer));
+  if (row < 0 || table.stateAt(row) === LEFT) return false;
+  // Whose admission has run out is taken out of the table before the node does anything else.
+  if (WALL_EPOCH_US + world.nowUs + machine.wallOffsetUs + SECOND_US < table.nextExpiryWallUs) return true;
+  return world.stepper.clockOf(machine).wallUs < Math.min(table.untilWallUsAt(0), table.untilWallUsAt(row));
 }
 
 /** Whether a node takes another to be there. */
@@ -121,4 +132,23 @@ export function isAlive(world: World, machine: Machine, peer: Peer): boolean {
 /** Whether what a node holds says anything: it runs, and nobody has put words into its mouth. */
 export function isHonest({ isUp, node, adversary }: Machine): boolean {
   return isUp && node.phase === READY && adversary === null;
+}
+
+/** What a probe, its answer, gossip or a table says of members. */
+export function updatesOf(kind: number, body: unknown): readonly Member[] {
+  if (kind === MEMBERS) return (body as Members).rows;
+  return kind === FIND_MEMBERS ? [(body as FindMembers).own] : (body as GossipUpdates).items;
+}
+
+/**
+ * Whether an admission that operators have signed surely holds for a node, and has for so long. Where they decide together it may not have
+ * heard of those who have signed a later one, or have heard that somebody is removed.
+ */
+export function holdsAt(world: World, machine: Machine, certificate: Certificate, forUs = 0): boolean {
+  const { fromWallUs, untilWallUs, subject } = certificate;
+  const { wallUs } = world.stepper.clockOf(machine);
+  if (wallUs - forUs < fromWallUs || wallUs >= untilWallUs) return false;
+  if (world.scenario.clusters[machine.cluster].governance === undefined) return true;
+  if (fromWallUs > 0 || machine.wire !== null) return false;
+  return !world.settlements.wasRemoved(world.machines[subject], world.nowUs + CLOCKS_APART_US);
 }

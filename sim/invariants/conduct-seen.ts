@@ -8,6 +8,7 @@ const STEADY_US = 3_000_000;
 /** How an index node holds somebody to have done, and since when it has listed it without a break, or has not. */
 interface Seen {
   readonly observedUs: number;
+  readonly awayUs: number;
   readonly isListed: boolean;
   readonly sinceUs: number;
   readonly awaySinceUs: number;
@@ -38,9 +39,14 @@ export class ConductSeen {
       const mostUs = 2 * Math.max(risePeerUs, riseCommunityUs);
       const isHalved =
         before !== undefined && (before.observedUs + passedUs >= mostUs || observedUs < before.observedUs);
-      const isSteady = before?.isListed === isListed && !isHalved;
+      // One that was frozen has counted all that time at one sweep, by what it listed then.
+      const isSteady = before?.isListed === isListed && !isHalved && passedUs < STEADY_US / 2;
       const { sinceUs, awaySinceUs } = isSteady ? before : { sinceUs: observedUs, awaySinceUs: awayUs };
-      now.set(subject, { observedUs, isListed, sinceUs, awaySinceUs });
+      now.set(subject, { observedUs, awayUs, isListed, sinceUs, awaySinceUs });
+      const isHalvedOnce =
+        isHalved && observedUs < before.observedUs && before.observedUs < mostUs && passedUs < mostUs / 2;
+      if (isHalvedOnce && Math.abs(awayUs - before.awayUs / 2) > passedUs)
+        fault = [subject, 'forgets more of the time in which it was there than of the rest, or less'];
       if (before === undefined || isHalved) continue;
       const [steadyUs, steadyAwayUs] = [observedUs - sinceUs, awayUs - awaySinceUs];
       if (observedUs - before.observedUs !== passedUs)

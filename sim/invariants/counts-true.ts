@@ -13,6 +13,8 @@ import { Invariant } from './invariant.ts';
 const ROUND = 4;
 /** Sums of names start anew from there. */
 const SUMS_BELOW = 2 ** 52;
+/** The bit of index nodes among the types of a member, on the wire. */
+const INDEX = 1 << 3;
 /** Requests that may end in one step. */
 const MOST_ENDED = 5;
 /** Of requests that are paid for, on the wire; and of all where nobody pays. */
@@ -209,6 +211,11 @@ export class CountsTrue extends Invariant {
     const misplaced = [...counts].find(([model, count]) => directory.offeringOf(model).size !== count);
     if (misplaced !== undefined || directory.modelsOffered().length !== counts.size)
       this.violate(world, `${spec.name} has listed others under a model than those who offer it`);
+    const bridges = slots.filter(
+      (slot) => directory.at(slot).manifest.types.includes('bridge') && !directory.isQuarantinedAt(slot),
+    );
+    if (bridges.length !== directory.bridgeSlots().size)
+      this.violate(world, `${spec.name} has listed others as bridges than those who are`);
     const { silentAfterUs, sweepUs } = node.config.parameters;
     const { monoUs } = world.stepper.clockOf(machine);
     const silent = slots.find((slot) => monoUs > directory.heardAt(slot) + silentAfterUs + sweepUs + LATE_US);
@@ -233,11 +240,18 @@ export class CountsTrue extends Invariant {
     const { table, departed, suspicions, indexNodes } = node.membership!;
     const counts = [0, 0, 0, 0];
     let indexes = 0;
+    let firstEndWallUs = Infinity;
     for (let row = 0; row < table.count; row++) {
       counts[table.stateAt(row)]++;
+      firstEndWallUs = Math.min(firstEndWallUs, table.certificateAt(row)?.untilWallUs ?? -1);
       // A node that leaves is an index node until it has gone.
-      if ((row === 0 || table.isLiveAt(row)) && indexNodes.includes(table.peerAt(row))) indexes++;
+      if ((row > 0 && !table.isLiveAt(row)) || (table.typesAt(row) & INDEX) === 0) continue;
+      indexes++;
+      if (!indexNodes.includes(table.peerAt(row)))
+        this.violate(world, `${spec.name} knows an index node that is there, and does not count on it`);
     }
+    if (firstEndWallUs !== table.nextExpiryWallUs)
+      this.violate(world, `${spec.name} does not know when the first admission of a member runs out`);
     const [alive, suspect, dead, left] = counts;
     const isLeft = table.stateAt(0) === LEFT;
     for (let row = 0; row < table.count; row++) {

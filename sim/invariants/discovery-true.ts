@@ -5,6 +5,8 @@ import {
   FIND,
   FOUND,
   MANIFEST,
+  NOTE_DEAD,
+  NOTE_LEFT,
   NOTE_READY,
   NOTE_REMOVED,
   OFFERED,
@@ -50,11 +52,11 @@ interface Hearing {
 export class DiscoveryTrue extends Invariant {
   readonly name = 'discovery-true';
   readonly promise =
-    'an index node tells of each node what that has last told it, leaves out nobody who could serve, and strikes off nobody who is there';
+    'an index node tells of each node what that has last told it, leaves out nobody who could serve, and strikes off who is gone and nobody else';
   readonly watches = {
     handled: [BEAT, MANIFEST, FIND],
     sent: [FOUND, OFFERED],
-    notes: [NOTE_REMOVED, NOTE_READY],
+    notes: [NOTE_REMOVED, NOTE_READY, NOTE_DEAD, NOTE_LEFT],
   } as const;
   /** By index node, then by node; one that starts, or joins its cluster again, has heard of nobody. */
   private readonly heard: (Hearing | undefined)[] = [];
@@ -95,8 +97,26 @@ export class DiscoveryTrue extends Invariant {
       this.readyUs[from] = world.nowUs;
       return;
     }
+    if (note !== NOTE_REMOVED) {
+      this.judgeGone(world, world.machines[from], chosen);
+      return;
+    }
     this.judgeRemoval(world, world.machines[from], chosen);
     this.heard[from]?.of.delete(chosen);
+  }
+
+  /** Whom it has just found to be gone it offers no more. */
+  private judgeGone(world: World, machine: Machine, peer: number): void {
+    const { index, membership } = machine.node;
+    const own = ownPeerOf(world, machine, peer);
+    if (index === null || membership === null || !index.directory.has(own)) return;
+    // In the same step it may have heard that it is back.
+    const row = membership.table.find(own);
+    if (row < 0 || !membership.table.isLiveAt(row))
+      this.violate(
+        world,
+        `${machine.spec.name} knows that ${world.machines[peer].spec.name} is gone, and lists it`,
+      );
   }
 
   /** Whom it takes to be a member and has heard lately, it lists. */
@@ -137,6 +157,12 @@ export class DiscoveryTrue extends Invariant {
   private judgeOffers(world: World, machine: Machine, { models }: Offered): void {
     if (models.length === MOST_MODELS) return;
     const { directory } = machine.node.index!;
+    const slots = directory.slots();
+    const has = (slot: number, model: string): boolean =>
+      !directory.isQuarantinedAt(slot) && directory.loadAt(slot)?.installedModels.includes(model) === true;
+    const idle = models.find((model) => !slots.some((slot) => has(slot, model)));
+    if (idle !== undefined)
+      this.violate(world, `${machine.spec.name} says that ${idle} is offered, and lists nobody who has it`);
     for (const [peer, { load }] of this.heardBy(machine).of) {
       const { spec } = world.machines[peer];
       const missing = load.installedModels.find((model) => !models.includes(model));
@@ -229,7 +255,7 @@ function faultOf(
   const slackUs = 2 + (sinceBeatUs * MAX_DRIFT_PPM) / 1_000_000;
   if (told.load !== load && JSON.stringify(told.load) !== JSON.stringify(load))
     return 'with another load than it has told';
-  if (told.ageUs < world.nowUs - atUs - slackUs)
+  if (told.ageUs < world.nowUs - atUs - slackUs || told.ageUs > sinceBeatUs + slackUs)
     return `as heard ${told.ageUs} µs ago, and it was ${sinceBeatUs} µs`;
   if (told.isOffered !== load.installedModels.includes(model)) return 'as if it had other models';
   if (adversary !== null) return null;

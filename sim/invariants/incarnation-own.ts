@@ -1,10 +1,9 @@
-import type { FindMembers, Members, GossipUpdates } from '../../core/membership/member-messages.ts';
-import type { Member } from '../../core/membership/member.ts';
+import type { GossipUpdates } from '../../core/membership/member-messages.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import { ACK, FIND_MEMBERS, GOSSIP, MEMBERS, PING } from '../../core/node/kinds.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
-import { ALIVE } from './conditions.ts';
+import { ALIVE, updatesOf } from './conditions.ts';
 import { Invariant, mayForget } from './invariant.ts';
 
 /** R5.2-2. */
@@ -78,9 +77,4 @@ export class IncarnationOwn extends Invariant {
         `${spec.name} has started, and tells incarnation ${incarnation} of itself after ${beforeIt}`,
       );
   }
-}
-
-function updatesOf(kind: number, body: unknown): readonly Member[] {
-  if (kind === MEMBERS) return (body as Members).rows;
-  return kind === FIND_MEMBERS ? [(body as FindMembers).own] : (body as GossipUpdates).items;
 }

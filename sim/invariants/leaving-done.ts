@@ -1,10 +1,11 @@
 import type { Envelope } from '../../core/kernel/envelope.ts';
-import { LEAVE } from '../../core/node/kinds.ts';
+import type { Membership } from '../../core/membership/membership-state.ts';
+import { ACK, ASK, CROSS, GOSSIP, LEAVE, LEFT, WORKING } from '../../core/node/kinds.ts';
 import type { Node } from '../../core/node/node-state.ts';
 import { MAX_DRIFT_PPM } from '../base/clocks.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
-import { searchersOf } from './conditions.ts';
+import { LEFT as HAS_LEFT, searchersOf, updatesOf } from './conditions.ts';
 import { Invariant } from './invariant.ts';
 
 /** What comes first of leaving, as the core numbers it: it finishes what it has begun, and nobody else knows yet. */
@@ -14,17 +15,63 @@ const DRAINING = 0;
 export class LeavingDone extends Invariant {
   readonly name = 'leaving-done';
   readonly promise =
-    'a node that is told to leave goes when it has answered all that it had taken on and has handed its pods over, or when the time for that is up';
-  readonly watches = { handled: [LEAVE], ticks: true } as const;
+    'a node that is told to leave takes nothing new on, says that it leaves, and goes when it has answered all that it had taken on and has handed its pods over, or when the time for that is up';
+  readonly watches = {
+    handled: [LEAVE, ASK, CROSS],
+    sent: [GOSSIP, ACK, WORKING, LEFT],
+    ticks: true,
+  } as const;
   /** By node that is on its way out: since when, and in which life. */
   private readonly leaving = new Map<number, { readonly life: number; readonly atUs: number }>();
 
-  override onHandled(world: World, { to }: Envelope): void {
-    const { index, lives: life, node } = world.machines[to];
+  /** By member that has yet to say that it leaves: since when, and what it knows of the others. */
+  private readonly unsaid = new Map<
+    number,
+    { readonly life: number; readonly atUs: number; readonly membership: Membership }
+  >();
+  /** The event in which a node that leaves is brought a request that it does not hold. */
+  private newEvent = -1;
+
+  override onHandled(world: World, { kind, to, origin, originBoot, n }: Envelope): void {
+    const { index, lives: life, node, wire } = world.machines[to];
+    if (kind !== LEAVE) {
+      if ((node.affiliation?.leaving ?? null) === null || wire !== null) return;
+      if (!searchersOf(node).some(({ searches }) => searches.holds(origin, originBoot, n)))
+        this.newEvent = world.events;
+      return;
+    }
+    if (node.membership?.isLeaving === false)
+      this.unsaid.set(index, { life, atUs: world.nowUs, membership: node.membership });
     // Whoever has been recalled by then has nothing left to finish.
     const isMember = node.membership !== null || node.config.detector === 'heartbeat';
     if (isMember && (node.affiliation?.leaving ?? null) === null)
       this.leaving.set(index, { life, atUs: world.nowUs });
+  }
+
+  override onSent(world: World, { kind, from, body }: Envelope): void {
+    const machine = world.machines[from];
+    if (kind === WORKING) {
+      if (this.newEvent === world.events && machine.adversary === null)
+        this.violate(world, `${machine.spec.name} is leaving, and takes a new request on`);
+      return;
+    }
+    const unsaid = this.unsaid.size === 0 ? undefined : this.unsaid.get(from);
+    if (unsaid === undefined) return;
+    if (kind !== LEFT) {
+      if (updatesOf(kind, body).some(({ peer, state }) => peer === from && state === HAS_LEFT))
+        this.unsaid.delete(from);
+      return;
+    }
+    this.unsaid.delete(from);
+    this.checked++;
+    // Others would suspect it, and wait for it meanwhile. One whose own admission has run out has nobody to tell.
+    const { table } = unsaid.membership;
+    const isAdmitted = world.stepper.clockOf(machine).wallUs < table.untilWallUsAt(0);
+    // One that was frozen may find that the time to say it is up.
+    const hasTime = world.nowUs - unsaid.atUs < machine.node.config.parameters.leaveUs / 2;
+    const isSame = unsaid.life === machine.lives && !world.settlements.wasRemoved(machine, world.nowUs);
+    if (isAdmitted && hasTime && machine.adversary === null && isSame && table.liveCount > 1)
+      this.violate(world, `${machine.spec.name} is gone, and has told no member that it leaves`);
   }
 
   override onTick(world: World): void {

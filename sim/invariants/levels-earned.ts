@@ -2,6 +2,8 @@ import type { Envelope } from '../../core/kernel/envelope.ts';
 import {
   FOUND,
   LEVEL,
+  NOTE_DEAD,
+  NOTE_LEFT,
   NOTE_LEVEL,
   NOTE_REMOVED,
   TESTIMONY,
@@ -46,7 +48,7 @@ export class LevelsEarned extends Invariant {
   readonly watches = {
     handled: [TESTIMONY],
     sent: [TESTIMONY, FOUND, LEVEL],
-    notes: [NOTE_LEVEL, NOTE_REMOVED],
+    notes: [NOTE_LEVEL, NOTE_REMOVED, NOTE_DEAD, NOTE_LEFT],
     ticks: true,
   } as const;
   /** By index node, life and subject: the level that was noted last. */
@@ -59,12 +61,16 @@ export class LevelsEarned extends Invariant {
   /** Signatures under what vouchers have said themselves, and when somebody was first vouched for. */
   private readonly signed = new Set<string>();
   private readonly firstUs = new Map<number, number>();
+  /** By voucher: when it last knew no index node to tell. */
+  private readonly unheardUs: number[] = [];
 
   override onHandled(world: World, { from, to, body }: Envelope): void {
     const machine = world.machines[to];
     const { speaker, vouches } = (body as TestimonyHeard).testimony;
     if (machine === undefined || machine.node.index === null) return;
     if (from !== speaker && !world.machines[from].spec.types.includes('index')) return;
+    // What a node owes to vouches gives it no say, for others or against itself.
+    if (world.machines[speaker].spec.attestedTrust < COMMUNITY) return;
     const heard = machine.node.index.book?.speakers;
     const isRoom = heard === undefined || heard.size < machine.node.config.parameters.maxSpeakers;
     const isTaken = isRoom || heard.has(ownPeerOf(world, machine, speaker));
@@ -87,8 +93,13 @@ export class LevelsEarned extends Invariant {
   }
 
   override onNoted(world: World, { from, body }: Envelope): void {
-    this.settle(world);
     const { note, chosen, code } = body as Noted;
+    // It may be without index nodes for less than a tick.
+    if (note === NOTE_DEAD || note === NOTE_LEFT) {
+      this.noteUnheard(world, world.machines[from]);
+      return;
+    }
+    this.settle(world);
     const key = `${from} ${world.machines[from].lives} ${chosen}`;
     const before = this.levels.get(key);
     if (note === NOTE_REMOVED) this.levels.delete(key);
@@ -104,9 +115,16 @@ export class LevelsEarned extends Invariant {
     for (const machine of world.machines)
       if (isHonest(machine) && (machine.node.index?.book ?? null) !== null) this.judgeConduct(world, machine);
     if (world.scenario.vouches === undefined) return;
-    for (const machine of world.machines)
-      if (machine.node.config.vouches.length > 0 && easeUs(world, machine) > SAID_US)
-        this.judgeSilence(world, machine);
+    for (const machine of world.machines) {
+      if (machine.node.config.vouches.length === 0) continue;
+      this.noteUnheard(world, machine);
+      const isHeard = world.nowUs - (this.unheardUs[machine.index] ?? -Infinity) > 2 * SAID_US;
+      if (isHeard && easeUs(world, machine) > SAID_US) this.judgeSilence(world, machine);
+    }
+  }
+
+  private noteUnheard({ nowUs }: World, { node, index }: Machine): void {
+    if ((node.membership?.indexNodes.length ?? 0) === 0) this.unheardUs[index] = nowUs;
   }
 
   private judgeConduct(world: World, machine: Machine): void {
@@ -124,7 +142,9 @@ export class LevelsEarned extends Invariant {
   /** Whoever has vouched, and takes that back or says it anew, says so with its next heartbeat. */
   private judgeSilence(world: World, { node, clock, spec }: Machine): void {
     const { vouches } = node.config;
-    if (node.affiliation !== null || (node.membership?.indexNodes.length ?? 0) === 0) return;
+    if (node.affiliation !== null) return;
+    // One that has been told of a level may have fallen, and vouches for nobody meanwhile.
+    if (node.presence.toldUntilUs > 0) return;
     if (!vouches.some(({ signature }) => this.signed.has(signature))) return;
     const wallUs = WALL_EPOCH_US + world.nowUs + clock.wallOffsetUs;
     for (const { subject, version, signature, fromWallUs } of vouches) {

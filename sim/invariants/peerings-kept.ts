@@ -1,4 +1,4 @@
-import type { Exports, PeeringNews } from '../../core/schema/border-bodies.ts';
+import type { Exports, PeeringNews, Session } from '../../core/schema/border-bodies.ts';
 import type { Agreement } from '../../core/peering/agreements.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import {
@@ -7,6 +7,7 @@ import {
   OFFERED,
   PEERING,
   REFUSED,
+  SESSION,
   WORKING,
   type Cross,
   type Offered,
@@ -15,16 +16,18 @@ import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
 import { listensTo, READY } from './conditions.ts';
 import { Invariant } from './invariant.ts';
+import { Owed } from './owed.ts';
 
 /** R5.2-4. */
 export class PeeringsKept extends Invariant {
   readonly name = 'peerings-kept';
   readonly promise =
-    'a bridge goes by the last that operators have signed, as soon as it has heard it, and tells others what its cluster exports by it, what is new under another number';
+    'a bridge goes by the last that operators have signed, as soon as it has heard it, tells that to bridges that go by something earlier, and tells others what its cluster exports by it, what is new under another number';
   readonly watches = {
-    handled: [PEERING, OFFERED, CROSS, EXPORTS],
-    sent: [WORKING, REFUSED, EXPORTS],
+    handled: [PEERING, OFFERED, CROSS, EXPORTS, SESSION],
+    sent: [WORKING, REFUSED, EXPORTS, PEERING],
     steps: true,
+    ticks: true,
   } as const;
   private heard: {
     readonly kind: number;
@@ -32,7 +35,9 @@ export class PeeringsKept extends Invariant {
     readonly body: unknown;
     /** Of a peering that is told, the version that was held before. */
     readonly version: number;
+    readonly wasWithdrawn: boolean;
   } | null = null;
+  private readonly owed = new Owed();
   /** By bridge, its life, and whom it tells: what it has last said that it exports. Whoever has heard the number asks for nothing more. */
   private readonly told = new Map<string, Exports>();
   /** A request of another cluster that is no longer, or not yet, to be let in. */
@@ -42,12 +47,14 @@ export class PeeringsKept extends Invariant {
     const machine = world.machines[to];
     if (machine === undefined || machine.wire !== null || machine.node.phase !== READY) return;
     if (machine.node.bridge === null) return;
+    if (kind === SESSION) {
+      this.hearSession(world, machine, from, body as Session);
+      return;
+    }
     if (kind !== CROSS) {
-      const version =
-        kind === PEERING
-          ? (heldWith(machine, otherOf(machine, body as PeeringNews))?.peering.version ?? 0)
-          : 0;
-      this.heard = { kind, from, body, version };
+      const held = kind === PEERING ? heldWith(machine, otherOf(machine, body as PeeringNews)) : undefined;
+      const wasWithdrawn = (held?.revocation ?? null) !== null;
+      this.heard = { kind, from, body, version: held?.peering.version ?? 0, wasWithdrawn };
       return;
     }
     const other = world.machines[from];
@@ -58,8 +65,34 @@ export class PeeringsKept extends Invariant {
     const { wallUs } = world.stepper.clockOf(machine);
     const { fromWallUs, untilWallUs } = held.peering;
     const isInForce = wallUs >= fromWallUs && wallUs < untilWallUs;
-    const why = held.revocation !== null ? 'was withdrawn' : isInForce ? null : 'is not in force';
+    const { exports } = sideOf(held, machine.spec.cluster);
+    const { model } = (body as Cross).want;
+    const isExported =
+      (exports.includes('*') || exports.includes(model)) &&
+      machine.node.bridge.sessions.ownModels.includes(model);
+    const lack = !isInForce ? 'is not in force' : isExported ? null : 'does not bring it that model';
+    const why = held.revocation !== null ? 'was withdrawn' : lack;
     this.unwanted = why === null ? null : { event: world.events, from, why };
+  }
+
+  /** Whoever goes on by earlier terms, or by a peering that is withdrawn, has missed something. */
+  private hearSession(
+    world: World,
+    machine: Machine,
+    from: number,
+    { genesis, peeringVersion }: Session,
+  ): void {
+    const { agreements, sessions } = machine.node.bridge!;
+    const held = agreements.held.get(genesis);
+    if (held === undefined || (held.revocation === null && peeringVersion >= held.peering.version)) return;
+    if (machine.adversary !== null || world.machines[from].adversary !== null || !held.isProven) return;
+    if (held.revocation !== null || sessions.sessions.some(({ peer }) => peer === from))
+      this.owed.add(world, machine, PEERING, from, 'does not say what has become of their peering to');
+  }
+
+  override onTick(world: World): void {
+    const unsaid = this.owed.takeUnsaid(world);
+    if (unsaid !== null) this.violate(world, unsaid);
   }
 
   override onStep(world: World, machine: Machine): void {
@@ -83,11 +116,29 @@ export class PeeringsKept extends Invariant {
       const other = otherOf(machine, news);
       if ((heldWith(machine, other)?.peering.version ?? heard.version) < heard.version)
         this.violate(world, `${machine.spec.name} goes back to an earlier peering with ${other}`);
-      if (heard.from >= world.machines.length) this.judgePeering(world, machine, news);
+      if ((world.machines[heard.from]?.adversary ?? null) === null) this.judgePeering(world, machine, news);
+      const held = heldWith(machine, other);
+      if (held === undefined || machine.adversary !== null) return;
+      if (held.revocation !== null && held.revocation.peering !== held.hash)
+        this.violate(
+          world,
+          `${machine.spec.name} takes its peering with ${other} for withdrawn, and an earlier one was`,
+        );
+      if (held.peering.version === heard.version && heard.wasWithdrawn && held.revocation === null)
+        this.violate(world, `${machine.spec.name} forgets that its peering with ${other} is withdrawn`);
+      if (held.peering.version === heard.version && heard.wasWithdrawn === (held.revocation !== null)) return;
+      for (const { peer } of machine.node.config.record?.bridges ?? [])
+        if (peer !== machine.peer && peer !== heard.from)
+          this.owed.add(world, machine, PEERING, peer, 'does not pass on what is new of a peering to');
     }
   }
 
-  override onSent(world: World, { kind, from, to, body }: Envelope): void {
+  override onSent(world: World, envelope: Envelope): void {
+    const { kind, from, to, body } = envelope;
+    if (kind === PEERING) {
+      this.owed.onSent(world, envelope);
+      return;
+    }
     const machine = world.machines[from];
     if (machine === undefined || machine.wire !== null || machine.adversary !== null) return;
     if (kind === EXPORTS) {
@@ -105,7 +156,7 @@ export class PeeringsKept extends Invariant {
     );
   }
 
-  /** Its own operators tell a bridge of nothing but what they have signed. */
+  /** Its own operators, and honest bridges, tell a bridge of nothing but what has been signed. */
   private judgePeering(world: World, machine: Machine, { peering, revocation }: PeeringNews): void {
     const { version } = peering;
     const other = otherOf(machine, { peering });

@@ -43,6 +43,8 @@ interface Known {
 
 /** What a gateway says to whoever has no account, when others have used up what there is for them. */
 const STRANGER = 'who has no account';
+/** And to whoever it refuses without asking anybody, since another has just found no room. */
+const SHED = 'others that are more protected';
 
 /** R2-5, R2-8: by what a gateway knows itself. */
 export class PrioritiesTrue extends Invariant {
@@ -117,6 +119,7 @@ export class PrioritiesTrue extends Invariant {
       const { code, detail } = body as Refused;
       // Asked again it looks again, and may know the account by then.
       if (INDEFINITE.includes(code)) this.asked.delete(key);
+      if (detail.startsWith(SHED)) this.judgeShed(world, machine, request, known);
       if (detail.startsWith(STRANGER)) this.judgeStranger(world, machine, request, known);
       return;
     }
@@ -174,6 +177,25 @@ export class PrioritiesTrue extends Invariant {
       this.violate(
         world,
         `${labelOf(request)}: ${machine.spec.name} serves more than ${strangerRequests} requests a day of people without an account`,
+        request,
+      );
+  }
+
+  /** Lifelines are always tried, and so is whatever is better protected than what has found no room. */
+  private judgeShed(world: World, machine: Machine, request: UserRequest, known: Known): void {
+    const { terms, most, used, isInArrears } = known;
+    if (terms === null || this.passedOn.has(known)) return;
+    this.passedOn.add(known);
+    this.checked++;
+    const isLifeline = Math.max(most, used) < terms.tariff.lifelineRequests;
+    const owes = isInArrears || accountOf(world, machine, request.user)?.isInArrears === true;
+    if (
+      isLifeline ||
+      machine.node.gateway!.full?.some(({ priority }) => priority <= (owes ? ARREARS : PAID)) !== true
+    )
+      this.violate(
+        world,
+        `${labelOf(request)}: ${machine.spec.name} does not try it, and it is better protected than others`,
         request,
       );
   }

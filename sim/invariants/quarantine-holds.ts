@@ -12,7 +12,8 @@ import { Announced } from './manifests-authentic.ts';
  */
 export class QuarantineHolds extends Invariant {
   readonly name = 'quarantine-holds';
-  readonly promise = 'nobody is sent to a node by an index node that has seen it equivocate';
+  readonly promise =
+    'nobody is sent to a node by an index node that has seen it equivocate, and nobody else is quarantined';
   readonly watches = { sent: [MANIFEST, FOUND], handled: [MANIFEST, ROWS, EVIDENCE], ticks: true } as const;
   private readonly said = new Announced();
   /** By index node and life: whom it knows to be guilty. */
@@ -40,8 +41,16 @@ export class QuarantineHolds extends Invariant {
     for (const { node, spec, adversary, wire } of world.machines) {
       if (node.index === null || node.index.evidence.size === 0 || adversary !== null) continue;
       const { directory, evidence } = node.index;
+      // Whoever has no room for more proofs goes by what it has seen.
+      if (evidence.size < node.config.parameters.maxEvidence)
+        for (const slot of directory.slots())
+          if (directory.isQuarantinedAt(slot) && !evidence.has(directory.peerAt(slot)))
+            this.violate(world, `${spec.name} offers a node to nobody, and has no proof against it`);
       for (const culprit of evidence.keys()) {
         this.checked++;
+        const subject = wire === null ? world.machines[culprit] : undefined;
+        if (subject?.adversary === null)
+          this.violate(world, `${spec.name} holds ${subject.spec.name} guilty, which has not equivocated`);
         if (directory.get(culprit)?.isQuarantined !== false) continue;
         const name = wire === null ? world.machines[culprit].spec.name : node.pure.idOf(culprit);
         this.violate(world, `${spec.name} lists ${name} like any other, and has proof that it equivocates`);

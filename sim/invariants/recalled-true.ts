@@ -1,12 +1,22 @@
 import type { Peer } from '../../core/kernel/peers.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import type { Dialled } from '../../core/schema/device-bodies.ts';
-import { AGENT, DIALLED, FIND, FOUND, REFUSED, RUN } from '../../core/node/kinds.ts';
+import {
+  AGENT,
+  CROSS,
+  DIALLED,
+  FIND,
+  FOUND,
+  NOTE_OUTCOME,
+  REFUSED,
+  RUN,
+  type Noted,
+} from '../../core/node/kinds.ts';
 import type { Search, Searcher } from '../../core/requests/search-state.ts';
 import { MAX_DRIFT_PPM, readClock } from '../base/clocks.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
-import { DEAD, LEFT } from './conditions.ts';
+import { DEAD, isAlive, LEFT } from './conditions.ts';
 import { Invariant } from './invariant.ts';
 
 /** Harm is looked for once a second, and a node that was harmed is late for a while. */
@@ -14,6 +24,8 @@ const LATE_US = 1_100_000;
 const AFTERMATH_US = 5_000_000;
 /** Of fewer answers the one that is needed may have made room for others. */
 const MANY = 32;
+/** On the wire. */
+const NOT_READY = 10;
 
 /** A question to an index node that was not answered. */
 interface Question {
@@ -33,13 +45,21 @@ interface Memory {
 export class RecalledTrue extends Invariant {
   readonly name = 'recalled-true';
   readonly promise =
-    'who goes by what index nodes said before does so no longer than it may, asks nobody who has left or is known to be dead, and leaves an index node alone that was silent';
-  readonly watches = { handled: [FOUND, REFUSED, DIALLED], sent: [FIND, RUN, AGENT], ticks: true } as const;
+    'who hears nothing of an index node asks each of the others, and then goes by all that they said before, no longer than it may, asks nobody who has left or is known to be dead, and leaves an index node alone that was silent';
+  readonly watches = {
+    handled: [FOUND, REFUSED, DIALLED],
+    sent: [FIND, RUN, AGENT, CROSS],
+    notes: [NOTE_OUTCOME],
+    ticks: true,
+  } as const;
   private readonly memories = new WeakMap<Searcher, Memory>();
   /** Searches that an index node has answered, or that have asked somebody else by now. */
   private readonly settled = new WeakSet<Search>();
   /** When each node was last seen to be harmed, by its index. */
   private readonly harmedUs: number[] = [];
+
+  /** By request and gateway: the index nodes that there were when it asked the first, and those that it has asked. */
+  private readonly rounds = new Map<number, { readonly all: readonly Peer[]; readonly asked: Peer[] }>();
 
   override onTick({ machines, nowUs }: World): void {
     for (const { index, isUp, pauses, isHarmed } of machines)
@@ -86,11 +106,81 @@ export class RecalledTrue extends Invariant {
     if (found === null || machine.adversary !== null || found.search.asked !== to) return;
     const { searcher, search } = found;
     const memory = this.memoryOf(searcher);
-    if (kind === FIND) this.judgeQuestion(world, machine, memory, search, to);
-    else if (to !== from && !this.settled.has(search)) {
+    if (kind === FIND) {
+      this.judgeQuestion(world, machine, memory, search, to);
+      if (searcher === machine.node.gateway?.searcher) this.noteAsked(world, machine, envelope);
+    } else if (to !== from && !this.settled.has(search)) {
       this.settled.add(search);
+      if (search.tried.length === 1) this.judgeWhole(world, machine, searcher, search);
       this.judgeRecalled(world, machine, memory, search, to);
     }
+  }
+
+  private noteAsked(world: World, { node, index }: Machine, envelope: Envelope): void {
+    const request = world.users.requestOf(envelope);
+    if (request === null) return;
+    const key = request.index * world.machines.length + index;
+    const round = this.rounds.get(key);
+    if (round !== undefined) round.asked.push(envelope.to);
+    else this.rounds.set(key, { all: indexNodesOf(node).slice(), asked: [envelope.to] });
+  }
+
+  /** A gateway says that no index node has answered. */
+  override onNoted(world: World, envelope: Envelope): void {
+    const request = world.users.requestOf(envelope);
+    const { node, spec, index, wire, adversary } = world.machines[envelope.from];
+    if (request === null || wire !== null || adversary !== null) return;
+    const key = request.index * world.machines.length + index;
+    const round = this.rounds.get(key);
+    this.rounds.delete(key);
+    if ((envelope.body as Noted).code !== NOT_READY || (node.affiliation?.leaving ?? null) !== null) return;
+    this.checked++;
+    const { recallUs, maxRecalled } = node.config.parameters;
+    const { searcher } = node.gateway!;
+    const { model } = request.want;
+    const ageUs = world.nowUs - (this.memoryOf(searcher).toldUs.get(model) ?? -Infinity);
+    const { answers } = searcher.recall;
+    const isKept =
+      answers.length < maxRecalled || answers.findLast((one) => one.model === model) === answers.at(-1);
+    if (ageUs < recallUs / 2 && isKept && maxRecalled > 0)
+      this.violate(
+        world,
+        `${spec.name} says that no index node answers, and does not go by what one said ${ageUs} µs ago`,
+      );
+    const now = indexNodesOf(node);
+    const { all, asked } = round ?? { all: now, asked: [] as Peer[] };
+    const isSame = all.length === now.length && all.every((peer, i) => peer === now[i]);
+    const unasked = all.find((peer) => !asked.includes(peer));
+    // Who has an answer to go by leaves those alone that were silent, and that may be too old a moment later.
+    if (isSame && unasked !== undefined && ageUs > 2 * recallUs)
+      this.violate(
+        world,
+        `${spec.name} says that no index node answers, and has not asked ${world.machines[unasked].spec.name}`,
+      );
+  }
+
+  /** Whom the last answer to the same question has named may be asked, unless it is gone. */
+  private judgeWhole(world: World, machine: Machine, { recall }: Searcher, search: Search): void {
+    const { want, candidates, bridges } = search;
+    const last = recall.answers.find(
+      ({ model, minTrust, allowedRegions }) =>
+        model === want.model &&
+        minTrust === want.minTrust &&
+        allowedRegions.join() === want.allowedRegions.join(),
+    );
+    const { monoUs } = world.stepper.clockOf(machine);
+    if (last === undefined || monoUs - last.heardUs > machine.node.config.parameters.recallUs) return;
+    const isLeftOut = (peer: Peer, taken: boolean): boolean => !taken && isAlive(world, machine, peer);
+    const lost =
+      last.found.bridges.find((peer) => isLeftOut(peer, bridges.includes(peer))) ??
+      last.found.candidates.find(({ peer }) =>
+        isLeftOut(peer, candidates?.some((one) => one.peer === peer) === true),
+      )?.peer;
+    if (lost !== undefined)
+      this.violate(
+        world,
+        `${machine.spec.name} goes by what it was told before, and leaves ${world.machines[lost].spec.name} out`,
+      );
   }
 
   private memoryOf(searcher: Searcher): Memory {
@@ -138,6 +228,10 @@ export class RecalledTrue extends Invariant {
       `${machine.spec.name} asks ${world.machines[index].spec.name}, which was silent a moment ago, and could go by what it knows`,
     );
   }
+}
+
+function indexNodesOf({ membership, config }: Machine['node']): readonly Peer[] {
+  return config.detector === 'heartbeat' ? config.indexNodes : (membership?.indexNodes ?? []);
 }
 
 /** What a node does for a request, in whichever role it waits for this or asks it. */

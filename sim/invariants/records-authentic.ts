@@ -1,7 +1,7 @@
 import type { ClusterRecord } from '../../core/schema/border-documents.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
-import { easeUs, LATE_US, worldPeerOf } from './conditions.ts';
+import { easeUs, LATE_US, rangesOf, worldPeerOf } from './conditions.ts';
 import { Invariant } from './invariant.ts';
 
 /** R5.1-5: hearing is not trusting, but what was heard is what operators have signed. */
@@ -12,7 +12,7 @@ export class RecordsAuthentic extends Invariant {
   readonly watches = { ticks: true } as const;
   /** Bodies never change: each is judged once. */
   private readonly judged = new WeakSet<ClusterRecord>();
-  /** Bridges, and those with whom they had no session at the last tick, and should. */
+  /** Bridges, and those with whom they had no session at the last tick and should, or had one and should not. */
   private missing = new Set<string>();
 
   override onTick(world: World): void {
@@ -23,7 +23,16 @@ export class RecordsAuthentic extends Invariant {
       for (const { record } of directory.entries.values()) this.judgeRecord(world, machine, record);
       for (const { peer, cluster } of sessions.sessions) this.judgeSession(world, machine, peer, cluster);
       if (easeUs(world, machine) < LATE_US) continue;
-      for (const peer of findUnmet(machine, world.stepper.clockOf(machine).wallUs)) {
+      const { wallUs } = world.stepper.clockOf(machine);
+      this.judgeMemory(world, machine);
+      for (const { peer, genesis } of sessions.sessions) {
+        if (isKept(machine, genesis, wallUs)) continue;
+        const pair = `${machine.index} ${peer} over`;
+        missing.add(pair);
+        if (this.missing.has(pair))
+          this.violate(world, `${machine.spec.name} keeps a session by a peering that is over`);
+      }
+      for (const peer of findUnmet(machine, wallUs)) {
         const pair = `${machine.index} ${peer}`;
         missing.add(pair);
         if (!this.missing.has(pair)) continue;
@@ -35,6 +44,23 @@ export class RecordsAuthentic extends Invariant {
       }
     }
     this.missing = missing;
+  }
+
+  /** Whom nobody has spoken for in a long time it forgets, unless there is a peering: sessions follow from the record. */
+  private judgeMemory(world: World, machine: Machine): void {
+    const { agreements, directory } = machine.node.bridge!;
+    for (const [key, { isProven }] of agreements.held)
+      if (isProven && !directory.entries.has(key))
+        this.violate(world, `${machine.spec.name} has forgotten a cluster with which it has a peering`);
+    if (directory.entries.size <= agreements.held.size + 1) return;
+    const [, { clusterForgetUs, clusterRoundUs }] = rangesOf(world);
+    const lastUs = world.stepper.clockOf(machine).monoUs - clusterForgetUs - clusterRoundUs - LATE_US;
+    for (const [key, { heardUs, ageUs, record }] of directory.entries)
+      if (key !== agreements.own && !agreements.held.has(key) && heardUs - ageUs < lastUs)
+        this.violate(
+          world,
+          `${machine.spec.name} lists ${record.genesis.cluster}, of which it has not heard for too long`,
+        );
   }
 
   private judgeRecord(world: World, { node, spec }: Machine, record: ClusterRecord): void {
@@ -72,16 +98,27 @@ export class RecordsAuthentic extends Invariant {
   }
 }
 
+/** Whether the peering that a bridge holds with a cluster is in force. */
+function isKept({ node }: Machine, key: string, wallUs: number): boolean {
+  const held = node.bridge!.agreements.held.get(key);
+  if (held === undefined || !held.isProven || held.revocation !== null) return false;
+  const { fromWallUs, untilWallUs, left, right } = held.peering;
+  const { cluster } = left.genesis === key ? left : right;
+  return (
+    wallUs >= fromWallUs &&
+    wallUs < untilWallUs &&
+    node.config.decided?.suspendedClusters.includes(cluster) !== true
+  );
+}
+
 /** Bridges of clusters with which a peering is in force, without a session. */
-function findUnmet({ node }: Machine, wallUs: number): number[] {
+function findUnmet(machine: Machine, wallUs: number): number[] {
+  const { node } = machine;
   const { agreements, directory, sessions } = node.bridge!;
-  const suspended = node.config.decided?.suspendedClusters ?? [];
   const unmet: number[] = [];
-  for (const [key, { peering, isProven, revocation }] of agreements.held) {
-    const isInForce = wallUs >= peering.fromWallUs && wallUs < peering.untilWallUs;
+  for (const key of agreements.held.keys()) {
     const record = directory.entries.get(key)?.record;
-    if (!isProven || revocation !== null || !isInForce || record === undefined) continue;
-    if (suspended.includes(record.genesis.cluster)) continue;
+    if (record === undefined || !isKept(machine, key, wallUs)) continue;
     for (const { peer } of record.bridges)
       if (peer !== node.self && !sessions.sessions.some((one) => one.peer === peer && one.genesis === key))
         unmet.push(peer);

@@ -4,7 +4,7 @@ import type { Search } from '../../core/requests/search-state.ts';
 import type { RequestSpec } from '../../core/schema/request-spec.ts';
 import type { UserRequest } from '../people/users.ts';
 import type { World } from '../world/world.ts';
-import { isPlain, trustOf } from './attested-trust.ts';
+import { isPlain, ownLevelOf, trustOf } from './attested-trust.ts';
 import { Invariant, isCovered, labelOf, trustFor } from './invariant.ts';
 
 /** Codes of refusals, on the wire. */
@@ -29,6 +29,10 @@ const TOO_LITTLE_MEMORY = 2;
 const LEAST_WAIT_US = 1_000_000;
 /** Wall clocks may differ by so much (R5.3-3). */
 const SKEW_US = 30_000_000;
+/** Of the places of a gateway the least protected may take so many. */
+const LEAST_SHARE = 5 / 8;
+/** What a gateway says to whoever has no account, when others have used up what there is for them. */
+const STRANGER = 'who has no account';
 const TRUST = 3;
 const PEER = 2;
 const COMMUNITY = 3;
@@ -44,6 +48,11 @@ export class RefusalsTrue extends Invariant {
   /** By search: the soonest at which one that was full has advised to ask again. */
   private readonly soonestUs = new WeakMap<Search, number>();
   private last: { readonly event: number; readonly search: Search } | null = null;
+
+  /** By request and gateway. */
+  private readonly refused = new Set<number>();
+  /** By gateway and question: until when nobody was to have room for it. */
+  private readonly fullUntilUs = new Map<string, number>();
 
   override onHandled(world: World, envelope: Envelope): void {
     const { kind, from, attempt, body } = envelope;
@@ -67,7 +76,10 @@ export class RefusalsTrue extends Invariant {
     const { run } = this;
     let fault: string | null = null;
     if (to === request.user)
-      fault = faultToUser(world, request, from, refused) ?? this.faultOfAdvice(world, refused);
+      fault =
+        faultToUser(world, request, from, refused) ??
+        this.faultOfAdvice(world, refused) ??
+        this.faultAtDoor(world, request, from, refused);
     else if (run?.event === world.events && run.asked === keyOf(envelope, to))
       fault = faultToAsker(world, from, refused.code, run.want);
     else return;
@@ -78,6 +90,36 @@ export class RefusalsTrue extends Invariant {
         `${labelOf(request)}: ${world.machines[from].spec.name} refuses it ${fault}`,
         request,
       );
+  }
+
+  /** What is wrong with it that a gateway refuses a request for which it has passed over nobody, or null. */
+  private faultAtDoor(
+    world: World,
+    { index, want }: UserRequest,
+    gateway: number,
+    refused: Refused,
+  ): string | null {
+    const { code, struck, retryAfterUs, detail } = refused;
+    if (code !== OVERLOADED && code !== TRUST_TOO_LOW) return null;
+    // A duplicate is told the same, whatever has changed.
+    const key = index * world.machines.length + gateway;
+    if (this.refused.has(key)) return null;
+    this.refused.add(key);
+    const machine = world.machines[gateway];
+    if (code === TRUST_TOO_LOW) {
+      const isWorth = trustFor(want) < PEER || ownLevelOf(world, machine) >= COMMUNITY;
+      return struck.length === 0 && isWorth ? 'for want of trust in itself, and has it' : null;
+    }
+    const question = `${gateway} ${want.model} ${trustFor(want)} ${want.allowedRegions.join()}`;
+    const untilUs = this.fullUntilUs.get(question) ?? 0;
+    if (struck.length > 0)
+      this.fullUntilUs.set(question, Math.max(untilUs, world.nowUs + retryAfterUs * 1.001));
+    if (struck.length > 0 || world.nowUs <= untilUs || detail.startsWith(STRANGER)) return null;
+    const { gateway: own, config } = machine.node;
+    // Where people pay, the last places are kept for those who are better protected.
+    const share = world.treasurers.list.length > 0 ? LEAST_SHARE : 1;
+    const isFull = own!.searcher.searches.size >= config.parameters.maxSearches * share;
+    return isFull ? null : 'as too many, and has room, nor has the like of it found none lately';
   }
 
   /** The search has ended in this event, by the refusal that it had waited for. */
@@ -145,7 +187,7 @@ function faultToAsker(world: World, from: number, code: number, want: RequestSpe
     return 'as not allowed in its region, and it is';
   const isFull = compute.jobs.length >= spec.slots + spec.queueLimit;
   if (code === OVERLOADED && !isFull && want.minTrust !== PEER) return 'as full, and has room';
-  if (code === TRUST_TOO_LOW && isPlain(world, from) && trustOf(world, from) >= trustFor(want))
+  if (code === TRUST_TOO_LOW && ownLevelOf(world, machine) >= trustFor(want))
     return 'for want of trust, and has it';
   if (code === NO_CAPABLE_NODE && spec.installedModels.includes(want.model))
     return 'for want of its model, and has it';

@@ -154,19 +154,42 @@ export class RefusedForCause extends Invariant {
     // A gateway that is a bridge, too, hears from itself that nobody abroad has it sooner, and asks at home then.
     if (NOBODY_CODES.includes(code) && !isDeclined && envelope.to !== envelope.from)
       this.judgeNeglect(world, request, envelope, hearing, 'refused it');
+    if (NOBODY_CODES.includes(code) && isDeclined) this.judgeDeclined(world, request, envelope, hearing);
     if (envelope.to !== envelope.from && !isDeclined && (NOBODY_CODES.includes(code) || code === NOT_READY))
       this.judgeTries(world, request, envelope, hearing);
+  }
+
+  /** Nobody has it sooner than one that has a free slot. */
+  private judgeDeclined(world: World, request: UserRequest, { from }: Envelope, hearing: Hearing): void {
+    const { node, spec, wire } = world.machines[from];
+    if (hearing.candidates === null || hearing.asked > 0 || node.bridge === null || wire !== null) return;
+    this.checked++;
+    const { inFlight, targets } = node.bridge.inward;
+    const free = hearing.candidates.find(
+      (one) =>
+        isEligible(world, request, one) &&
+        Math.max(inFlight.get(one.peer) ?? 0, one.load.running + one.load.queued) < one.load.slots &&
+        (targets.get(one.peer)?.ejections ?? 0) === 0,
+    );
+    if (free !== undefined)
+      this.violate(
+        world,
+        `${labelOf(request)}: ${spec.name} says that nobody has it sooner, and ${world.identities.names[free.peer]} has a free slot`,
+        request,
+      );
   }
 
   /** R5.3-3: who is refused by one is brought to another, as long as tries are left. */
   private judgeTries(world: World, request: UserRequest, { from, to }: Envelope, hearing: Hearing): void {
     const { found, tried, isFinal } = hearing;
     const { retries, retryBudgetLeast } = world.machines[from].node.config.parameters;
-    if (found === null || isFinal || tried.length === 0 || tried.length > retries) return;
+    if (found === null || isFinal || tried.length > retries) return;
+    // That no node was asked at all is neglect, and judged as that.
+    if (tried.length === 0 && (to !== request.user || found.bridges.length === 0)) return;
     const { gateway, bridge } = world.machines[from].node;
     // What others are tried anew with may have left nothing for this one.
     const isBusy = [gateway?.searcher, bridge?.inward].some((one) => (one?.retriesInFlight ?? 0) > 0);
-    if (isBusy || retryBudgetLeast < 2) return;
+    if (tried.length > 0 && (isBusy || retryBudgetLeast < 2)) return;
     this.checked++;
     const isNew = (peer: number): boolean =>
       !tried.includes(peer) && this.mayAsk(world, world.machines[from], hearing, peer);

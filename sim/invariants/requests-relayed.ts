@@ -21,6 +21,10 @@ interface Holding {
   readonly life: number;
   readonly takenUs: number;
   readonly timeLeftUs: number;
+  /** How well it is protected, as it was brought or first passed on; undefined: that is not known yet. */
+  priority: number | null | undefined;
+  /** Whether it is to be served abroad only by who has it sooner. */
+  readonly isOffered: boolean;
   /** Under which attempts it was asked, and by whom: the answer goes to one of them. */
   readonly askers: number[];
   readonly attempts: number[];
@@ -65,6 +69,8 @@ export class RequestsRelayed extends Invariant {
       role,
       life,
       timeLeftUs,
+      priority: kind === CROSS ? ((body as Cross).priority ?? null) : undefined,
+      isOffered: isOutward && (body as Cross).waitUs !== null,
       takenUs: world.nowUs,
       saidUs: world.nowUs,
       askers: [from],
@@ -129,7 +135,7 @@ export class RequestsRelayed extends Invariant {
 
   private judge(
     world: World,
-    { from, to }: Envelope,
+    { from, to, body }: Envelope,
     request: UserRequest,
     holding: Holding | undefined,
     passed: RequestSpec,
@@ -148,12 +154,17 @@ export class RequestsRelayed extends Invariant {
     const leftUs = takenUs + timeLeftUs - world.nowUs;
     const driftUs = 2 + Math.ceil(((world.nowUs - takenUs) * MAX_DRIFT_PPM) / 1_000_000);
     const { retries } = world.machines[from].node.config.parameters;
+    const priority = (body as Cross).priority ?? null;
+    if (holding.priority === undefined) holding.priority = priority;
     if (asked.includes(to)) complain(' a second time');
     else if (asked.length > retries)
       complain(`, after ${asked.length} others, at most ${retries + 1} are allowed`);
     else if (Math.abs(passed.timeLeftUs - leftUs) > driftUs)
       complain(` with ${passed.timeLeftUs} µs left, of which ${leftUs} µs are true`);
     else if (!isSame(passed, request.want)) complain(' for something else');
+    else if (priority !== holding.priority) complain(' with another priority');
+    else if (holding.role === CROSSING && holding.isOffered !== ((body as Cross).waitUs !== null))
+      complain(', and not for what it was asked: whether somebody has it sooner, or at all');
     // To ask whether others have it sooner uses up no try.
     if (!isOffer) asked.push(to);
   }

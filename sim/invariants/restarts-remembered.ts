@@ -7,7 +7,7 @@ import type { Node } from '../../core/node/node-state.ts';
 import { readClock } from '../base/clocks.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
-import { easeUs } from './conditions.ts';
+import { easeUs, GONE } from './conditions.ts';
 import { Invariant, mayForget } from './invariant.ts';
 
 /** A disk that works has taken by then what it was asked to. */
@@ -16,9 +16,11 @@ const LATE_US = 5_000_000;
 /** By then a disk that was stalled has said that it refuses something, and has been asked again. */
 const AGAIN_US = 15_000_000;
 
-/** The key of a record, and the last stage of leaving, as the core numbers it. */
+/** A time that never comes, as the core writes it. */
+const NEVER_US = Number.MAX_SAFE_INTEGER;
+/** Keys of records. */
 const AFFILIATION = 'affiliation';
-const GONE = 2;
+const CONDUCT = 'conduct/0';
 
 /** What a feature has last asked a disk to keep under a key, and when; null: nothing more. */
 interface Kept {
@@ -127,6 +129,7 @@ export class RestartsRemembered extends Invariant {
       const { isUp, lives, node, spec } = world.machines[peer];
       if (!isUp || lives !== life) continue;
       this.checked++;
+      this.judgeAffiliation(world, world.machines[peer]);
       const isGone = node.affiliation?.leaving?.stage === GONE;
       if (isGone !== hasLeft)
         this.violate(
@@ -136,6 +139,7 @@ export class RestartsRemembered extends Invariant {
     }
     for (const machine of world.machines) {
       const { index } = machine.node;
+      if (index !== null && index.book !== null) this.judgeConduct(world, machine);
       if (index === null || index.evidence.size === 0 || machine.wire !== null) continue;
       if (easeUs(world, machine) < LATE_US || machine.diskLosses > 0) continue;
       if (mayForget(world, machine.spec.name)) continue;
@@ -149,6 +153,31 @@ export class RestartsRemembered extends Invariant {
         this.violate(world, `${machine.spec.name} has proof against ${name}, and not on its disk`);
       }
     }
+  }
+
+  /** What a disk has refused is asked of it again. */
+  private judgeAffiliation(world: World, machine: Machine): void {
+    const { node, platter, spec } = machine;
+    const { storing, storeAtUs, leaving, certificate } = node.affiliation ?? {};
+    if (storing !== 0 || storeAtUs! < NEVER_US || mayForget(world, spec.name)) return;
+    const kept = platter.records.get(AFFILIATION)?.affiliation;
+    if (
+      kept?.hasLeft !== (leaving?.stage === GONE) ||
+      kept.certificate?.untilWallUs !== certificate?.untilWallUs
+    )
+      this.violate(world, `${spec.name} does not see to it that its disk knows whether it is a member`);
+  }
+
+  /** It takes days to observe. */
+  private judgeConduct(world: World, machine: Machine): void {
+    const { node, platter, spec } = machine;
+    const everyUs = node.config.parameters.conductSaveUs + LATE_US;
+    if (easeUs(world, machine) < everyUs + AGAIN_US || mayForget(world, spec.name)) return;
+    if (![...node.index!.book!.conduct.values()].some(({ observedUs }) => observedUs > LATE_US)) return;
+    this.checked++;
+    const keptWallUs = platter.records.get(CONDUCT)?.conduct?.atWallUs ?? -Infinity;
+    if (world.stepper.clockOf(machine).wallUs - keptWallUs > everyUs)
+      this.violate(world, `${spec.name} does not write down how those do who are vouched for`);
   }
 
   /** What a disk has refused is written later, but not over what is newer. */

@@ -1,9 +1,10 @@
 import type { GossipUpdates } from '../../core/membership/member-messages.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import { ACK, GOSSIP, MEMBERS, NOTE_DEAD, NOTE_SUSPECTED, PING, type Noted } from '../../core/node/kinds.ts';
+import type { Parameters } from '../../core/schema/parameters.ts';
 import { MAX_DRIFT_PPM } from '../base/clocks.ts';
 import type { World } from '../world/world.ts';
-import { ALIVE, rangesOf } from './conditions.ts';
+import { ALIVE, isHonest, rangesOf } from './conditions.ts';
 import { Invariant } from './invariant.ts';
 
 /** Logarithms are cut to a thousandth, and times to a millisecond. */
@@ -22,11 +23,12 @@ interface Suspicion {
 export class SuspicionsTimed extends Invariant {
   readonly name = 'suspicions-timed';
   readonly promise =
-    'nobody is declared dead before the time of the suspicion is over, nor without having been told of it';
+    'nobody is declared dead before the time of the suspicion is over, nor later, nor without having been told of it';
   readonly watches = {
     handled: [PING, ACK, GOSSIP, MEMBERS],
     sent: [PING],
     notes: [NOTE_SUSPECTED, NOTE_DEAD],
+    ticks: true,
   } as const;
   /** By accuser and suspect. */
   private readonly suspicions = new Map<number, Suspicion>();
@@ -46,6 +48,28 @@ export class SuspicionsTimed extends Invariant {
     if (first === undefined || first.peer !== to || first.state === ALIVE) return;
     const suspicion = this.suspicions.get(from * world.machines.length + to);
     if (suspicion !== undefined) suspicion.toldUs = Math.min(suspicion.toldUs, world.nowUs);
+  }
+
+  /** What has come late leaves the suspect the time of a probe to deny it. */
+  override onTick(world: World): void {
+    for (const machine of world.machines) {
+      const { membership, config } = machine.node;
+      if (membership === null || membership.suspicions.length === 0 || machine.wire !== null) continue;
+      const { monoUs } = world.stepper.clockOf(machine);
+      for (const { peer, startUs, dueUs, accusers } of membership.suspicions) {
+        const known = this.suspicions.get(machine.index * world.machines.length + peer);
+        if (known === undefined || !isHonest(machine)) continue;
+        this.checked++;
+        let mostUs = 0;
+        for (let count = known.fewest - 1; count <= known.most + 1; count++)
+          mostUs = Math.max(mostUs, lastsUs(config.parameters, count, accusers.length - 1));
+        if (dueUs > Math.max(startUs + mostUs, monoUs + config.parameters.probeTimeoutUs) + ROUNDING_US)
+          this.violate(
+            world,
+            `${machine.spec.name} is to suspect ${world.machines[peer].spec.name} for ${dueUs - startUs} µs, not ${Math.floor(mostUs)} µs`,
+          );
+      }
+    }
   }
 
   override onNoted(world: World, { from, body }: Envelope): void {
@@ -86,7 +110,7 @@ export class SuspicionsTimed extends Invariant {
     // In the same step another may have come or gone.
     let leastUs = Infinity;
     for (let count = fewest - 1; count <= most + 1; count++)
-      leastUs = Math.min(leastUs, lastsUs(world, count, accusers.size - 1));
+      leastUs = Math.min(leastUs, lastsUs(rangesOf(world)[0], count, accusers.size - 1));
     if (passedUs < leastUs - driftUs)
       this.violate(world, `${accused} after ${passedUs} µs, and was to wait ${Math.floor(leastUs)} µs`);
     else if (buddy > 0 && world.nowUs - toldUs < probeTimeoutUs - driftUs)
@@ -99,8 +123,8 @@ function membersOf({ machines }: World, node: number): number {
 }
 
 /** The published formula: from the longest to the shortest time, by the logarithm of those who say the same. */
-function lastsUs(world: World, members: number, confirmations: number): number {
-  const [{ suspicionMult, suspicionMaxMult, probeUs }] = rangesOf(world);
+function lastsUs(parameters: Parameters, members: number, confirmations: number): number {
+  const { suspicionMult, suspicionMaxMult, probeUs } = parameters;
   const leastUs = suspicionMult * Math.max(1, lnOf(Math.max(1, members)) / lnOf(10)) * probeUs;
   const needed = members - 2 < suspicionMult - 2 ? 0 : suspicionMult - 2;
   if (needed < 1 || confirmations >= needed) return leastUs;

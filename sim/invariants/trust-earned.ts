@@ -2,6 +2,7 @@ import type { Envelope } from '../../core/kernel/envelope.ts';
 import { CROSS, INFER, POD_COPY, POD_WRITTEN, RUN, TESTIMONY, type Infer } from '../../core/node/kinds.ts';
 import type { PodCopied, PodWritten } from '../../core/schema/pod-records.ts';
 import type { World } from '../world/world.ts';
+import { ownLevelOf } from './attested-trust.ts';
 import { Invariant, labelOf } from './invariant.ts';
 import { TrueStanding } from './true-standing.ts';
 
@@ -39,6 +40,17 @@ export class TrustEarned extends Invariant {
     if (request === null) return;
     const { minTrust } = request.want;
     this.judge(world, from, labelOf(request), minTrust >= PEER ? COMMUNITY : 1, minTrust, 'brings');
+    // What it computes itself no index node has a say in.
+    if (
+      kind === RUN &&
+      envelope.to === from &&
+      envelope.attempt === 1 &&
+      ownLevelOf(world, machine) < minTrust
+    )
+      this.violate(
+        world,
+        `${labelOf(request)}: ${machine.spec.name} keeps it, and has been told that it is not worth that`,
+      );
   }
 
   /** Whoever is given a copy is worth it (R8.1-2), and so is the primary that says that something is written. */

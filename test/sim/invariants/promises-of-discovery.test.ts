@@ -18,6 +18,7 @@ import {
   TESTIMONY,
   type Candidate,
 } from '../../../core/node/kinds.ts';
+import { DEFAULT_PARAMETERS } from '../../../core/schema/parameters.ts';
 import type { Vouch } from '../../../core/schema/standing-documents.ts';
 import { WALL_EPOCH_US } from '../../../sim/base/clocks.ts';
 import { createStandingLog } from '../../../core/trust/standing-log.ts';
@@ -119,7 +120,10 @@ describe('discovery-true of an index node that has just started', () => {
     world.nowUs += world.scenario.parameters.warmUs;
     invariant.onHandled(world, envelopeOf(BEAT, FRANCE_COMPUTE, FRANCE_FRONT, { version, load: LOAD }));
     expect(offer(['a'])).to.have.length(1);
-    expect(offer(['b'])[1]).to.equal('france/front does not say that france/compute offers a');
+    expect(offer(['b']).slice(1)).to.deep.equal([
+      'france/front says that b is offered, and lists nobody who has it',
+      'france/front does not say that france/compute offers a',
+    ]);
   });
 });
 
@@ -142,8 +146,10 @@ describe('discovery-true of who is struck off', () => {
 
 describe('choices-better', () => {
   it('sees that requests go to the busier of two, and not that they go to either', () => {
-    const choose = (peers: number[]): number => {
-      const { world, lineage, worldly } = setStage();
+    const choose = (peers: number[], hasLeft = true): number => {
+      const { world, lineage, worldly } = setStage({
+        parameters: { ...DEFAULT_PARAMETERS, leaveAfterUs: 1_000_000 },
+      });
       const { searcher } = world.machines[FRANCE_FRONT].node.gateway!;
       const invariant = new ChoicesBetter(lineage);
       const base = { region: 'americas', trust: 4, gpuMemoryBytes: 24e9, isOffered: true, ageUs: 0 };
@@ -152,7 +158,7 @@ describe('choices-better', () => {
         load: { ...LOAD, queued: 10 * i },
       }));
       for (const asked of peers) {
-        const search = { asked, tried: [asked], candidates };
+        const search = { asked, tried: [asked], candidates, hasLeft, want: worldly.want };
         const searches = { get: () => search };
         Object.defineProperty(searcher, 'searches', { value: searches, configurable: true });
         invariant.onSent(world, said(worldly, { kind: RUN, from: FRANCE_FRONT, to: asked }));
@@ -162,6 +168,8 @@ describe('choices-better', () => {
     const either = Array.from({ length: 100 }, (_, i) => (i % 4 === 0 ? US_COMPUTE : US_FRONT));
     expect(choose(either)).to.equal(0);
     expect(choose(either.map((peer) => (peer === US_FRONT ? US_COMPUTE : US_FRONT)))).to.be.above(0);
+    // Nor to a long queue at home before other clusters were asked.
+    expect([choose([US_FRONT], false), choose([US_COMPUTE], false)]).to.deep.equal([0, 1]);
   });
 });
 

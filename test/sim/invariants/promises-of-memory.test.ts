@@ -18,6 +18,7 @@ import {
   WORKING,
 } from '../../../core/node/kinds.ts';
 import type { Search } from '../../../core/requests/search-state.ts';
+import { REJECTED_BUSY } from '../../../core/schema/outcomes.ts';
 import type { Invariant } from '../../../sim/invariants/invariant.ts';
 import { RecalledTrue } from '../../../sim/invariants/recalled-true.ts';
 import { RefusalsTrue } from '../../../sim/invariants/refusals-true.ts';
@@ -36,6 +37,7 @@ function hold({ world, worldly }: Stage, asked: number, changes: Partial<Search>
   const search = {
     ...{ key: searches.takeKey(), origin: worldly.user, originBoot: 0, n: worldly.n, want: worldly.want },
     ...{ asked, attempt: 0, isFinding: false, isRetrying: false, candidates: null, deadlineUs: Infinity },
+    tried: [] as number[],
     ...changes,
   } as Search;
   searches.add(search, Infinity);
@@ -105,10 +107,11 @@ describe('the invariants of what nodes remember', () => {
     const stage = setStage();
     const { world, lineage, worldly } = stage;
     const invariant = new RefusalsTrue(lineage);
+    const struck = [{ peer: FRANCE_COMPUTE, cluster: 'france', reason: REJECTED_BUSY }];
     const refuse = (from: number, to: number, retryAfterUs: number): void => {
       const envelope = said(worldly, {
         ...{ kind: REFUSED, from, to },
-        body: { code: 3, retryAfterUs, struck: [], detail: '' },
+        body: { code: 3, retryAfterUs, struck, detail: '' },
       });
       if (to === worldly.user) invariant.onSent(world, envelope);
       else invariant.onHandled(world, envelope);

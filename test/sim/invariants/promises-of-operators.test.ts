@@ -66,7 +66,8 @@ describe('the invariants of what operators have settled', () => {
     const { world, lineage } = setStage({ clusters });
     const invariant = new AdmissionsTold(lineage);
     const operator = world.operators.operatorOf(world.machines[FRANCE_FRONT]);
-    const body = { ticket: 't', sponsor: FRANCE_FRONT, terms: { subject: FRANCE_COMPUTE } };
+    const untilWallUs = world.stepper.clockOf(world.machines[FRANCE_FRONT]).wallUs + 600_000_000;
+    const body = { ticket: 't', sponsor: FRANCE_FRONT, terms: { subject: FRANCE_COMPUTE, untilWallUs } };
     const refuse = (ticket: string): number => {
       invariant.onHandled(world, envelopeOf(APPROVE, operator, FRANCE_FRONT, { ticket, signature: '' }));
       invariant.onSent(world, envelopeOf(REFUSED, FRANCE_FRONT, operator, { code: 9 }));

@@ -77,13 +77,15 @@ describe('invariants of the registry', () => {
     const index = world.machines[FRANCE_FRONT].node.index!;
     index.evidence.set(FRANCE_COMPUTE, {} as never);
     invariant.onTick(world);
-    expect(invariant.breaches[0].what).to.match(/lists france\/compute like any other, and has proof/);
+    expect(invariant.breaches[0].what).to.match(/holds france\/compute guilty, which has not equivocated/);
+    expect(invariant.breaches[1].what).to.match(/lists france\/compute like any other, and has proof/);
+    world.machines[FRANCE_COMPUTE].adversary = {} as never;
     index.directory.quarantine(
       world.machines[FRANCE_FRONT].node.pure,
       index.directory.slotOf(FRANCE_COMPUTE),
     );
     invariant.onTick(world);
-    expect([invariant.checked, invariant.violated]).to.deep.equal([2, 1]);
+    expect([invariant.checked, invariant.violated]).to.deep.equal([2, 2]);
   });
 
   it('manifests-authentic sees a node begin anew below what it has said before', () => {

@@ -1,0 +1,82 @@
+import { lastWordsOf } from '../invariants/attested-trust.ts';
+import { ownPeerOf, worldPeerOf } from '../invariants/conditions.ts';
+import { auditsOf } from '../invariants/true-standing.ts';
+import type { Machine } from '../world/machine.ts';
+import type { World } from '../world/world.ts';
+import { isLive, isMember } from './unmet.ts';
+
+/** R8.1-3, R3-2: that index nodes have heard the last word of each member on trust, and whatever another of them has heard or can prove. */
+export function unheardTestimony(world: World, machines: readonly Machine[]): string[] {
+  const { vouches, audits, malice } = world.scenario;
+  if (vouches === undefined && audits === undefined && malice === undefined) return [];
+  const members = machines.filter((machine) => isLive(machine) && isMember(world, machine));
+  return members.flatMap((machine) =>
+    machine.node.index === null
+      ? []
+      : members.flatMap((other) =>
+          other.cluster === machine.cluster
+            ? [...unheardOf(world, machine, other), ...unsharedBy(world, machine, other)]
+            : [],
+        ),
+  );
+}
+
+/** What an index node has of somebody; null: it has no room for it. */
+function spokenBy(world: World, machine: Machine, speaker: number) {
+  const { index, config } = machine.node;
+  const spoken = index!.book?.speakers.get(ownPeerOf(world, machine, speaker));
+  const isFull = (index!.book?.speakers.size ?? 0) >= config.parameters.maxSpeakers;
+  return spoken ?? (isFull ? null : { vouches: [], audits: [] });
+}
+
+function unheardOf(world: World, machine: Machine, speaker: Machine): string[] {
+  const spoken = spokenBy(world, machine, speaker.peer);
+  if (spoken === null) return [];
+  const isUnheard =
+    spoken.audits.length < auditsOf(world, speaker.spec).length ||
+    lastWordsOf(world, speaker).some(
+      (word) =>
+        !holds(world, machine, spoken.vouches, worldPeerOf(world, speaker, word.subject), word.version),
+    );
+  return isUnheard
+    ? [`${machine.spec.name} has not heard the last word of ${speaker.spec.name} on trust`]
+    : [];
+}
+
+function unsharedBy(world: World, machine: Machine, twin: Machine): string[] {
+  const { index } = twin.node;
+  if (index === null || twin === machine) return [];
+  const lacks = (what: string, peer: number): string =>
+    `${machine.spec.name} does not know ${what} ${world.identities.names[peer]}, and ${twin.spec.name} does`;
+  const lines: string[] = [];
+  const { evidence, directory } = machine.node.index!;
+  for (const culprit of index.evidence.keys()) {
+    const peer = worldPeerOf(world, twin, culprit);
+    const own = ownPeerOf(world, machine, peer);
+    if (index.directory.has(culprit) && directory.has(own) && !evidence.has(own))
+      lines.push(lacks('the proof against', peer));
+  }
+  for (const [speaker, { vouches }] of index.book?.speakers ?? []) {
+    const peer = worldPeerOf(world, twin, speaker);
+    const own = spokenBy(world, machine, peer)?.vouches;
+    if (own === undefined) continue;
+    if (
+      vouches.some(
+        ({ subject, version }) => !holds(world, machine, own, worldPeerOf(world, twin, subject), version),
+      )
+    )
+      lines.push(lacks('the vouches of', peer));
+  }
+  return lines;
+}
+
+function holds(
+  world: World,
+  machine: Machine,
+  vouches: readonly { readonly subject: number; readonly version: number }[],
+  subject: number,
+  version: number,
+): boolean {
+  const own = ownPeerOf(world, machine, subject);
+  return vouches.some((one) => one.subject === own && one.version >= version);
+}
