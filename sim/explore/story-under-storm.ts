@@ -12,6 +12,7 @@ import { withEconomies } from '../scenario/write-economy.ts';
 import { withGovernance } from '../scenario/write-governance.ts';
 import { writeDuration, writeShare } from '../scenario/write-quantities.ts';
 import { writePeering } from '../scenario/places/write-peerings.ts';
+import { writeVariant } from '../scenario/write-variant.ts';
 import type { Written } from '../scenario/written.ts';
 
 type Entry = Readonly<Record<string, unknown>>;
@@ -30,6 +31,7 @@ export function writeUnderStorm(written: Written, scenario: ResolvedScenario, st
     ...(storm.deciding === undefined ? {} : withGovernance(written, storm.deciding)),
   };
   delete story['swarm'];
+  if (storm.variant !== undefined) Object.assign(story, writeVariant(story, storm.variant));
   if (duplicatePpm !== undefined)
     story['network'] = { ...(written['network'] as Entry), duplicate: writeShare(duplicatePpm) };
   if (storm.trade !== undefined) story['peerings'] = peerings.map(writePeering);

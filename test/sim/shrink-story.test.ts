@@ -29,7 +29,12 @@ function essence(scenario: ResolvedScenario): object {
   });
   return {
     ...{ durationUs, start, parameters, nodes, malice, suspends: expectations.suspends },
-    ...{ startsWithinUs, computers },
+    ...{ startsWithinUs, computers, vouches: scenario.vouches, audits: scenario.audits },
+    clusters: scenario.clusters.map(({ operators, auditors, detector }) => ({
+      operators,
+      auditors,
+      detector,
+    })),
     trade: peerings.flatMap(({ fromUs, price, pays }) => (fromUs < durationUs ? [{ price, pays }] : [])),
     harm: harm.map((fault) => inOrder(fault)).sort(),
     orders: orders.map((order) => inOrder(order)),
@@ -79,6 +84,8 @@ describe('a story under a storm', () => {
     'dear-tariff',
     'levy-carries',
     'pods-paid',
+    'newcomers',
+    'captured-vouchers',
   ])
     it(`is written as it is: ${name}`, () => {
       const file = `scenarios/${name}.yaml`;

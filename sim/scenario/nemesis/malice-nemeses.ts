@@ -5,7 +5,10 @@ import {
   type MaliciousRole,
   type ResolvedMalice,
 } from '../malice/resolved-malice.ts';
+import type { ResolvedScenario } from '../resolved.ts';
+import { diceFor } from './dice.ts';
 import { momentOf, ppmOf, type Ground } from './ground.ts';
+import { takesPlots } from './plots.ts';
 
 /** One malicious node; null: nobody here could play the role. */
 export function malicesOf(role: MaliciousRole, ground: Ground): fc.Arbitrary<ResolvedMalice> | null {
@@ -37,4 +40,53 @@ export function malicesOf(role: MaliciousRole, ground: Ground): fc.Arbitrary<Res
         region: LIARS_ABOUT_REGIONS.includes(role) ? others[word % others.length] : '',
       };
     });
+}
+
+/** Those that forge, repeat and spread rumours. They do no harm as long as others check what they are told, however many they are. */
+const FORGERS: readonly MaliciousRole[] = [
+  ...(['forger', 'certificate-forger', 'address-borrower', 'rumour-monger'] as const),
+  ...(['record-forger', 'peering-forger', 'replaying-bridge'] as const),
+];
+const ALL_PPM = 1_000_000;
+/** Most nodes are to be honest, and judged. */
+const NODES_AN_ACCOMPLICE = 10;
+
+/**
+ * There are many roles, and each puts other checks to the test. Where there is an adversary, in a story that takes plots, one or two of
+ * those that forge come with it, from the start.
+ */
+export function withAccomplices(
+  scenario: ResolvedScenario,
+  drawn: readonly ResolvedMalice[],
+  seed: number,
+): ResolvedMalice[] {
+  const { nodes, vouches = [] } = scenario;
+  // Who vouches anyway is not captured: of two vouches of one key under one version any may hold, and nothing could be judged.
+  const malice = drawn.filter(
+    ({ as, node }) => as !== 'captured-voucher' || vouches.every(({ by }) => by !== node),
+  );
+  if (malice.length === 0 || !takesPlots(scenario)) return malice;
+  const draw = diceFor(seed, 'accomplices');
+  const most = Math.min(1 + draw(1), Math.floor(nodes.length / NODES_AN_ACCOMPLICE));
+  for (let i = 0; i < most; i++) {
+    const cast = FORGERS.filter((role) => malice.every(({ as }) => as !== role)).flatMap((role) => {
+      const type = TYPE_OF_ROLE[role];
+      const fit = nodes.filter(
+        ({ name, types, joinsUs }) =>
+          (type === null || types.includes(type)) &&
+          (role !== 'address-borrower' || joinsUs !== undefined) &&
+          malice.every(({ node }) => node !== name),
+      );
+      return fit.length === 0 ? [] : [{ as: role, node: fit[draw(fit.length - 1)].name }];
+    });
+    if (cast.length === 0) break;
+    malice.push({
+      ...cast[draw(cast.length - 1)],
+      fromUs: 0,
+      untilUs: null,
+      sharePpm: ALL_PPM / 4,
+      region: '',
+    });
+  }
+  return malice;
 }

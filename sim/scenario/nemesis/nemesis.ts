@@ -14,12 +14,13 @@ import { drawHardware, type Hardware } from './hardware.ts';
 import { LINK_NEMESES } from './link-nemeses.ts';
 import { drawLoneStart } from './lone-starts.ts';
 import { drawLostHosts } from './lost-hosts.ts';
-import { malicesOf } from './malice-nemeses.ts';
+import { malicesOf, withAccomplices } from './malice-nemeses.ts';
 import { drawFullDisks, drawMoney, withMoney, type Economies } from './money.ts';
 import { NODE_NEMESES } from './node-nemeses.ts';
 import { ordersOver } from './order-nemeses.ts';
 import { drawOwnHarm } from './own-harm.ts';
 import { drawParameters } from './parameter-nemeses.ts';
+import { drawPlots } from './plots.ts';
 import { drawTrade, withTrade, type Trade } from './trade.ts';
 import type { FaultKind, ResolvedFault } from '../faults/resolved-faults.ts';
 import { MALICIOUS_ROLES, type MaliciousRole, type ResolvedMalice } from '../malice/resolved-malice.ts';
@@ -32,6 +33,7 @@ import type {
   StartKind,
 } from '../resolved.ts';
 import { createRoots, drawKeyed, keyOfName } from '../../engine/seeds.ts';
+import { withVariant, type Variant } from './variants.ts';
 
 export type { FaultKind, MaliciousRole };
 
@@ -52,6 +54,8 @@ export interface Storm extends Partial<Beginning>, Hardware, Habits {
   readonly deciding?: Deciding;
   /** Absent: people pay as the scenario says. */
   readonly economies?: Economies;
+  /** Absent: nodes and clusters are as the scenario says. */
+  readonly variant?: Variant;
 }
 
 /** How each kind of fault is drawn. */
@@ -165,12 +169,14 @@ export function drawRoles(seed: number): MaliciousRole[] {
 /** The storm of a seed, how the scenario begins under it, and on what it runs. */
 export function drawStorm(scenario: ResolvedScenario, seed: number): Storm {
   const beginning = drawBeginning(scenario, seed);
-  const begun = { ...scenario, ...beginning };
+  const told = { ...scenario, ...beginning };
+  const money = drawMoney(told, seed);
+  const plots = drawPlots(told, swarmOf(told), seed, money.economies !== undefined);
+  const begun = withVariant(told, plots.variant);
   const storm = drawOver(begun, seed);
   const own = drawOwnHarm(scenario, seed);
   const lost = drawLostHosts(begun, swarmOf(begun), seed);
   const places = drawFewPlaces(begun, swarmOf(begun), seed);
-  const money = drawMoney(begun, seed);
   const rules = { ...scenario.parameters, ...money.parameters };
   const traded = drawTrade({ ...begun, parameters: rules }, seed);
   const deciders = { ...begun, seed, clusters: withMoney(begun.clusters, money.economies) };
@@ -187,6 +193,7 @@ export function drawStorm(scenario: ResolvedScenario, seed: number): Storm {
     ...counting,
     ...(traded.faults ?? []),
     ...absence.faults,
+    ...(plots.faults ?? []),
     ...drawDivision(begun, swarmOf(begun), seed),
     ...drawFullDisks(begun, seed),
   ];
@@ -195,15 +202,20 @@ export function drawStorm(scenario: ResolvedScenario, seed: number): Storm {
   return {
     ...storm,
     ...(traded.trade === undefined ? {} : { trade: traded.trade }),
-    orders: orders.toSorted((left, right) => left.atUs - right.atUs),
+    orders: [...orders, ...(plots.orders ?? [])].toSorted((left, right) => left.atUs - right.atUs),
     faults: faults.toSorted((left, right) => left.atUs - right.atUs),
-    malice: own.malice.length > 0 ? own.malice : storm.malice,
+    malice: withAccomplices(
+      begun,
+      [plots.malice ?? [], own.malice, storm.malice].find(({ length }) => length > 0) ?? [],
+      seed,
+    ),
+    ...(plots.variant === undefined ? {} : { variant: plots.variant }),
     ...beginning,
     ...drawHardware(scenario, seed),
     ...drawHabits(scenario, seed),
     ...decided,
     ...money,
-    parameters: { ...storm.parameters, ...traded.parameters, ...money.parameters },
+    parameters: { ...storm.parameters, ...plots.parameters, ...traded.parameters, ...money.parameters },
   };
 }
 
@@ -258,7 +270,8 @@ export function withSwarm(scenario: ResolvedScenario): ResolvedScenario {
 const DRAWN_CALM: ResolvedCalm = { fromUs: null, withinUs: 60_000_000, clusters: null, settled: null };
 
 /** The scenario with harm of another's choosing, judged by what must hold in any weather, and calm after it. */
-export function underStorm(scenario: ResolvedScenario, storm: Storm): ResolvedScenario {
+export function underStorm(story: ResolvedScenario, { variant, ...storm }: Storm): ResolvedScenario {
+  const scenario = withVariant(story, variant);
   const { suspends } = scenario.expectations;
   const expectations = {
     okAtLeastPpm: 0,

@@ -23,6 +23,7 @@ export function* smallerStorms(storm: Storm): Generator<Storm> {
     'deciding',
     'trade',
     'economies',
+    'variant',
   ] as const)
     if (storm[field] !== undefined) yield without(storm, field);
   for (const fewer of fewerOf(malice)) yield { ...storm, malice: fewer };
