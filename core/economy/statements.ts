@@ -84,7 +84,9 @@ export function dropBroken(step: SettlementStep, held: Held): void {
     number > statements.length - PERIODS && hashItems(step, settled.get(number) ?? []) !== items;
   const broken = statements.findIndex(isBroken);
   if (broken >= 0) held.statements = statements.slice(0, broken);
-  for (const number of [...settled.keys()]) if (number > held.statements.length) settled.delete(number);
+  // From the disk, too: pages that stayed there would be read back among those of the next statement of that number.
+  for (const number of [...settled.keys()])
+    if (number > held.statements.length) forgetItems(step, held, number);
   held.unsettled = null;
 }
 

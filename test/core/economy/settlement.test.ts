@@ -160,6 +160,19 @@ describe('settlement between clusters', () => {
       expect(owedToSpain()).to.equal(PERIODS + 4);
     });
 
+  it('a bridge that has crashed between the items of a statement and the statement erases the items', () => {
+    trade.serve('france', 'spain', 3);
+    trade.months(1.5);
+    const { disk } = trade.rig.station('spain-1');
+    const keysWith = (part: string): string[] => [...disk.keys()].filter((key) => key.includes(part));
+    expect(keysWith('/items/')).to.have.length(1);
+    for (const name of ALL) trade.rig.crash(name);
+    for (const key of keysWith('/statement/')) disk.delete(key);
+    trade.rig.boot('spain-1');
+    trade.rig.pump();
+    expect(keysWith('/items/')).to.deep.equal([]);
+  });
+
   it('R2-9: a backup that brings back what has been settled has nothing settled again', () => {
     trade.serve('france', 'spain', 3);
     trade.months(0.2);
