@@ -32,7 +32,7 @@ export const archiveShape = record({
   decisions: list(shared(decisionShape), MAX_HEIGHT),
   /** All that is not decided, by name; and of a height with two entries both, until operators have settled it. */
   open: table(documentId, shared(documentShape)),
-  /** When the node first heard of each open proposal, by its wall clock. */
+  /** When the node first heard of each open proposal, or that its ballot is extended, by its wall clock. */
   heard: table(documentId, integer),
   /** What follows from the charter and the decisions. */
   chain: derived<Chain>(),

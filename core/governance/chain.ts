@@ -38,6 +38,8 @@ export interface Chain extends Founding {
   readonly effects: readonly Effect[];
   /** Of proposals that have been counted: what came of them, see OUTCOMES. */
   readonly outcomes: ReadonlyMap<string, number>;
+  /** Of proposals whose ballots have been extended: the date of the entry that says so. */
+  readonly extended: ReadonlyMap<string, number>;
   /** Of a region: what was voted last on its seats in the council. */
   readonly returns: Returns | null;
   /** Of a council: changes of the protocol that it has signed off, by name. */
@@ -84,6 +86,7 @@ export function beginChain(pure: Pure, { threshold }: Pick<Genesis, 'threshold'>
     appointed: new Map(),
     effects: [],
     outcomes: new Map(),
+    extended: new Map(),
     returns: null,
     rfcs: new Map(),
   });
@@ -106,7 +109,11 @@ export function extendChain(pure: Pure, chain: Chain, { entry }: Decision): Chai
   const outcomes = new Map(chain.outcomes);
   if (proposal !== null) outcomes.set(nameOf(pure, 'proposal', proposal), count!.outcome);
   const names = [...chain.names, head];
-  const next = { ...chain, height, names, head, wallUs, appointed, outcomes };
+  const extended =
+    count?.outcome === EXTENDED
+      ? new Map(chain.extended).set(nameOf(pure, 'proposal', proposal!), wallUs)
+      : chain.extended;
+  const next = { ...chain, height, names, head, wallUs, appointed, outcomes, extended };
   if (proposal === null || count!.outcome !== PASSED) return settle(next);
   const operators = chain.electorate.map(({ operator }) => operator);
   const returns = isElection(proposal)

@@ -2,7 +2,7 @@ import type { Peer, Pure } from '../kernel/peers.ts';
 import { HOUR_US } from '../kernel/time.ts';
 import { documentOf, drop, KNOWN, openInOrder, openOf, put, type Archive, type Keeper } from './archive.ts';
 import { beginChain, extendChain, isCounted, type Chain } from './chain.ts';
-import type { Decision, GovernanceDocument } from './documents.ts';
+import { EXTENDED, type Decision, type GovernanceDocument } from './documents.ts';
 import { FORGED, isDiscussed, isOfTime } from './document-faults.ts';
 import { findProposalFault, isOfTeller, isValidDecision } from './entries.ts';
 import { nameOf } from './names.ts';
@@ -57,7 +57,13 @@ function append(keeper: Keeper, decision: Decision): void {
   archive.chain = extendChain(pure, archive.chain, decision);
   keeper.keep(decisionKey(archive.chain.height), documentOf({ decision }));
   if (archive.open.has(archive.chain.head)) drop(keeper, archive.chain.head);
-  const isProposal = ([, { proposal }]: readonly [string, GovernanceDocument]): boolean => proposal !== null;
+  const { proposal, count } = decision.entry;
+  if (count?.outcome === EXTENDED) {
+    // The node hears of it anew: operators have the extension to answer, however long the count has waited.
+    const id = nameOf(pure, 'proposal', proposal!);
+    if (archive.open.has(id)) put(keeper, id, documentOf({ proposal }));
+  }
+  const isProposal = ([, one]: readonly [string, GovernanceDocument]): boolean => one.proposal !== null;
   const all = openInOrder(archive);
   // What is about a proposal goes after it.
   for (const [name, document] of [...all.filter(isProposal), ...all.filter((one) => !isProposal(one))])

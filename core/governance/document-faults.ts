@@ -5,6 +5,7 @@ import type { GovernanceDocument, Poll, Proposal } from './documents.ts';
 import { findProposalFault, isOfOperator, isOfTeller } from './entries.ts';
 import { nameOf } from './names.ts';
 import { isSettled } from './tally.ts';
+import type { Track } from './tracks.ts';
 
 /** Clocks of honest nodes differ by less. */
 export const SKEW_US = 30_000_000;
@@ -89,5 +90,23 @@ export function isOfTime(chain: Chain, proposal: Proposal, poll: Poll): boolean 
   const { earlyWallUs, closesWallUs } = timesOf(chain, poll.proposal, proposal, track);
   if (poll.isEarly) return earlyWallUs !== null && poll.wallUs >= earlyWallUs;
   const operators = chain.electorate.map(({ operator }) => operator);
-  return poll.wallUs >= closesWallUs || isSettled(track, operators, poll.ballots);
+  const fromWallUs = Math.max(closesWallUs, answeredWallUs(chain, poll.proposal, track));
+  return poll.wallUs >= fromWallUs || isSettled(track, operators, poll.ballots);
+}
+
+/**
+ * R8.2-9: until when operators can answer a late swing at least; 0: there was none. The first count may come after the date of the second,
+ * and its lists would then do for both.
+ */
+export function answeredWallUs({ extended }: Chain, proposal: string, { extensionUs }: Track): number {
+  const wallUs = extended.get(proposal);
+  return wallUs === undefined ? 0 : wallUs + owedUs(extensionUs);
+}
+
+/**
+ * How long a ballot that is to last so long is open from when a node first hears of it, whatever date it has: nobody can end it before others
+ * hear of it. Clocks differ, and news takes a while.
+ */
+export function owedUs(wholeUs: number): number {
+  return Math.max(Math.floor(wholeUs / 2), wholeUs - SKEW_US);
 }

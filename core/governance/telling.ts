@@ -5,7 +5,7 @@ import { documentOf, openInOrder, openOf, type Archive } from './archive.ts';
 import { isCounted, timesOf, trackOf, type Chain } from './chain.ts';
 import { advanceHeight, beginHeight, closingShape, trustsDisk, type Closing, type Sight } from './closing.ts';
 import { rivalsOf } from './decisions.ts';
-import { SKEW_US } from './document-faults.ts';
+import { answeredWallUs, owedUs } from './document-faults.ts';
 import type { Entry, Offer, Poll, Proposal, Vote } from './documents.ts';
 import { isValidEntry, makeEntry, makeRoster, type Heard } from './entries.ts';
 import { findNamed } from './evidence.ts';
@@ -111,16 +111,10 @@ function signPolls(step: GovernanceStep, state: Governance, operator: Peer): num
 
 /** When its ballot is over for this node. */
 function endOf({ chain, heard }: Archive, id: string, proposal: Proposal, track: Track): number {
-  return Math.max(timesOf(chain, id, proposal, track).closesWallUs, heard.get(id)! + owedUs(track));
-}
-
-/**
- * How long a proposal is open from when a node first hears of it, whatever date it has: nobody can end a ballot before others hear of it.
- * Clocks differ, and news takes a while.
- */
-function owedUs({ discussionUs, ballotUs }: Track): number {
-  const wholeUs = discussionUs + ballotUs;
-  return Math.max(Math.floor(wholeUs / 2), wholeUs - SKEW_US);
+  const { discussionUs, ballotUs, extensionUs } = track;
+  const wholeUs = chain.extended.has(id) ? extensionUs : discussionUs + ballotUs;
+  const { closesWallUs } = timesOf(chain, id, proposal, track);
+  return Math.max(closesWallUs, heard.get(id)! + owedUs(wholeUs), answeredWallUs(chain, id, track));
 }
 
 /** The entry that this teller would have next, or null if nothing is to be decided. */

@@ -68,13 +68,14 @@ export class TellersTrue extends Invariant {
       const heardUs = teller.seenBoot === machine.bootCount ? world.nowUs : teller.seenUs;
       Object.assign(teller, { seenUs: world.nowUs, seenBoot: machine.bootCount });
       for (const [name, { proposal }] of held.archive.open)
-        if (proposal !== null && !teller.heard.has(name)) teller.heard.set(name, heardUs);
+        if (proposal !== null && !teller.heard.has(ballotOf(held, name)))
+          teller.heard.set(ballotOf(held, name), heardUs);
     }
   }
 
   private look(
     { nowUs }: World,
-    { peer, bootCount, diskLosses, diskLostUs }: Machine,
+    { peer, bootCount, lives, diskLosses, diskLostUs }: Machine,
     held: Governance,
   ): Teller {
     const { id, electorate, height } = held.archive.chain;
@@ -90,8 +91,9 @@ export class TellersTrue extends Invariant {
       };
       teller = {
         boot: 0,
-        seenUs: nowUs,
-        seenBoot: bootCount,
+        // It may have heard of proposals in a life that was over before anybody looked at it.
+        seenUs: lives > 1 ? 0 : nowUs,
+        seenBoot: lives > 1 ? 0 : bootCount,
         losses: 0,
         lostUs: -1,
         height: 0,
@@ -227,14 +229,20 @@ export class TellersTrue extends Invariant {
     if (wallUs < overUs) return 'lists ballots that are not over';
     const { heard, seenBoot } = this.look(world, machine, held);
     // It has just started, and had the proposal on its disk.
-    if (!heard.has(name) && seenBoot !== machine.bootCount) return null;
-    const heardUs = heard.get(name) ?? world.nowUs;
+    if (!heard.has(ballotOf(held, name)) && seenBoot !== machine.bootCount) return null;
+    const heardUs = heard.get(ballotOf(held, name)) ?? world.nowUs;
     const isOff = world.scenario.faults.some(
       (fault) => fault.kind === 'clock' && fault.nodes.includes(machine.spec.name),
     );
-    const owedUs = Math.max(wholeUs / 2, wholeUs - NEWS_US) - LOOK_US;
+    const openUs = wasExtended ? extensionUs : wholeUs;
+    const owedUs = Math.max(openUs / 2, openUs - NEWS_US) - LOOK_US;
     return isOff || world.nowUs >= heardUs + owedUs ? null : 'ends a ballot of which it has just heard';
   }
+}
+
+/** An extension is another ballot, of which tellers hear anew. */
+function ballotOf({ archive }: Governance, proposal: string): string {
+  return archive.chain.outcomes.get(proposal) === EXTENDED ? `${proposal} extended` : proposal;
 }
 
 /** Decisions have the dates of such lists. */

@@ -156,7 +156,9 @@ export class Voter {
     if (known === undefined && this.opinions.comments(this.number, meant)) this.comment(name);
     if (!takesPart) return;
     const opensUs = Math.max(nowUs, opensWallUs - WALL_EPOCH_US);
-    this.vote(name, meant, opensUs, closesWallUs - WALL_EPOCH_US);
+    // Tellers leave time to answer an extension, however late it comes.
+    const leastUs = isExtended ? nowUs + Math.floor(track.extensionUs / 4) : 0;
+    this.vote(name, meant, opensUs, Math.max(leastUs, closesWallUs - WALL_EPOCH_US));
   }
 
   private comment(proposal: string): void {

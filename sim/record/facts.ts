@@ -88,10 +88,11 @@ export class Facts {
     });
   }
 
-  private isOneOfMany(nowUs: number, { what, subject }: Fact): boolean {
+  private isOneOfMany(nowUs: number, { sort, what, subject, why }: Fact): boolean {
     // Each of these is the word of one node about its own list or reckoning.
     if (what === 'level' || what === 'joined' || what === 'removed') return false;
-    const key = `${what} ${subject}`;
+    // A proposal whose ballot is extended is counted twice.
+    const key = `${what} ${subject} ${sort === 'decision' ? why : ''}`;
     const known = this.alike.get(key);
     if (known === undefined || nowUs - known.sinceUs >= ALIKE_US) {
       this.alike.set(key, { sinceUs: nowUs, count: 1 });

@@ -15,7 +15,7 @@ export const PINNED: Readonly<Record<string, { digest: string; verdict: string }
   'billed-once.yaml': { digest: '5fc561764a4c3844', verdict: 'pass' },
   'emergency-ends.yaml': { digest: '8638500c184d373e', verdict: 'pass' },
   'eviction-refused.yaml': { digest: 'ff611870ee313c63', verdict: 'pass' },
-  'late-swing.yaml': { digest: '61c194399eed54c6', verdict: 'pass' },
+  'late-swing.yaml': { digest: '750bdb229e0dd581', verdict: 'pass' },
   'operator-removed.yaml': { digest: '19c45e398dc24498', verdict: 'pass' },
   'retries-under-load.yaml': { digest: 'fbfd7714b9f2487a', verdict: 'pass' },
   'split-decision.yaml': { digest: 'c68ef2f24d746038', verdict: 'pass' },
