@@ -322,8 +322,8 @@ function startJobs(node: Node, compute: Compute, now: Now, out: Outbox): void {
         continue;
       }
       if (!isReadyToRun(node, now, out, version)) {
-        // Others need not wait with it until its model is loaded.
-        i++;
+        // Others need not wait with it until its model is loaded. Where that has just begun the version before serves, and this job first.
+        if (findVersion(node, job.want.model, now) === version) i++;
         continue;
       }
       if (!hasPods(node, now, out, job)) {

@@ -6,7 +6,7 @@ import type { Node } from './node.ts';
 import { countRefusal, REFUSAL_LATE } from '../base/refusals.ts';
 import { chunksOf, isWhole } from './holding.ts';
 import type { LoadModel, ModelLoaded } from '../schema/model-bodies.ts';
-import { entryOf, LEAVING, LOADED, LOADING, type ModelHost } from './model-state.ts';
+import { entryOf, LEAVING, LOADED, LOADING, type Current, type ModelHost } from './model-state.ts';
 import { planLoad, reservableBytes, type Reservation } from './reservations.ts';
 import { send } from '../base/speech.ts';
 
@@ -25,13 +25,22 @@ export function isResting({ setbacks }: ModelHost, id: string, now: Now): boolea
   return now.monoUs < (setbacks.get(id)?.untilUs ?? 0);
 }
 
-/** Sees to it that a version is loaded, or will be; unloads others that are not at work, the least recently used first. */
-export function wantLoaded(node: Node, host: ModelHost, now: Now, out: Outbox, id: string): void {
+const NONE: readonly string[] = [];
+
+/** Sees to it that a version is loaded, or will be; unloads others that are neither at work nor spared, the least recently used first. */
+export function wantLoaded(
+  node: Node,
+  host: ModelHost,
+  now: Now,
+  out: Outbox,
+  id: string,
+  spared = NONE,
+): void {
   const entry = entryOf(host, id);
   const known = host.loads.find((load) => load.id === id);
   if (known !== undefined && known.state !== LEAVING) known.lastUsedUs = now.monoUs;
   if (entry === null || known !== undefined || !isWhole(host, id) || isResting(host, id, now)) return;
-  const plan = planLoad(reservationsOf(node, host), mostBytes(node), entry.requiredMemoryBytes);
+  const plan = planLoad(reservationsOf(node, host, spared), mostBytes(node), entry.requiredMemoryBytes);
   if (plan === null) return;
   for (const other of plan.unload) unload(node, host, out, other);
   if (!plan.isRoom) return;
@@ -39,6 +48,22 @@ export function wantLoaded(node: Node, host: ModelHost, now: Now, out: Outbox, i
   host.loads.push({ id, memoryBytes, state: LOADING, lastUsedUs: now.monoUs });
   const body: LoadModel = { id, model: name, memoryBytes, chunks: chunksOf(host, id) };
   send(node, out, LOAD_MODEL, ACCELERATOR, body);
+}
+
+/**
+ * Loads what is to run before any request asks for it. Models that do not fit together would unload one another without end: so it takes the
+ * place of another model only to be tried, and only of one that is not on trial itself and that no request waits for.
+ */
+export function preload(node: Node, host: ModelHost, now: Now, out: Outbox, { id, isTrial }: Current): void {
+  const isTried = (other: Current): boolean => other.isTrial && !isLoaded(host, other.id);
+  // The room that is free may have been made for it.
+  if (!isTrial && [...host.currents.values()].some(isTried)) return;
+  const isAskedFor = (name: string): boolean =>
+    node.compute?.jobs.some(({ want }) => want.model === name) === true;
+  const spared = [...host.currents].flatMap(([name, other]) =>
+    !isTrial || other.isTrial || isAskedFor(name) ? other.id : [],
+  );
+  wantLoaded(node, host, now, out, id, spared);
 }
 
 /** Whether a version could be loaded if nothing were at work. */
@@ -87,11 +112,11 @@ export function isAtWork(node: Node, id: string): boolean {
   return node.compute?.jobs.some((job) => job.isStarted && job.version === id) === true;
 }
 
-function reservationsOf(node: Node, { loads }: ModelHost): Reservation[] {
+function reservationsOf(node: Node, { loads }: ModelHost, spared = NONE): Reservation[] {
   const reservations = loads.map(({ id, memoryBytes, state, lastUsedUs }): Reservation => ({
     id,
     memoryBytes,
-    isHeld: state === LOADING || isAtWork(node, id),
+    isHeld: state === LOADING || isAtWork(node, id) || spared.includes(id),
     isLeaving: state === LEAVING,
     lastUsedUs,
   }));

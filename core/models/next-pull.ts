@@ -2,7 +2,7 @@ import type { Now } from '../kernel/time.ts';
 import type { Outbox } from '../kernel/envelope.ts';
 import type { Node } from './node.ts';
 import { eraseHeld, heldBytes } from './holding.ts';
-import { entryOf, keysInOrder, type ModelHost, type Pull } from './model-state.ts';
+import { entryOf, keysInOrder, type Held, type ModelHost, type Pull } from './model-state.ts';
 import { startPull, stopPull } from './pull.ts';
 
 /**
@@ -53,15 +53,24 @@ function makeRoom(node: Node, host: ModelHost, out: Outbox, id: string, due: rea
 
 /** Whether a copy, or what there is of one, is of a version that the publisher has left behind, and serves nobody. */
 function isLeftOver(
-  { registry, currents, passing, kept, stocking, removal }: ModelHost,
+  { registry, held, currents, passing, kept, stocking, removal }: ModelHost,
   id: string,
 ): boolean {
   const entry = registry.entries.get(id);
   const pointer = entry && registry.channels.get(entry.name);
   const pointed = pointer && registry.entries.get(pointer.id);
+  if (entry === undefined || pointed === undefined || entry === pointed) return false;
   // A version newer than the current one was probably brought to become the next.
-  if (entry === undefined || pointed === undefined || entry.version >= pointed.version) return false;
+  if (entry.version >= pointed.version && !isBrokenOff(held.get(id)!)) return false;
   if (pointer!.previous === id || passing.has(id) || kept.has(id) || removal?.id === id) return false;
   if (stocking.some((one) => one.id === id)) return false;
   return [...currents.values()].every((current) => current.id !== id && current.previous !== id);
+}
+
+/** Whether it is what a pull has left: publishers bring whole lists of chunks. */
+function isBrokenOff({ pages }: Held): boolean {
+  return (
+    pages.every((page) => page === null) ||
+    pages.some((page) => page !== null && page.count < page.have.length)
+  );
 }

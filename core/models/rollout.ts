@@ -7,7 +7,7 @@ import type { Node } from './node.ts';
 import type { Channel } from '../schema/model-documents.ts';
 import { verdictHash } from './hashes.ts';
 import { eraseHeld, isAllowedHere, isWhole } from './holding.ts';
-import { isAtWork, isLoaded, isResting, unload, wantLoaded, wouldFit } from './loading.ts';
+import { isAtWork, isLoaded, isResting, preload, unload, wantLoaded, wouldFit } from './loading.ts';
 import type { FindHolders, Holder } from '../schema/model-bodies.ts';
 import { compareTallies, nameVersion, noteBack, noteGone, noteProven, noteRuns } from './model-notes.ts';
 import { currentKey, modelRecordOf, verdictKey } from '../schema/model-record.ts';
@@ -90,6 +90,8 @@ function look(
   }
   const pointer = host.registry.channels.get(name);
   const target = targetOf(node, host, name, current, now);
+  // If its publisher points at it again, who goes first is asked anew: or all would find the wait over, and try it at once.
+  if (current.id !== '' && target !== current.pollFor) current.pollFor = '';
   if (pointer === undefined || target === null || target === current.id) {
     settle(node, host, now, out, current);
     return NONE;
@@ -245,6 +247,8 @@ function stepBack(
   const isLeft = previous !== '' && isWhole(host, previous) && isUsable(node, host, previous, now);
   noteBack(node, host, out, name, current, isLeft ? previous : '', why);
   current.id = isLeft ? previous : '';
+  // Those that it has asked who goes first were those that run what it gives up.
+  current.pollFor = '';
   current.previous = '';
   current.isTrial = false;
   storeCurrent(node, out, name, current);
@@ -257,6 +261,7 @@ export function loseCurrent(node: Node, host: ModelHost, out: Outbox, name: stri
   const left = isWhole(host, current.previous) ? current.previous : '';
   noteBack(node, host, out, name, current, left, 'its chunks cannot be read from the disk any more');
   current.id = left;
+  current.pollFor = '';
   current.previous = '';
   current.isTrial = false;
   storeCurrent(node, out, name, current);
@@ -265,7 +270,7 @@ export function loseCurrent(node: Node, host: ModelHost, out: Outbox, name: stri
 /** All is as it should be: what runs is loaded, and what ran before makes room once that is so. */
 function settle(node: Node, host: ModelHost, now: Now, out: Outbox, current: Current): void {
   if (current.id === '') return;
-  if (host.loads.every(({ id }) => id !== current.id)) wantLoaded(node, host, now, out, current.id);
+  if (host.loads.every(({ id }) => id !== current.id)) preload(node, host, now, out, current);
   if (current.previous === '' || !isLoaded(host, current.id) || isAtWork(node, current.previous)) return;
   const name = entryOf(host, current.id)?.name ?? '';
   noteGone(node, host, out, name, current.previous, `${nameVersion(host, current.id)} runs in its place`);
@@ -288,7 +293,7 @@ function sweepLoads(node: Node, host: ModelHost, out: Outbox): void {
 function judge(node: Node, host: ModelHost, now: Now, out: Outbox, name: string, current: Current): void {
   if (host.signing !== null) return;
   if (!isLoaded(host, current.id)) {
-    wantLoaded(node, host, now, out, current.id);
+    preload(node, host, now, out, current);
     return;
   }
   if (current.sinceUs === 0) current.sinceUs = now.monoUs;

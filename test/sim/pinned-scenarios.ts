@@ -2,7 +2,7 @@
 export const PINNED: Readonly<Record<string, { digest: string; verdict: string }>> = {
   'agents-at-work.yaml': { digest: '224f40006719cf2e', verdict: 'pass' },
   'busy-neighbour.yaml': { digest: 'ad55eb5d3d1be964', verdict: 'pass' },
-  'bad-model.yaml': { digest: 'cbfb99c5e0f3ef13', verdict: 'pass' },
+  'bad-model.yaml': { digest: 'bd4bb4e0d102d219', verdict: 'pass' },
   'captured-vouchers.yaml': { digest: '0187afc6ccef01b9', verdict: 'pass' },
   // It must fail: otherwise no verdict is worth anything.
   'canary.yaml': { digest: 'dc90a005fbe6d20c', verdict: 'violated' },
@@ -23,7 +23,7 @@ export const PINNED: Readonly<Record<string, { digest: string; verdict: string }
   'flapping-link.yaml': { digest: '2ee2d0ff3d04f2b7', verdict: 'pass' },
   'gpu-shortage.yaml': { digest: '2079a8a9284def67', verdict: 'pass' },
   'index-lost.yaml': { digest: 'eb788be562722ef6', verdict: 'pass' },
-  'model-rollout.yaml': { digest: '7f5ab4d0009a2a8d', verdict: 'pass' },
+  'model-rollout.yaml': { digest: '4e7c336e38c9afeb', verdict: 'pass' },
   'neighbour-owes.yaml': { digest: 'eb9c81410f8bc98b', verdict: 'pass' },
   'newcomers.yaml': { digest: 'b8215552cc8c4b74', verdict: 'pass' },
   'own-data.yaml': { digest: '24d7fe5efd13fd34', verdict: 'pass' },
@@ -36,7 +36,7 @@ export const PINNED: Readonly<Record<string, { digest: string; verdict: string }
   'rolling-restart.yaml': { digest: '29756af3805bba78', verdict: 'pass' },
   'seat-recalled.yaml': { digest: '81e5a2ec2ce6a2ad', verdict: 'pass' },
   'slow-bridge.yaml': { digest: 'b5a6db2155dd4171', verdict: 'pass' },
-  'small-world.yaml': { digest: '34ac6dbd770ceb81', verdict: 'pass' },
+  'small-world.yaml': { digest: '7231e7090cce6c49', verdict: 'pass' },
   'untrusted-newcomer.yaml': { digest: '5b459902fd1a4e52', verdict: 'pass' },
   'consent-revoked.yaml': { digest: 'c6dfd3e1e2bf8698', verdict: 'pass' },
   'disk-trouble.yaml': { digest: '71391b9638be2de9', verdict: 'pass' },

@@ -166,6 +166,19 @@ describe('rolling out a version', () => {
     expect(versionAt(rig, canary)).to.equal(1);
   });
 
+  it('R7.2-1: one node tries a version, not all, that its publisher has left and points at again', () => {
+    const { rig, first, second } = start();
+    const point = (to: Release, sequence: number, before: Release): void =>
+      tellNode(rig, 'c2', { entries: [second.entry], channels: [pointTo(rig, to, sequence, before.id)] });
+    point(second, 2, first);
+    rig.advance(1.5 * SECOND_US);
+    point(first, 3, first);
+    rig.advance(rig.node('c1').config.parameters.canaryWaitUs + 5 * SECOND_US);
+    point(second, 4, first);
+    rig.advance(15 * SECOND_US);
+    expect(trials(rig)).to.have.length(1);
+  });
+
   it('R7.2-1: a version is tried, too, when its publisher has pointed at it twice', () => {
     const cluster = start();
     const { rig, second } = cluster;
@@ -318,6 +331,34 @@ describe('rolling out a version', () => {
     expect(versionAt(rig, 'c2')).to.equal(3);
   });
 
+  it('makes room on a full disk of a part of a later version, when its publisher has gone back', () => {
+    const rig = createCluster(2, { modelDiskBytes: 20_000 });
+    const releases = [1, 2, 3].map((version) => release(rig, version));
+    const [first, second, third] = releases;
+    for (const one of releases) putOnDisk(rig, 'c1', one, false);
+    putOnDisk(rig, 'c2', first, true);
+    rig.start();
+    rig.drops = ({ kind }) => kind === kinds.CHUNK;
+    tellNode(rig, 'c2', {
+      entries: releases.map(({ entry }) => entry),
+      channels: [pointTo(rig, third, 2, first.id)],
+    });
+    rig.advance(8 * SECOND_US);
+    expect(rig.node('c2').models!.held.get(third.id)!.isWhole).to.equal(false);
+    tellNode(rig, 'c2', { channels: [pointTo(rig, second, 3, first.id)] });
+    rig.drops = () => false;
+    rig.advance(60 * SECOND_US);
+    expect(versionAt(rig, 'c2')).to.equal(2);
+  });
+
+  it('R7.2-3: two models that do not fit together, and that nobody asks for, do not unload one another', () => {
+    const rig = createCluster(1, { gpuMemoryBytes: 10e9, wants: ['m', 'other'] });
+    for (const name of ['m', 'other']) putOnDisk(rig, 'c1', release(rig, 1, 5, { name }), true);
+    rig.start();
+    rig.advance(20 * SECOND_US);
+    expect(rig.sent.filter(({ kind }) => kind === kinds.LOAD_MODEL)).to.have.length(1);
+  });
+
   it('R7.2-1: what this disk has lost says nothing of the version: it is fetched anew', () => {
     const { rig, first } = start();
     const body = { id: first.id, error: 'a chunk is gone', isUnread: true };
@@ -351,6 +392,17 @@ describe('rolling out a version', () => {
     rig.advance(600 * SECOND_US);
     expect(rig.node('c1').models!.loads.map(({ state }) => state)).to.deep.equal([LOADED]);
     expect(rig.node('c1').models!.setbacks.size).to.equal(0);
+  });
+
+  it('the version before serves the request at which the next one begins to be loaded', () => {
+    const { rig, first, second } = start();
+    rig.loaded.error = 'out of memory';
+    tellNode(rig, 'c1', { entries: [second.entry], channels: [pointTo(rig, second, 2)] });
+    rig.advance(1.5 * SECOND_US);
+    rig.node('c1').models!.setbacks.clear();
+    serve(rig, 'c1', 1, '');
+    const run = rig.sent.filter(({ kind }) => kind === kinds.INFER);
+    expect(run.map(({ body }) => (body as kinds.Infer).version)).to.deep.equal([first.id]);
   });
 
   it('R7.2-2: serves a withdrawn version up to its bound, and not after it', () => {
