@@ -88,6 +88,18 @@ describe('pods, models and trust, as they are shown', function () {
     expect([row.state, row.copies]).to.deep.equal(['short', [2, 3]]);
   });
 
+  it('a model that was removed runs no more, and one whose earlier version was erased does', () => {
+    const histories = new Histories();
+    const take = (what: string, why: string): string | null => {
+      const fact = { sort: 'model', subject: 'm', node: 'france/first', about: null, level: 0 } as const;
+      histories.take({ ...fact, timeUs: 1, what, why, others: [] });
+      return histories.models.get('m')!.get('france/first')!.version;
+    };
+    expect(take('model-runs', 'version 2 after version 1: whoever tried it has found it good')).to.equal('2');
+    expect(take('model-gone', 'version 1: version 2 runs in its place')).to.equal('2');
+    expect(take('model-gone', 'version 2: whoever runs this node has it removed')).to.equal(null);
+  });
+
   it('models are told by cluster and version', async () => {
     const tried = standingFrom(await fetchView(models, 60 * SECOND_US));
     expect(tried.models).to.deep.equal({ 'lifeos/memory-retriever-v1': { france: { 1: 5, 2: 1 } } });
