@@ -64,7 +64,16 @@ export function infer(world: World, machine: Machine, n: number, body: Infer): D
 const LOAD_BYTES_PER_US = 2_000;
 const UNLOAD_US = 10_000;
 
-export function loadModel({ chunks, id }: LoadModel): DeviceAnswer {
+export function loadModel(machine: Machine, { chunks, id }: LoadModel): DeviceAnswer {
+  const { platter } = machine;
+  const isUnread =
+    platter.hasRotten && [...platter.rotten].some((key) => key.startsWith(`model/held/${id}/`));
+  const [exhausted] = actingOn(machine, 'outOfMemory');
+  if (isUnread || exhausted !== undefined) {
+    if (!isUnread) exhausted.affected++;
+    const error = isUnread ? 'a chunk cannot be read' : 'out of memory';
+    return { kind: MODEL_LOADED, body: { id, error, isUnread } satisfies ModelLoaded, delayUs: FAILURE_US };
+  }
   let bytes = 0;
   for (const { sizeBytes } of chunks) bytes += sizeBytes;
   const body: ModelLoaded = { id, error: '', isUnread: false };

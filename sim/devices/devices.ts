@@ -58,7 +58,7 @@ export function answerOf(world: World, machine: Machine, envelope: Envelope): De
       return null;
     case LOAD_MODEL:
       assert(envelope.to === ACCELERATOR, 'LOAD_MODEL is asked of the accelerator');
-      return loadModel(envelope.body as LoadModel);
+      return loadModel(machine, envelope.body as LoadModel);
     case UNLOAD_MODEL:
       assert(envelope.to === ACCELERATOR, 'UNLOAD_MODEL is asked of the accelerator');
       return unloadModel((envelope.body as { id: string }).id);

@@ -7,7 +7,8 @@ import type { ResolvedScenario } from '../scenario/resolved.ts';
 import { writeFault, writeMalice, type Harmed } from '../scenario/faults/write-faults.ts';
 import { writeOrder, writeParameters } from '../scenario/orders/write-orders.ts';
 import { writeAgentHabits, writeAskHabits, writePodHabits } from '../scenario/pods/write-pods.ts';
-import { withOfAll, writeComputer } from '../scenario/places/write-computers.ts';
+import { withOfAll, withOfGroups, writeComputer } from '../scenario/places/write-computers.ts';
+import { writeCatalogue } from '../scenario/write-catalogue.ts';
 import { withEconomies } from '../scenario/write-economy.ts';
 import { withGovernance } from '../scenario/write-governance.ts';
 import { writeDuration, writeShare } from '../scenario/write-quantities.ts';
@@ -42,6 +43,9 @@ export function writeUnderStorm(written: Written, scenario: ResolvedScenario, st
       ...group,
       ...writeAskHabits(askHabits),
     }));
+  if (storm.catalogue !== undefined) Object.assign(story, writeCatalogue(story, storm.catalogue, nodes));
+  if (storm.gateways !== undefined)
+    story['clusters'] = withOfGroups(story['clusters'], nodes, ({ types }) => ({ types }));
   if (agentHabits !== undefined)
     story['agents'] = (written['agents'] as Entry[]).map((group) => ({
       ...group,

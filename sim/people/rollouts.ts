@@ -16,7 +16,7 @@ const TOLD = 3;
 export class Rollouts {
   /** What nodes have answered to orders, in order. */
   readonly answers: { readonly from: Peer; readonly kind: number; readonly body: unknown }[] = [];
-  /** Versions that are withdrawn, and when their bounds are by the world's time. */
+  /** Versions that are withdrawn, and when their earliest bounds are by the world's time. */
   readonly withdrawn = new Map<string, number>();
   private readonly removed = new Set<string>();
   private readonly world: World;
@@ -35,6 +35,11 @@ export class Rollouts {
   pointedAt(model: string): PublishedVersion {
     const catalogue = this.world.library!;
     return catalogue.find(this.pointers.get(model)?.id ?? '') ?? catalogue.versionOf(model, 1);
+  }
+
+  /** How often it has pointed at something. */
+  sequenceOf(model: string): number {
+    return this.pointers.get(model)?.sequence ?? 1;
   }
 
   act(place: number): void {
@@ -88,7 +93,10 @@ export class Rollouts {
       this.pointers.set(model, channel);
       this.tell({ ...news, channels: [channel] });
     } else {
-      this.withdrawn.set(published.id, nowUs + withdrawUs);
+      this.withdrawn.set(
+        published.id,
+        Math.min(nowUs + withdrawUs, this.withdrawn.get(published.id) ?? Infinity),
+      );
       const withdrawal = catalogue.withdraw(published, WALL_EPOCH_US + nowUs + withdrawUs);
       this.tell({ ...news, withdrawals: [withdrawal] });
     }

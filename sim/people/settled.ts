@@ -188,7 +188,8 @@ export class Settlements {
     return this.read(machine, scope)?.termAt(wallUs) ?? null;
   }
 
-  private effectsOf(machine: Machine, scope: Scope | undefined): readonly Effect[] {
+  /** What the entries that a node holds of a chain have settled, in the order in which it begins. */
+  effectsOf(machine: Machine, scope: Scope | undefined): readonly Effect[] {
     return this.read(machine, scope)?.effects ?? NOTHING;
   }
 

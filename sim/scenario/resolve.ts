@@ -136,8 +136,8 @@ export function resolveSections(
     parameters,
     regions: usedRegions,
     network,
-    models: [...models.values()].map(({ name, value }) =>
-      resolveModel(name, value!, [...usedRegions.map(({ path }) => path)]),
+    models: [...models.values()].map(({ name, place, value }) =>
+      resolveModel(name, value!, [...usedRegions.map(({ path }) => path)], place.source !== reader.main),
     ),
     clusters: [...clusters.values()].map(({ name, value }) => ({
       ...resolveCluster(name, value!),
@@ -253,7 +253,12 @@ function resolveOperators({ count = 1, threshold = 1, term, renewBefore }: Opera
   return { count, threshold, termUs: term, renewBeforeUs: renewBefore ?? Math.ceil(term / 4) };
 }
 
-function resolveModel(name: string, model: Model, everywhere: readonly string[]): ResolvedModel {
+function resolveModel(
+  name: string,
+  model: Model,
+  everywhere: readonly string[],
+  isIncluded: boolean,
+): ResolvedModel {
   const { memory, reads, writes, perRequest } = model;
   const moves = movesOf(model, everywhere);
   const rates = { readTokensPerSecond: reads, writeTokensPerSecond: writes };
@@ -262,7 +267,7 @@ function resolveModel(name: string, model: Model, everywhere: readonly string[])
     requiredMemoryBytes: memory,
     ...rates,
     ...(perRequest === undefined ? {} : { requestUs: perRequest }),
-    ...(moves === null ? {} : { moves }),
+    ...(moves === null ? {} : { moves: isIncluded ? { ...moves, isIncluded } : moves }),
   };
 }
 

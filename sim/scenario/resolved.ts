@@ -134,6 +134,8 @@ export interface MovingModel {
     readonly slowPpm: number;
     readonly failsPpm: number;
   }[];
+  /** It stands in an included file, so no story that includes the same can say otherwise of it. */
+  readonly isIncluded?: true;
 }
 
 /** What a publisher or an operator does with a model. */

@@ -35,6 +35,8 @@ function essence(scenario: ResolvedScenario): object {
       auditors,
       detector,
     })),
+    models: scenario.models,
+    asks: scenario.workloads.map(({ asks }) => asks),
     trade: peerings.flatMap(({ fromUs, price, pays }) => (fromUs < durationUs ? [{ price, pays }] : [])),
     harm: harm.map((fault) => inOrder(fault)).sort(),
     orders: orders.map((order) => inOrder(order)),
@@ -86,6 +88,7 @@ describe('a story under a storm', () => {
     'pods-paid',
     'newcomers',
     'captured-vouchers',
+    'model-rollout',
   ])
     it(`is written as it is: ${name}`, () => {
       const file = `scenarios/${name}.yaml`;

@@ -1,5 +1,6 @@
 import type { ResolvedScenario, StartKind } from '../resolved.ts';
 import { createRoots, drawKeyed } from '../../engine/seeds.ts';
+import { leastOfTradeUs } from './settlings.ts';
 
 /** How a scenario begins under a storm, and how much of it is run. */
 export interface Beginning {
@@ -30,5 +31,5 @@ export function drawBeginning(scenario: ResolvedScenario, seed: number): Beginni
   const wholeUs = Math.max(USUAL_US, Math.floor((MOST_NODE_SECONDS * 1_000_000) / nodes.length));
   const lengthsUs = [wholeUs, USUAL_US, USUAL_US, BRIEF_US, BRIEF_US, BRIEF_US];
   const mostUs = lengthsUs[drawKeyed(createRoots(seed).nemesis, LENGTH, 0) % lengthsUs.length];
-  return { start, durationUs: Math.min(neededUs, mostUs) };
+  return { start, durationUs: Math.min(neededUs, Math.max(mostUs, leastOfTradeUs(scenario))) };
 }

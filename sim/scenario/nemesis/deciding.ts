@@ -1,21 +1,31 @@
 import { MAX_CHANGES } from '../../../core/governance/documents.ts';
-import { CLUSTER_TRACKS, POLICY_TRACK, type Track } from '../../../core/governance/tracks.ts';
+import {
+  CLUSTER_TRACKS,
+  EMERGENCY_TRACK,
+  POLICY_TRACK,
+  type Track,
+} from '../../../core/governance/tracks.ts';
 import { MS_US, SECOND_US } from '../../../core/kernel/time.ts';
 import { diceFor } from './dice.ts';
 import { BEHAVIOURS } from '../governance-schema.ts';
 import { FROM_US } from '../resolve-governance.ts';
-import { FOLLOWING } from '../resolve-scope.ts';
+import { decidedUs, FOLLOWING } from '../resolve-scope.ts';
 import { trackFrom } from '../track-fields.ts';
 import type { ResolvedGovernance, ResolvedPeople, ResolvedProposal } from '../resolved-governance.ts';
 import type { ResolvedCluster, ResolvedNode, ResolvedScenario } from '../resolved.ts';
-import { drawProposal, speakersOf, type Dice, type Stage } from './drawn-proposals.ts';
+import { drawProposal, speakersOf, trackFor, type Dice, type Stage } from './drawn-proposals.ts';
+import { COUNTED_US, drawEpisodes, drawThemes, type Themes } from './episodes.ts';
 
 /** By cluster, region or council: how its operators decide, and on what. */
 export type Deciding = Readonly<Record<string, ResolvedGovernance>>;
 
 const ALL_PPM = 1_000_000;
 const PERCENT_PPM = 10_000;
-const [SHORTEST_US, LONGEST_US] = [5 * SECOND_US, 20 * SECOND_US];
+const [SHORTEST_US, LONGEST_US] = [3 * SECOND_US, 20 * SECOND_US];
+/** So many ballots at least fit into a storm, one after the other: a decision often goes wrong by what was decided before. */
+const LEAST_BALLOTS = 5;
+/** Those that change a count come more often than the rest. */
+const DRAWN_BEHAVIOURS = [...BEHAVIOURS, 'delegating', 'delegating', 'captured', 'late'] as const;
 const MOST_PROPOSALS = 12;
 /**
  * Operators decide on everything that they can, in ballots of seconds. Where the scenario has them decide they do so under every seed, and
@@ -30,6 +40,7 @@ export function drawDeciding(scenario: ResolvedScenario, untilUs: number): { rea
   );
   if (able.length === 0 || (!isPlanned && draw(1) === 0)) return {};
   const deciding: Record<string, ResolvedGovernance> = {};
+  const themes = drawThemes(scenario, diceFor(scenario.seed, 'themes'));
   for (const cluster of able) {
     const governance = cluster.governance ?? usualGovernance(cluster, nodes);
     if (governance === null) continue;
@@ -37,17 +48,20 @@ export function drawDeciding(scenario: ResolvedScenario, untilUs: number): { rea
     const members = cluster.operators?.count ?? 1;
     deciding[cluster.name] = drawGovernance(
       { scenario, governance, members, own, scope: 'cluster' },
-      untilUs,
+      themes,
+      { startUs: governance.fromUs, untilUs },
       draw,
     );
   }
+  const followedUs = Math.max(0, ...Object.values(deciding).map(decidedUs)) + COUNTED_US;
   for (const assembly of assemblies) {
     const { name, scope, members } = assembly;
     const homes = members.map(({ cluster }) => cluster);
     const own = nodes.filter(({ cluster }) => homes.includes(cluster));
     deciding[name] = drawGovernance(
       { scenario, governance: assembly, members: members.length, own, scope },
-      untilUs,
+      themes,
+      { startUs: Math.min(assembly.fromUs, followedUs), untilUs },
       draw,
     );
   }
@@ -73,12 +87,33 @@ function usualGovernance(
 
 function drawGovernance(
   about: Omit<Stage, 'tracks' | 'names' | 'newcomers'>,
-  untilUs: number,
+  themes: Themes,
+  { startUs, untilUs }: { readonly startUs: number; readonly untilUs: number },
   draw: Dice,
 ): ResolvedGovernance {
-  const { governance, members } = about;
-  const ballotUs = SHORTEST_US + draw((LONGEST_US - SHORTEST_US) / SECOND_US) * SECOND_US;
-  const tracks = governance.tracks.map((track) => drawTrack(track, ballotUs, draw));
+  const { members, scope } = about;
+  const isFollowing = themes.isUnited && scope === 'cluster';
+  const longestUs = isFollowing ? SHORTEST_US : Math.min(LONGEST_US, untilUs / LEAST_BALLOTS);
+  const ballotUs =
+    SHORTEST_US + draw(Math.ceil(Math.max(0, longestUs - SHORTEST_US) / SECOND_US)) * SECOND_US;
+  const governance = hasten(about.governance, startUs, themes.isHastened ? ballotUs : null);
+  // It takes nearly all seats, and much time, until the protocol is changed.
+  const isAmending =
+    scope.startsWith('council') &&
+    (themes.isProtocol || governance.proposals.some(({ changes }) => changes[0].what === 'protocol'));
+  // Whoever leads half-way seldom does at the end of a close ballot.
+  const swing = draw(3) === 0 ? { swing: ballotUs / 2, extension: ballotUs } : {};
+  const tracks = governance.tracks.map((track) => {
+    if (isFollowing) return trackFrom(track, { ballot: ballotUs });
+    if (isAmending && track === trackFor(governance.tracks, 'protocol'))
+      return trackFrom(track, { ballot: ballotUs, ...(themes.isHastened ? {} : { discussion: SECOND_US }) });
+    const isBrief = themes.isEmergency && track.name === EMERGENCY_TRACK;
+    const times = {
+      ...(track.swingUs > 0 ? swing : {}),
+      ...(isBrief ? { lasts: (1 + draw(2)) * ballotUs } : {}),
+    };
+    return drawTrack(trackFrom(track, { ballot: ballotUs, ...times }), draw);
+  });
   const admitted = governance.proposals.flatMap(({ changes }) =>
     changes.filter(({ what }) => what === 'admit-operator'),
   );
@@ -86,10 +121,10 @@ function drawGovernance(
   const names: string[] = governance.proposals
     .filter(({ name, atUs }) => name !== FOLLOWING && atUs < about.scenario.durationUs)
     .map(({ name }) => name);
-  const stage: Stage = { ...about, tracks, names, newcomers: admitted.length };
-  const drawn: ResolvedProposal[] = [];
-  const count = 3 + draw(MOST_PROPOSALS - 3);
+  const stage: Stage = { ...about, governance, tracks, names, newcomers: admitted.length };
   const fromUs = governance.fromUs + SECOND_US;
+  const drawn: ResolvedProposal[] = drawEpisodes(stage, themes, fromUs, draw);
+  const count = isFollowing ? draw(2) : Math.max(1, 3 + draw(MOST_PROPOSALS - 3) - drawn.length);
   const lengthMs = Math.max(0, Math.floor((untilUs - fromUs) / MS_US));
   // Now and then many at once, of one: others have to wait.
   const [crowdMs, isCrowded] = [draw(lengthMs), draw(3) === 0];
@@ -99,7 +134,7 @@ function drawGovernance(
   // No two at once: a story that is written down could have them in another order.
   for (const [i, ms] of times.sort((left, right) => left - right).entries()) {
     const proposal = drawProposal(stage, fromUs + (ms + i) * MS_US, isCrowded, draw);
-    if (proposal === null) continue;
+    if (proposal === null || (isFollowing && proposal.changes.some(({ what }) => what === 'join'))) continue;
     drawn.push(proposal);
     names.push(proposal.name);
   }
@@ -125,19 +160,46 @@ function drawGovernance(
     replaceUs: Math.floor(ballotUs / 2),
     tiresPpm: draw(3) === 0 ? draw(20) * PERCENT_PPM : 0,
     tracks,
-    people: [...governance.people, ...drawPeople(operators, draw)],
+    people: [
+      ...governance.people,
+      ...drawPeople(operators, draw).slice(0, isFollowing ? 0 : isAmending ? 1 : operators),
+    ],
     proposals: [...governance.proposals, ...drawn].toSorted((left, right) => left.atUs - right.atUs),
   };
 }
 
-/** Short windows, and now and then other shares. */
-function drawTrack(track: Track, ballotUs: number, draw: Dice): Track {
-  const scaled = trackFrom(track, { ballot: ballotUs });
+/**
+ * They begin at another time, with what they planned to propose first. With ballots of another length all else comes in proportion, or a short run
+ * would be over before it; but for tariffs, which have dates of their own.
+ */
+function hasten(
+  governance: ResolvedGovernance,
+  startUs: number,
+  ballotUs: number | null,
+): ResolvedGovernance {
+  const { fromUs, tracks, proposals } = governance;
+  const plannedUs = Math.max(...tracks.map((track) => track.ballotUs));
+  const timeOf = ({ atUs, changes }: ResolvedProposal): number => {
+    if (atUs === fromUs) return startUs;
+    if (ballotUs === null || changes.some(({ what }) => what === 'tariff')) return atUs;
+    return Math.min(atUs, startUs + Math.ceil((((atUs - fromUs) / MS_US) * ballotUs) / plannedUs) * MS_US);
+  };
+  return {
+    ...governance,
+    fromUs: startUs,
+    proposals: proposals.map((one) => ({ ...one, atUs: timeOf(one) })),
+  };
+}
+
+/** Now and then other windows and shares. */
+function drawTrack(scaled: Track, draw: Dice): Track {
   const rarely = <T>(value: T, usual: T): T => (draw(4) === 0 ? value : usual);
   return {
     ...scaled,
     discussionUs: rarely(draw(5) * SECOND_US, scaled.discussionUs),
     quorumPpm: rarely(draw(100) * PERCENT_PPM, scaled.quorumPpm),
+    yesPpm: rarely(draw(70) * PERCENT_PPM, scaled.yesPpm),
+    passUnheardPpm: rarely(Math.max(scaled.passPpm, (70 + draw(30)) * PERCENT_PPM), scaled.passUnheardPpm),
     endsEarly: rarely(!scaled.endsEarly, scaled.endsEarly),
     swingUs: rarely(draw(5) * SECOND_US, scaled.swingUs),
     timelockUs: rarely(draw(10) * SECOND_US, scaled.timelockUs),
@@ -149,7 +211,7 @@ function drawTrack(track: Track, ballotUs: number, draw: Dice): Track {
 /** In half of the cases one of them has another node count for it now and then, also when there is nothing else to decide. */
 function withMoves(governance: ResolvedGovernance, draw: Dice): ResolvedGovernance {
   const { people, tellers } = governance;
-  const [number, movesUs] = [1 + draw(tellers.length - 1), (10 + draw(30)) * SECOND_US];
+  const [number, movesUs] = [1 + draw(tellers.length - 1), (8 + draw(20)) * SECOND_US];
   if (draw(1) === 0) return governance;
   const honest: ResolvedPeople = { operators: [number], are: 'honest', votesPpm: ALL_PPM };
   const own = people.findLast(({ operators }) => operators.includes(number)) ?? honest;
@@ -157,27 +219,27 @@ function withMoves(governance: ResolvedGovernance, draw: Dice): ResolvedGovernan
   return { ...governance, people: all.map((one) => (one === own ? { ...one, movesUs } : one)) };
 }
 
-/** A third of them are not honest, or not always there. */
+/** A third of them are not honest, or not always there; now and then half of them delegate, so that there are chains and circles. */
 function drawPeople(operators: number, draw: Dice): ResolvedPeople[] {
+  const isDelegated = draw(4) === 0;
   return Array.from({ length: operators }, (_, i) => i + 1).flatMap((number): ResolvedPeople[] => {
     const [are, whom, votes, seconds] = [
-      BEHAVIOURS[draw(BEHAVIOURS.length - 1)],
+      isDelegated ? 'delegating' : DRAWN_BEHAVIOURS[draw(DRAWN_BEHAVIOURS.length - 1)],
       1 + draw(operators - 1),
       draw(4),
       draw(20),
     ];
-    if (draw(2) > 0) return [];
+    if (draw(isDelegated ? 1 : 2) > 0) return [];
     const other = ['delegating', 'bribed', 'sybils'].includes(are) ? { whom } : {};
     return [
       {
         operators: are === 'colluding' ? [...new Set([whom, number])] : [number],
         are,
         ...other,
-        votesPpm: Math.min(ALL_PPM, (4 + 2 * votes) * 10 * PERCENT_PPM),
+        votesPpm: Math.min(ALL_PPM, (are === 'delegating' ? 2 * votes : 4 + 2 * votes) * 10 * PERCENT_PPM),
         ...(are === 'bribed' ? { pays: 1 } : {}),
-        ...(are === 'spamming' || (are === 'delegating' && votes % 2 === 0)
-          ? { everyUs: (5 + seconds) * SECOND_US }
-          : {}),
+        ...(are === 'spamming' ? { everyUs: (5 + seconds) * SECOND_US } : {}),
+        ...(are === 'delegating' && votes % 2 === 0 ? { everyUs: (3 + (seconds >> 1)) * SECOND_US } : {}),
         ...(seconds > 10 ? { commentsPpm: 50 * PERCENT_PPM } : {}),
       },
     ];

@@ -29,6 +29,10 @@ export const PURPOSES = {
   countings: 901,
   fullTellers: 902,
   moves: 903,
+  releases: 904,
+  themes: 905,
+  keepers: 906,
+  settlings: 907,
 } as const;
 
 /** What a part of the storm under a seed is drawn with: numbers from 0 to the one that is asked for. */

@@ -66,6 +66,21 @@ export function drawProposal(
   };
 }
 
+/** One of these that a track decides. */
+export function drawChanges(
+  stage: Stage,
+  track: Track,
+  whats: readonly ChangeName[],
+  draw: Dice,
+): ResolvedChange[] {
+  const able = whats.filter((what) => doesDecide(track, numberOfChange(what)));
+  return oneOf(able, draw).flatMap((what) => CHANGES_DRAWN[what]!(stage, draw, track));
+}
+
+export function trackFor(tracks: readonly Track[], what: ChangeName): Track | undefined {
+  return tracks.find((track) => doesDecide(track, numberOfChange(what)));
+}
+
 /** Most of a region can stop a council that decides with whom clusters deal: in half of the cases one does not want it. */
 function drawOpposition(scope: string, changes: readonly ResolvedChange[], draw: Dice): number[] {
   const isTouched = changes.some(({ what }) => what === 'export' || what === 'peering');
@@ -107,7 +122,7 @@ function settingsOf(draw: Dice): [ParameterName, number][] {
 }
 
 /** What the protocol may do some day. */
-const CAPABLE = Object.keys(CAPABILITIES);
+export const CAPABLE = Object.keys(CAPABILITIES);
 const PROGRAMS = 4;
 
 /** That each cluster is asked whether it is ready. */

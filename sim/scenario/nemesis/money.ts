@@ -18,19 +18,20 @@ export interface Money {
   readonly parameters?: Partial<Parameters>;
 }
 
-/** All gateways of a cluster have full disks for so long that answers come too late: nobody is to pay for these. */
+/** Gateways of a cluster, mostly all, have full disks for so long that answers come too late: nobody is to pay for these. */
 export function drawFullDisks(
   { clusters, nodes, durationUs }: ResolvedScenario,
   seed: number,
 ): ResolvedFault[] {
   const draw = diceFor(seed, 'fullDisks');
   const paying = clusters.filter(({ economy }) => economy !== undefined);
-  if (paying.length === 0 || draw(4) > 0) return [];
+  if (paying.length === 0 || draw(2) > 0) return [];
   const { name } = paying[draw(paying.length - 1)];
   const gateways = nodes.filter(({ cluster, types }) => cluster === name && types.includes('gateway'));
   const atUs = Math.floor(durationUs / 10) + draw(10) * SECOND_US;
   const untilUs = atUs + (20 + draw(20)) * SECOND_US;
-  return [{ kind: 'fullDisk', atUs, untilUs, nodes: gateways.map((one) => one.name) }];
+  const full = draw(2) === 0 ? gateways.slice(0, 1) : gateways;
+  return [{ kind: 'fullDisk', atUs, untilUs, nodes: full.map((one) => one.name) }];
 }
 
 type Dice = (most: number) => number;
@@ -52,8 +53,8 @@ export function drawMoney(scenario: ResolvedScenario, seed: number): Money {
   const draw = diceFor(seed, 'money');
   const isUsual = draw(3) === 0;
   const clusters = scenario.clusters.map((one) => withoutLate(one, durationUs));
-  if (workloads.length === 0) return {};
-  if (clusters.every(({ economy }) => economy === undefined)) return isUsual ? drawFresh(clusters, draw) : {};
+  if (clusters.every(({ economy }) => economy === undefined))
+    return isUsual && workloads.length > 0 ? drawFresh(clusters, draw) : {};
   if (!isUsual) return drawDear({ ...scenario, clusters }, draw);
   return { economies: economiesOf(clusters, (economy) => economy) };
 }

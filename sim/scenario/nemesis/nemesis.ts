@@ -4,6 +4,7 @@ import { drawAbsence } from './absences.ts';
 import { settleCalm } from './calm.ts';
 import { BROKEN_PROMISES } from './broken-promises.ts';
 import { drawBeginning, type Beginning } from './beginning.ts';
+import { withCatalogue, type Catalogue } from './catalogues.ts';
 import { drawCountings } from './countings.ts';
 import { drawDeciding, type Deciding } from './deciding.ts';
 import { drawDivision } from './divisions.ts';
@@ -11,6 +12,7 @@ import { drawHabits, type Habits } from './habits.ts';
 import { drawFewPlaces } from './few-places.ts';
 import { groundOf, type Draw, type Focus, type Ground } from './ground.ts';
 import { drawHardware, type Hardware } from './hardware.ts';
+import { drawKeepers, withGateways, type Keepers } from './keepers.ts';
 import { LINK_NEMESES } from './link-nemeses.ts';
 import { drawLoneStart } from './lone-starts.ts';
 import { drawLostHosts } from './lost-hosts.ts';
@@ -21,6 +23,8 @@ import { ordersOver } from './order-nemeses.ts';
 import { drawOwnHarm } from './own-harm.ts';
 import { drawParameters } from './parameter-nemeses.ts';
 import { drawPlots } from './plots.ts';
+import { drawReleases } from './releases.ts';
+import { drawSettlings } from './settlings.ts';
 import { drawTrade, withTrade, type Trade } from './trade.ts';
 import type { FaultKind, ResolvedFault } from '../faults/resolved-faults.ts';
 import { MALICIOUS_ROLES, type MaliciousRole, type ResolvedMalice } from '../malice/resolved-malice.ts';
@@ -41,7 +45,7 @@ export type { FaultKind, MaliciousRole };
  * Who chooses harms. Each kind of fault and each malicious role has one arbitrary, from which seeds draw storms and
  * testers' properties draw cases. What is drawn is explicit harm, as a scenario would write it.
  */
-export interface Storm extends Partial<Beginning>, Hardware, Habits {
+export interface Storm extends Partial<Beginning>, Hardware, Habits, Pick<Keepers, 'gateways'> {
   /** In order of time. */
   readonly faults: readonly ResolvedFault[];
   readonly malice: readonly ResolvedMalice[];
@@ -56,6 +60,8 @@ export interface Storm extends Partial<Beginning>, Hardware, Habits {
   readonly economies?: Economies;
   /** Absent: nodes and clusters are as the scenario says. */
   readonly variant?: Variant;
+  /** Absent: models are as the scenario says. */
+  readonly catalogue?: Catalogue;
 }
 
 /** How each kind of fault is drawn. */
@@ -168,8 +174,11 @@ export function drawRoles(seed: number): MaliciousRole[] {
 
 /** The storm of a seed, how the scenario begins under it, and on what it runs. */
 export function drawStorm(scenario: ResolvedScenario, seed: number): Storm {
-  const beginning = drawBeginning(scenario, seed);
-  const told = { ...scenario, ...beginning };
+  const { faults: lostUses, ...keepers } = drawKeepers(scenario, seed);
+  const beginning = { ...drawBeginning(scenario, seed), ...keepers };
+  const shorter = withGateways({ ...scenario, ...beginning }, keepers.gateways);
+  const { catalogue, askHabits, ...releases } = drawReleases(shorter, swarmOf(shorter), seed);
+  const told = withCatalogue(shorter, catalogue);
   const money = drawMoney(told, seed);
   const plots = drawPlots(told, swarmOf(told), seed, money.economies !== undefined);
   const begun = withVariant(told, plots.variant);
@@ -179,6 +188,7 @@ export function drawStorm(scenario: ResolvedScenario, seed: number): Storm {
   const places = drawFewPlaces(begun, swarmOf(begun), seed);
   const rules = { ...scenario.parameters, ...money.parameters };
   const traded = drawTrade({ ...begun, parameters: rules }, seed);
+  const { faults: settling, ...crowd } = drawSettlings({ ...begun, parameters: rules }, swarmOf(begun), seed);
   const deciders = { ...begun, seed, clusters: withMoney(begun.clusters, money.economies) };
   const decided = drawDeciding(deciders, swarmOf(begun).untilUs);
   const counting = drawCountings(deciders, decided.deciding ?? {}, swarmOf(begun));
@@ -191,6 +201,9 @@ export function drawStorm(scenario: ResolvedScenario, seed: number): Storm {
     ...lost,
     ...places.faults,
     ...counting,
+    ...releases.faults,
+    ...lostUses,
+    ...settling,
     ...(traded.faults ?? []),
     ...absence.faults,
     ...(plots.faults ?? []),
@@ -202,7 +215,9 @@ export function drawStorm(scenario: ResolvedScenario, seed: number): Storm {
   return {
     ...storm,
     ...(traded.trade === undefined ? {} : { trade: traded.trade }),
-    orders: [...orders, ...(plots.orders ?? [])].toSorted((left, right) => left.atUs - right.atUs),
+    orders: [...orders, ...(plots.orders ?? []), ...releases.orders].toSorted(
+      (left, right) => left.atUs - right.atUs,
+    ),
     faults: faults.toSorted((left, right) => left.atUs - right.atUs),
     malice: withAccomplices(
       begun,
@@ -212,10 +227,19 @@ export function drawStorm(scenario: ResolvedScenario, seed: number): Storm {
     ...(plots.variant === undefined ? {} : { variant: plots.variant }),
     ...beginning,
     ...drawHardware(scenario, seed),
+    ...(catalogue === undefined ? {} : { catalogue }),
+    ...(askHabits === undefined ? {} : { askHabits }),
+    ...crowd,
     ...drawHabits(scenario, seed),
     ...decided,
     ...money,
-    parameters: { ...storm.parameters, ...plots.parameters, ...traded.parameters, ...money.parameters },
+    parameters: {
+      ...storm.parameters,
+      ...plots.parameters,
+      ...releases.parameters,
+      ...traded.parameters,
+      ...money.parameters,
+    },
   };
 }
 
@@ -270,8 +294,11 @@ export function withSwarm(scenario: ResolvedScenario): ResolvedScenario {
 const DRAWN_CALM: ResolvedCalm = { fromUs: null, withinUs: 60_000_000, clusters: null, settled: null };
 
 /** The scenario with harm of another's choosing, judged by what must hold in any weather, and calm after it. */
-export function underStorm(story: ResolvedScenario, { variant, ...storm }: Storm): ResolvedScenario {
-  const scenario = withVariant(story, variant);
+export function underStorm(
+  story: ResolvedScenario,
+  { variant, catalogue, gateways, ...storm }: Storm,
+): ResolvedScenario {
+  const scenario = withVariant(withCatalogue(withGateways(story, gateways), catalogue), variant);
   const { suspends } = scenario.expectations;
   const expectations = {
     okAtLeastPpm: 0,
@@ -313,7 +340,7 @@ export function underStorm(story: ResolvedScenario, { variant, ...storm }: Storm
 
 /** A storm may be shorter than the story. While the run goes on for what is still owed nobody begins anything new. */
 function withoutLate(scenario: ResolvedScenario): Partial<ResolvedScenario> {
-  const { durationUs, workloads, pods, agents, orders } = scenario;
+  const { durationUs, workloads, pods, agents, orders, rollouts } = scenario;
   const stop = <Group extends { readonly untilUs: number }>(group: Group): Group =>
     group.untilUs > durationUs ? { ...group, untilUs: durationUs } : group;
   return {
@@ -321,6 +348,7 @@ function withoutLate(scenario: ResolvedScenario): Partial<ResolvedScenario> {
     ...(pods === undefined ? {} : { pods: pods.map(stop) }),
     ...(agents === undefined ? {} : { agents: agents.map(stop) }),
     ...(orders === undefined ? {} : { orders: orders.filter(({ atUs }) => atUs < durationUs) }),
+    ...(rollouts === undefined ? {} : { rollouts: rollouts.filter(({ atUs }) => atUs < durationUs) }),
   };
 }
 

@@ -40,6 +40,24 @@ export function withOfAll(clusters: unknown, { costs, room }: OfAll): object {
   }));
 }
 
-function mapValues<T>(fields: Readonly<Record<string, T>>, change: (value: T) => object): object {
-  return Object.fromEntries(Object.entries(fields).map(([name, value]) => [name, change(value)]));
+/** Clusters as they are written, with some fields of their groups replaced: `fieldsOf` is asked with the first node of each. */
+export function withOfGroups(
+  clusters: unknown,
+  nodes: readonly ResolvedNode[],
+  fieldsOf: (node: ResolvedNode) => object,
+): object {
+  return mapValues(clusters as Readonly<Record<string, { readonly nodes: Groups }>>, (cluster, name) => ({
+    ...cluster,
+    nodes: mapValues(cluster.nodes, (group, own) => {
+      const first = nodes.find((node) => node.name === `${name}/${own}-1`);
+      return { ...(typeof group === 'number' ? { count: group } : group), ...(first && fieldsOf(first)) };
+    }),
+  }));
+}
+
+function mapValues<T>(
+  fields: Readonly<Record<string, T>>,
+  change: (value: T, name: string) => object,
+): object {
+  return Object.fromEntries(Object.entries(fields).map(([name, value]) => [name, change(value, name)]));
 }

@@ -1,0 +1,72 @@
+import { expect } from 'chai';
+import { SECOND_US } from '../../core/kernel/time.ts';
+import { WALL_EPOCH_US } from '../../sim/base/clocks.ts';
+import { loadScenario } from '../../sim/scenario/load.ts';
+import { withCatalogue } from '../../sim/scenario/nemesis/catalogues.ts';
+import { drawDeciding } from '../../sim/scenario/nemesis/deciding.ts';
+import { drawKeepers } from '../../sim/scenario/nemesis/keepers.ts';
+import { drawReleases } from '../../sim/scenario/nemesis/releases.ts';
+import { drawSettlings } from '../../sim/scenario/nemesis/settlings.ts';
+import { pricedRow } from './priced-row.ts';
+import { tinyScenario } from './tiny-scenario.ts';
+
+const SEEDS = Array.from({ length: 40 }, (_, i) => i + 1);
+const STORM = { fromUs: 5 * SECOND_US, untilUs: 60 * SECOND_US };
+
+describe('what seeds draw of models, decisions and money', () => {
+  it('is nothing where no model moves, and nobody pays', () => {
+    for (const seed of SEEDS) {
+      expect(drawReleases(tinyScenario(), STORM, seed)).to.deep.equal({ orders: [], faults: [] });
+      expect(drawKeepers(tinyScenario(), seed)).to.deep.equal({ faults: [] });
+      expect(drawSettlings(tinyScenario(), STORM, seed)).to.deep.equal({ faults: [] });
+    }
+  });
+
+  it('releases versions that there are, good and bad, with orders and harm within the storm', () => {
+    const scenario = loadScenario('scenarios/bad-model.yaml');
+    const [kinds, fates] = [new Set<string>(), new Set<boolean>()];
+    for (const seed of SEEDS) {
+      const { catalogue, orders, faults } = drawReleases(scenario, STORM, seed);
+      const { models } = withCatalogue(scenario, catalogue);
+      for (const { atUs } of [...orders, ...faults]) expect(atUs).to.be.within(STORM.fromUs, STORM.untilUs);
+      for (const order of orders) {
+        kinds.add(order.kind);
+        if (order.kind !== 'release') continue;
+        const { versions } = models.find(({ name }) => name === order.model)!.moves!;
+        fates.add(versions[order.version - 1]!.failsPpm > 0);
+      }
+    }
+    expect([...kinds]).to.have.members(['release', 'recall', 'update', 'remove', 'pull']);
+    expect(fates.size).to.equal(2);
+  });
+
+  it('proposes that an emergency measure be ratified after it has proposed the measure', () => {
+    const scenario = loadScenario('scenarios/emergency-ends.yaml');
+    const gapsUs = SEEDS.flatMap((seed) =>
+      Object.values(drawDeciding({ ...scenario, seed }, STORM.untilUs).deciding!).flatMap(({ proposals }) => {
+        const [measure, ratification] = [1, 2].map((i) =>
+          proposals.find(({ name }) => name === `storm-measure-${i}`),
+        );
+        return ratification === undefined ? [] : ratification.atUs - measure!.atUs;
+      }),
+    );
+    expect(gapsUs.length).to.be.above(SEEDS.length / 4);
+    expect(Math.min(...gapsUs)).to.be.above(0);
+  });
+
+  it('now and then wipes a gateway that keeps accounts, and runs until it can have all again', () => {
+    const scenario = loadScenario('scenarios/billed-once.yaml');
+    const wiping = SEEDS.map((seed) => drawKeepers(scenario, seed)).filter(({ faults }) => faults.length > 0);
+    expect(wiping.length).to.be.within(1, SEEDS.length / 3);
+    for (const { faults, durationUs } of wiping)
+      expect(durationUs! - faults[0]!.atUs).to.be.above(270 * SECOND_US);
+  });
+
+  it('harms bridges when they settle a month', () => {
+    const scenario = pricedRow();
+    const faults = SEEDS.flatMap((seed) => drawSettlings(scenario, STORM, seed).faults);
+    expect(faults.length).to.be.above(SEEDS.length);
+    for (const { atUs } of faults)
+      expect((WALL_EPOCH_US + atUs) % scenario.parameters.billingMonthUs).to.be.within(4e6, 6e6);
+  });
+});
