@@ -74,8 +74,13 @@ function addPods(facts: Facts, { pods, pure }: Node): void {
 function addModels(facts: Facts, { models }: Node): void {
   if (models === null) return;
   const { currents, held, registry, stocking, pull } = models;
-  for (const [name, { id, isTrial, isWanted }] of currents)
-    facts.set(`which version of ${name} runs`, `${id} ${isTrial} ${isWanted}`);
+  for (const [name, { id, previous, isTrial, isWanted }] of currents)
+    facts.set(
+      `which version of ${name} runs`,
+      `${id} ${isTrial ? `after ${previous}` : 'for good'} ${isWanted}`,
+    );
+  facts.set('which versions there are', listOf(registry.entries.keys()));
+  for (const [name, { sequence }] of registry.channels) facts.set(`the pointer of ${name}`, String(sequence));
   // Of what was given up half-way the disk may have a little more than the node counts, or less.
   for (const [id, { isWhole }] of held) {
     const isComing = pull?.id === id || stocking.some((one) => one.id === id);

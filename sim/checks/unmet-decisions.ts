@@ -1,6 +1,14 @@
+import type { Proposal } from '../../core/governance/documents.ts';
 import type { Governance } from '../../core/governance/governance-state.ts';
 import { WALL_EPOCH_US } from '../base/clocks.ts';
-import { decisionsOf, isAppointed, isBeyondBound, IS_READY } from '../invariants/decisions-known.ts';
+import {
+  decisionsOf,
+  isAppointed,
+  isBeyondBound,
+  IS_READY,
+  SEATED,
+  UNSEATED,
+} from '../invariants/decisions-known.ts';
 import { hadFullDisk, mayForget } from '../invariants/invariant.ts';
 import { withinReach } from './peered.ts';
 import type { Scope } from '../people/scopes.ts';
@@ -69,6 +77,7 @@ function missingOf(world: World, scope: Scope, own: readonly Machine[]): string[
       // A cluster may be ready for what somebody still objects to.
       const isEarly = cluster === null && proposal?.changes[0].what === IS_READY;
       if (proposal === null || track === undefined || isEarly) return [];
+      if (!canCount(world, scope, ahead, ableToCheck(world, scope, own, proposal))) return [];
       const { discussionUs, ballotUs, extensionUs } = track;
       // It is open for as long from when others hear of it.
       const openedUs = Math.max(proposal.wallUs, heard.get(id)!) - WALL_EPOCH_US;
@@ -76,6 +85,19 @@ function missingOf(world: World, scope: Scope, own: readonly Machine[]): string[
       return world.nowUs <= overUs ? [] : [`${name} waits for the count of “${proposal.title}” of ${of}`];
     });
   });
+}
+
+/** Whom a region has seated only those can see who follow it: a council may have voted against that. */
+function ableToCheck(
+  world: World,
+  scope: Scope,
+  own: readonly Machine[],
+  { changes }: Proposal,
+): readonly Machine[] {
+  const [{ what, name }] = changes;
+  if (scope.name !== 'council' || (what !== SEATED && what !== UNSEATED)) return own;
+  const region = world.scopes.find((one) => one.name === `region ${name.split('.')[0]}`);
+  return own.filter((one) => region !== undefined && world.settlements.isFollowed(one, region, world.nowUs));
 }
 
 /** Whether a teller may have forgotten what it has signed. Where there were more than three it asks after each start. */

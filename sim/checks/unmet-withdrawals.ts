@@ -11,10 +11,13 @@ export function untoldWithdrawals(world: World, machines: readonly Machine[]): s
   );
   return [...rollouts.withdrawn.keys()].flatMap((id) => {
     const { model, version } = library.find(id)!;
+    // Those that the publisher has told may have crashed before they could pass it on.
+    const told = hosts.filter(({ node }) => node.models!.registry.withdrawals.has(id));
     return hosts
       .filter(({ cluster, node }) => {
         const { entries, withdrawals } = node.models!.registry;
-        return entries.has(id) && !withdrawals.has(id) && isWithinReach(world, cluster, id);
+        const isNear = told.some((one) => one.cluster === cluster || isWithinReach(world, cluster, id));
+        return entries.has(id) && !withdrawals.has(id) && isNear;
       })
       .map(({ spec }) => `${spec.name} does not know that ${model} is withdrawn in version ${version}`);
   });

@@ -1,4 +1,6 @@
 import { isCovered } from '../invariants/invariant.ts';
+import { findDue } from '../invariants/known-models.ts';
+import { hasRoomFor } from '../invariants/model-room.ts';
 import { countCopies, lastSafeWrite } from '../invariants/pod-copies.ts';
 import { mayLackPolicies } from '../invariants/pod-knowledge.ts';
 import { mayBeOver } from '../invariants/retention.ts';
@@ -204,31 +206,42 @@ function unmetByModels(world: World, machines: readonly Machine[]): string[] {
     const isInReach = (cluster: number): boolean => isWithinReach(world, cluster, pointed.id);
     return membersOf(world, machines).flatMap((machine) => {
       const { node, spec, cluster } = machine;
-      const { wantedModels = [], compute, region, modelDiskBytes = Infinity } = spec;
+      const { wantedModels = [], compute, region } = spec;
       const mayHave =
         wantedModels.includes(name) &&
         !rollouts.isRemoved(spec.name, name) &&
         isCovered(region, moves.regions) &&
         (compute?.gpuMemoryBytes ?? 0) * MOST_OF_MEMORY >= requiredMemoryBytes &&
-        modelDiskBytes >= 2 * pointed.entry.sizeBytes;
+        [pointed.id, rollouts.previousOf(name)].every(
+          (id) => node.models === null || hasRoomFor(machine, id),
+        );
       // Until then there may be no room for another version in its accelerator.
       if (!mayHave || countOldJobs(world, machine) > 0) return [];
+      // Those that the publisher has told may have crashed before they could pass it on.
+      const isTold = (one: Machine): boolean =>
+        one.cluster === cluster &&
+        one.node.models?.registry.channels.get(name)?.sequence === rollouts.sequenceOf(name);
+      if (rollouts.sequenceOf(name) > 1 && !membersOf(world, machines).some(isTold)) return [];
       const current = node.models?.currents.get(name);
       const id = current?.id ?? '';
       const runs = library.find(id);
       const mayRun = world.settlements.mayRun(machine, name, pointed.id, nowUs);
-      const isDue = isSound && mayRun && !isMisjudged(world, machine, pointed.id);
+      const verdictOn = (of: string) => node.models?.registry.verdicts.get(of)?.isGood;
+      // Whether whoever found it bad was right is another promise, `versions-tried`: its accelerator may have failed, or the one before was faster.
+      const isDue = isSound && mayRun && verdictOn(pointed.id) !== false;
       const isToBeHad = isDue && (isInReach(cluster) || isRunBeside(world, machine, name));
       if (runs === undefined ? isToBeHad : current?.isTrial === true)
         return [`${spec.name} runs no version of ${name} for good`];
       if (runs === undefined) return [];
       if (isDue && id !== pointed.id && waitsForOthers(world, machine, machines, id)) return [];
       const label = `${spec.name} runs ${name} in version ${runs.version}`;
-      if (isDue ? id !== pointed.id && isInReach(cluster) : isWithdrawn(id)) return [label];
-      const verdictOn = (of: string) => node.models?.registry.verdicts.get(of)?.isGood;
+      const isKnownGone = isWithdrawn(id) && node.models!.registry.withdrawals.has(id);
+      if (isDue ? id !== pointed.id && isInReach(cluster) : isKnownGone) return [label];
       if (verdictOn(id) === false) return [`${label}, which was found bad`];
       // If what is pointed at is bad nodes come to what was there before, and only if they know it to be good.
-      if (!isDue && verdictOn(rollouts.previousOf(name)) !== true) return [];
+      const due = findDue(world, machine, name, id);
+      const isAgreed = due === pointed.id || (due === rollouts.previousOf(name) && verdictOn(due) === true);
+      if (!isDue && !(isAgreed && isHeldWhole(world, due) && isWithinReach(world, cluster, due))) return [];
       const other = first.get(spec.cluster);
       if (other === undefined) first.set(spec.cluster, id);
       return other === undefined || other === id ? [] : [`${label}, others of ${spec.cluster} another`];
@@ -280,18 +293,6 @@ export function isWithinReach(world: World, cluster: number, id: string): boolea
   );
 }
 
-const HARM_TO_JOBS: readonly string[] = ['outOfMemory', 'failingAccelerator', 'slowAccelerator', 'slowNode'];
-
-/** Whether a node was told that a version is bad by one whose accelerator did badly by itself: nobody there can tell one from the other. */
-function isMisjudged({ scenario, identities, machines }: World, { node }: Machine, id: string): boolean {
-  const verdict = node.models?.registry.verdicts.get(id);
-  if (verdict?.isGood !== false) return false;
-  const judge = machines[identities.peerOf(node.pure.idOf(verdict.judge))]?.spec.name;
-  return scenario.faults.some(
-    (fault) => HARM_TO_JOBS.includes(fault.kind) && 'nodes' in fault && fault.nodes.includes(judge),
-  );
-}
-
 /** Whether another node of its cluster runs a version of a model that is not withdrawn: who runs none can have that. */
 function isRunBeside({ machines, rollouts, nowUs }: World, machine: Machine, name: string): boolean {
   return machines.some((other) => {
@@ -302,12 +303,12 @@ function isRunBeside({ machines, rollouts, nowUs }: World, machine: Machine, nam
 }
 
 /**
- * Whether an honest node that is up, and after a storm one of the core, has all of a version: a publisher may point at one that everybody
+ * Whether an honest node that is up, and after a storm one of the core, has all of a version where it may: a publisher may point at one that everybody
  * has erased.
  * @param within a cluster; else any
  */
 export function isHeldWhole(
-  { machines, scenario }: World,
+  { machines, scenario, library }: World,
   id: string,
   within: number | null = null,
 ): boolean {
@@ -317,6 +318,7 @@ export function isHeldWhole(
       isLive(machine) &&
       (within === null || machine.cluster === within) &&
       machine.adversary === null &&
+      isCovered(machine.spec.region, library!.find(id)!.entry.regions) &&
       core?.includes(machine.spec.name) !== false &&
       machine.node.models?.held.get(id)?.isWhole === true,
   );

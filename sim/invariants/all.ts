@@ -76,6 +76,11 @@ import { UsesAwaited } from './uses-awaited.ts';
 import { UsesLimited } from './uses-limited.ts';
 import { UsesPrivate } from './uses-private.ts';
 import { VersionsTried } from './versions-tried.ts';
+import { ModelsTold } from './models-told.ts';
+import { PullsProceed } from './pulls-proceed.ts';
+import { CopiesHanded } from './copies-handed.ts';
+import { VersionsFollowed } from './versions-followed.ts';
+import { ModelOrdersKept } from './model-orders-kept.ts';
 import { WorkOnce } from './work-once.ts';
 import { RecalledTrue } from './recalled-true.ts';
 import { RoundTripsTrue } from './round-trips-true.ts';
@@ -88,6 +93,8 @@ import { OneDecision } from './one-decision.ts';
 import { BallotsCounted } from './ballots-counted.ts';
 import { TellersTrue } from './tellers-true.ts';
 import { TellersPrompt } from './tellers-prompt.ts';
+import { DecisionsTold } from './decisions-told.ts';
+import { RulesFollowed } from './rules-followed.ts';
 import { DocumentsKept } from './documents-kept.ts';
 import { SeatsFilled } from './seats-filled.ts';
 import { DecisionsAct } from './decisions-act.ts';
@@ -100,6 +107,7 @@ import { StepsCounted } from './steps-counted.ts';
 import { StorageCounted } from './storage-counted.ts';
 import { UsesKept } from './uses-kept.ts';
 import { LifelinesFirst } from './lifelines-first.ts';
+import { CrossingsEntered } from './crossings-entered.ts';
 import { DebtsTrue } from './debts-true.ts';
 import { SettlementsWhole } from './settlements-whole.ts';
 import { MoneyCopied } from './money-copied.ts';
@@ -192,11 +200,18 @@ export function createInvariants(lineage: Lineage, isChecking: boolean): Invaria
     new LastCopyKept(lineage),
     new RevokedNotServed(lineage),
     new VersionsTried(lineage),
+    new ModelsTold(lineage),
+    new PullsProceed(lineage),
+    new CopiesHanded(lineage),
+    new VersionsFollowed(lineage),
+    new ModelOrdersKept(lineage),
     new OneDecision(lineage),
     new BallotsCounted(lineage),
     new TellersTrue(lineage),
     new TellersPrompt(lineage),
     new DocumentsKept(lineage),
+    new DecisionsTold(lineage),
+    new RulesFollowed(lineage),
     new SeatsFilled(lineage),
     new DecisionsAct(lineage),
     new SettlementsTrue(lineage),
@@ -209,6 +224,7 @@ export function createInvariants(lineage: Lineage, isChecking: boolean): Invaria
     new BillsTrue(lineage),
     new BooksBalanced(lineage),
     new SettlementsWhole(lineage),
+    new CrossingsEntered(lineage),
     new DebtsTrue(lineage),
     new MoneyEntered(lineage),
     new MoneyCopied(lineage),

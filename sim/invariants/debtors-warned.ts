@@ -1,3 +1,4 @@
+import type { Settlement } from '../../core/economy/settlement-state.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import { ANSWER, CROSS, REFUSED, type Cross, type Refused } from '../../core/node/kinds.ts';
 import type { Machine } from '../world/machine.ts';
@@ -13,12 +14,28 @@ const UNPAID = 'has not paid';
 export class DebtorsWarned extends Invariant {
   readonly name = 'debtors-warned';
   readonly promise =
-    'a cluster is refused something for its debts only if it was served at a price, and the time to pay and that of notice are over; and never a lifeline';
-  readonly watches = { sent: [ANSWER, CROSS, REFUSED] } as const;
+    'a cluster is refused something for its debts only if it was served at a price, and the time to pay and that of notice are over; and never a lifeline, but then all else';
+  readonly watches = { handled: [CROSS], sent: [ANSWER, CROSS, REFUSED] } as const;
   /** When one cluster first answered another at a price. */
   private readonly servedUs = new Map<string, number>();
   /** Lifelines that have crossed a border, and when. */
   private readonly lifelines = new Map<string, number>();
+
+  /** Requests that have come to a bridge that limits what it serves: whether it did so each time. */
+  private readonly limited = new Map<string, boolean>();
+
+  override onHandled({ machines }: World, envelope: Envelope): void {
+    const [asker, bridge] = [machines[envelope.from], machines[envelope.to]];
+    const state = (bridge?.node.features['settlement'] ?? null) as Settlement | null;
+    if (state === null || asker.cluster === bridge.cluster) return;
+    const own = asker.node.bridge?.agreements.own;
+    const isLimited = [...state.accounts.values()].some(
+      ({ account, isLimited: is }) => is && (account.left === own || account.right === own),
+    );
+    const key = requestAt(envelope.to, envelope);
+    const isRefusable = isLimited && (envelope.body as Cross).priority !== LIFELINE;
+    this.limited.set(key, isRefusable && this.limited.get(key) !== false);
+  }
 
   override onSent(world: World, envelope: Envelope): void {
     const { kind, from, to, body } = envelope;
@@ -26,6 +43,12 @@ export class DebtorsWarned extends Invariant {
     if (speaker === undefined || hearer === undefined || speaker.cluster === hearer.cluster) return;
     const [own, other] = [speaker.spec.cluster, hearer.spec.cluster];
     if (kind === ANSWER) {
+      const isLimited = this.limited.size > 0 && this.limited.get(requestAt(from, envelope)) === true;
+      if (isLimited && speaker.adversary === null)
+        this.violate(
+          world,
+          `${speaker.spec.name} serves ${other} more than lifelines, after notice of its debts`,
+        );
       const isPriced = [...pricesOf(world, own, other).values()].some((micros) => micros > 0);
       if (isPriced && !this.servedUs.has(`${own} ${other}`))
         this.servedUs.set(`${own} ${other}`, world.nowUs);
@@ -48,6 +71,10 @@ export class DebtorsWarned extends Invariant {
         `${spec.name} refuses ${other} something for its debts, which has none that are old`,
       );
   }
+}
+
+function requestAt(bridge: number, { origin, originBoot, n }: Envelope): string {
+  return `${bridge} ${origin} ${originBoot} ${n}`;
 }
 
 function keyOf(bridge: number, { origin, originBoot, n, attempt }: Envelope): string {

@@ -15,6 +15,8 @@ export const BROUGHT = kindOf('REQUEST', 10);
 export const TOLD = kindOf('REPLICATE', 2);
 /** What a teller votes for that has no entry to vote for. */
 export const NONE = '';
+/** The date of what does not end. */
+export const NEVER_US = Number.MAX_SAFE_INTEGER;
 export const NO = 0;
 export const YES = 1;
 export const PASSED = 0;

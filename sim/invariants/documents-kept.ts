@@ -7,8 +7,20 @@ import type { Scope } from '../people/scopes.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
 import { listensTo, READY } from './conditions.ts';
-import { BROUGHT, decidingNodes, isFollowedBy, TOLD, type Holding } from './decisions-known.ts';
-import { Invariant, mayForget } from './invariant.ts';
+import {
+  APPROVED,
+  BROUGHT,
+  CHANGED_PARAMETER,
+  decidingNodes,
+  EXPORTED,
+  EXTENDED,
+  isFollowedBy,
+  LIMITED,
+  PEERED,
+  TOLD,
+  type Holding,
+} from './decisions-known.ts';
+import { hadFullDisk, Invariant, mayForget } from './invariant.ts';
 
 /** Of one operator: proposals that are open at once, and two that contradict one another of all else. */
 const MOST_PROPOSALS = 8;
@@ -98,17 +110,32 @@ export class DocumentsKept extends Invariant {
     const key = `${machine.index} ${scope.name}`;
     const before = this.shelves.get(key);
     this.shelves.set(key, { boot: bootCount, losses: diskLosses, head: chain.head, open: new Map(open) });
-    if (before?.head !== chain.head || before.losses !== diskLosses) return;
-    this.lookForDecision(world, machine, scope, chain.height);
+    if (before?.losses !== diskLosses) return;
+    const isOfHead = before.head === chain.head;
+    if (isOfHead) this.lookForDecision(world, machine, scope, chain.height);
+    else if (chain.names.includes(before.head)) this.lookForStale(world, machine, held);
+    else return;
     const isSame = before.boot === bootCount;
     if (!isSame && mayForget(world, machine.spec.name)) return;
     const there = new Sorted(open);
     for (const [name, document] of before.open) {
-      if (open.has(name)) continue;
+      if (open.has(name) || !(isOfHead || outlastsEntries(held, name, document))) continue;
       // What had not come to the disk yet others say again.
       const isKept = isSame || platter.records.has(`governance/${scope.key}/open/${name}`);
       this.checked++;
       if (isKept && !there.has(document)) this.miss(world, machine, document, 'had');
+    }
+  }
+
+  /** What is over takes the room of what is not. */
+  private lookForStale(world: World, { spec, platter }: Machine, { archive }: Governance): void {
+    const { chain, open } = archive;
+    if (mayForget(world, spec.name) || hadFullDisk(world, spec.name) || platter.writes.length > 0) return;
+    for (const [name, { proposal, ballot, poll, offer, vote }] of open) {
+      const outcome = chain.outcomes.get(proposal === null ? ((ballot ?? poll)?.proposal ?? '') : name);
+      const isCounted = outcome !== undefined && (outcome !== EXTENDED || poll?.isEarly === true);
+      if (isCounted || ((offer ?? vote)?.height ?? Infinity) <= chain.height)
+        this.violate(world, `${spec.name} keeps a document open that has been decided on`);
     }
   }
 
@@ -129,6 +156,25 @@ export class DocumentsKept extends Invariant {
     const name = world.identities.names[world.identities.peerOf(node.pure.idOf(by))];
     this.violate(world, `${spec.name} ${how} a ${what} of ${name}, and does not have it`);
   }
+}
+
+/** Changes that no other decision makes impossible. */
+const ALWAYS_POSSIBLE: readonly number[] = [CHANGED_PARAMETER, EXPORTED, PEERED, APPROVED, LIMITED];
+
+/** Whether a document means what it did, after entries that have not counted it for good. */
+function outlastsEntries({ archive }: Governance, name: string, document: GovernanceDocument): boolean {
+  const { chain, decisions } = archive;
+  const { proposal, ballot, delegation } = document;
+  if (proposal === null) return ballot !== null || delegation !== null;
+  const hasAuthor = chain.rules.seats.some(({ operator }) => operator === proposal.author);
+  // Whoever is removed for a while has lost what it had proposed.
+  const wasAway = decisions.some(({ entry }) =>
+    entry.proposal?.changes.some(({ subject }) => subject !== null),
+  );
+  const isOpen = (chain.outcomes.get(name) ?? EXTENDED) === EXTENDED;
+  return (
+    isOpen && hasAuthor && !wasAway && proposal.changes.every(({ what }) => ALWAYS_POSSIBLE.includes(what))
+  );
 }
 
 /** What operators and their tellers say that is to be kept; of the same there need not be more than two, or than of a later version. */

@@ -3,17 +3,18 @@ import {
   INFER,
   INFERRED,
   LOAD_MODEL,
+  MODEL_LOADED,
   MODEL_UNLOADED,
   UNLOAD_MODEL,
   type Infer,
 } from '../../core/node/kinds.ts';
+import type { ModelLoaded } from '../../core/schema/model-bodies.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
 import { easeUs } from './conditions.ts';
 import { Invariant } from './invariant.ts';
+import { LOADED, memoryFor } from './known-models.ts';
 
-/** Whether the accelerator has loaded it: as the core numbers it. */
-const LOADED = 1;
 /** By then a node has seen that nothing runs a version any more. */
 const SWEPT_US = 3_000_000;
 
@@ -21,10 +22,10 @@ const SWEPT_US = 3_000_000;
 export class MemoryReserved extends Invariant {
   readonly name = 'memory-reserved';
   readonly promise =
-    'what is loaded, and being loaded, never needs more memory than the accelerator has, nothing is unloaded that is at work, and nothing stays that nobody runs';
+    'what is loaded, and being loaded, never needs more memory than the accelerator has besides its reserve, nothing is unloaded that is at work, and nothing stays that nobody runs';
   readonly watches = {
     sent: [LOAD_MODEL, UNLOAD_MODEL, INFER],
-    handled: [MODEL_UNLOADED, INFERRED],
+    handled: [MODEL_LOADED, MODEL_UNLOADED, INFERRED],
     ticks: true,
   } as const;
   /** Versions that are at work, by node, life and number of the job. */
@@ -54,13 +55,13 @@ export class MemoryReserved extends Invariant {
     const loaded = this.loadedOn(machine);
     loaded.set(id, known?.requiredMemoryBytes ?? 0);
     this.checked++;
-    let bytes = pinnedBytes(world, machine);
+    let bytes = 0;
     for (const each of loaded.values()) bytes += each;
-    const has = machine.spec.compute?.gpuMemoryBytes ?? 0;
+    const has = memoryFor(world, machine);
     if (bytes > has)
       this.violate(
         world,
-        `${machine.spec.name} has ${has} bytes of memory and loads models that need ${bytes}`,
+        `${machine.spec.name} has ${has} bytes of memory for models that move, and loads some that need ${bytes}`,
       );
   }
 
@@ -87,7 +88,8 @@ export class MemoryReserved extends Invariant {
     // Devices are below zero: of others nobody would believe it.
     if (from >= 0) return;
     if (kind === INFERRED) this.working.delete(`${to} ${world.machines[to].lives} ${n}`);
-    else this.loadedOn(world.machines[to]).delete((body as { id: string }).id);
+    else if (kind === MODEL_UNLOADED || (body as ModelLoaded).error !== '')
+      this.loadedOn(world.machines[to]).delete((body as { id: string }).id);
   }
 
   private loadedOn({ index, lives }: Machine): Map<string, number> {
@@ -95,12 +97,4 @@ export class MemoryReserved extends Invariant {
     if (found?.life !== lives) this.loaded.set(index, (found = { life: lives, bytes: new Map() }));
     return found.bytes;
   }
-}
-
-/** What an operator has put into memory for good. */
-function pinnedBytes({ scenario }: World, { spec }: Machine): number {
-  let bytes = 0;
-  for (const { name, requiredMemoryBytes } of scenario.models)
-    if (spec.installedModels.includes(name)) bytes += requiredMemoryBytes;
-  return bytes;
 }

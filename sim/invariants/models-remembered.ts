@@ -4,7 +4,7 @@ import type { ModelNews } from '../../core/schema/model-bodies.ts';
 import type { ModelRecord } from '../../core/schema/model-record.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
-import { DEAD, easeUs, listensTo, ownPeerOf, READY } from './conditions.ts';
+import { DEAD, easeUs, ownPeerOf, READY } from './conditions.ts';
 import { hadFullDisk, Invariant, mayForget } from './invariant.ts';
 
 /** Where the chunks of a version lie on a disk. */
@@ -30,10 +30,19 @@ export class ModelsRemembered extends Invariant {
 
   override onHandled(world: World, { from, to, body }: Envelope): void {
     const [sender, machine] = [world.machines[from], world.machines[to]];
-    if (sender === undefined || machine === undefined || sender.adversary !== null) return;
+    if (machine === undefined || (sender?.adversary ?? null) !== null) return;
     const { models, phase } = machine.node;
-    if (models === null || phase !== READY || !listensTo(world, machine, from)) return;
-    if (models.registry.entries.size < MOST_TOLD) this.news = body as ModelNews;
+    if (models === null || phase !== READY || models.registry.entries.size >= MOST_TOLD) return;
+    const { entries, channels, withdrawals, verdicts } = body as ModelNews;
+    const { registry } = models;
+    // What it has known is not to give way to anything less.
+    this.news = {
+      entries,
+      channels: [...channels, ...registry.channels.values()],
+      withdrawals: [...withdrawals, ...registry.withdrawals.values()],
+      verdicts: [...verdicts, ...registry.verdicts.values()],
+      asks: false,
+    };
   }
 
   override onStep(world: World, machine: Machine): void {
@@ -86,8 +95,10 @@ function findMissed(world: World, machine: Machine, news: ModelNews): string | n
   for (const { id, judge, isGood } of news.verdicts) {
     const row = table?.find(ownPeerOf(world, machine, judge)) ?? -1;
     // Only members judge for a cluster.
-    if (isGood || row < 0 || table!.stateAt(row) >= DEAD) continue;
-    if (registry.verdicts.get(id)?.isGood !== false) return 'that a version is bad';
+    if (row < 0 || table!.stateAt(row) >= DEAD) continue;
+    const known = registry.verdicts.get(id);
+    if (known === undefined || (known.isGood && !isGood))
+      return `that a version is ${isGood ? 'good' : 'bad'}`;
   }
   return null;
 }
@@ -100,14 +111,28 @@ function findLost({ node, platter }: Machine): string | null {
     const [, id] = HELD.exec(key) ?? [];
     if (id !== undefined && registry.entries.has(id) && !held.has(id)) return 'a version that it has erased';
   }
-  for (const [name, { id, isTrial, isWanted }] of currents) {
-    const kept = recordOf(`current/${name}`)?.current ?? { id: '', isTrial: false, isWanted: true };
-    if (kept.id !== id || kept.isTrial !== isTrial || kept.isWanted !== isWanted)
+  for (const [name, { id, previous, isTrial, isWanted }] of currents) {
+    const kept = recordOf(`current/${name}`)?.current ?? {
+      id: '',
+      previous: '',
+      isTrial: false,
+      isWanted: true,
+    };
+    if (
+      kept.id !== id ||
+      kept.isTrial !== isTrial ||
+      kept.isWanted !== isWanted ||
+      (isTrial && kept.previous !== previous)
+    )
       return `the version of ${name} that it runs`;
   }
   for (const [id, { isGood }] of registry.verdicts)
     if (recordOf(`verdict/${id}`)?.verdict?.isGood !== isGood)
       return 'what it has heard of how a version did';
+  for (const id of registry.entries.keys()) if (recordOf(`entry/${id}`) === null) return 'a version';
+  for (const [id, { untilWallUs }] of registry.withdrawals)
+    if (recordOf(`withdrawal/${id}`)?.withdrawal?.untilWallUs !== untilWallUs)
+      return 'when a version is withdrawn';
   for (const [name, { sequence }] of registry.channels)
     if (recordOf(`channel/${name}`)?.channel?.sequence !== sequence)
       return `which version of ${name} is to run`;

@@ -21,9 +21,7 @@ import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
 import { ownPeerOf } from './conditions.ts';
 import { Invariant } from './invariant.ts';
-
-/** Orders about models, on the wire. */
-const [REMOVE, CHECK, UPDATE] = [1, 2, 3];
+import { CHECK, REMOVE, UPDATE } from './known-models.ts';
 
 /** R7.2-1: half a model is shown to nobody. What is true of a version the world knows, which made it. */
 export class ModelsWhole extends Invariant {

@@ -1,8 +1,9 @@
 import type { Use } from '../../core/economy/documents.ts';
 import type { Settlement } from '../../core/economy/settlement-state.ts';
 import type { Usage } from '../../core/economy/usage-state.ts';
+import type { Held } from '../../core/economy/use-keeping.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
-import { NOTE_DEAD, type Noted } from '../../core/node/kinds.ts';
+import { kindOf, NOTE_DEAD, type Noted } from '../../core/node/kinds.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
 import { isHonest, ownPeerOf, SUSPECT, worldPeerOf } from './conditions.ts';
@@ -10,6 +11,8 @@ import { Invariant, mayForget } from './invariant.ts';
 import { RECEIPT } from './known-accounts.ts';
 import { isPaidFor } from './known-prices.ts';
 
+/** A keeper says which uses are on its disk. */
+const USES_HELD = kindOf('REPLICATE', 8);
 /** With so many gateways, or bridges, each is to have all. */
 const PAIR = 2;
 
@@ -29,7 +32,7 @@ export class MoneyCopied extends Invariant {
   readonly name = 'money-copied';
   readonly promise =
     'who has entered what somebody has used, or what has crossed a border, brings it to another node until that has all of it on its disk, and most of all where its own disk does not take it';
-  readonly watches = { sent: [RECEIPT], notes: [NOTE_DEAD], ticks: true } as const;
+  readonly watches = { sent: [RECEIPT, USES_HELD], notes: [NOTE_DEAD], ticks: true } as const;
   private uses: Written[] = [];
   private readonly batches = new Map<string, Written & { length: number; isThere: boolean }>();
   /** When a node last took another for dead: who is gone is brought nothing. */
@@ -39,12 +42,29 @@ export class MoneyCopied extends Invariant {
     this.buriedUs.set(`${from} ${(body as Noted).chosen}`, world.nowUs);
   }
 
-  override onSent(world: World, { from, body }: Envelope): void {
+  override onSent(world: World, { kind, from, body }: Envelope): void {
     const by = world.machines[from];
     if (by === undefined || by.adversary !== null) return;
+    if (kind === USES_HELD) {
+      this.judgeHeld(world, by, body as Held);
+      return;
+    }
     const to = partnerOf(world, by, 'gateway');
     if (to === null || isDeadTo(world, by, to)) return;
     this.uses.push({ by, life: by.lives, to, id: (body as Use).id, atUs: world.nowUs });
+  }
+
+  /** Whoever hears that erases its own copy, or lets an answer leave. */
+  private judgeHeld(world: World, { node, platter, spec }: Machine, { uses }: Held): void {
+    const months = [...(node.features['usage'] as Usage).accounts.values()].flatMap((one) => [
+      ...one.months.values(),
+    ]);
+    this.checked++;
+    // What it has passed on meanwhile, and is not to keep, it has erased.
+    const isUnkept = ({ id }: Held['uses'][number]): boolean =>
+      !platter.records.has(`usage/${id}`) && months.some((month) => month.has(id));
+    if (uses.some(isUnkept))
+      this.violate(world, `${spec.name} says that it keeps a use which is not on its disk`);
   }
 
   override onTick(world: World): void {

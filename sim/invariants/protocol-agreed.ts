@@ -1,12 +1,14 @@
+import type { Change } from '../../core/governance/changes.ts';
+import type { Rfc } from '../../core/governance/rfcs.ts';
 import type { World } from '../world/world.ts';
 import { easeUs } from './conditions.ts';
 import {
   ASKED_CLUSTER,
   CHANGED_PROTOCOL,
-  CHANGED_TRACK,
   decidingNodes,
   IMPLEMENTED,
   IS_READY,
+  NEVER_US,
   OBJECTED,
   PASSED,
   type Holding,
@@ -45,10 +47,9 @@ export class ProtocolAgreed extends Invariant {
       const head = `${machine.bootCount} ${held.archive.chain.head}`;
       const before = this.since.get(machine.index);
       if (before?.head !== head) {
-        const { agreed, early } = readEntries(holding);
+        const { agreed, fault } = readEntries(world, holding);
         this.since.set(machine.index, { head, atUs: world.nowUs, agreed });
-        if (early !== null)
-          this.violate(world, `a cluster is counted as ready for ${early}, to which others may still object`);
+        if (fault !== null) this.violate(world, fault);
       } else if (world.nowUs > before.atUs + GRACE_US && easeUs(world, machine) > GRACE_US)
         this.judge(world, holding, before.agreed);
     }
@@ -75,46 +76,61 @@ interface Known {
   endsWallUs: number;
   readonly commentUs: number;
   readonly objectors: Set<number>;
-  readonly programs: Set<string>;
+  /** Who has ever objected: each can once. */
+  readonly spent: Set<number>;
+  /** With who has named each. */
+  readonly programs: Map<string, number>;
   readonly ready: Set<string>;
 }
 
-/** Read from the entries by hand; `early`: what a cluster was counted as ready for too soon, or null. */
-function readEntries({ held, scope }: Holding): { readonly agreed: Agreed; readonly early: string | null } {
+/** Read from the entries by hand; `fault`: what is counted, or made of it, that may not be, or null. */
+function readEntries(
+  { settlements }: World,
+  { machine, held, scope }: Holding,
+): { readonly agreed: Agreed; readonly fault: string | null } {
   const agreed: Agreed = new Map();
-  let early: string | null = null;
+  let fault: string | null = null;
   const known = new Map<string, Known>();
   const clusters = new Set<string>();
-  const track = scope.governance.tracks.find(({ decides }) => decides.includes(CHANGED_PROTOCOL));
-  let commentUs = track?.timelockUs ?? 0;
   for (const { entry } of held.archive.decisions) {
     const { proposal, count, wallUs } = entry;
-    if (proposal === null || count?.outcome !== PASSED) continue;
+    if (proposal === null) continue;
+    const [first] = proposal.changes;
+    const isVoid = isOutOfOrder(known.get(first.name.split(' ')[0]), first, proposal.author, wallUs);
+    if (isVoid === (count?.outcome === PASSED))
+      fault = `“${proposal.title}” is ${isVoid ? 'counted, and comes too late or a second time' : 'rejected, and nothing is wrong with it'}`;
+    if (count?.outcome !== PASSED) continue;
     for (const { what, name, value } of proposal.changes) {
       const [protocol, who] = name.split(' ');
       const one = known.get(protocol);
-      if (what === CHANGED_TRACK && name === `${track?.name}.timelockUs`) commentUs = value!;
       if (what === ASKED_CLUSTER) setIn(clusters, name, value);
-      if (what === CHANGED_PROTOCOL && value === 0) agreed.set(name, null);
+      if (what === CHANGED_PROTOCOL && value === 0) {
+        agreed.set(name, null);
+        known.delete(name);
+      }
       if (what === CHANGED_PROTOCOL && value === 1) {
         if (typeof agreed.get(name) !== 'number') agreed.set(name, Infinity);
-        const programs = one?.programs ?? new Set<string>();
+        const { programs = new Map<string, number>(), spent = new Set<number>() } = one ?? {};
+        const commentUs = settlements.trackOn(machine, scope, proposal.track, entry.height)!.timelockUs;
         known.set(name, {
           endsWallUs: wallUs + commentUs,
           commentUs,
           objectors: new Set(),
           ready: new Set(),
           programs,
+          spent,
         });
       }
       if (one === undefined) continue;
-      if (what === IMPLEMENTED) one.programs.add(who);
+      if (what === IMPLEMENTED) one.programs.set(who, proposal.author);
       if (what === IS_READY) {
         setIn(one.ready, who, value);
-        if (one.objectors.size > 0 || wallUs < one.endsWallUs) early = protocol;
+        if (one.objectors.size > 0 || wallUs < one.endsWallUs)
+          fault = `a cluster is counted as ready for ${protocol}, to which others may still object`;
       }
       if (what !== OBJECTED) continue;
       setIn(one.objectors, proposal.author, value);
+      one.spent.add(proposal.author);
       one.endsWallUs = wallUs + one.commentUs;
     }
     for (const [name, { endsWallUs, objectors, programs, ready }] of known) {
@@ -124,7 +140,35 @@ function readEntries({ held, scope }: Holding): { readonly agreed: Agreed; reado
       if (isHeard && isReady && agreed.get(name) === Infinity) agreed.set(name, wallUs);
     }
   }
-  return { agreed, early };
+  for (const [name, one] of known)
+    if (!isAlike(held.archive.chain.rfcs.get(name), one))
+      fault ??= `${machine.spec.name} waits for something else than what has been said of ${name} leaves to wait for`;
+  return { agreed, fault };
+}
+
+/** Whether an objection or an implementation is not to be counted at that date; null: it is neither. */
+function isOutOfOrder(
+  one: Known | undefined,
+  { what, name, value }: Change,
+  author: number,
+  wallUs: number,
+): boolean | null {
+  if (what !== OBJECTED && what !== IMPLEMENTED) return null;
+  if (one === undefined) return true;
+  const { programs, objectors, spent, endsWallUs } = one;
+  if (what === IMPLEMENTED)
+    return programs.has(name.split(' ')[1]) || [...programs.values()].includes(author);
+  return value === 0
+    ? !objectors.has(author)
+    : spent.has(author) || (objectors.size === 0 && wallUs >= endsWallUs);
+}
+
+function isAlike(rfc: Rfc | undefined, { endsWallUs, objectors, programs, ready }: Known): boolean {
+  return (
+    rfc?.commentEndsWallUs === (objectors.size > 0 ? NEVER_US : endsWallUs) &&
+    rfc.implementations.length === programs.size &&
+    rfc.ready.length === ready.size
+  );
 }
 
 function setIn<T>(all: Set<T>, one: T, value: number | null): void {

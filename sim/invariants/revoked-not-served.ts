@@ -1,8 +1,11 @@
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import { BEAT, INFER, MODEL_NEWS, type Beat, type Infer } from '../../core/node/kinds.ts';
 import type { ModelNews } from '../../core/schema/model-bodies.ts';
+import { WALL_EPOCH_US } from '../base/clocks.ts';
 import type { World } from '../world/world.ts';
+import { READY } from './conditions.ts';
 import { Invariant } from './invariant.ts';
+import { Lives } from './lives.ts';
 
 /**
  * R7.2-2: whoever has been told that a version is withdrawn does not run it after its bound, by its own calendar. Who has not
@@ -13,15 +16,15 @@ export class RevokedNotServed extends Invariant {
   readonly promise =
     'a version that is withdrawn is neither run nor offered after its bound by whoever has been told';
   readonly watches = { handled: [MODEL_NEWS], sent: [BEAT, INFER] };
-  /** By node: what it was told in this life. */
-  private readonly told = new Map<number, { life: number; readonly ids: Set<string> }>();
+  /** By version: the earliest bound that a node was told, by wall clocks. */
+  private readonly told = new Lives(() => new Map<string, number>());
 
   override onHandled(world: World, { to, body }: Envelope): void {
     const machine = world.machines[to];
-    if (machine === undefined) return;
-    let heard = this.told.get(to);
-    if (heard?.life !== machine.lives) this.told.set(to, (heard = { life: machine.lives, ids: new Set() }));
-    for (const { id } of (body as ModelNews).withdrawals) heard.ids.add(id);
+    if (machine?.node.phase !== READY) return;
+    const bounds = this.told.of(machine);
+    for (const { id, untilWallUs } of (body as ModelNews).withdrawals)
+      bounds.set(id, Math.min(untilWallUs, bounds.get(id) ?? Infinity));
   }
 
   override onSent(world: World, { kind, from, body }: Envelope): void {
@@ -30,8 +33,9 @@ export class RevokedNotServed extends Invariant {
       return;
     }
     const { version, model } = body as Infer;
-    for (const [id, untilUs] of world.rollouts.withdrawn) {
-      if (world.library!.find(id)!.model === model && this.isTold(world, from, id))
+    for (const id of world.rollouts.withdrawn.keys()) {
+      const untilUs = this.boundOf(world, from, id);
+      if (world.library!.find(id)!.model === model && untilUs < Infinity)
         this.judge(world, from, model, version === id ? untilUs : Infinity);
     }
   }
@@ -41,10 +45,7 @@ export class RevokedNotServed extends Invariant {
     if (world.rollouts.withdrawn.size === 0) return;
     const { spec, clock, adversary, node: state } = world.machines[node];
     if (state.models === null || adversary !== null) return;
-    const isOver = (id: string): boolean => {
-      const untilUs = world.rollouts.withdrawn.get(id) ?? Infinity;
-      return world.nowUs + clock.wallOffsetUs >= untilUs && this.isTold(world, node, id);
-    };
+    const isOver = (id: string): boolean => world.nowUs + clock.wallOffsetUs >= this.boundOf(world, node, id);
     for (const [model, { id, previous }] of state.models.currents) {
       if (!load.installedModels.includes(model) || spec.installedModels.includes(model)) continue;
       this.checked++;
@@ -61,9 +62,12 @@ export class RevokedNotServed extends Invariant {
       this.violate(world, `${spec.name} runs a version of ${model} that is withdrawn, and has been told`);
   }
 
-  private isTold({ machines }: World, node: number, id: string): boolean {
-    const { lives, platter } = machines[node];
-    const heard = this.told.get(node);
-    return (heard?.life === lives && heard.ids.has(id)) || platter.records.has(`model/withdrawal/${id}`);
+  /** As the node was told, or its disk has it, by the world's time. */
+  private boundOf({ machines }: World, node: number, id: string): number {
+    const { platter } = machines[node];
+    const key = `model/withdrawal/${id}`;
+    const kept = platter.isRotten(key) ? null : platter.records.get(key)?.model?.withdrawal;
+    const toldWallUs = this.told.of(machines[node]).get(id) ?? Infinity;
+    return Math.min(toldWallUs, kept?.untilWallUs ?? Infinity) - WALL_EPOCH_US;
   }
 }

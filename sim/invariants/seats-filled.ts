@@ -2,7 +2,15 @@ import type { Change } from '../../core/governance/changes.ts';
 import type { Entry } from '../../core/governance/documents.ts';
 import type { Effect } from '../../core/governance/rules.ts';
 import type { World } from '../world/world.ts';
-import { decidingNodes, ELECTED, PASSED, SEATED, UNSEATED, type Holding } from './decisions-known.ts';
+import {
+  decidingNodes,
+  ELECTED,
+  NEVER_US,
+  PASSED,
+  SEATED,
+  UNSEATED,
+  type Holding,
+} from './decisions-known.ts';
 import { Invariant } from './invariant.ts';
 
 const SEATS = 3;
@@ -13,7 +21,7 @@ const RULED = 15;
 export class SeatsFilled extends Invariant {
   readonly name = 'seats-filled';
   readonly promise =
-    'a region has all its seats in the council as long as anybody stands for them, and whoever most want has one';
+    'a region has all its seats in the council as long as anybody stands for them, each for its term, and whoever most want has one';
   readonly watches = { ticks: true } as const;
   /** How many entries of each chain have been looked at. */
   private readonly heights = new Map<string, number>();
@@ -54,6 +62,32 @@ export class SeatsFilled extends Invariant {
     );
     if (recalled.some(({ subject }) => sitting.some((one) => one.subject === subject)))
       this.violate(world, `${scope.name} has whom it has recalled in the council again`);
+    const seated = chain.effects.filter(
+      ({ height, change }) => height === decided.height && change.what === SEATED,
+    );
+    const isElection = decided === election;
+    const endsWallUs = seated.map(({ change }, order) => {
+      // Seats that are filled together end a third of the time apart; whoever follows somebody who is recalled has the rest of its time.
+      const lastsUs = track?.lastsUs ?? NEVER_US;
+      if (isElection)
+        return lastsUs === NEVER_US ? NEVER_US : atWallUs + Math.floor((lastsUs * (SEATS - order)) / SEATS);
+      const isEnded = (one: Effect): boolean =>
+        recalled.includes(one.change) && placeOf(one.change) === placeOf(change);
+      return chain.effects.find(isEnded)?.untilWallUs;
+    });
+    if (
+      seated.some(
+        ({ fromWallUs, untilWallUs }, i) =>
+          fromWallUs !== atWallUs || untilWallUs !== (endsWallUs[i] ?? untilWallUs),
+      )
+    )
+      this.violate(world, `${scope.name} gives somebody a seat for another time than its term`);
+    if (seated.some(({ change }) => standing(election).every(({ subject }) => subject !== change.subject)))
+      this.violate(world, `${scope.name} gives a seat to somebody who has not agreed to stand`);
+    if (new Set(sitting.map(({ subject }) => subject)).size < sitting.length)
+      this.violate(world, `${scope.name} gives two seats to the same`);
+    if (before.some((one) => !recalled.includes(one) && !sitting.includes(one)))
+      this.violate(world, `${scope.name} takes the seat of somebody whose term is not over`);
     const isGone = ({ subject }: Change): boolean =>
       chain.effects.some(
         ({ change, height }) =>

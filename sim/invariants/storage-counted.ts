@@ -1,19 +1,25 @@
 import type { Use } from '../../core/economy/documents.ts';
 import type { Usage } from '../../core/economy/usage-state.ts';
+import type { Envelope } from '../../core/kernel/envelope.ts';
+import { SIGN } from '../../core/node/kinds.ts';
 import { WALL_EPOCH_US } from '../base/clocks.ts';
 import type { Account } from '../people/billing.ts';
 import type { OwnedPod } from '../people/owned-pod.ts';
 import type { Treasurer } from '../people/treasurer.ts';
+import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
-import { easeUs, lastHarmUs, ownPeerOf } from './conditions.ts';
+import { easeUs, isHonest, lastHarmUs, ownPeerOf } from './conditions.ts';
 import { MADE_GOOD_US } from './disk-losses.ts';
 import { Invariant } from './invariant.ts';
 import { KnownAccounts } from './known-accounts.ts';
+import { Lives } from './lives.ts';
 
 /** By then gateways have heard what pod hosts have counted at the end of a day. */
 const TOLD_US = 10_000_000;
 /** What had changed so long before the end of a day had done so by any right clock. */
 const SURELY_US = 2_000_000;
+/** A host has counted within so long. */
+const COUNTED_US = 100_000;
 const MIB = 1_048_576;
 const HOUR_US = 3_600_000_000;
 
@@ -26,16 +32,69 @@ interface Size {
   mostBytes: number;
 }
 
+const inOrder = (left: string, right: string): number => (left < right ? -1 : 1);
+
+/** What a host is to count at the end of a day, and what it has counted. */
+class Night {
+  day = -1;
+  /** MiB-hours of each pod that costs something, as it was at the last tick; null: the host was not at ease. */
+  due: string | null = null;
+  counted: Use[] = [];
+}
+
 /** R2-1, R2-7: by what pods took on disks, where days have a length of their own. */
 export class StorageCounted extends Invariant {
   readonly name = 'storage-counted';
   readonly promise =
     'where pods cost something their owners are told of all that these took, once a day, and not once a copy';
-  readonly watches = { ticks: true } as const;
+  readonly watches = { sent: [SIGN], ticks: true } as const;
+  private readonly nights = new Lives(() => new Night());
   private readonly accounts = new KnownAccounts();
   private readonly sizes = new Map<OwnedPod, Size>();
   /** By cluster, the last day that was judged. */
   private readonly judged = new Map<number, number>();
+
+  override onSent({ machines }: World, { from, n }: Envelope): void {
+    const machine = machines[from];
+    if (machine.node.pods === null) return;
+    const use = (machine.node.features['usage'] as Usage | null)?.signing.get(n)?.use;
+    if (use !== undefined && use.mibHours !== null) this.nights.of(machine).counted.push(use);
+  }
+
+  /** Each host counts for itself, since any other may be down. */
+  private judgeHost(world: World, machine: Machine): void {
+    const { billingDayUs } = world.scenario.parameters;
+    const { spec, node } = machine;
+    const night = this.nights.of(machine);
+    const day = Math.floor(world.stepper.clockOf(machine).wallUs / billingDayUs);
+    const isOff = world.scenario.faults.some(
+      (fault) => fault.kind === 'clock' && fault.nodes.includes(spec.name),
+    );
+    const isAble = isHonest(machine) && easeUs(world, machine) > 0 && !isOff;
+    const all = podsOf(world, machine.cluster).flatMap(({ id, owner }) => {
+      const { copy = null, law } = node.pods?.entries.get(id) ?? {};
+      const bytes = copy?.versions.reduce((sum, { content }) => sum + content.sizeBytes, 0) ?? 0;
+      const price = this.accounts.termsOf(world, machine, owner)?.tariff.storageMicros ?? null;
+      return bytes === 0 || price === null || law!.deletion !== null || law!.policy === null
+        ? []
+        : `${ownPeerOf(world, machine, owner)}: ${Math.ceil((bytes / MIB) * (billingDayUs / HOUR_US))}`;
+    });
+    const due = isAble ? all.sort(inOrder).join(', ') : null;
+    // The day may have ended in this very moment.
+    if (day > night.day && world.stepper.clockOf(machine).wallUs % billingDayUs < COUNTED_US) return;
+    if (day === night.day + 1 && due !== null && due === night.due) {
+      const uses = night.counted.filter(({ wallUs }) => Math.floor(wallUs / billingDayUs) === night.day);
+      const counted = uses.map(({ subscriber, mibHours }) => `${subscriber}: ${mibHours}`).sort(inOrder);
+      this.checked++;
+      if (counted.join(', ') !== due)
+        this.violate(
+          world,
+          `${spec.name} counts ${uses.length} pods at the end of a day, and not just the ${all.length} as they lie there`,
+        );
+    }
+    if (day !== night.day) night.counted = [];
+    [night.day, night.due] = [day, due];
+  }
 
   override onTick(world: World): void {
     const { billingDayUs } = world.scenario.parameters;
@@ -45,6 +104,8 @@ export class StorageCounted extends Invariant {
       const { economy } = world.scenario.clusters[cluster];
       if (economy!.tariffs.every(({ storageMicros }) => storageMicros === undefined)) continue;
       for (const pod of podsOf(world, cluster)) this.measure(world, cluster, pod);
+      for (const machine of world.own)
+        if (machine.cluster === cluster && machine.spec.podStorage !== null) this.judgeHost(world, machine);
       const day = Math.floor((WALL_EPOCH_US + world.nowUs - TOLD_US) / billingDayUs) - 1;
       if (day === (this.judged.get(cluster) ?? day)) {
         this.judged.set(cluster, day);

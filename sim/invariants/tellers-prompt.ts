@@ -1,65 +1,60 @@
 import type { Appointment, Proposal } from '../../core/governance/documents.ts';
 import type { World } from '../world/world.ts';
 import { easeUs, SECOND_US } from './conditions.ts';
-import {
-  DECLARED,
-  decidingNodes,
-  EXTENDED,
-  isAppointed,
-  isFollowedBy,
-  SEATED,
-  UNSEATED,
-  type Holding,
-} from './decisions-known.ts';
-import { hadFullDisk, Invariant } from './invariant.ts';
+import { decidingNodes, EXTENDED, isAppointed, isFollowedBy, type Holding } from './decisions-known.ts';
+import { Invariant } from './invariant.ts';
+import { Lives, Spells } from './lives.ts';
 import { isQuorum, turnOf, wordsOf } from './recount.ts';
+import { findList, findStep, overOf, UNVOTED, type Duty } from './teller-duties.ts';
 
-/** It waits for two seconds for what somebody else may offer, and has its disk keep its vote. */
-const PROMPT_US = 4 * SECOND_US;
-const UNVOTED: readonly number[] = [SEATED, UNSEATED, ...DECLARED];
-
-/** Since when a node knows that there is something to be decided after the last entry that it has. */
-interface Awaited {
-  readonly head: string;
-  readonly bootCount: number;
-  readonly sinceUs: number;
-}
+/** It has its disk keep a vote, and KEYS sign it; and waits for two seconds for what somebody else may offer. */
+const PROMPT_US = 2 * SECOND_US;
+const OFFER_US = 2 * SECOND_US;
 
 /** R8.2-5: what is decided late has harmed somebody by then. */
 export class TellersPrompt extends Invariant {
   readonly name = 'tellers-prompt';
   readonly promise =
-    'a node that counts for an operator votes within seconds once it has all that the next decision takes: the lists of a quorum, or the choice of a node that is to count';
+    'a node that counts for an operator lists ballots when it is time, votes within seconds once it has all that the next decision takes, and goes from step to step and from round to round until that is made';
   readonly watches = { ticks: true } as const;
-  /** By node and scope. */
-  private readonly awaited = new Map<string, Awaited>();
+  private readonly spells = new Lives(() => new Spells());
 
   override onTick(world: World): void {
     for (const holding of decidingNodes(world)) {
       const { machine, scope, held } = holding;
       const { chain, open } = held.archive;
       const seat = chain.electorate.find(({ teller }) => teller === machine.node.self);
-      if (seat === undefined || open.size === 0) continue;
-      const key = `${machine.index} ${scope.name}`;
-      const what = isFollowedBy(world, machine, scope) ? findDue(world, holding) : null;
-      if (what === null) {
-        this.awaited.delete(key);
-        continue;
-      }
-      const { bootCount, spec } = machine;
-      const before = this.awaited.get(key);
-      if (before?.head !== chain.head || before.bootCount !== bootCount) {
-        this.awaited.set(key, { head: chain.head, bootCount, sinceUs: world.nowUs });
-        continue;
-      }
-      const restedUs = Math.min(world.nowUs - before.sinceUs, easeUs(world, machine));
-      if (restedUs < PROMPT_US || hadFullDisk(world, spec.name)) continue;
-      this.checked++;
-      const hasVoted = [...open.values()].some(
-        ({ vote }) => vote?.operator === seat.operator && vote.height === chain.height + 1,
+      if (seat === undefined) continue;
+      const documents = [...open.values()];
+      const isAble =
+        open.size > 0 &&
+        easeUs(world, machine) > 0 &&
+        isFollowedBy(world, machine, scope) &&
+        // Of two entries after one operators have to choose.
+        documents.every(({ decision }) => decision?.entry.before !== chain.head);
+      // Who waits for a date does not see at once that its clock is set.
+      const isOff = world.scenario.faults.some(
+        (fault) => fault.kind === 'clock' && fault.nodes.includes(machine.spec.name),
       );
-      if (!hasVoted) this.violate(world, `${spec.name} does nothing for ${what} in ${scope.name}`);
+      this.judge(world, holding, 'list', isAble && !isOff ? findList(world, holding, seat.operator) : null);
+      const what = isAble && machine.node.features.writes === null ? findDue(world, holding) : null;
+      const hasVoted = documents.some(({ vote }) => vote?.operator === seat.operator);
+      // Who has followed others to a later round waits longer there, which is judged as a step.
+      const isLater = held.closing?.height === chain.height + 1 && held.closing.round > 0;
+      const first =
+        what === null || hasVoted || isLater ? null : { what: `vote on ${what}`, waitUs: OFFER_US };
+      this.judge(world, holding, 'first', first);
+      this.judge(world, holding, 'step', what === null ? null : findStep(holding, seat.operator));
     }
+  }
+
+  private judge(world: World, { machine, scope, held }: Holding, sort: string, duty: Duty | null): void {
+    const how = duty === null ? '' : `${held.archive.chain.head} ${duty.what}`;
+    const lastUs = this.spells.of(machine).lastUs(world, `${scope.name} ${sort}`, how);
+    if (duty === null) return;
+    this.checked++;
+    if (lastUs >= duty.waitUs + PROMPT_US)
+      this.violate(world, `${machine.spec.name}, for ${scope.name}, does not ${duty.what}`);
   }
 }
 
@@ -67,8 +62,6 @@ export class TellersPrompt extends Invariant {
 function findDue(world: World, holding: Holding): string | null {
   const { chain, open } = holding.held.archive;
   const documents = [...open.values()];
-  // Of two entries after one operators have to choose.
-  if (documents.some(({ decision }) => decision?.entry.before === chain.head)) return null;
   const isDue = (one: Appointment | null): boolean => one !== null && isAppointed(chain, one);
   if (documents.some(({ appointment }) => isDue(appointment))) return 'the choice of a node that is to count';
   for (const [name, { proposal }] of open)
@@ -82,16 +75,15 @@ function isListed(
   world: World,
   { machine, scope, held }: Holding,
   name: string,
-  { author, changes, track: kind, wallUs }: Proposal,
+  proposal: Proposal,
 ): boolean {
+  const { author, changes, track: kind } = proposal;
   const { chain, open } = held.archive;
   const track = world.settlements.trackOn(machine, scope, kind, chain.height + 1);
   const isUnvoted = scope.name === 'council' && changes.some(({ what }) => UNVOTED.includes(what));
   if (track === undefined || isUnvoted || !chain.rules.seats.some(({ operator }) => operator === author))
     return false;
-  const { discussionUs, ballotUs, extensionUs } = track;
-  const wasExtended = chain.outcomes.get(name) === EXTENDED;
-  const overWallUs = wallUs + discussionUs + ballotUs + (wasExtended ? extensionUs : 0);
+  const overWallUs = overOf(proposal, track, chain.outcomes.get(name) === EXTENDED);
   const polls = [...open.values()].flatMap(({ poll }) => (poll?.proposal === name ? [poll] : []));
   const last = polls.filter((poll) => !poll.isEarly && poll.wallUs >= overWallUs);
   const listed = chain.electorate.filter((seat) => last.some(({ operator }) => operator === seat.operator));

@@ -1,10 +1,11 @@
 import type { Use } from '../../core/economy/documents.ts';
 import type { Usage } from '../../core/economy/usage-state.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
+import { WALL_EPOCH_US } from '../base/clocks.ts';
 import type { UserRequest } from '../people/users.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
-import { easeUs, lastHarmUs, ownPeerOf } from './conditions.ts';
+import { easeUs, isAlive, lastHarmUs, ownPeerOf } from './conditions.ts';
 import { INDEFINITE, Invariant, labelOf, mayForget, OK } from './invariant.ts';
 import { RECEIPT } from './known-accounts.ts';
 
@@ -12,6 +13,9 @@ import { RECEIPT } from './known-accounts.ts';
 const A_TICK = 8;
 /** Two rounds in which keepers compare what is old enough. */
 const COMPARED_US = 300_000_000;
+/** Of that: what they leave out as too young, and the rounds. */
+const YOUNG_US = 125_000_000;
+const ROUNDS_US = 130_000_000;
 /** A gateway takes back what it has counted, and tells the other. */
 const TAKEN_BACK_US = 20_000_000;
 
@@ -76,8 +80,13 @@ export class UsesKept extends Invariant {
     if (holders.length === 0 && !isLost)
       this.violate(world, `${labelOf(request)}: its use was on a disk, and is on none any more`, request);
     const gateways = members.filter(({ spec }) => spec.types.includes('gateway'));
-    const isQuiet = gateways.length > 1 && gateways.every((one) => easeUs(world, one) >= COMPARED_US);
-    if (holders.length === 1 && isQuiet && world.nowUs - request.endedUs >= COMPARED_US)
+    const isThere = (one: Machine): boolean =>
+      easeUs(world, one) >= ROUNDS_US &&
+      gateways.every((other) => other === one || isAlive(world, one, other.peer));
+    const isOld = WALL_EPOCH_US + world.nowUs - request.want.notAfterWallUs >= YOUNG_US + ROUNDS_US;
+    const isQuiet =
+      isOld && gateways.length > 1 && world.nowUs - lastHarmUs(world) >= ROUNDS_US && gateways.every(isThere);
+    if (holders.length === 1 && isQuiet)
       this.violate(world, `${labelOf(request)}: its use still lies on one disk only`, request);
   }
 

@@ -2,28 +2,45 @@ import type { Envelope } from '../../core/kernel/envelope.ts';
 import {
   FIND_HOLDERS,
   HOLDER,
+  INFER,
   INFERRED,
   MODEL,
+  MODEL_LOADED,
+  SIGN,
   STORE,
+  type Infer,
   type Inferred,
   type Store,
 } from '../../core/node/kinds.ts';
-import type { FindHolders, Holder, ModelOrder } from '../../core/schema/model-bodies.ts';
+import type { FindHolders, Holder, ModelLoaded, ModelOrder } from '../../core/schema/model-bodies.ts';
 import type { CurrentRecord } from '../../core/schema/model-record.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
-import { SUSPECT, ownPeerOf } from './conditions.ts';
+import { easeUs, SECOND_US } from './conditions.ts';
 import { Invariant } from './invariant.ts';
+import {
+  fellowsOf,
+  findDue,
+  isGoodAt,
+  isLoadedAt,
+  isProvenAt,
+  isWholeAt,
+  isWithdrawnAt,
+  labelOfVersion,
+  LOOKED_US,
+  mayRun,
+  modelsOf,
+  UPDATE,
+} from './known-models.ts';
+import { Lives, Spells } from './lives.ts';
 import { Trials } from './trials.ts';
 
-/** Who waits for another asks again within so long. */
-const AGAIN_US = 40_000_000;
-/** The order to update a model. On the wire. */
-const ORDER_UPDATE = 3;
+/** Who waits for another asks again within so long, and waits so long for answers. */
+const AGAIN_US = 40 * SECOND_US;
+const ANSWERS_US = 1.9 * SECOND_US;
 
 /** A node has asked who else runs what it runs, before it tries something new. */
 interface Poll {
-  readonly life: number;
   /** When it has asked first and last: it asks again while it waits. */
   readonly atUs: number;
   readonly lastUs: number;
@@ -31,107 +48,226 @@ interface Poll {
   isOvertaken: boolean;
 }
 
-/** R7.2-1, R7.2-2, by what nodes have told one another and what their disks know. */
+/** What a node has done about versions since it was started. */
+class Trying {
+  /** By the version that it ran then. */
+  readonly polls = new Map<string, Poll>();
+  /** By version: until when others count on its copy. */
+  readonly promised = new Map<string, number>();
+  /** Models that it was told to update: it tries them itself. */
+  readonly ordered = new Set<string>();
+  /** Versions for which it has looked for holders. */
+  readonly sought = new Set<string>();
+  /** By model: what runs, as was last seen. */
+  readonly currents = new Map<string, Omit<CurrentRecord, 'name'>>();
+  /** By version: what it has found, and is to make known. */
+  readonly verdicts = new Map<string, boolean>();
+  readonly trials = new Trials();
+  readonly spells = new Spells();
+}
+
+/** R7.2-1, R7.2-2, by what nodes have told one another and what they have their disks keep. */
 export class VersionsTried extends Invariant {
   readonly name = 'versions-tried';
   readonly promise =
-    'of those that run a model one tries what is new first, and finds it good if it was, nobody takes up what was found bad, and a copy that others count on stays';
-  readonly watches = { handled: [HOLDER, INFERRED, MODEL], sent: [FIND_HOLDERS, HOLDER, STORE] } as const;
-  /** By node and version. */
-  private readonly polls = new Map<string, Poll>();
-  private readonly promised = new Map<string, { readonly life: number; readonly untilUs: number }>();
-  /** Nodes and models: who is told to update tries it itself. */
-  private readonly ordered = new Set<string>();
-  private readonly trials = new Trials();
+    'of those that run a model one tries what is new first, and soon makes known how it fared; nobody takes up what is not due, or gives up what is good, and a copy that others count on stays';
+  readonly watches = {
+    handled: [HOLDER, INFERRED, MODEL, MODEL_LOADED],
+    sent: [FIND_HOLDERS, HOLDER, INFER, SIGN, STORE],
+    ticks: true,
+  } as const;
+  private readonly trying = new Lives(() => new Trying());
 
   override onHandled(world: World, { kind, from, to, originBoot, n, body }: Envelope): void {
-    if (kind === INFERRED) {
-      const machine = world.machines[to];
-      // Devices are below zero: of others nobody would believe it, nor what an earlier life has asked for.
-      const isHeard = from < 0 && originBoot === machine.node.bootCount;
-      if (isHeard) this.trials.countJob(machine, n, (body as Inferred).answer !== null);
-      return;
-    }
+    const machine = world.machines[to];
+    if (modelsOf(machine) === null) return;
+    const { trials, ordered, polls } = this.trying.of(machine);
     if (kind === MODEL) {
       const { order, model } = body as ModelOrder;
-      if (order === ORDER_UPDATE) this.ordered.add(`${to} ${model}`);
-      return;
+      if (order === UPDATE) ordered.add(model);
+    } else if (kind === HOLDER) {
+      const { id, isWhole } = body as Holder;
+      const poll = polls.get(id);
+      if (poll !== undefined && isWhole && world.identities.rank(from) < world.identities.rank(to))
+        poll.isOvertaken = true;
+    } else if (from < 0 && originBoot === machine.node.bootCount) {
+      // Devices are below zero: of others nobody would believe it, nor what an earlier life has asked for.
+      const { id, error, isUnread } = body as ModelLoaded;
+      if (kind === INFERRED) trials.countJob(machine, n, body as Inferred);
+      else if (error !== '' && !isUnread) trials.unloadable.add(id);
     }
-    const { id, isWhole } = body as Holder;
-    const poll = this.polls.get(`${to} ${id}`);
-    if (poll !== undefined && isWhole && world.identities.rank(from) < world.identities.rank(to))
-      poll.isOvertaken = true;
   }
 
-  override onSent(world: World, { kind, from, body }: Envelope): void {
+  override onSent(world: World, { kind, from, n, body }: Envelope): void {
     const machine = world.machines[from];
-    if (machine === undefined || machine.adversary !== null) return;
-    const { lives: life, node } = machine;
-    const { nowUs: atUs } = world;
-    if (kind === FIND_HOLDERS) {
-      const { id, isToKeep, isToPass } = body as FindHolders;
-      const key = `${from} ${id}`;
-      const before = this.polls.get(key);
-      if (isToKeep || isToPass || before?.lastUs === atUs) return;
-      const isAgain = before?.life === life && atUs - before.lastUs < AGAIN_US;
-      this.polls.set(key, { life, atUs: isAgain ? before.atUs : atUs, lastUs: atUs, isOvertaken: false });
+    const models = modelsOf(machine);
+    if (models === null) return;
+    const trying = this.trying.of(machine);
+    const { nowUs } = world;
+    if (kind === STORE) this.judgeStore(world, machine, trying, body as Store);
+    else if (kind === INFER) this.judgeRun(world, machine, trying, body as Infer);
+    else if (kind === SIGN) {
+      if (models.signing?.n === n) this.judgeVerdict(world, machine, trying, models.signing.terms);
     } else if (kind === HOLDER) {
       const { id, keeps } = body as Holder;
-      if (keeps)
-        this.promised.set(`${from} ${id}`, {
-          life,
-          untilUs: atUs + node.config.parameters.keepCopyUs * 0.99,
-        });
-    } else this.judge(world, machine, body as Store);
+      if (keeps) trying.promised.set(id, nowUs + machine.node.config.parameters.keepCopyUs * 0.99);
+    } else {
+      const { id, isToKeep, isToPass } = body as FindHolders;
+      if (isToPass) trying.sought.add(id);
+      const before = trying.polls.get(id);
+      if (isToKeep || isToPass || before?.lastUs === nowUs) return;
+      const isAgain = before !== undefined && nowUs - before.lastUs < AGAIN_US;
+      trying.polls.set(id, { atUs: isAgain ? before.atUs : nowUs, lastUs: nowUs, isOvertaken: false });
+    }
   }
 
-  private judge(world: World, machine: Machine, { writes }: Store): void {
-    for (const { key, record } of writes) {
+  /** While a version is on its way into memory the one before serves. */
+  private judgeRun(world: World, machine: Machine, { currents }: Trying, { model, version }: Infer): void {
+    const current = currents.get(model);
+    if (version === '' || current === undefined) return;
+    this.checked++;
+    if (version !== current.id && (version !== current.previous || isLoadedAt(machine, current.id)))
+      this.violate(
+        world,
+        `${machine.spec.name} answers with ${labelOfVersion(world, version)}, which it has given up`,
+      );
+  }
+
+  private judgeVerdict(
+    world: World,
+    machine: Machine,
+    { currents, trials, verdicts }: Trying,
+    { id, isGood }: { readonly id: string; readonly isGood: boolean },
+  ): void {
+    this.checked++;
+    verdicts.set(id, isGood);
+    const current = currents.get(world.library!.find(id)!.model);
+    const flaw = current?.id === id ? trials.findFlaw(world.nowUs, machine, current, isGood) : null;
+    if (flaw !== null)
+      this.violate(
+        world,
+        `${machine.spec.name} finds ${labelOfVersion(world, id)} ${isGood ? 'good' : 'bad'}, ${flaw}`,
+      );
+  }
+
+  private judgeStore(world: World, machine: Machine, trying: Trying, { writes }: Store): void {
+    for (const { record } of writes) {
       const { verdict = null, current = null } = record?.model ?? {};
       if (verdict !== null && verdict.isGood && isKnownBad(machine, verdict.id))
         this.violate(world, `${machine.spec.name} takes a version for good that was found bad`);
       if (current === null) continue;
-      const before = machine.platter.isRotten(key) ? null : machine.platter.records.get(key)?.model?.current;
+      const before = trying.currents.get(current.name);
+      trying.currents.set(current.name, current);
       this.checked++;
-      if (before !== undefined && before !== null) this.judgeChange(world, machine, before, current);
+      if (before === undefined) continue;
+      const isForward =
+        current.id !== '' && current.id !== before.id && (current.previous !== '' || before.id === '');
+      if (isForward) trying.trials.begin(world.nowUs, current.id);
+      const fault = isForward
+        ? findUndue(world, machine, trying, before.previous, current)
+        : findGivenUp(world, machine, trying, before, current);
+      if (fault !== null) this.violate(world, `${machine.spec.name} ${fault}`);
     }
   }
 
-  private judgeChange(world: World, machine: Machine, before: CurrentRecord, current: CurrentRecord): void {
-    const { index, lives, spec, node } = machine;
-    const { name, id, previous, isTrial, isWanted } = current;
-    if (!isWanted && before.isWanted) {
-      const promise = this.promised.get(`${index} ${before.id}`);
-      if (promise?.life === lives && world.nowUs < promise.untilUs)
-        this.violate(world, `${spec.name} removes a copy of ${name} on which another counts`);
+  override onTick(world: World): void {
+    if (world.library === null) return;
+    for (const machine of world.machines) {
+      const models = modelsOf(machine);
+      if (models === null) continue;
+      const trying = this.trying.of(machine);
+      const isAtEase = easeUs(world, machine) > 0;
+      for (const [name, { id, previous, isTrial, isWanted }] of models.currents) {
+        trying.currents.set(name, { id, previous, isTrial, isWanted });
+        const fault = isAtEase ? findDelay(world, machine, trying, name) : '';
+        if (trying.spells.lastUs(world, name, fault) >= LOOKED_US)
+          this.violate(world, `${machine.spec.name} ${fault}`);
+      }
+      for (const [id, isGood] of models.signing === null ? trying.verdicts : []) {
+        const known = isGoodAt(machine, id);
+        if (known === undefined || (known && !isGood))
+          this.violate(
+            world,
+            `${machine.spec.name} has tried ${labelOfVersion(world, id)}, and forgets how it fared`,
+          );
+        trying.verdicts.delete(id);
+      }
     }
-    const isProven = id === before.id && before.isTrial && !isTrial;
-    const flaw = isProven ? this.trials.findFlaw(world, machine, current) : null;
-    if (flaw !== null) this.violate(world, `${spec.name} finds a version of ${name} good, ${flaw}`);
-    if (id === before.id || id === '') return;
-    // Whoever goes back to what ran before goes on with it.
-    if (previous === before.id) this.trials.begin(world, machine, id);
-    if (isKnownBad(machine, id))
-      this.violate(world, `${spec.name} takes up a version of ${name} that was found bad`);
-    const poll = this.polls.get(`${index} ${before.id}`);
-    const isFree = this.ordered.has(`${index} ${name}`) || !seesOthers(world, machine);
-    if (!isTrial || poll?.life !== lives || isFree) return;
-    if (poll.isOvertaken && world.nowUs - poll.atUs < node.config.parameters.canaryWaitUs)
-      this.violate(world, `${spec.name} tries a version of ${name}, and another was to do so first`);
   }
-}
-
-/** Whether a node knows another that runs models as alive, or as suspect. */
-function seesOthers(world: World, machine: Machine): boolean {
-  const table = machine.node.membership?.table;
-  return world.machines.some((other) => {
-    if (other === machine || other.cluster !== machine.cluster || other.spec.compute === null) return false;
-    const row = table?.find(ownPeerOf(world, machine, other.peer)) ?? -1;
-    return row >= 0 && table!.stateAt(row) <= SUSPECT;
-  });
 }
 
 function isKnownBad({ platter }: Machine, id: string): boolean {
   const key = `model/verdict/${id}`;
   return !platter.isRotten(key) && platter.records.get(key)?.model?.verdict?.isGood === false;
+}
+
+/** Why a node may not take up a version, or not in that way; or null. `kept` is what it had beside the one that ran. */
+function findUndue(
+  world: World,
+  machine: Machine,
+  { polls, ordered, sought }: Trying,
+  kept: string,
+  { name, id, previous, isTrial }: CurrentRecord,
+): string | null {
+  const label = labelOfVersion(world, id);
+  const due = findDue(world, machine, name, previous);
+  const isAlone = fellowsOf(world, machine, 'compute').length === 0;
+  // Who runs nothing, and finds nobody that has the version before, has no better choice.
+  const isLastResort =
+    previous === '' &&
+    (isAlone || sought.has(due)) &&
+    id === machine.node.models!.registry.channels.get(name)?.id;
+  if (!mayRun(world, machine, id) || (id !== due && !isLastResort))
+    return `takes up ${label}, which is not due`;
+  const isProven = previous === '' || isProvenAt(machine, name, id);
+  if (isTrial && isProven) return `tries ${label}, which needs no trial`;
+  if (!isTrial) return isProven || id === kept ? null : `takes up ${label} for good, and nobody has tried it`;
+  if (isAlone || ordered.has(name)) return null;
+  const poll = polls.get(previous);
+  if (poll === undefined || world.nowUs - poll.atUs < ANSWERS_US)
+    return `tries ${label}, and has not asked who goes first`;
+  const isEarly = poll.isOvertaken && world.nowUs - poll.atUs < machine.node.config.parameters.canaryWaitUs;
+  return isEarly ? `tries ${label}, and another was to do so first` : null;
+}
+
+/** Why a node may not give up a version, or end its trial; or null. */
+function findGivenUp(
+  world: World,
+  machine: Machine,
+  { promised, verdicts }: Trying,
+  before: Omit<CurrentRecord, 'name'>,
+  { name, id, isTrial, isWanted }: CurrentRecord,
+): string | null {
+  if (before.id === '') return null;
+  if (!isWanted)
+    return world.nowUs < (promised.get(before.id) ?? 0)
+      ? `removes a copy of ${name} on which another counts`
+      : null;
+  const label = labelOfVersion(world, before.id);
+  if (id === before.id)
+    return before.isTrial && !isTrial && verdicts.get(id) !== true
+      ? `ends the trial of ${label} without a verdict`
+      : null;
+  const isBad = verdicts.get(before.id) === false || isGoodAt(machine, before.id) === false;
+  if (!isBad && !isWithdrawnAt(world, machine, before.id))
+    return machine.platter.hasRotten ? null : `gives up ${label}, which is neither bad nor withdrawn`;
+  if (id !== '')
+    return mayRun(world, machine, id) ? null : `goes back to ${labelOfVersion(world, id)}, which may not run`;
+  const hasWayBack = isWholeAt(machine, before.previous) && mayRun(world, machine, before.previous);
+  return hasWayBack ? `gives up ${label}, and does not go back to the one before` : null;
+}
+
+/** What a node waits for in vain, or ''. */
+function findDelay(world: World, machine: Machine, { trials, polls, spells }: Trying, name: string): string {
+  const current = machine.node.models!.currents.get(name)!;
+  const { id, isTrial, isOvertaken, pollFor } = current;
+  const isRunning = isTrial && isLoadedAt(machine, id);
+  const triedUs = spells.lastUs(world, `${name} tried`, isRunning ? id : '');
+  if (isRunning && (triedUs > machine.node.config.parameters.trialUs || trials.isClear(machine, current)))
+    return `does not say how ${labelOfVersion(world, id)} has fared`;
+  const isWaiting =
+    !isTrial && isOvertaken && pollFor !== id && pollFor === findDue(world, machine, name, id);
+  return isWaiting && polls.get(id)?.isOvertaken === false
+    ? `waits for another to try ${name}, and none goes before it`
+    : '';
 }

@@ -1,12 +1,10 @@
 import { expect } from 'chai';
-import { ACCELERATOR, DISK } from '../../../core/kernel/peers.ts';
-import { Envelope } from '../../../core/kernel/envelope.ts';
-import { recordOf } from '../../../core/schema/disk-records.ts';
+import { ACCELERATOR } from '../../../core/kernel/peers.ts';
+import type { Envelope } from '../../../core/kernel/envelope.ts';
 import {
   BEAT,
   CHUNK,
   CHUNK_WANTED,
-  FIND_HOLDERS,
   HOLDER,
   INFER,
   INFERRED,
@@ -15,10 +13,8 @@ import {
   MODEL_NEWS,
   MODEL_STATE,
   MODEL_UNLOADED,
-  STORE,
   UNLOAD_MODEL,
 } from '../../../core/node/kinds.ts';
-import { modelRecordOf, type ModelRecord } from '../../../core/schema/model-record.ts';
 import { refOfChunk } from '../../../core/models/holding.ts';
 import type { ModelNews } from '../../../core/schema/model-bodies.ts';
 import { newsOf } from '../../publisher.ts';
@@ -31,45 +27,11 @@ import { MemoryReserved } from '../../../sim/invariants/memory-reserved.ts';
 import { ModelsRemembered } from '../../../sim/invariants/models-remembered.ts';
 import { ModelsWhole } from '../../../sim/invariants/models-whole.ts';
 import { RevokedNotServed } from '../../../sim/invariants/revoked-not-served.ts';
-import { VersionsTried } from '../../../sim/invariants/versions-tried.ts';
 import { Lineage } from '../../../sim/checks/lineage.ts';
-import { World } from '../../../sim/world/world.ts';
-import { tinyNode, tinyScenario } from '../tiny-scenario.ts';
+import type { World } from '../../../sim/world/world.ts';
+import { FIRST, said, SECOND, setWorld } from './model-stage.ts';
 
-/** Two nodes of France have version 1 of a model `m`, which France is promised to keep. */
-function setWorld(): World {
-  const moves = {
-    chunkBytes: 1_000,
-    licence: '',
-    purpose: '',
-    regions: ['eu'],
-    keptIn: ['eu/fr'],
-    versions: [
-      { sizeBytes: 5_000, slowPpm: 1_000_000, failsPpm: 0 },
-      { sizeBytes: 5_000, slowPpm: 1_000_000, failsPpm: 0 },
-    ],
-  };
-  const rates = { requiredMemoryBytes: 14e9, readTokensPerSecond: 8_000, writeTokensPerSecond: 60 };
-  const scenario = tinyScenario();
-  const holder = (name: string) => ({
-    ...tinyNode(name, 'france', 'eu/fr', ['compute']),
-    stockedModels: ['m'],
-    wantedModels: ['m'],
-  });
-  const world = new World({
-    ...scenario,
-    models: [...scenario.models, { name: 'm', ...rates, moves }],
-    nodes: [...scenario.nodes, holder('france/first'), holder('france/second')],
-  });
-  world.start();
-  world.run(5e6);
-  return world;
-}
-
-const FIRST = 4;
-const SECOND = 5;
 const told = ({ breaches }: Invariant): string[] => breaches.map(({ what }) => what);
-const said = (fields: Partial<Envelope>): Envelope => Object.assign(new Envelope(), fields);
 
 function loadOf(world: World, version: number, from = FIRST): Envelope {
   const { id, entry, pages } = world.library!.versionOf('m', version);
@@ -165,7 +127,8 @@ describe('models-remembered, of what is told', () => {
     const pointer = registry.channels.get('m')!;
     const entries = [...registry.entries.values()];
     const verdict = { id: published.id, judge: SECOND, isGood: false, signature: '' };
-    expect(tell({ entries, channels: [pointer], verdicts: [{ ...verdict, isGood: true }] })).to.equal('');
+    expect(tell({ entries, channels: [pointer] })).to.equal('');
+    expect(tell({ verdicts: [{ ...verdict, isGood: true }] })).to.match(/is told that a version is good/);
     expect(tell({ entries: [{ ...entries[0], signature: 'another' }] })).to.match(/is told of a version/);
     const channels = [{ ...pointer, sequence: pointer.sequence + 1 }];
     expect(tell({ channels })).to.match(/is told which version of m is to run/);
@@ -379,81 +342,5 @@ describe('revoked-not-served', () => {
     expect(told(invariant)[1]).to.match(/france\/first offers m, and has only what is withdrawn/);
     world.machines[FIRST].node.models!.currents.get('m')!.previous = 'another';
     expect(offer(['m']), 'what ran before may run').to.equal(2);
-  });
-});
-
-describe('versions-tried', () => {
-  it('sees who tries out of turn, takes up what was found bad, clears it, and removes what another counts on', () => {
-    const world = setWorld();
-    const [one, two] = [1, 2].map((version) => world.library!.versionOf('m', version).id);
-    const rankOf = (peer: number): number => world.identities.rank(peer);
-    const [first, later] = rankOf(FIRST) < rankOf(SECOND) ? [FIRST, SECOND] : [SECOND, FIRST];
-    const { records } = world.machines[later].platter;
-    const write = (key: string, sort: Partial<ModelRecord>) => ({
-      key,
-      record: recordOf({ model: modelRecordOf(sort) }),
-    });
-    const current = (id: string, changes = {}) =>
-      write('model/current/m', {
-        current: { name: 'm', id, previous: '', isTrial: false, isWanted: true, ...changes },
-      });
-    const verdict = (isGood: boolean) =>
-      write(`model/verdict/${two}`, { verdict: { id: two, judge: first, isGood, signature: '' } });
-    const invariant = new VersionsTried(new Lineage());
-    const store = (entry: object): string => {
-      const before = invariant.violated;
-      invariant.onSent(world, said({ kind: STORE, from: later, to: DISK, body: { writes: [entry] } }));
-      return invariant.violated === before ? '' : told(invariant).at(-1)!;
-    };
-    records.set('model/current/m', current(one).record);
-    expect(store(current(two, { isTrial: true })), 'it has asked nobody').to.equal('');
-    const poll = { id: one, isToKeep: false, isToPass: false };
-    invariant.onSent(world, said({ kind: FIND_HOLDERS, from: later, to: first, body: poll }));
-    expect(store(current(two, { isTrial: true })), 'nobody else has it').to.equal('');
-    const has = { id: one, isWhole: true, keeps: true };
-    invariant.onHandled(world, said({ kind: HOLDER, from: first, to: later, body: has }));
-    expect(store(current(two, { isTrial: true }))).to.match(/another was to do so first/);
-    invariant.onSent(world, said({ kind: HOLDER, from: later, to: first, body: has }));
-    expect(store(current('', { isWanted: false }))).to.match(/removes a copy of m on which another counts/);
-    records.set(`model/verdict/${two}`, verdict(false).record);
-    expect(store(current(two))).to.match(/takes up a version of m that was found bad/);
-    expect(store(verdict(true))).to.match(/takes a version for good that was found bad/);
-  });
-
-  it('sees a version found good that fails more often than the one before, or too early', () => {
-    const world = setWorld();
-    const [one, two] = [1, 2].map((version) => world.library!.versionOf('m', version).id);
-    const { platter, node, bootCount } = world.machines[FIRST];
-    const invariant = new VersionsTried(new Lineage());
-    const store = (id: string, isTrial: boolean): string => {
-      const before = invariant.violated;
-      const current = { name: 'm', id, previous: id === two ? one : '', isTrial, isWanted: true };
-      const record = recordOf({ model: modelRecordOf({ current }) });
-      const body = { writes: [{ key: 'model/current/m', record }] };
-      invariant.onSent(world, said({ kind: STORE, from: FIRST, to: DISK, body }));
-      platter.records.set('model/current/m', record);
-      return invariant.violated === before ? '' : told(invariant).at(-1)!;
-    };
-    const run = (version: string, answer: object | null): void => {
-      node.compute = { jobs: [{ isStarted: true, number: 3, version }] } as never;
-      const fields = { from: ACCELERATOR, to: FIRST, n: 3, originBoot: bootCount, body: { answer } };
-      invariant.onHandled(world, said({ kind: INFERRED, ...fields }));
-    };
-    const tryAnew = (): void => {
-      store(one, false);
-      store(two, true);
-    };
-    tryAnew();
-    run(two, {});
-    expect(store(two, false)).to.match(/finds a version of m good, after 1 jobs and 0 µs/);
-    tryAnew();
-    world.nowUs += world.scenario.parameters.trialUs;
-    expect(store(two, false)).to.equal('');
-    tryAnew();
-    for (let i = 0; i < 20; i++) run(two, i < 3 ? null : {});
-    expect(store(two, false)).to.match(/of which 3 of 20 jobs have failed, and before it 0 of 0/);
-    tryAnew();
-    for (let i = 0; i < 20; i++) run(two, i < 2 ? null : {});
-    expect(store(two, false), 'some more may').to.equal('');
   });
 });

@@ -4,6 +4,7 @@ import { LEDGER_BROUGHT, LEDGER_TAKEN } from '../../../core/economy/ledger.ts';
 import type { Ledger } from '../../../core/economy/ledger-state.ts';
 import { RECEIPT } from '../../../core/economy/metering.ts';
 import type { Usage } from '../../../core/economy/usage-state.ts';
+import { USES_HELD } from '../../../core/economy/use-keeping.ts';
 import { copyEnvelope, Envelope } from '../../../core/kernel/envelope.ts';
 import { ASK, REFUSED, RUN } from '../../../core/node/kinds.ts';
 import { ARREARS, LIFELINE, NO_ACCOUNT, PAID } from '../../../core/schema/priority.ts';
@@ -141,6 +142,9 @@ describe('what is promised about money', () => {
     usageOf(by).fresh.set(id, { use: receipt.body as Use, heldBy: [] });
     expect(judge().violated).to.equal(0);
     usageOf(by).fresh.delete(id);
+    const told = new MoneyCopied(new Lineage());
+    told.onSent(world, { kind: USES_HELD, from: other.peer, body: { uses: [{ id }] } } as never);
+    expectToSee(told, /says that it keeps a use which is not on its disk$/);
     other.platter.records.set(`usage/${id}`, record);
     const { features } = by.node;
     const refused = { n: 1, feature: 'usage', key: `usage/${id}`, document: null, hasFailed: true };

@@ -3,10 +3,13 @@ import { documentOf } from '../../../core/governance/archive.ts';
 import { beginHeight } from '../../../core/governance/closing.ts';
 import type { Decision, GovernanceDocument, Vote } from '../../../core/governance/documents.ts';
 import type { Governance } from '../../../core/governance/governance-state.ts';
+import { GOVERNANCE_HELD, GOVERNANCE_TOLD } from '../../../core/governance/spreading.ts';
 import { STORE } from '../../../core/node/kinds.ts';
 import type { Seat } from '../../../core/governance/rules.ts';
-import { SECOND_US } from '../../../core/kernel/time.ts';
+import { NEVER_US, SECOND_US } from '../../../core/kernel/time.ts';
 import { recordOf } from '../../../core/schema/disk-records.ts';
+import { DecisionsTold } from '../../../sim/invariants/decisions-told.ts';
+import { RulesFollowed } from '../../../sim/invariants/rules-followed.ts';
 import { DocumentsKept } from '../../../sim/invariants/documents-kept.ts';
 import { SeatsFilled } from '../../../sim/invariants/seats-filled.ts';
 import { TellersPrompt } from '../../../sim/invariants/tellers-prompt.ts';
@@ -29,6 +32,50 @@ function setDecided(): { readonly world: World; readonly held: readonly Governan
 }
 
 describe('promises of decisions', () => {
+  describe('in one world', () => {
+    let decided: ReturnType<typeof setDecided>;
+    before(() => (decided = setDecided()));
+
+    it('rules-followed sees another electorate, other rules and other dates than follow from the entries', () => {
+      const { archive } = decided.held[0]!;
+      const { chain } = archive;
+      const look = (changes: Partial<typeof chain>): string => {
+        archive.chain = { ...chain, ...changes };
+        const invariant = new RulesFollowed(new Lineage());
+        invariant.onTick(decided.world);
+        archive.chain = chain;
+        return invariant.breaches.map(({ what }) => what).join();
+      };
+      expect(look({})).to.equal('');
+      expect(look({ electorate: chain.electorate.slice(1) })).to.include('lets 3 vote or count');
+      const tracks = chain.rules.tracks.map((track) => ({ ...track, quorumPpm: 1 }));
+      expect(look({ rules: { ...chain.rules, tracks } })).to.include('goes by another quorumPpm');
+      const effects = chain.effects.map((one) => ({ ...one, fromWallUs: one.fromWallUs + 1 }));
+      expect(look({ effects })).to.include('has the parameter of decision 1 in force at other times');
+    });
+
+    it('decisions-told sees a node that does not give another what it lacks, or never compares', () => {
+      const { world, held } = decided;
+      const { chain, decisions } = held[0]!.archive;
+      const invariant = new DecisionsTold(new Lineage());
+      const look = (): string | undefined => {
+        invariant.onTick(world);
+        return invariant.breaches.splice(0)[0]?.what;
+      };
+      const body = { chain: chain.id, step: 1, sum: '', entries: 1, names: [] };
+      const ask = (): void =>
+        invariant.onHandled(world, { kind: GOVERNANCE_HELD, from: 1, to: 0, body } as never);
+      ask();
+      const documents = decisions.map((decision) => documentOf({ decision }));
+      invariant.onSent(world, { kind: GOVERNANCE_TOLD, from: 0, to: 1, body: { documents } } as never);
+      expect(look()).to.equal(undefined);
+      ask();
+      expect(look()).to.equal('france/node-1 does not tell france/node-2 all that it lacks of decisions');
+      world.nowUs += 10 * SECOND_US;
+      expect(look()).to.equal('france/node-1 compares what it has of france with nobody');
+    });
+  });
+
   it('one-decision sees two nodes with different ones in one place, unless that many have forgotten', () => {
     for (const losses of [0, 2]) {
       const { world, held } = setDecided();
@@ -182,7 +229,7 @@ describe('promises of decisions', () => {
         world.nowUs += SECOND_US;
         invariant.onTick(world);
       }
-      return [...new Set(invariant.breaches.map(({ what }) => what.replace(/^.* nothing for /, '')))];
+      return [...new Set(invariant.breaches.map(({ what }) => what.replace(/^.* does not /, '')))];
     };
     const proposal = { ...entry.proposal!, wallUs: entry.proposal!.wallUs - SECOND_US };
     const listed = polls.map((poll) => ({ poll: { ...poll, proposal: '0' } }));
@@ -190,11 +237,11 @@ describe('promises of decisions', () => {
     const { chain, height } = entry;
     const vote = { ...{ chain, height: height + 1, round: 0, isPrecommit: false, entry: '' }, signature: '' };
     const votes = archive.chain.electorate.map((seat) => ({ vote: { ...vote, operator: seat.operator } }));
-    expect(look([{ proposal }, ...cast, ...listed])).to.deep.equal(['the count of “proposal-1” in france']);
+    expect(look([{ proposal }, ...cast, ...listed])).to.deep.equal(['vote on the count of “proposal-1”']);
     expect(look([{ proposal }, ...cast, ...listed, ...votes])).to.deep.equal([]);
     expect(look([{ proposal }, ...cast.slice(1), ...listed])).to.deep.equal([]);
     const appointment = { chain, operator, teller, boot: 1, version: 1, signature: '' };
-    expect(look([{ appointment }])).to.deep.equal(['the choice of a node that is to count in france']);
+    expect(look([{ appointment }])).to.deep.equal(['vote on the choice of a node that is to count']);
   });
 
   it('documents-kept sees a ballot that a node was told of or had, and does not have', () => {
@@ -242,9 +289,10 @@ describe('promises of decisions', () => {
       ...{ proposal: '', operator, signature: '', choice: i === 3 ? [0, 3] : [i] },
     }));
     archive.decisions[0] = { votes, entry: { ...entry, proposal: { ...entry.proposal!, changes }, ballots } };
+    let fromWallUs = archive.chain.wallUs;
     const look = (...elected: number[]): string[] => {
       const effects = elected.map((place, i) => ({
-        ...{ decision: '', height: 1, fromWallUs: 0, untilWallUs: Infinity, votesFromWallUs: 0 },
+        ...{ decision: '', height: 1, fromWallUs, untilWallUs: NEVER_US, votesFromWallUs: 0 },
         change: { ...changes[place]!, what: 13, name: `eu.${i + 1}@1` },
       }));
       for (const { archive: one } of held) one.chain = { ...archive.chain, effects };
@@ -255,6 +303,8 @@ describe('promises of decisions', () => {
     expect(look(0, 1, 2)).to.deep.equal([]);
     expect(look(0, 1)).to.deep.equal(['2 seats taken, and 2 more stand']);
     expect(look(3, 1, 2)).to.deep.equal(['not elected whom more than a quarter want first']);
+    fromWallUs--;
+    expect(look(0, 1, 2)).to.deep.equal(['region eu gives somebody a seat for another time than its term']);
   });
 
   it('decisions-act sees a node that goes by another number than was decided', () => {

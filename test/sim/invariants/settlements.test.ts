@@ -6,6 +6,7 @@ import { Envelope } from '../../../core/kernel/envelope.ts';
 import { ANSWER, CROSS, REFUSED } from '../../../core/node/kinds.ts';
 import { LIFELINE, PAID } from '../../../core/schema/priority.ts';
 import { unsettledMonths, unsignedMonths } from '../../../sim/checks/unmet-money.ts';
+import { CrossingsEntered } from '../../../sim/invariants/crossings-entered.ts';
 import { DebtsTrue } from '../../../sim/invariants/debts-true.ts';
 import { SettlementsWhole } from '../../../sim/invariants/settlements-whole.ts';
 import { DebtorsWarned } from '../../../sim/invariants/debtors-warned.ts';
@@ -52,6 +53,20 @@ describe('promises about money between clusters', () => {
     expect(say(REFUSED, brazil, refusal)).to.equal(3);
     expect(invariant.checked).to.equal(4);
     node.config = config;
+  });
+
+  it('crossings-entered sees an answer that crosses a border and is not entered', () => {
+    const invariant = new CrossingsEntered(new Lineage());
+    const [france, brazil] = ['france', 'brazil'].map(
+      (cluster) => world.machines.find(({ spec }) => spec.name === `${cluster}/bridge-1`)!.peer,
+    );
+    const [request] = world.users.requests;
+    const body = { contextTokens: 400, generatedTokens: 100 };
+    invariant.onHandled(world, said(request!, { kind: ANSWER, from: brazil, to: france, body }));
+    invariant.onSent(world, said(request!, { kind: ANSWER, from: france, to: request!.user, body }));
+    expect(invariant.breaches.map(({ what }) => what)).to.deep.equal([
+      'france/bridge-1 does not enter that brazil has served an answer for 1000 micros',
+    ]);
   });
 
   it('settlements-true sees more settled than has crossed, and two statements about one period', () => {

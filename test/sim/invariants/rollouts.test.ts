@@ -1,0 +1,166 @@
+import { expect } from 'chai';
+import { ACCELERATOR, DISK, KEYS } from '../../../core/kernel/peers.ts';
+import { SECOND_US } from '../../../core/kernel/time.ts';
+import { startPull } from '../../../core/models/pull.ts';
+import * as kinds from '../../../core/node/kinds.ts';
+import { recordOf } from '../../../core/schema/disk-records.ts';
+import { ORDER_CHECK, ORDER_REMOVE } from '../../../core/schema/model-bodies.ts';
+import { modelRecordOf, type CurrentRecord, type ModelRecord } from '../../../core/schema/model-record.ts';
+import { Lineage } from '../../../sim/checks/lineage.ts';
+import { CopiesHanded } from '../../../sim/invariants/copies-handed.ts';
+import type { Invariant } from '../../../sim/invariants/invariant.ts';
+import { ModelOrdersKept } from '../../../sim/invariants/model-orders-kept.ts';
+import { ModelsTold } from '../../../sim/invariants/models-told.ts';
+import { PullsProceed } from '../../../sim/invariants/pulls-proceed.ts';
+import { VersionsFollowed } from '../../../sim/invariants/versions-followed.ts';
+import { VersionsTried } from '../../../sim/invariants/versions-tried.ts';
+import { newsOf } from '../../publisher.ts';
+import { FIRST, said, SECOND, setWorld } from './model-stage.ts';
+import { US_COMPUTE } from './stage.ts';
+
+/** A node that runs the first version, another that goes before it, and what a judge says of whatever the node is made to do. */
+function setScene(invariant: Invariant) {
+  const world = setWorld();
+  const rankOf = (peer: number): number => world.identities.rank(peer);
+  const [other, self] = rankOf(FIRST) < rankOf(SECOND) ? [FIRST, SECOND] : [SECOND, FIRST];
+  const machine = world.machines[self];
+  const models = machine.node.models!;
+  const [one, two] = [1, 2].map((version) => world.library!.versionOf('m', version).id);
+  const found = (): string =>
+    [...new Set(invariant.breaches.splice(0).map(({ what }) => what.replace(/^\S+ /, '')))].join('; ');
+  const say = (kind: number, body: object, to = other): string => {
+    invariant.onSent!(world, said({ kind, from: self, to, n: 1, body }));
+    return found();
+  };
+  const hear = (kind: number, body: object, from = other): void => {
+    world.events++;
+    invariant.onHandled!(world, said({ kind, from, to: self, n: 1, originBoot: machine.bootCount, body }), 0);
+  };
+  const wait = (seconds: number): string => {
+    for (let i = 0; i < seconds; i++) {
+      world.nowUs += SECOND_US;
+      invariant.onTick!(world);
+    }
+    return found();
+  };
+  const pointAtSecond = (): void => {
+    models.registry.entries.set(two, world.library!.find(two)!.entry);
+    models.registry.channels.set('m', { ...models.registry.channels.get('m')!, id: two, previous: one });
+  };
+  return { world, machine, models, other, one, two, say, hear, wait, pointAtSecond };
+}
+
+describe('promises of rollouts', () => {
+  it('models-told sees a node that keeps what it knows to itself, and one that never compares', () => {
+    const { world, models, say, hear, wait } = setScene(new ModelsTold(new Lineage()));
+    const { entries, channels } = models.registry;
+    hear(kinds.MODEL_NEWS, newsOf({ asks: true }));
+    say(kinds.MODEL_NEWS, newsOf({ entries: [...entries.values()], channels: [...channels.values()] }));
+    expect(wait(1)).to.equal('');
+    hear(kinds.MODEL_NEWS, newsOf({ asks: true }));
+    expect(wait(1)).to.equal('does not tell what it knows of models to one that has asked for it');
+    expect(say(kinds.MODEL_ROUND, { sum: 'same' })).to.equal('');
+    channels.clear();
+    expect(say(kinds.MODEL_ROUND, { sum: 'same' })).to.match(/^sums up .* as one that knew otherwise$/);
+    world.nowUs += 3 * world.scenario.parameters.modelRoundUs;
+    expect(wait(10)).to.equal('compares what it knows of models with nobody');
+  });
+
+  it('pulls-proceed sees a silent holder asked again, and a pull that stands still', () => {
+    const { world, machine, models, two, say, hear, wait } = setScene(new PullsProceed(new Lineage()));
+    startPull(models, world.stepper.clockOf(machine), two, world.library!.find(two)!.entry, 0);
+    hear(kinds.HOLDER, { id: two, isWhole: true, region: 'eu/fr' });
+    const ask = (): string => say(kinds.CHUNK_WANTED, { id: two, page: 0, place: 0 });
+    expect(ask()).to.equal('');
+    expect(ask()).to.match(/^pulls version 2 of m, and asks .*, which is silent/);
+    expect(wait(10)).to.equal('pulls version 2 of m, and is late to ask somebody else');
+  });
+
+  it('copies-handed sees a copy denied in the own cluster, and one offered to another', () => {
+    const { one, say } = setScene(new CopiesHanded(new Lineage()));
+    expect(say(kinds.HOLDER, { id: one, isWhole: true })).to.equal('');
+    expect(say(kinds.HOLDER, { id: one, isWhole: false })).to.match(/^has, and denies version 1 of m/);
+    expect(say(kinds.HOLDER, { id: one, isWhole: true }, US_COMPUTE)).to.match(/^may not, and offers/);
+  });
+
+  it('versions-followed sees a node that hides what it runs, stays behind, or stays with what is bad', () => {
+    const { models, other, one, say, wait, pointAtSecond } = setScene(new VersionsFollowed(new Lineage()));
+    expect(wait(5) + say(kinds.BEAT, { load: { installedModels: ['m'] } })).to.equal('');
+    expect(say(kinds.BEAT, { load: { installedModels: [] } })).to.match(/and does not offer it$/);
+    pointAtSecond();
+    expect(wait(5)).to.equal('is to run version 2 of m, and does nothing for it');
+    models.registry.verdicts.set(one, { id: one, judge: other, isGood: false, signature: '' });
+    expect(wait(5)).to.include('stays with version 1 of m, which is bad or withdrawn');
+  });
+
+  it('model-orders-kept sees orders refused or unanswered, and a promise of a copy that is to go', () => {
+    const { one, say, hear, wait } = setScene(new ModelOrdersKept(new Lineage()));
+    const state = { installed: { id: one }, latest: { id: one } };
+    const order = (which: number): void => hear(kinds.MODEL, { order: which, model: 'm' });
+    const promise = (): string => {
+      hear(kinds.FIND_HOLDERS, { id: one, isToKeep: true });
+      return say(kinds.HOLDER, { id: one, isWhole: true, keeps: true });
+    };
+    order(ORDER_CHECK);
+    expect(say(kinds.MODEL_STATE, state) + promise()).to.equal('');
+    order(ORDER_CHECK);
+    expect(say(kinds.REFUSED, {})).to.equal('refuses an order about m, and has no cause');
+    order(ORDER_REMOVE);
+    expect(promise()).to.match(/^promises to keep a copy that it is about to remove/);
+    expect(wait(8)).to.equal('does not answer an order about m');
+    expect(say(kinds.MODEL_STATE, state)).to.match(/nobody in eu\/fr has said that it keeps a copy$/);
+  });
+});
+
+describe('versions-tried', () => {
+  const recordWith = (sort: Partial<ModelRecord>) => recordOf({ model: modelRecordOf(sort) });
+
+  function setTrial() {
+    const scene = setScene(new VersionsTried(new Lineage()));
+    const { one, two, say, wait, pointAtSecond } = scene;
+    const store = (sort: Partial<ModelRecord>): string =>
+      say(kinds.STORE, { writes: [{ record: recordWith(sort) }] }, DISK);
+    const change = (changes: Partial<CurrentRecord>): string =>
+      store({ current: { name: 'm', id: one, previous: '', isTrial: false, isWanted: true, ...changes } });
+    /** The judge sees that the first version runs, and then the node takes up the second. */
+    const takeUp = (isTrial: boolean): string => wait(1) + change({ id: two, previous: one, isTrial });
+    pointAtSecond();
+    return { ...scene, store, change, takeUp };
+  }
+
+  it('sees who tries out of turn, takes up what was found bad, clears it, and removes what another counts on', () => {
+    const { machine, models, other, one, two, say, hear, wait, store, change, takeUp } = setTrial();
+    expect(takeUp(false)).to.match(/for good, and nobody has tried it$/);
+    expect(takeUp(true)).to.match(/has not asked who goes first$/);
+    say(kinds.FIND_HOLDERS, { id: one, isToKeep: false, isToPass: false });
+    expect(wait(2) + takeUp(true), 'nobody else has it').to.equal('');
+    const has = { id: one, isWhole: true, keeps: true };
+    hear(kinds.HOLDER, has);
+    expect(takeUp(true)).to.match(/another was to do so first$/);
+    say(kinds.HOLDER, has);
+    expect(wait(1) + change({ id: '', isWanted: false })).to.match(/a copy of m on which another counts$/);
+    const verdict = { id: two, judge: other, isGood: false, signature: '' };
+    models.registry.verdicts.set(two, verdict);
+    machine.platter.records.set(`model/verdict/${two}`, recordWith({ verdict }));
+    expect(takeUp(false)).to.equal('takes up version 2 of m, which is not due');
+    expect(store({ verdict: { ...verdict, isGood: true } })).to.match(/for good that was found bad$/);
+  });
+
+  it('sees a version found good that fails more often than the one before, or too early, and a sound one found bad', () => {
+    const { world, machine, models, two, say, hear, takeUp } = setTrial();
+    machine.node.compute = { jobs: [{ isStarted: true, number: 1, version: two, want: {} }] } as never;
+    const judge = (isGood: boolean, jobs: number, failures: number, afterUs = 0): string => {
+      takeUp(true);
+      for (let i = 0; i < jobs; i++)
+        hear(kinds.INFERRED, { answer: i < failures ? null : {}, computedUs: 0 }, ACCELERATOR);
+      world.nowUs += afterUs;
+      models.signing = { n: 1, terms: { id: two, judge: machine.peer, isGood } };
+      return say(kinds.SIGN, {}, KEYS);
+    };
+    expect(judge(true, 1, 0)).to.equal('finds version 2 of m good, after 1 jobs and 0 µs');
+    expect(judge(true, 0, 0, world.scenario.parameters.trialUs)).to.equal('');
+    expect(judge(true, 20, 3)).to.match(/good, of which 3 of 20 jobs have failed/);
+    expect(judge(true, 20, 2), 'some more may').to.equal('');
+    expect(judge(false, 20, 2)).to.match(/bad, of which 2 of 20 jobs have failed/);
+  });
+});
