@@ -1,6 +1,6 @@
 import { NOBODY, type Peer } from '../kernel/peers.ts';
 import { NEVER_US, type Now } from '../kernel/time.ts';
-import { isDeparting } from '../membership/affiliation.ts';
+import { hasLeft, isDeparting } from '../membership/affiliation.ts';
 import { agreementsShape, agreementWith, createAgreements, peeredKeys } from '../peering/agreements.ts';
 import { onBorderAlarm, startBorder } from '../peering/border.ts';
 import { clusterDirectoryShape, createClusterDirectory, recordOf } from '../peering/cluster-directory.ts';
@@ -166,6 +166,8 @@ function findBorderFault(
 
 /** A bridge sees what it brings: tests apart, its own cluster must have found it worth that (R8.1-2). */
 function findTrustFault(node: Node, now: Now, { minTrust }: RequestSpec): Outcome | null {
+  // One that has left checks no attestations when it starts. It says that it has left, so that the request may be tried again.
+  if (hasLeft(node)) return null;
   const level = ownTrust(node, now);
   if (mayDo(level, bringingOf(minTrust))) return null;
   return refusal(TRUST_TOO_LOW, `a node that is ${TRUST_LEVELS[level]} is a bridge for tests only`, []);
