@@ -53,7 +53,9 @@ export class DebtorsWarned extends Invariant {
       if (isPriced && !this.servedUs.has(`${own} ${other}`))
         this.servedUs.set(`${own} ${other}`, world.nowUs);
     } else if (kind === CROSS) {
-      if ((body as Cross).priority === LIFELINE) this.lifelines.set(keyOf(to, envelope), world.nowUs);
+      // An adversary may bring the same request as no lifeline, too.
+      if ((body as Cross).priority === LIFELINE && speaker.adversary === null)
+        this.lifelines.set(keyOf(to, envelope), world.nowUs);
     } else if ((body as Refused).detail.includes(UNPAID) && speaker.adversary === null)
       this.judge(world, speaker, other, this.lifelines.get(keyOf(from, envelope)));
   }
