@@ -16,8 +16,7 @@ export class AgentsConsented extends Invariant {
       if (!('agent' in asked)) continue;
       this.checked++;
       // The owner knows what it has signed, whatever the plan says that reached the node.
-      const { consent } = world.owners.agents[asked.agent].plan;
-      if (consent === null)
+      if (!world.owners.agents[asked.agent].isConsented)
         this.violate(world, `${labelOf(asked)}: ${spec.name} runs a step to which nobody has consented`);
     }
   }

@@ -7,6 +7,8 @@ import { Invariant, isCovered } from './invariant.ts';
 
 /** The outcome of which nobody knows, on the wire: what was asked for may still be done, until it is surely too late. */
 const UNKNOWN = 11;
+/** A read that has met silence may still be on its way, too. */
+const TOO_LATE = 4;
 const SKEW_US = 31_000_000;
 /** Copies that a new policy allows no more go within so long, by nodes that run (R6.1-6). */
 const MOVE_US = 600_000_000;
@@ -30,7 +32,8 @@ export class PodsAtHome extends Invariant {
       const pod = this.lineage.podOf(hash);
       if (pod === undefined) continue;
       this.checked++;
-      if (standing(world, pod).some((policy) => allows(policy, region))) continue;
+      if (isAllowedByAll(pod, region) || standing(world, pod).some((policy) => allows(policy, region)))
+        continue;
       const { spec } = world.machines[from];
       this.violate(
         world,
@@ -46,6 +49,8 @@ export class PodsAtHome extends Invariant {
         const pod = this.lineage.podOf(hash);
         if (pod === undefined) continue;
         this.checked++;
+        // Policies are only added, so what all of them allow has never been noted.
+        if (isAllowedByAll(pod, spec.region)) continue;
         const key = `${index} ${hash}`;
         const hasBeenAllowed = pod.policies.some((policy) => allows(policy, spec.region));
         const isAllowed = standing(world, pod).some((policy) => allows(policy, spec.region));
@@ -73,13 +78,22 @@ export class PodsAtHome extends Invariant {
  * which something was asked of which nobody knows what has become.
  */
 export function standing({ nowUs }: World, { policies, requests }: OwnedPod): OwnedPolicy[] {
+  if (policies.length === 1) return policies;
   const inForce = policies.filter(({ inForceUs }) => inForceUs <= nowUs).length - 1;
   const doubtful = new Set(
     requests
-      .filter(({ code, dueUs }) => (code === UNKNOWN || code < 0) && nowUs < dueUs + SKEW_US)
+      .filter(
+        ({ act, code, dueUs }) =>
+          (code === UNKNOWN || code < 0 || (act === 'read' && code === TOO_LATE)) && nowUs < dueUs + SKEW_US,
+      )
       .map(({ policyVersion }) => policyVersion),
   );
   return policies.filter((_, i) => i >= inForce || doubtful.has(i + 1));
+}
+
+function isAllowedByAll({ policies }: OwnedPod, region: string): boolean {
+  for (const policy of policies) if (!allows(policy, region)) return false;
+  return true;
 }
 
 /** R6.1-1, written anew: whoever judges does not ask the judged. */

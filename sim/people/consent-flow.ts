@@ -54,6 +54,8 @@ export interface ConsentFlow {
   /** When the owner first asked for what was authorised to be withdrawn, and was told that it is in force. */
   withdrawAskedUs: number;
   withdrawnUs: number;
+  /** The hashes by which the owner has named it then. */
+  withdrawn: readonly string[];
   /** With what the owner has taken back all that was authorised of the pod, this with it; null: it is withdrawn by itself. */
   withdrawnWith: Withdrawal | null;
 }

@@ -15,7 +15,7 @@ import {
 import { patternHash, proposedHash } from '../../core/consent/consent-hashes.ts';
 import { takenWith } from '../../core/pods/pod-receipts.ts';
 import type { PodConsented, Receipt } from '../../core/schema/pod-records.ts';
-import { CONSENT_REQUIRED } from '../../core/schema/outcomes.ts';
+import { CONSENT_REQUIRED, NO_ELIGIBLE_NODE } from '../../core/schema/outcomes.ts';
 import { WALL_EPOCH_US } from '../base/clocks.ts';
 import { signProposal, signWithdrawal, signWord } from './signed-consent.ts';
 import {
@@ -34,6 +34,7 @@ import type { ResolvedConsent } from '../scenario/pods/resolved-pods.ts';
 import { drawKeyed } from '../engine/seeds.ts';
 import type { Actor } from './population.ts';
 import type { World } from '../world/world.ts';
+import { isGone } from './pod-acts.ts';
 
 /** Both sides look again after so long how it stands. */
 const LOOK_US = 2_000_000;
@@ -100,6 +101,7 @@ export class ConsentFlows implements Actor {
       permission: null,
       withdrawAskedUs: Infinity,
       withdrawnUs: Infinity,
+      withdrawn: [],
       withdrawnWith: null,
     };
     this.all.push(flow);
@@ -117,7 +119,7 @@ export class ConsentFlows implements Actor {
     if ((slot & 1) === 1) {
       const unanswered = this.requests.lookAfter(slot >> 1);
       // It is begun anew.
-      if (unanswered !== null) this.goOnRefused(unanswered.flow, unanswered.act);
+      if (unanswered !== null && unanswered.flow !== null) this.goOnRefused(unanswered.flow, unanswered.act);
       return;
     }
     const flow = this.all[slot >> 4];
@@ -134,12 +136,15 @@ export class ConsentFlows implements Actor {
     const request = this.requests.close(envelope);
     if (request === null) return;
     const { kind, body } = envelope;
-    const { flow, act } = request;
-    const isUnknown = kind === REFUSED && act === 'ask' && (body as Refused).code === CONSENT_REQUIRED;
-    if (isUnknown) this.learn(flow, EMPTY_CONSENT_LOG);
-    else if (kind === REFUSED) this.goOnRefused(flow, act);
-    else if (act === 'receipts') this.takeOver(flow, body as PodConsented);
-    else this.goOn(flow, act, (body as PodConsented).book);
+    const { pod, flow, act } = request;
+    const code = kind === REFUSED ? (body as Refused).code : null;
+    if (flow === null) {
+      if (code === null && act === 'receipts') this.takeOver(pod, body as PodConsented);
+    } else if (code === null) this.goOn(flow, act, (body as PodConsented).book);
+    else if (code === CONSENT_REQUIRED && act === 'ask') this.learn(flow, EMPTY_CONSENT_LOG);
+    // The pod is no more: there is nothing left to ask for, or to take back.
+    else if (code === NO_ELIGIBLE_NODE && isGone(this.world, pod)) this.giveUp(flow);
+    else this.goOnRefused(flow, act);
   }
 
   onConnectionRefused(envelope: Envelope): void {
@@ -155,10 +160,11 @@ export class ConsentFlows implements Actor {
     else if (act === 'veto') flow.rounds[flow.rounds.length - 1].vetoedUs = this.world.nowUs;
   }
 
+  /** What takes something back is said until it is in force, all else for as long as the proposer waits. */
   private goOnRefused(flow: ConsentFlow, act: ConsentAct): void {
-    if (act === 'receipts' || act === 'take') return;
     if (act === 'withdraw') this.schedule(flow, WITHDRAWS, LOOK_US);
     else if (act === 'veto') this.schedule(flow, VETOES, LOOK_US);
+    else if (this.world.nowUs > flow.begunUs + PATIENCE_US) this.giveUp(flow);
     else if (act === 'allow') this.schedule(flow, DECIDES, LOOK_US);
     else if (act === 'look' || act === 'answer') this.schedule(flow, OWNER_LOOKS, LOOK_US);
     else this.schedule(flow, PROPOSER_LOOKS, LOOK_US);
@@ -186,6 +192,10 @@ export class ConsentFlows implements Actor {
     else if (understood?.said === 1 || decided?.said === 2 || consentRequest === undefined)
       this.propose(flow, consentRequest !== undefined);
     else this.schedule(flow, PROPOSER_LOOKS, LOOK_US);
+  }
+
+  private giveUp(flow: ConsentFlow): void {
+    if (flow.state === 'open') this.settle(flow, 'refused');
   }
 
   private settle(flow: ConsentFlow, state: ConsentFlow['state']): void {
@@ -283,20 +293,12 @@ export class ConsentFlows implements Actor {
 
   /** An owner asks for the receipts of all uses, and takes over those that are there: nobody else need keep them any more. */
   takeReceipts(pod: OwnedPod): void {
-    const flow = this.all.find((one) => one.pod === pod);
-    if (flow !== undefined) this.requests.say(flow, 'receipts', pod.owner, {});
+    this.requests.sayOfReceipts(pod, 'receipts');
   }
 
-  private takeOver(flow: ConsentFlow, { receipts, taken }: PodConsented): void {
-    const { pod } = flow;
+  private takeOver(pod: OwnedPod, { receipts, taken }: PodConsented): void {
     pod.log.push(...(receipts as Receipt[]));
-    this.requests.say(
-      flow,
-      'take',
-      pod.owner,
-      {},
-      takenWith(this.world.identities, taken, receipts as Receipt[]),
-    );
+    this.requests.sayOfReceipts(pod, 'take', takenWith(this.world.identities, taken, receipts as Receipt[]));
   }
 
   private decideLater(flow: ConsentFlow): void {
@@ -371,6 +373,7 @@ export class ConsentFlows implements Actor {
       flow.pattern === null
         ? authorised.map(({ proposal }) => proposedHash(identities, proposal.terms))
         : [patternHash(identities, flow.pattern.terms)];
+    flow.withdrawn = targets;
     const withdrawals = targets.map((hash) =>
       signWithdrawal(identities, pod.owner, pod.id, hash, WALL_EPOCH_US + nowUs),
     );

@@ -8,6 +8,7 @@ import { NOT_READY, OK } from '../../core/schema/outcomes.ts';
 import { WALL_EPOCH_US } from '../base/clocks.ts';
 import type { World } from '../world/world.ts';
 import type { ConsentFlow } from './consent-flow.ts';
+import type { OwnedPod } from './owned-pod.ts';
 
 /** Requests of consent flows are told from others of the same person by their boot. */
 export const CONSENT_FLOW_BOOT = 1;
@@ -29,7 +30,9 @@ export type ConsentAct =
 /** Something that one side of a consent flow says, and has to be answered. */
 export interface PendingRequest {
   readonly index: number;
-  readonly flow: ConsentFlow;
+  readonly pod: OwnedPod;
+  /** Null: it is about the receipts of all uses. */
+  readonly flow: ConsentFlow | null;
   readonly act: ConsentAct;
   readonly person: Peer;
   readonly n: number;
@@ -50,20 +53,28 @@ export class ConsentRequests {
     this.world = world;
   }
 
-  say(
-    flow: ConsentFlow,
-    act: ConsentAct,
-    person: Peer,
+  say(flow: ConsentFlow, act: ConsentAct, person: Peer, told: Partial<ConsentLog>): void {
+    this.open({ pod: flow.pod, flow, act, person }, told, []);
+  }
+
+  /** An owner asks for the receipts of a pod, or says up to where it has taken them over. */
+  sayOfReceipts(pod: OwnedPod, act: 'receipts' | 'take', taken: readonly Dot[] = []): void {
+    this.open({ pod, flow: null, act, person: pod.owner }, {}, taken);
+  }
+
+  private open(
+    { pod, flow, act, person }: Pick<PendingRequest, 'pod' | 'flow' | 'act' | 'person'>,
     told: Partial<ConsentLog>,
-    taken: readonly Dot[] = [],
+    taken: readonly Dot[],
   ): void {
     const { nowUs } = this.world;
-    const { owner, number } = flow.pod;
+    const { owner, number } = pod;
     const own = this.ofPerson.get(person) ?? [];
     this.ofPerson.set(person, own);
     const time = { timeLeftUs: TIME_US, notAfterWallUs: WALL_EPOCH_US + nowUs + TIME_US };
     const request: PendingRequest = {
       index: this.all.length,
+      pod,
       flow,
       act,
       person,
@@ -85,7 +96,11 @@ export class ConsentRequests {
     if (request === undefined || request.endedUs > 0 || to !== request.person) return null;
     if (kind !== REFUSED && kind !== POD_CONSENTED) return null;
     const code = kind === REFUSED ? (body as Refused).code : OK;
-    if (code === NOT_READY) return null;
+    if (code === NOT_READY) {
+      // It may be so for long: another gateway is asked next.
+      request.gateway++;
+      return null;
+    }
     this.end(request, code);
     return request;
   }
@@ -95,6 +110,8 @@ export class ConsentRequests {
     const request = this.all[index];
     if (request.endedUs > 0) return null;
     if (this.world.nowUs < request.dueUs) {
+      // Whoever is silent may be so for long.
+      if (request.attempt > 1) request.gateway++;
       this.send(request);
       return null;
     }
@@ -110,9 +127,9 @@ export class ConsentRequests {
 
   private send(request: PendingRequest): void {
     const { world } = this;
-    const { person, body, flow } = request;
+    const { person, body, pod } = request;
     // Both sides turn to gateways of the cluster of the pod.
-    const cluster = world.podOwners.clusterOf(flow.pod.owner);
+    const cluster = world.podOwners.clusterOf(pod.owner);
     world.client.say(person, cluster, request, POD_CONSENT, body, CONSENT_FLOW_BOOT);
     world.schedulePlan(world.consentFlows, world.nowUs + AGAIN_US, person, 2 * request.index + 1);
   }

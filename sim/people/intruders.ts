@@ -10,12 +10,14 @@ import {
   type PatternTerms,
   type Permission,
   type Proposed,
+  EXPLICIT,
 } from '../../core/schema/consent-documents.ts';
 import { podIdOf } from '../../core/schema/pod-documents.ts';
 import { WALL_EPOCH_US } from '../base/clocks.ts';
 import type { World } from '../world/world.ts';
 import type { OwnedPod } from './owned-pod.ts';
-import { permit, signPattern, signProposal, signWord, type Notary } from './signed-consent.ts';
+import { permit, signPattern, signProposal, signWord, type Notary, consentTo } from './signed-consent.ts';
+import type { Plan, ProposedPlan } from '../../core/schema/agent-plan.ts';
 
 /**
  * What people bring who want to read a pod to whose reading nobody has consented (R6.2-4): nothing; signatures of their own; or what an owner
@@ -24,8 +26,8 @@ import { permit, signPattern, signProposal, signWord, type Notary } from './sign
 
 /** Long ago, by any clock. */
 const LONG_US = 100_000_000;
-/** At the second lock, on the wire. */
-const REJECTED = 3;
+/** That it is rejected at the first lock, and at the second, on the wire. */
+const [NOT_UNDERSTOOD, REJECTED] = [2, 3];
 
 type Forgery = (at: Scene) => Permission | null;
 
@@ -81,6 +83,14 @@ const under =
     } as Permission;
   };
 
+function rejected({ notary, pod, wallUs }: Scene, permission: Permission): Permission {
+  const said = { said: NOT_UNDERSTOOD, wallUs, version: pod.revokedTo + 1 };
+  return {
+    ...permission,
+    understood: signWord(notary, FIRST_LOCK, pod.id, permission.proposal, pod.owner, said),
+  } as Permission;
+}
+
 const FORGERIES: readonly Forgery[] = [
   () => null,
   forOther(({ notary, pod }) => ({ pods: [podIdOf(notary, pod.owner, pod.number + 1)] })),
@@ -116,6 +126,24 @@ const FORGERIES: readonly Forgery[] = [
     () => ({ authorisation: DELEGATED }),
     ({ reader }) => reader,
   ),
+  // What anybody may use by itself, and what is neither standing nor left to anybody.
+  under(() => ({ proposer: null })),
+  under(() => ({ authorisation: EXPLICIT })),
+  // What is allowed beforehand with the intruder's own signatures, and a proposal that nobody has signed.
+  (scene) => {
+    const permission = under(() => ({}))(scene)!;
+    return {
+      ...permission,
+      pattern: signPattern(scene.notary, permission.pattern!.terms, scene.reader),
+    } as Permission;
+  },
+  (scene) => {
+    const permission = forOther(() => ({}))(scene)!;
+    return { ...permission, proposal: { ...permission.proposal, signature: '' } };
+  },
+  // Allowed beforehand, or authorised, and at the first lock its owner has said no.
+  (scene) => rejected(scene, under(() => ({}))(scene)!),
+  (scene) => rejected(scene, forOther(() => ({}))(scene)!),
   // An emergency that is to last for as long as anything else.
   under(
     ({ reader }) => ({ authorisation: EMERGENCY, delegate: reader }),
@@ -150,4 +178,18 @@ export function forge(
     answer: '',
   };
   return FORGERIES[n % FORGERIES.length]({ notary: identities, pod, reader, wallUs, terms });
+}
+
+/**
+ * What goes with an agent to which its owner has not consented: nothing, one lock only, or the consent to a smaller plan.
+ * @param word of chance
+ */
+export function forgeConsent(notary: Notary, owner: Peer, plan: ProposedPlan, word: number): Plan['consent'] {
+  const forgeries: (() => Plan['consent'])[] = [
+    () => null,
+    () => ({ ...consentTo(notary, owner, plan), understood: '' }),
+    () => ({ ...consentTo(notary, owner, plan), authorised: '' }),
+    () => consentTo(notary, owner, { ...plan, budgetUs: plan.budgetUs - 1 }),
+  ];
+  return forgeries[word % forgeries.length]();
 }

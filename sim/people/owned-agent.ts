@@ -14,6 +14,8 @@ export interface OwnedAgent {
   readonly group: number;
   /** With what the owners of the pods that it touches have said, once it has begun. */
   plan: Plan;
+  /** Whether its owner has consented to just this plan. */
+  readonly isConsented: boolean;
   /** In which they are asked; it begins when all have consented. */
   readonly consentFlows: readonly ConsentFlow[];
   isAsking: boolean;

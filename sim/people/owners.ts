@@ -20,7 +20,7 @@ import type {
   ProposedPlan,
   StepResult,
 } from '../../core/schema/agent-plan.ts';
-import { locksOf, proposalHash } from '../../core/consent/agent-proposal.ts';
+import { proposalHash } from '../../core/consent/agent-proposal.ts';
 import { CONSENT_REQUIRED, UNKNOWN_OUTCOME, type ErrorCode } from '../../core/schema/outcomes.ts';
 import { WALL_EPOCH_US } from '../base/clocks.ts';
 import type { ConsentFlow } from './consent-flow.ts';
@@ -33,6 +33,8 @@ import type { ResolvedAgents } from '../scenario/agents/resolved-agents.ts';
 import { drawKeyed, keyOfName, valueAtQuantile } from '../engine/seeds.ts';
 import type { World } from '../world/world.ts';
 import type { OwnedAgent } from './owned-agent.ts';
+import { consentTo } from './signed-consent.ts';
+import { forgeConsent } from './intruders.ts';
 
 /** An owner says again what met silence for so long, and asks after its agents this often. */
 const SILENCE_US = 3_000_000;
@@ -201,6 +203,7 @@ export class Owners implements Population {
       n: earlier.length + 1,
       group: i,
       plan,
+      isConsented: !isUnasked,
       consentFlows,
       isAsking: consentFlows.length > 0,
       asked: {
@@ -296,17 +299,12 @@ export class Owners implements Population {
     };
     return {
       plan,
-      consent: consents ? this.consentTo(owner, plan) : null,
+      consent: consents
+        ? consentTo(this.world.identities, owner, plan)
+        : forgeConsent(this.world.identities, owner, plan, draw(WHEN)),
       permissions: [],
       beginByWallUs: wallUs + beginUs,
     };
-  }
-
-  private consentTo(owner: Peer, plan: ProposedPlan): Plan['consent'] {
-    const { identities } = this.world;
-    const { terms, understanding, authorisation } = locksOf(identities, plan, owner);
-    const understood = identities.mint(owner, understanding);
-    return { ...terms, understood, authorised: identities.mint(owner, authorisation) };
   }
 
   private hear(agent: OwnedAgent, state: AgentState): void {

@@ -2,16 +2,17 @@ import type { Peer } from '../../core/kernel/peers.ts';
 import { POD_CONSENT, POD_DELETE, POD_READ, POD_RULE, POD_WRITE } from '../../core/node/kinds.ts';
 import { authorisationHash, understandingHash } from '../../core/consent/consent.ts';
 import { EMPTY_CONSENT_LOG, READING_USE, type Permission } from '../../core/schema/consent-documents.ts';
-import type { DataLocationPolicy } from '../../core/schema/location-policy.ts';
+import { expiryOf, type DataLocationPolicy } from '../../core/schema/location-policy.ts';
 import { deletionHash, openingHash, policyHash } from '../../core/schema/pod-documents.ts';
 import type { PodPolicy } from '../../core/schema/pod-terms.ts';
-import { NO_CAPABLE_NODE, OK } from '../../core/schema/outcomes.ts';
+import { NO_CAPABLE_NODE, OK, NO_ELIGIBLE_NODE, UNKNOWN_OUTCOME } from '../../core/schema/outcomes.ts';
 import { WALL_EPOCH_US } from '../base/clocks.ts';
 import { forge } from './intruders.ts';
 import { permit, signProposal } from './signed-consent.ts';
 import type { OwnedPod, PodAct, PodRequest } from './owned-pod.ts';
 import type { ResolvedConsent, ResolvedPods } from '../scenario/pods/resolved-pods.ts';
 import type { World } from '../world/world.ts';
+import { WALL_SKEW_BOUND_US } from '../../core/schema/request-spec.ts';
 
 /** What people do with pods, and what they say to gateways for it, with the signatures that go along. */
 
@@ -45,7 +46,9 @@ export const AGREEABLE: ResolvedConsent = {
  * @param ppm a number drawn below a million
  */
 export function chooseAct(pods: ResolvedPods, pod: OwnedPod, ppm: number): PodAct | 'visit' | 'intrude' {
-  const hasWritten = pod.requests.some(({ act }) => act === 'write');
+  const hasWritten = pod.requests.some(
+    ({ act, code }) => act === 'write' && (code === OK || code === UNKNOWN_OUTCOME),
+  );
   if (!hasWritten) return 'write';
   let upTo = pods.deletesPpm;
   if (ppm < upTo) return 'delete';
@@ -75,9 +78,29 @@ export function stepToward({ policies, requests }: OwnedPod): 'read' | 'write' |
   return last.act === 'read' ? 'write' : 'rule';
 }
 
+/** A gateway may lie where the policy allows nothing, or reach nobody: another is asked then for the next step, or the next write. */
+export function firstGatewayOf({ pod: { requests }, act, toward }: PodRequest): number {
+  if (toward > 0) return requests.filter((one) => one.toward === toward && one.code !== OK).length;
+  return act === 'write'
+    ? requests.filter((one) => one.act === act && one.code === NO_ELIGIBLE_NODE).length
+    : 0;
+}
+
+/** Whether the owner of a pod has deleted it, or its retention is over by some clock. */
+export function isGone({ nowUs }: World, { deletedUs, policies }: OwnedPod): boolean {
+  return (
+    deletedUs < Infinity ||
+    policies.some(
+      ({ document: { terms } }) =>
+        WALL_EPOCH_US + nowUs + WALL_SKEW_BOUND_US >= (expiryOf(terms.policy, terms.sinceWallUs) ?? Infinity),
+    )
+  );
+}
+
 /** All that was done so far to bring a version of the policy into force, if that has taken more than to set it. */
 export function stepsToward({ requests }: OwnedPod, version: number): PodRequest[] {
-  const steps = requests.filter(({ toward }) => toward === version && version > 0);
+  if (version === 0) return [];
+  const steps = requests.filter(({ toward }) => toward === version);
   return steps.some(({ act }) => act !== 'rule') ? steps : [];
 }
 

@@ -22,6 +22,7 @@ import {
   OK,
   UNKNOWN_OUTCOME,
   type ErrorCode,
+  DEADLINE_EXCEEDED,
 } from '../../core/schema/outcomes.ts';
 import { WALL_EPOCH_US } from '../base/clocks.ts';
 import type { ConsentFlow } from './consent-flow.ts';
@@ -39,6 +40,7 @@ import {
   stepToward,
   TIME_US,
   withOpening,
+  firstGatewayOf,
 } from './pod-acts.ts';
 import { isWrittenAgain, isWrittenMeanwhile, usesSecondDevice } from './pod-chances.ts';
 import { namePod } from './pod-names.ts';
@@ -329,10 +331,7 @@ export class PodOwners implements Population {
       endedUs: 0,
     };
     const known = pod.policies.filter(({ inForceUs }) => inForceUs <= nowUs);
-    // A gateway may lie where the policy allows nothing, or reach nobody: another is asked then.
-    request.gateway = pod.requests.filter(
-      (one) => request.toward > 0 && one.toward === request.toward && one.code !== OK,
-    ).length;
+    request.gateway = firstGatewayOf(request);
     const isUnderNext = aim === 'rule' && act !== 'read';
     const { document } = isUnderNext ? pod.policies[pod.policies.length - 1] : known[known.length - 1];
     request.policyVersion = document.terms.version;
@@ -374,7 +373,7 @@ export class PodOwners implements Population {
     const { nowUs } = this.world;
     const { pod, person } = request;
     if (request.endedUs === 0) {
-      if (nowUs >= request.dueUs + PATIENCE_US) this.end(request, UNKNOWN_OUTCOME);
+      if (nowUs >= request.dueUs + PATIENCE_US) this.end(request, codeOfSilence(request));
       else if (nowUs < request.dueUs) {
         // Whoever is silent may be so for long.
         if (request.attempt > 1) request.gateway++;
@@ -431,6 +430,11 @@ export class PodOwners implements Population {
     const atUs = afterUs + Math.floor((gapPpm * meanGapUs) / 1_000_000);
     if (atUs < untilUs) this.world.schedulePlan(this, atUs, group.owners[0], 2 * i);
   }
+}
+
+/** A read has no effect: nothing is in doubt when no answer comes. */
+function codeOfSilence({ act }: PodRequest): ErrorCode {
+  return act === 'read' ? DEADLINE_EXCEEDED : UNKNOWN_OUTCOME;
 }
 
 function aimOf({ act, toward }: PodRequest): PodAct {

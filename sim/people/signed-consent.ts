@@ -21,6 +21,8 @@ import {
   withdrawalHash,
   wordHash,
 } from '../../core/consent/consent-hashes.ts';
+import { locksOf } from '../../core/consent/agent-proposal.ts';
+import type { Plan, ProposedPlan } from '../../core/schema/agent-plan.ts';
 
 /** Who can sign for others: the world, and casts of tests. */
 export interface Notary extends Pure {
@@ -83,4 +85,14 @@ export function permit(
     understood: signWord(notary, FIRST_LOCK, pod, proposal, owner, said),
     decided: signWord(notary, SECOND_LOCK, pod, proposal, owner, said),
   } as Permission;
+}
+
+/** Both locks opened by an owner for just one plan. */
+export function consentTo(notary: Notary, owner: Peer, plan: ProposedPlan): NonNullable<Plan['consent']> {
+  const { terms, understanding, authorisation } = locksOf(notary, plan, owner);
+  return {
+    ...terms,
+    understood: notary.mint(owner, understanding),
+    authorised: notary.mint(owner, authorisation),
+  };
 }

@@ -52,8 +52,8 @@ function setAgents() {
     Object.assign(new Envelope(), { origin: agent.owner, originBoot: 0, n: agent.n }, fields);
   for (const agent of agents)
     lineage.onSent(world, said(agent, { kind: AGENT, from: agent.owner, body: agent.plan }));
-  const unasked = agents.find(({ plan }) => plan.consent === null)!;
-  const asked = agents.find(({ plan }) => plan.consent !== null)!;
+  const unasked = agents.find(({ isConsented }) => !isConsented)!;
+  const asked = agents.find(({ isConsented }) => isConsented)!;
   const infer = (agent: OwnedAgent, from: number): Envelope =>
     said(agent, {
       kind: INFER,

@@ -7,7 +7,7 @@ import { simulate } from '../../../sim/explore/simulate.ts';
 import { forge } from '../../../sim/people/intruders.ts';
 import { podScenario } from '../pod-scenario.ts';
 
-const WAYS = 18;
+const WAYS = 24;
 
 describe('people who read what they may not', () => {
   const { world } = simulate(podScenario({ people: 3, intrusionsPpm: 550_000, meanGapUs: 200_000 }));
@@ -28,7 +28,7 @@ describe('people who read what they may not', () => {
       return verdict.shut === 0 ? 'open' : verdict.reason;
     });
     expect(reasons).not.to.include('open');
-    expect(new Set(reasons).size).to.equal(13);
+    expect(new Set(reasons).size).to.equal(16);
     expect(forge(world, pod, other.owner, WAYS, 'eu/fr'), 'then they begin again').to.equal(null);
   });
 });
