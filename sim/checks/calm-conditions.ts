@@ -6,9 +6,16 @@ import { unheardTestimony } from './unmet-trust.ts';
 import { isLive, FIND_UNMET, type FindUnmet } from './unmet.ts';
 import { unsettledMonths, unsignedMonths, unspreadMoney } from './unmet-money.ts';
 import { missingExports } from './unmet-exports.ts';
-import { excessCopies, missingLeases, pendingPolicies, uncertifiedDeletions } from './unmet-pods.ts';
+import {
+  excessCopies,
+  missingLeases,
+  pendingPolicies,
+  uncertifiedDeletions,
+  misplacedCopies,
+} from './unmet-pods.ts';
 import { untoldWithdrawals } from './unmet-withdrawals.ts';
 import type { World } from '../world/world.ts';
+import { unheardAgents } from './unmet-agents.ts';
 
 /** Something that is not as it should be once nothing is harmed any more. */
 export type Condition = Operation;
@@ -48,6 +55,8 @@ export const DUTIES: readonly Duty[] = [
     withinUs: (of) => regroupUs(of) + of.podRepairAfterUs + 2 * of.podRepairUs,
   },
   { find: excessCopies, withinUs: (of) => regroupUs(of) + 4 * of.podRepairUs },
+  { find: misplacedCopies, withinUs: (of) => regroupUs(of) + of.podRepairAfterUs + 2 * of.podRepairUs },
+  { find: unheardAgents, withinUs: (of) => regroupUs(of) + SPARE_US },
   { find: missingLeases, withinUs: (of) => regroupUs(of) + of.podLeaseUs + of.podRenewUs },
   { find: pendingPolicies, withinUs: (of) => regroupUs(of) + 2 * of.podLeaseUs + SPARE_US },
   { find: uncertifiedDeletions, withinUs: (of) => regroupUs(of) + 2 * of.podLeaseUs + SPARE_US },

@@ -64,10 +64,12 @@ function addMoney(facts: Facts, { features }: Node): void {
 
 function addPods(facts: Facts, { pods, pure }: Node): void {
   for (const entry of pods?.entries.values() ?? []) {
-    const { pod, law, copy, print, wanted, storing, queued, lawSeq, storedLawSeq } = entry;
+    const { pod, law, copy, print, wanted, storing, queued, lawSeq, storedLawSeq, counted } = entry;
     const isSaved = storing === 0 && queued.length === 0 && wanted === copy && lawSeq === storedLawSeq;
     facts.set(`the metadata of pod ${pod}`, isSaved ? hashDocument(pure, podLawShape, law) : null);
     facts.set(`the copy of pod ${pod}`, isSaved ? print : null);
+    const counts = counted.map(({ under, epoch, uses }) => `${under}/${epoch}/${uses}`);
+    facts.set(`what it has counted of pod ${pod}`, isSaved && law.deletion === null ? listOf(counts) : null);
   }
 }
 
@@ -92,8 +94,24 @@ function addModels(facts: Facts, { models }: Node): void {
 
 function addAgents(facts: Facts, { agents }: Node): void {
   for (const agent of agents?.agents.entries() ?? []) {
-    const { origin, originBoot, n, isOnDisk, isChanged, storing, state, results } = agent;
+    const {
+      origin,
+      originBoot,
+      n,
+      isOnDisk,
+      isChanged,
+      storing,
+      state,
+      code,
+      results,
+      spentTokens,
+      leftUs,
+      desk,
+    } = agent;
     const isSaved = isOnDisk && !isChanged && storing === 0;
-    facts.set(`how agent ${origin} ${originBoot} ${n} does`, isSaved ? `${state} ${results.length}` : null);
+    facts.set(
+      `how agent ${origin} ${originBoot} ${n} does`,
+      isSaved ? `${state} ${code} ${results.length} ${spentTokens} ${leftUs} ${desk}` : null,
+    );
   }
 }

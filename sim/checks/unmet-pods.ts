@@ -1,14 +1,20 @@
 import type { Now } from '../../core/kernel/time.ts';
-import { NO_ELIGIBLE_NODE } from '../../core/schema/outcomes.ts';
+import { NO_ELIGIBLE_NODE, OVERLOADED } from '../../core/schema/outcomes.ts';
 import { readClock } from '../base/clocks.ts';
 import { rangesOf } from '../invariants/conditions.ts';
-import { mayLackPolicies } from '../invariants/pod-knowledge.ts';
-import { allows } from '../invariants/pods-at-home.ts';
+import { mayLackPolicies, copyOn } from '../invariants/pod-knowledge.ts';
+import { allows, standing } from '../invariants/pods-at-home.ts';
 import { mayBeOver } from '../invariants/retention.ts';
 import type { Machine } from '../world/machine.ts';
 import { isLive, isMember } from './unmet.ts';
 import type { OwnedPod } from '../people/owned-pod.ts';
 import type { World } from '../world/world.ts';
+import { hasKey } from '../invariants/pod-remains.ts';
+import { isTight, isDurable, mayLead, bytesOf } from '../invariants/pod-copies.ts';
+import { trustOf } from '../invariants/attested-trust.ts';
+
+/** What a host is worth that may have keys (R8.1-2). */
+const COMMUNITY = 3;
 
 /** R6.2-2: deletions are certified, where every pod host of the cluster is there to confirm them. */
 export function uncertifiedDeletions(world: World, machines: readonly Machine[]): string[] {
@@ -29,13 +35,28 @@ export function pendingPolicies(world: World, machines: readonly Machine[]): str
     const last = pod.requests.findLast(({ act, toward }) => toward > 0 && act !== 'read');
     // What no host takes its owner has been told.
     if (inForceUs < Infinity || pod.deletedUs < Infinity || last?.code === NO_ELIGIBLE_NODE) return [];
-    if (mayBeOver(world, pod)) return [];
+    if (mayBeOver(world, pod) || isOutOfReach(world, pod, machines)) return [];
     const hosts = hostsOf(world, pod);
     const there = hosts.filter((host) => isThere(world, host, machines));
     if (2 * there.length <= hosts.length || !hosts.some((host) => mayHold(host, pod))) return [];
-    if (last?.act === 'write' && !mayBeSafe(hosts, there, pod)) return [];
+    // Who has lost its disk may still wait for one that is not there to tell it the policies.
+    const knowing = there.filter(({ diskLostUs }) => diskLostUs < 0);
+    if (2 * knowing.length <= hosts.length && mayLackPolicies(world, hosts[0].cluster, there)) return [];
+    if (last?.act === 'write' && mayMeetFullPrimary(world, hosts, there, pod)) return [];
+    if (last?.act === 'write' && !mayBeSafe(world, hosts, there, pod)) return [];
     return [`policy ${document.terms.version} of pod ${pod.name} does not come into force`];
   });
+}
+
+/** Whether an owner has to read a pod in order to seal it, and every gateway lies where it may not be read. */
+function isOutOfReach(world: World, pod: OwnedPod, core: readonly Machine[]): boolean {
+  const { policies, requests, owner } = pod;
+  if (requests.findLast(({ toward }) => toward === policies.length)?.act !== 'read') return false;
+  const cluster = world.podOwners.clusterOf(owner);
+  const gateways = core.filter(
+    (one) => one.cluster === cluster && one.spec.types.includes('gateway') && isThere(world, one, core),
+  );
+  return !gateways.some(({ spec }) => standing(world, pod).every((policy) => allows(policy, spec.region)));
 }
 
 /** Whether a host that does not lie may have a pod by its last policy. */
@@ -47,13 +68,39 @@ function mayHold({ spec, adversary }: Machine, { policies }: OwnedPod): boolean 
 
 /**
  * Whether what is written anew to seal a pod finds a second holder among those that are there, or none beside them that would be
- * waited for: others may live, and lie or be harmed still.
+ * waited for: others may live, and lie or be harmed still. Where copies are required in one region it takes two there.
  */
-function mayBeSafe(hosts: readonly Machine[], there: readonly Machine[], pod: OwnedPod): boolean {
+function mayBeSafe(
+  world: World,
+  hosts: readonly Machine[],
+  there: readonly Machine[],
+  pod: OwnedPod,
+): boolean {
   const policy = pod.policies[pod.policies.length - 1];
   const isAwaited = (host: Machine): boolean =>
     isLive(host) && !there.includes(host) && allows(policy, host.spec.region);
-  return there.filter((host) => mayHold(host, pod)).length > 1 || !hosts.some(isAwaited);
+  const able = there.filter(
+    (host) => mayHold(host, pod) && isDurable(policy, host) && trustOf(world, host.peer) >= COMMUNITY,
+  );
+  const { crossBorderAllowed, requiredRegion } = policy.document.terms.policy;
+  if (crossBorderAllowed && requiredRegion !== null) return able.length > 1;
+  return able.length > 1 || !hosts.some(isAwaited);
+}
+
+/** Whether writes of a pod were refused for lack of room, and a host that may be its primary is small, or harmed still. */
+function mayMeetFullPrimary(
+  world: World,
+  hosts: readonly Machine[],
+  there: readonly Machine[],
+  { policies, requests }: OwnedPod,
+): boolean {
+  const mayBeFull = (host: Machine): boolean =>
+    isTight(world, host) || (isLive(host) && !there.includes(host));
+  return (
+    requests.some(
+      ({ act, toward, code }) => act === 'write' && toward === policies.length && code === OVERLOADED,
+    ) && hosts.some((host) => mayLead(policies[policies.length - 1], host) && mayBeFull(host))
+  );
 }
 
 /** R6.1-3: pod hosts that are there have leases from one another. */
@@ -91,19 +138,57 @@ export function excessCopies(world: World, machines: readonly Machine[]): string
       const isToSeal = law.policy?.terms.policy.encryptionRequired === true;
       return isToSeal && copy!.versions.some(({ content }) => content.keyId === 0);
     });
-    if (isStuck || isTooLarge(holders, pod)) return [];
+    if (isStuck || isKeyLost(holders, pod)) return [];
+    // One that is full keeps what it has, and another stands in for it.
+    if (isTooLarge(world, holders, pod) || hosts.some((host) => isTight(world, host))) return [];
     const [, { podCopies: most }] = rangesOf(world);
     return holders.length > most ? [`pod ${pod.name} lies on ${holders.length} disks, of ${most}`] : [];
   });
 }
 
+/** R6.1-4, R6.1-6: copies and keys are gone from where a new policy forbids them, and who may have the keys to a copy has them. */
+export function misplacedCopies(world: World, machines: readonly Machine[]): string[] {
+  return world.podOwners.pods.flatMap((pod) => {
+    const { policies, deletedUs, id, name } = pod;
+    const policy = policies[policies.length - 1];
+    const isMixed = policies.some(
+      ({ document }) =>
+        document.terms.policy.encryptionRequired !== policy.document.terms.policy.encryptionRequired,
+    );
+    if (deletedUs < Infinity || policy.inForceUs === Infinity || isMixed || mayBeOver(world, pod)) return [];
+    const hosts = hostsOf(world, pod);
+    const holders = hosts.filter((host) => copyOn(host, id) !== null);
+
+    const isAstray = (host: Machine): boolean =>
+      !allows(policy, host.spec.region) && (holders.includes(host) || hasKey(host, pod));
+    const lacksKey = (host: Machine): boolean =>
+      allows(policy, host.spec.region) &&
+      trustOf(world, host.peer) >= COMMUNITY &&
+      copyOn(host, id)!.versions.some(
+        ({ content: { keyId } }) => keyId !== 0 && !host.platter.keys.has(keyId),
+      );
+    const wrong = [
+      ...hosts.filter(isAstray).map(({ spec }) => `pod ${name} still lies on ${spec.name}, where it may not`),
+      ...holders.filter(lacksKey).map(({ spec }) => `${spec.name} has pod ${name}, and not all keys to it`),
+    ];
+    if (wrong.length === 0 || !hosts.every((host) => isThere(world, host, machines) && !isTight(world, host)))
+      return [];
+
+    const hasPlace = hosts.some((host) => mayHold(host, pod) && trustOf(world, host.peer) >= COMMUNITY);
+    return hasPlace && !isKeyLost(holders, pod) && !isTooLarge(world, holders, pod) ? wrong : [];
+  });
+}
+
+/** Whether a version is sealed with a key that no holder has: nobody can hand that over, and nobody lets go while the others lack it. */
+function isKeyLost(holders: readonly Machine[], { id }: OwnedPod): boolean {
+  const isKept = (keyId: number): boolean =>
+    keyId === 0 || holders.some(({ platter }) => platter.keys.has(keyId));
+  return holders.some((host) => copyOn(host, id)?.versions.some(({ content }) => !isKept(content.keyId)));
+}
+
 /** Whether what lies on several disks, as a legal hold keeps it all, is too much for one: then these cannot become alike. */
-function isTooLarge(holders: readonly Machine[], { id }: OwnedPod): boolean {
-  const sizes = new Map<string, number>();
-  for (const { node } of holders)
-    for (const { content } of node.pods!.entries.get(id)!.copy!.versions)
-      sizes.set(content.hash, content.sizeBytes);
-  const bytes = [...sizes.values()].reduce((sum, size) => sum + size, 0);
+function isTooLarge(world: World, holders: readonly Machine[], pod: OwnedPod): boolean {
+  const bytes = bytesOf(world, pod);
   return holders.some(({ spec }) => spec.podStorage!.maxPodBytes < bytes);
 }
 

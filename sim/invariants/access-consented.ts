@@ -7,8 +7,9 @@ import type { World } from '../world/world.ts';
 import { rangesOf } from './conditions.ts';
 import { refsIn } from '../base/contents.ts';
 import { Invariant } from './invariant.ts';
-import { podHostsOf } from './pod-knowledge.ts';
+import { podHostsOf, policiesOn } from './pod-knowledge.ts';
 import { nameOf } from './pods-at-home.ts';
+import type { Machine } from '../world/machine.ts';
 
 /** More than the thousandth of a lease by which whoever waits for one to run out waits longer, and a tick of this watch, µs. */
 const MARGIN_US = 1_100_000;
@@ -74,11 +75,32 @@ export class AccessConsented extends Invariant {
     }
     const signature = this.grounds.get(keyOf(envelope)) ?? '';
     this.judgeAge(world, envelope, signature);
+    this.judgeKnown(world, world.machines[from], signature);
     for (const { hash } of refsIn(kind, body)) {
       const pod = this.lineage.podOf(hash);
       if (pod !== undefined)
         this.judge(world, pod, world.consentFlows.flowOf(signature), signature, 'it is given out');
     }
+  }
+
+  /** A host need not wait until all others know what is on its own disk. */
+  private judgeKnown(world: World, host: Machine, signature: string): void {
+    const flow = world.consentFlows.flowOf(signature);
+    if (flow === undefined || host.platter.hasRotten) return;
+    const { pod, withdrawn, withdrawnWith, rounds } = flow;
+    const { withdrawals = [], matters = [] } = policiesOn(host, pod.id)?.book ?? {};
+    const veto = rounds.find(({ proposal }) => proposal.signature === signature)?.veto ?? null;
+    const isWithdrawn = withdrawals.some(({ target, wallUs }) =>
+      target === withdrawnWith?.target ? wallUs >= withdrawnWith.wallUs : withdrawn.includes(target),
+    );
+    if (
+      isWithdrawn ||
+      (veto !== null && matters.some(({ decided }) => decided?.signature === veto.signature))
+    )
+      this.violate(
+        world,
+        `${nameOf(pod)}: ${host.spec.name} gives it out, and has on its disk that this is taken back`,
+      );
   }
 
   /** An owner consents to the use of what was there by the time that the proposal names. */
@@ -107,6 +129,9 @@ export class AccessConsented extends Invariant {
         'agent' in one ? world.owners.agents[one.agent].consentFlows : one.consentFlows,
       );
       const flow = flows.find((one) => one.pod === pod);
+      // R6.1-4: its host keeps what the steps of an agent say, as it is.
+      if (asked.some((one) => 'agent' in one) && world.sealedContents.sealsOf(hash).length > 0)
+        this.violate(world, `${nameOf(pod)}: an agent is given what is sealed`);
       this.judge(world, pod, flow, flow?.permission?.proposal.signature ?? '', 'a model is given it');
     }
   }

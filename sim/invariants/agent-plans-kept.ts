@@ -1,6 +1,6 @@
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import { INFER, RUN, STORE, type Infer, type Store } from '../../core/node/kinds.ts';
-import type { AgentRecord } from '../../core/schema/agent-plan.ts';
+import type { AgentRecord, ProposedPlan } from '../../core/schema/agent-plan.ts';
 import type { RequestSpec } from '../../core/schema/request-spec.ts';
 import type { Machine } from '../world/machine.ts';
 import type { OwnedAgent } from '../people/owned-agent.ts';
@@ -73,7 +73,7 @@ export class AgentPlansKept extends Invariant {
     const tries = machine.node.agents?.agents.get(ownPeerOf(world, machine, agent.owner), 0, agent.n)?.tries;
     if (tries !== runs) say(`counts ${tries} tries of a step that it has run ${runs} times`);
     const prompt = step === 0 ? planned.prompt : results[step - 1].answer;
-    if (planned?.model !== spec.model || prompt?.hash !== spec.prompt.hash) {
+    if (prompt?.hash !== spec.prompt.hash || !isAsPlanned(spec, agent.plan.plan, step)) {
       say(`runs something else than step ${step + 1} of its plan`);
       return;
     }
@@ -164,6 +164,25 @@ export class AgentPlansKept extends Invariant {
     if (left?.life !== lives) this.left.set(name, (left = { life: lives, atUs, leftUs, untilUs: 0 }));
     return left;
   }
+}
+
+function isAsPlanned(
+  spec: RequestSpec,
+  { steps, minTrust, allowedRegions }: ProposedPlan,
+  step: number,
+): boolean {
+  const planned = steps[step];
+  return (
+    planned?.model === spec.model &&
+    planned.contextTokens === spec.contextTokens &&
+    planned.maxTokens === spec.maxTokens &&
+    planned.pods.length === spec.pods.length &&
+    planned.pods.every(
+      ({ owner, number }, i) => spec.pods[i].owner === owner && spec.pods[i].number === number,
+    ) &&
+    spec.minTrust >= minTrust &&
+    spec.allowedRegions.every((region) => allowedRegions.includes(region))
+  );
 }
 
 /** Where an agent lies on the disk of its host. */

@@ -93,12 +93,24 @@ export class AgentsToldTrue extends Invariant {
     const agent = world.owners.agentOf(envelope);
     if (agent === null) return;
     this.checked++;
-    const { step, answer, generatedTokens } = envelope.body as StepResult;
+    const { step, answer, generatedTokens, used } = envelope.body as StepResult;
     const kept = recordOn(machine, keyOf(world, agent))?.results[step];
     if (kept?.answer.hash !== answer.hash || kept.generatedTokens !== generatedTokens)
       this.violate(
         world,
         `${labelOf(agent.asked)}: ${machine.spec.name} gives out what step ${step + 1} has made, and it is not on its disk`,
+      );
+    const named = agent.plan.plan.steps[step]?.pods ?? [];
+    if (
+      used.length !== named.length ||
+      named.some(
+        ({ owner, number }, i) =>
+          used[i].owner !== owner || used[i].number !== number || used[i].proposal === '',
+      )
+    )
+      this.violate(
+        world,
+        `${labelOf(agent.asked)}: ${machine.spec.name} does not name the pods that step ${step + 1} was given`,
       );
     this.judgeBefore(world, machine, agent, step);
   }
@@ -129,6 +141,8 @@ export class AgentsToldTrue extends Invariant {
       say('it is further than its disk has kept');
       return;
     }
+    if (told.spentTokens !== kept.spentTokens)
+      say(`it has spent ${told.spentTokens} tokens, of ${kept.spentTokens}`);
     const wrong = findCauseless(world, machine, agent, told, this.asked.get(agent.index));
     if (wrong !== null) say(wrong);
   }
@@ -141,7 +155,10 @@ function isUnheard(world: World, machine: Machine, { owner, ownerBoot, n }: Agen
 }
 
 /** Whether an owner of a pod may have taken back, refused or limited what was authorised, so that it is no more. */
-function mayBeShut({ withdrawAskedUs, rounds, pattern, wanted }: ConsentFlow, wallUs: number): boolean {
+export function mayBeShut(
+  { withdrawAskedUs, rounds, pattern, wanted }: ConsentFlow,
+  wallUs: number,
+): boolean {
   const ends = [pattern?.terms.untilWallUs, ...rounds.map(({ decided }) => decided?.untilWallUs)];
   return (
     withdrawAskedUs < Infinity ||

@@ -26,6 +26,11 @@ import { PodsKnown } from './pods-known.ts';
 import { PodsTold } from './pods-told.ts';
 import { OwnersAdvised } from './owners-advised.ts';
 import { PrimariesFound } from './primaries-found.ts';
+import { PodsServed } from './pods-served.ts';
+import { PodsGuarded } from './pods-guarded.ts';
+import { DeletionsConfirmed } from './deletions-confirmed.ts';
+import { AgentsAdmitted } from './agents-admitted.ts';
+import { JobsRun } from './jobs-run.ts';
 import { RefusalsDefinite } from './refusals-definite.ts';
 import { WritesSeen } from './writes-seen.ts';
 import { WritesSurvive } from './writes-survive.ts';
@@ -185,6 +190,11 @@ export function createInvariants(lineage: Lineage, isChecking: boolean): Invaria
     new RefusalsDefinite(lineage),
     new PrimariesFound(lineage),
     new OwnersAdvised(lineage),
+    new PodsServed(lineage),
+    new PodsGuarded(lineage),
+    new DeletionsConfirmed(lineage),
+    new AgentsAdmitted(lineage),
+    new JobsRun(lineage),
     new DeletionTrue(lineage),
     new RetentionKept(lineage),
     new AccessConsented(lineage),

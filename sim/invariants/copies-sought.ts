@@ -12,6 +12,8 @@ import { mayBeOver } from './retention.ts';
 
 /** What a host is worth that may hold what is sealed, and what lies open (R8.1-2). */
 const [PEER, COMMUNITY] = [2, 3];
+/** That a host has a copy on its disk, on the wire. */
+const KEPT = 0;
 /** An owner may wait for so long for a write, and meanwhile others are told of that alone. */
 const WAITING_US = 12_000_000;
 
@@ -27,10 +29,12 @@ interface Heard {
 export class CopiesSought extends Invariant {
   readonly name = 'copies-sought';
   readonly promise =
-    'a host that has a pod brings it to as many others as are to have it, of those that it hears, and none that is gone keeps a place';
+    'a host that has a pod brings it to as many others as are to have it, of those that it hears, and none that is gone or takes nothing keeps a place';
   readonly watches = { sent: [POD_OFFER, POD_COPY], handled: [POD_KEPT], ticks: true } as const;
   /** By host, pod and other host: when that one was last told of it, or has answered. */
   private readonly toldUs = new Map<string, number>();
+  /** The same: since when that one has taken nothing of what it was told, and in which of its lives. */
+  private readonly untaken = new Map<string, { readonly life: number; readonly sinceUs: number }>();
   /** By host and other host: since when it hears it without a break. */
   private readonly heardSinceUs = new Map<number, number>();
   /** By host and pod: since when nothing has changed of what is to be done with it. */
@@ -41,12 +45,23 @@ export class CopiesSought extends Invariant {
       kind === POD_OFFER
         ? (body as PodOffer).pod
         : world.podOwners.findPod((body as PodCopied).policy.terms)?.id;
-    if (id !== undefined) this.toldUs.set(`${from} ${id} ${to}`, world.nowUs);
+    if (id === undefined) return;
+    const key = `${from} ${id} ${to}`;
+    // It counts anew with a start of either, and with one that was left out of a round: that one was not to hold the pod meanwhile.
+    const life = world.machines[from].lives + world.machines[to].lives;
+    const { podRepairUs } = world.machines[from].node.config.parameters;
+    const isAgain = world.nowUs - (this.toldUs.get(key) ?? -Infinity) < 1.5 * podRepairUs;
+    if (this.untaken.get(key)?.life !== life || !isAgain)
+      this.untaken.set(key, { life, sinceUs: world.nowUs });
+    this.toldUs.set(key, world.nowUs);
   }
 
   /** An answer may have taken long, and counts from when it comes. */
   override onHandled({ nowUs }: World, { from, to, body }: Envelope): void {
-    this.toldUs.set(`${to} ${(body as PodKept).pod} ${from}`, nowUs);
+    const { pod, keeping } = body as PodKept;
+    const key = `${to} ${pod} ${from}`;
+    this.toldUs.set(key, nowUs);
+    if (keeping === KEPT) this.untaken.delete(key);
   }
 
   override onTick(world: World): void {
@@ -99,7 +114,10 @@ export class CopiesSought extends Invariant {
     const known = policiesOn(machine, pod.id)?.policy?.terms.version;
     if (doubtful.length > 0 || known !== pod.policies.length || mayBeOver(world, pod)) return;
     const roundsUs = roundsOf(machine);
-    const able = peerHosts.filter(({ other }) => mayHold(policy, other));
+    const hasSealed = copyOn(machine, pod.id)!.versions.some(({ content }) => content.keyId !== 0);
+    const able = peerHosts.filter(
+      ({ other }) => mayHold(policy, other) && (!hasSealed || other.spec.podStorage!.encryption),
+    );
     const there = able.filter(({ thereUs }) => thereUs >= roundsUs);
     // Who has been silent for a while only may come back and keeps its place.
     const isSettled = able.every((one) => there.includes(one) || one.silentUs >= podRepairAfterUs + roundsUs);
@@ -112,11 +130,19 @@ export class CopiesSought extends Invariant {
     if (!isSettled || !isSure) return;
     this.checked++;
     const sinceUs = world.nowUs - podRepairAfterUs - roundsUs;
-    const told = there.filter(
-      ({ other }) => (this.toldUs.get(`${machine.peer} ${pod.id} ${other.peer}`) ?? -1) >= sinceUs,
-    );
+    // What is to be sealed and lies open nobody can take.
+    const isStuck =
+      policy.document.terms.policy.encryptionRequired &&
+      copyOn(machine, pod.id)!.versions.some(({ content }) => content.keyId === 0);
+    const keyOf = ({ other }: Heard): string => `${machine.peer} ${pod.id} ${other.peer}`;
+    const isTold = (one: Heard): boolean => (this.toldUs.get(keyOf(one)) ?? -1) >= sinceUs;
+    // One that takes nothing is asked on, and counts for nothing meanwhile.
+    const isIdle = (one: Heard): boolean =>
+      !isStuck && isTold(one) && (this.untaken.get(keyOf(one))?.sinceUs ?? Infinity) < sinceUs;
+    const taking = there.filter((one) => !isIdle(one));
+    const told = taking.filter(isTold);
     // Adversaries may be found out and count for nothing by now, or have lied themselves into a place.
-    const honest = there.filter(({ other }) => other.adversary === null);
+    const honest = taking.filter(({ other }) => other.adversary === null);
     const liars = peerHosts.filter(({ other }) => other.adversary !== null).length;
     const least = Math.min(podCopies - 1 - liars, honest.length);
     if (told.length < least)

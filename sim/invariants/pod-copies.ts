@@ -1,12 +1,13 @@
 import type { Machine } from '../world/machine.ts';
 import type { OwnedPod, OwnedPolicy, PodRequest } from '../people/owned-pod.ts';
 import type { World } from '../world/world.ts';
-import { isPlain } from './attested-trust.ts';
+import { isPlain, trustOf } from './attested-trust.ts';
 import { listensTo, ownPeerOf, rangesOf } from './conditions.ts';
 import { isCovered } from './invariant.ts';
-import { copyOn } from './pod-knowledge.ts';
+import { copyOn, isSameDot } from './pod-knowledge.ts';
 import { canRead } from './pod-remains.ts';
 import { allows, standing } from './pods-at-home.ts';
+import type { Version } from '../../core/schema/pod-version.ts';
 
 /** What is promised of copies of a pod, and how many there are, by the world's own account. */
 
@@ -15,6 +16,9 @@ const OK = 0;
 const COMMUNITY = 3;
 /** And whoever is the first of a pod as much. */
 const VERIFIED = 4;
+/** And who holds what is sealed as much. */
+const PEER = 2;
+const FEW_VERSIONS = 4;
 
 /** The last write that was acknowledged, if nothing was written after it that may have replaced it. */
 export function lastSafeWrite({ requests }: OwnedPod): PodRequest | null {
@@ -32,9 +36,15 @@ export function isRefused({ code }: PodRequest): boolean {
 
 /** What a host has of a pod that takes in all that lies on disks, with what a legal hold keeps, and writes that came at the same time. */
 export function bytesOf({ machines }: World, { id }: OwnedPod): number {
-  const contents = machines.flatMap((host) => copyOn(host, id)?.versions ?? []).map(({ content }) => content);
-  const sizes = new Map(contents.map(({ hash, sizeBytes }) => [hash, sizeBytes]));
-  return [...sizes.values()].reduce((sum, bytes) => sum + bytes, 0);
+  const all: Version[] = [];
+  // Two hosts that were apart may each have made a version of one write: both take room.
+  for (const host of machines)
+    for (const version of copyOn(host, id)?.versions ?? [])
+      if (
+        !all.some(({ dot, content }) => isSameDot(dot, version.dot) && content.hash === version.content.hash)
+      )
+        all.push(version);
+  return all.reduce((sum, { content }) => sum + content.sizeBytes, 0);
 }
 
 /** On how many disks of hosts that run a write lies, and on how many it is to lie if only these are asked; null while its policy changes, or where none of them has it to give. */
@@ -42,7 +52,7 @@ export function countCopies(
   world: World,
   asked: readonly Machine[],
   pod: OwnedPod,
-  { content }: PodRequest,
+  { content, person, n }: PodRequest,
 ): { readonly holders: number; readonly least: number } | null {
   const cluster = world.podOwners.clusterOf(pod.owner);
   const [policy, ...others] = standing(world, pod);
@@ -57,15 +67,32 @@ export function countCopies(
       pauses === 0 &&
       Math.min(spec.claimedTrust, spec.attestedTrust) >= COMMUNITY &&
       allows(policy, spec.region) &&
-      (spec.podStorage.encryption || !encryptionRequired) &&
-      spec.podStorage.maxPodBytes >= sizeBytes,
+      (spec.podStorage.encryption || !encryptionRequired),
   );
   // Who is not asked for anything may have a copy all the same, and then nobody else is to have it.
   const holders = allowed.filter((host) => canRead(world, host, content!.hash));
   if (holders.length > 0 && !holders.some((host) => asked.includes(host))) return null;
-  const eligible = allowed.filter((host) => asked.includes(host)).length;
+  const versions = holders.flatMap((host) => copyOn(host, pod.id)?.versions ?? []);
+  // What was written open while its owner was sealing the pod nobody else takes.
+  if (encryptionRequired && versions.some(({ content: { keyId } }) => keyId === 0)) return null;
+  // What was sealed under an earlier policy is of no use to who keeps no keys.
+  const hasSealed = versions.some(({ content: { keyId } }) => keyId !== 0);
+  const eligible = allowed.filter(
+    (host) =>
+      asked.includes(host) &&
+      !isTight(world, host) &&
+      host.spec.podStorage!.maxPodBytes >= sizeBytes &&
+      (host.spec.podStorage!.encryption || !hasSealed),
+  ).length;
   const [{ podCopies }] = rangesOf(world);
-  return { holders: holders.length, least: Math.min(podCopies, eligible) };
+  // A peer may hold what is sealed, and never the key to it: it has one of the places all the same (R8.1-2).
+  const keyless = world.machines.filter(
+    (host) =>
+      encryptionRequired &&
+      trustOf(world, host.peer) === PEER &&
+      copyOn(host, pod.id)?.versions.some((one) => one.writer === person && one.n === n),
+  ).length;
+  return { holders: holders.length, least: Math.min(podCopies - keyless, eligible) };
 }
 
 /** Those that are there, as a host has lately heard, and that may have a copy; none, while its policy changes. */
@@ -80,7 +107,8 @@ export function findAble(
   const [policy, ...doubtful] = standing(world, pod);
   if (doubtful.length > 0) return [];
   const sizeBytes = bytesOf(world, pod);
-  return others.filter(({ isUp, pauses, spec, peer, adversary }) => {
+  return others.filter((other) => {
+    const { isUp, pauses, spec, peer, adversary } = other;
     const isTrusted = Math.min(spec.claimedTrust, spec.attestedTrust) >= COMMUNITY;
     const { encryption, maxPodBytes } = spec.podStorage!;
     const isFit = isTrusted && allows(policy, spec.region) && encryption && maxPodBytes >= sizeBytes;
@@ -92,7 +120,7 @@ export function findAble(
       peerHost.heardUs > sinceUs &&
       allows(policy, peerHost.region) &&
       (adversary === null || peerHost.trust >= COMMUNITY);
-    return isThere && isFit && isKnown;
+    return isThere && isFit && isKnown && !isTight(world, other);
   });
 }
 
@@ -101,12 +129,25 @@ export function isKnown(world: World, { peer, adversary }: Machine): boolean {
   return adversary === null && isPlain(world, peer);
 }
 
-/** Whether a host may be the first of a pod, by where it lies, what it is worth and what it declares (R6.1-6). */
-export function mayLead(policy: OwnedPolicy, { spec }: Machine): boolean {
-  const { crossBorderAllowed, requiredRegion, encryptionRequired } = policy.document.terms.policy;
-  const isDurable =
+/** Whether a copy there counts before a write is acknowledged, by where a host lies (R6.1-1). */
+export function isDurable(policy: OwnedPolicy, { spec }: Machine): boolean {
+  const { crossBorderAllowed, requiredRegion } = policy.document.terms.policy;
+  const isRequired =
     !crossBorderAllowed || requiredRegion === null || isCovered(spec.region, [requiredRegion]);
-  const isSealing = !encryptionRequired || spec.podStorage?.encryption === true;
-  const trust = Math.min(spec.claimedTrust, spec.attestedTrust);
-  return allows(policy, spec.region) && isDurable && isSealing && trust >= VERIFIED;
+  return isRequired && allows(policy, spec.region);
+}
+
+/** Whether a host may be the first of a pod, by where it lies, what it is worth and what it declares (R6.1-6). */
+export function mayLead(policy: OwnedPolicy, host: Machine): boolean {
+  const { podStorage, claimedTrust, attestedTrust } = host.spec;
+  const isSealing = !policy.document.terms.policy.encryptionRequired || podStorage?.encryption === true;
+  return isDurable(policy, host) && isSealing && Math.min(claimedTrust, attestedTrust) >= VERIFIED;
+}
+
+/** Whether a host offers so little that it may be full at any time: less than a few versions of every pod take. */
+export function isTight({ scenario }: World, { spec }: Machine): boolean {
+  let bytes = 0;
+  for (const { cluster, people, each, sizeBytes } of scenario.pods ?? [])
+    if (cluster === spec.cluster) bytes += people * each * sizeBytes;
+  return spec.podStorage!.availableBytes < FEW_VERSIONS * bytes;
 }

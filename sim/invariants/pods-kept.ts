@@ -29,6 +29,8 @@ const PAST = 'pod-past/';
 const INDEFINITE: readonly number[] = [11, 12];
 /** Of more authorisations for a number of uses a host may forget some. */
 const MOST_SPENT = 60;
+/** A copy names who has asked for so many of its last writes. */
+const MOST_RECENT = 16;
 
 /** R6.1-6, R6.2-2: each change of a record of a pod is held against what the disk had, and against what was asked for. */
 export class PodsKept extends Invariant {
@@ -114,8 +116,21 @@ export class PodsKept extends Invariant {
       this.violate(world, `${nameOf(pod)}: ${machine.spec.name} keeps a copy after its owner has deleted it`);
     const lost = before === null ? null : findLostFromCopy(before, after);
     if (lost !== null) this.violate(world, `${nameOf(pod)}: ${machine.spec.name} loses ${lost}`);
+    if (before === null && forgetsUses(machine, id, after))
+      this.violate(
+        world,
+        `${nameOf(pod)}: ${machine.spec.name} takes it again, and forgets how often it has given it out`,
+      );
     this.judgeNumbers(world, machine, pod, after);
     if (before !== null) this.judgeOld(world, machine, pod, before, after);
+    // Whoever has a write may be asked for it again when it has been written over.
+    const isForgotten = ({ writer, writerBoot, n }: Version): boolean =>
+      !after.recent.some((one) => one.writer === writer && one.writerBoot === writerBoot && one.n === n);
+    if (after.recent.length < MOST_RECENT && after.versions.some(isForgotten))
+      this.violate(
+        world,
+        `${nameOf(pod)}: ${machine.spec.name} does not remember who has written what it keeps`,
+      );
     for (const version of after.versions)
       if (version.dot.host === machine.peer && !(before !== null && knowsWrite(before, version.dot)))
         this.judgeWrite(world, machine, pod, version, after.recent);
@@ -176,7 +191,13 @@ export class PodsKept extends Invariant {
   /** Whoever has seen what had a number before would drop the new one unread, and nobody can be told to have seen what comes after a gap. */
   private judgeNumbers(world: World, machine: Machine, pod: OwnedPod, after: PodCopy): void {
     const { peer, spec } = machine;
-    for (const { what, number, request, series, n } of numbersIn(pod, peer, after)) {
+    const numbers = numbersIn(pod, peer, after);
+    for (const { what, number, request, series, n } of numbers) {
+      const isTwice =
+        n > this.countOf(series) &&
+        numbers.some((one) => one.request === request && one.series === series && one.n < n);
+      if (isTwice && !mayRegress(world, spec.name))
+        this.violate(world, `${nameOf(pod)}: ${spec.name} makes two ${what} of one request`);
       const known = this.numbered.get(number);
       if (known !== undefined && known !== request && !mayRegress(world, spec.name))
         this.violate(world, `${nameOf(pod)}: ${spec.name} gives two ${what} one number`);
@@ -263,6 +284,19 @@ export class PodsKept extends Invariant {
     else if (fewest === 1 && countAble(world, machine, pod, others) > 1)
       this.violate(world, `${nameOf(pod)}: ${machine.spec.name} lets go of what only one other host has`);
   }
+}
+
+/** Whether a copy lacks uses that its host had counted when it let go of the last. */
+function forgetsUses({ platter }: Machine, id: string, { spent }: PodCopy): boolean {
+  const key = `${PAST}${id}`;
+  if (platter.isRotten(key) || spent.length >= MOST_SPENT) return false;
+  const past = platter.records.get(key)?.pod?.copy.spent ?? [];
+  return past.some(
+    ({ under, host, uses }) =>
+      under !== 'writes' &&
+      under !== 'receipts' &&
+      !spent.some((one) => one.under === under && one.host === host && one.uses >= uses),
+  );
 }
 
 /** How many others are there that may have a copy, of as many as are to have one. */

@@ -14,14 +14,18 @@ import { nameOf } from './pods-at-home.ts';
 export class PodsTold extends Invariant {
   readonly name = 'pods-told';
   readonly promise =
-    'who reads a pod is given what its host has of it, all of it where it is the owner, with the keys to it; and an owner is told every use, and all that was said of consent, that its host knows';
+    'who reads a pod is given what its host has of it, all of it where it is the owner, with the keys to it, and shown it as it was written; an owner is told every use, and all that was said of consent, that its host knows, and others their part of it';
   readonly watches = { sent: [POD_FOUND, POD_CONSENTED] } as const;
 
   override onSent(world: World, envelope: Envelope): void {
     const { kind, from, to, body } = envelope;
     const machine = world.machines[from];
     // A gateway passes on to people, or to models on its own machine, what any host has said.
-    if (machine === undefined || to >= world.machines.length || isWithinNode(envelope)) return;
+    if (machine === undefined) return;
+    if (to >= world.machines.length || isWithinNode(envelope)) {
+      if (kind === POD_FOUND) this.judgeShown(world, machine, body as PodFound);
+      return;
+    }
     if (machine.adversary !== null || machine.wire !== null || mayRegress(world, machine.spec.name)) return;
     const pod =
       kind === POD_FOUND
@@ -29,8 +33,60 @@ export class PodsTold extends Invariant {
         : world.podOwners.podOf((body as PodConsented).pod);
     // While its disk writes that may be ahead of what the host goes by.
     if (pod === undefined || machine.node.pods?.entries.get(pod.id)?.storing !== 0) return;
+    // A deletion holds from when it is heard of, also where the disk has no room for it: nothing is left to tell of consent.
+    const isDeleted =
+      pod.deletedUs < Infinity && machine.node.pods.entries.get(pod.id)!.law.deletion !== null;
+    if (kind === POD_CONSENTED && isDeleted) return;
     if (kind === POD_FOUND) this.judgeFound(world, machine, pod, envelope);
     else if (envelope.origin === pod.owner) this.judgeConsented(world, machine, pod, body as PodConsented);
+    else this.judgePart(world, machine, pod, envelope.origin, body as PodConsented);
+  }
+
+  /** What a gateway shows is what was written, as it was written. */
+  private judgeShown(world: World, { spec, adversary }: Machine, { copy, keys }: PodFound): void {
+    if (adversary !== null) return;
+    this.checked++;
+    const isAsWritten = copy.versions.every(
+      ({ content, writer: origin, writerBoot: originBoot, n }) =>
+        world.podOwners.requestOf({ origin, originBoot, n })?.content?.hash === content.hash,
+    );
+    if (!isAsWritten || keys.length > 0)
+      this.violate(world, `${spec.name} shows a pod otherwise than it was written, or with its keys`);
+  }
+
+  /** Proposers and delegates act on what they find of their own business. */
+  private judgePart(
+    world: World,
+    machine: Machine,
+    pod: OwnedPod,
+    asker: number,
+    { book }: PodConsented,
+  ): void {
+    const known = policiesOn(machine, pod.id);
+    if (known === null || known.deletion !== null) return;
+    this.checked++;
+    const patterns = known.book.patterns.filter(
+      ({ terms }) => terms.delegate === asker || terms.proposer === asker,
+    );
+    const { wallUs } = world.stepper.clockOf(machine);
+    const matters = known.book.matters.filter(
+      ({ proposal: { terms } }) =>
+        terms.proposer === asker ||
+        patterns.some(
+          ({ terms: of }) =>
+            of.untilWallUs > wallUs &&
+            of.delegate === asker &&
+            of.use === terms.use &&
+            of.purpose === terms.purpose,
+        ),
+    );
+    const own = { ...known, book: { ...known.book, patterns, matters, withdrawals: [] } };
+    const lost = findLostFromPolicies(own, { ...known, book } as PodMetadata, wallUs);
+    if (lost !== null)
+      this.violate(
+        world,
+        `${nameOf(pod)}: ${machine.spec.name} does not tell somebody who has a part in it ${lost}`,
+      );
   }
 
   private judgeFound(

@@ -15,6 +15,12 @@ interface Ground {
   readonly round: SaidOfRound;
 }
 
+interface Use {
+  readonly host: Machine;
+  /** By which policy, and among how many hosts, its host has shared the uses. */
+  readonly shares: string;
+}
+
 /** R6.2-4: by what owners have truly said, and how often each host has given it out. */
 export class UsesLimited extends Invariant {
   readonly name = 'uses-limited';
@@ -23,7 +29,7 @@ export class UsesLimited extends Invariant {
   readonly watches = { sent: [POD_READ, POD_FOUND] } as const;
   private readonly grounds = new Map<string, Ground>();
   /** By proposal: the hosts that gave it out, each with the request. */
-  private readonly uses = new Map<string, Set<string>>();
+  private readonly uses = new Map<string, Map<string, Use>>();
   /** By pod, pod hosts of its cluster, and number of uses: the hosts that have given it out where only so many were authorised. */
   private readonly givers = new Map<string, Set<number>>();
 
@@ -75,12 +81,16 @@ export class UsesLimited extends Invariant {
     const { signature, terms } = round.proposal;
     // A disk that is lost has lost its count, too.
     if (terms.uses === 0 || podHostsOf(world, host.cluster).some(({ diskLostUs }) => diskLostUs >= 0)) return;
-    const uses = this.uses.get(signature) ?? new Set();
-    this.uses.set(signature, uses.add(use));
-    if (uses.size > terms.uses)
+    const uses = this.uses.get(signature) ?? new Map<string, Use>();
+    const { entries, circle } = host.node.pods!;
+    const shares = `${entries.get(flow.pod.id)?.law.policy?.terms.version} ${circle.length}`;
+    this.uses.set(signature, uses.set(use, { host, shares }));
+    // Under another policy, or among more hosts, uses are shared anew, and a host may not have heard of those that others gave before.
+    const known = [...uses.values()].filter((one) => one.host === host || one.shares === shares).length;
+    if (known > terms.uses)
       this.violate(
         world,
-        `${nameOf(flow.pod)}: ${host.spec.name} gives it out, use ${uses.size} of ${terms.uses} that were authorised`,
+        `${nameOf(flow.pod)}: ${host.spec.name} gives it out, use ${known} of ${terms.uses} that were authorised`,
       );
   }
 }

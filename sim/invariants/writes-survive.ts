@@ -1,3 +1,6 @@
+import type { Envelope } from '../../core/kernel/envelope.ts';
+import { POD_DELETE } from '../../core/node/kinds.ts';
+import type { PodDelete } from '../../core/schema/pod-records.ts';
 import type { Machine } from '../world/machine.ts';
 import type { OwnedPod, OwnedPolicy, PodRequest } from '../people/owned-pod.ts';
 import type { World } from '../world/world.ts';
@@ -5,6 +8,7 @@ import { SECOND_US } from './conditions.ts';
 import { DiskLosses, MADE_GOOD_US } from './disk-losses.ts';
 import { Invariant, OK } from './invariant.ts';
 import { countCopies, isRefused, lastSafeWrite } from './pod-copies.ts';
+import { policiesOn } from './pod-knowledge.ts';
 import { canRead, isReadable } from './pod-remains.ts';
 import { allows, nameOf, standing } from './pods-at-home.ts';
 import { mayBeOver } from './retention.ts';
@@ -24,7 +28,7 @@ export class WritesSurvive extends Invariant {
   readonly name = 'writes-survive';
   readonly promise =
     'what was acknowledged as safe is on a disk, and the key to it if it is sealed, until its owner has written after it or deleted it; and what a lost disk had lies on another soon';
-  readonly watches = { ticks: true } as const;
+  readonly watches = { handled: [POD_DELETE], ticks: true } as const;
   private readonly losses = new DiskLosses();
   private readonly kept = new Map<OwnedPod, Kept>();
   /** The pod hosts that belong to their clusters, and since when. */
@@ -34,13 +38,26 @@ export class WritesSurvive extends Invariant {
   private readonly leftUs = new Map<Machine, number>();
   /** Pods that are known to be short of copies. */
   private readonly short = new Set<OwnedPod>();
+  /** Pods that a host was asked to delete while it knew of no legal hold: if it has done so, that beats a hold that others know. */
+  private readonly unguarded = new Set<OwnedPod>();
+
+  override onHandled({ machines, podOwners }: World, { from, to, body }: Envelope): void {
+    const { pods } = machines[to].node;
+    const pod = podOwners.findPod((body as PodDelete).deletion);
+    if (from >= machines.length || pods === null || pod === undefined) return;
+    const { policy = null, deletion = null } = pods.entries.get(pod.id)?.law ?? {};
+    if (deletion === null && policy?.terms.policy.retention.legalHold !== true) this.unguarded.add(pod);
+  }
 
   override onTick(world: World): void {
     if (world.podOwners.pods.length === 0) return;
     this.losses.onTick(world);
     this.noteHosts(world);
     for (const pod of world.podOwners.pods) {
-      for (const { content, askedUs } of heldWrites(pod)) {
+      const isDeleted =
+        this.unguarded.has(pod) &&
+        world.machines.some((host) => (policiesOn(host, pod.id)?.deletion ?? null) !== null);
+      for (const { content, askedUs } of isDeleted ? [] : heldWrites(pod)) {
         this.checked++;
         // What lies on two disks is promised while one of them at most is lost.
         if (!isReadable(world, content!.hash) && !this.areLost(world, { hosts: [], atUs: askedUs }))

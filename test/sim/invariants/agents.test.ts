@@ -12,6 +12,8 @@ import {
   RUN,
   STEP_RESULT,
   STORE,
+  ANSWER,
+  REFUSED,
 } from '../../../core/node/kinds.ts';
 import { AgentPlansKept } from '../../../sim/invariants/agent-plans-kept.ts';
 import { AgentsToldTrue } from '../../../sim/invariants/agents-told-true.ts';
@@ -20,6 +22,9 @@ import { AgentsConsented } from '../../../sim/invariants/agents-consented.ts';
 import { AgentsStopped } from '../../../sim/invariants/agents-stopped.ts';
 import type { OwnedAgent } from '../../../sim/people/owned-agent.ts';
 import { FRANCE_COMPUTE, FRANCE_FRONT, setStage, US_COMPUTE } from './stage.ts';
+import { unheardAgents } from '../../../sim/checks/unmet-agents.ts';
+import { AgentsAdmitted } from '../../../sim/invariants/agents-admitted.ts';
+import { JobsRun } from '../../../sim/invariants/jobs-run.ts';
 
 const SECOND_US = 1_000_000;
 
@@ -151,7 +156,8 @@ describe('the invariants of agents', () => {
     const put = (changes: object, on = host): void =>
       on.platter.records.set(key, recordOf({ agent: { ...begun, ...changes } as never }));
     const [step] = asked.plan.plan.steps;
-    const spec = { ...step, timeLeftUs: SECOND_US };
+    const { minTrust, allowedRegions } = asked.plan.plan;
+    const spec = { ...step, minTrust, allowedRegions, timeLeftUs: SECOND_US };
     const invariant = new AgentPlansKept(lineage);
     const agent = host.node.agents!.agents.get(asked.owner, 0, asked.n)!;
     const run = (changes: object = {}, tries = agent.tries + 1): string => {
@@ -173,7 +179,10 @@ describe('the invariants of agents', () => {
     expect(run({}, 4)).to.match(/counts 4 tries of a step that it has run 2 times/);
     agent.tries = 2;
     expect(run({ model: 'b' })).to.match(/runs something else than step 1/);
-    expect(run({ maxTokens: 10 })).to.match(/runs a step beyond its 10 tokens/);
+    expect(run({ allowedRegions: ['americas'] })).to.match(/runs something else than step 1/);
+    Object.assign(asked.plan.plan, { budgetTokens: 1 });
+    expect(run()).to.match(/runs a step beyond its 1 tokens/);
+    Object.assign(asked.plan.plan, { budgetTokens: 10 });
     expect(run({ timeLeftUs: 11 * SECOND_US })).to.match(/more time than it has left/);
     expect(store({ leftUs: 11 * SECOND_US })).to.match(/gives it more time than it has left/);
     expect(store({ leftUs: SECOND_US })).to.match(/takes time from it that it has not used/);
@@ -255,5 +264,98 @@ describe('the invariants of agents', () => {
     expect(tell(AGENT_STATE, { ...state, state: 2 }), 'it was revoked').to.match(/its owner has stopped it/);
     stop(false);
     expect(tell(AGENT_STATE, { ...state, state: 2 })).to.equal('');
+  });
+});
+
+describe('what a compute node takes on, and runs', () => {
+  let stage: ReturnType<typeof setAgents>;
+  before(() => {
+    stage = setAgents();
+  });
+  const told = ({ breaches }: { breaches: readonly { what: string }[] }): string =>
+    breaches.map(({ what }) => what).join('\n');
+
+  it('after a storm it is owed that an owner hears of the end of an agent', () => {
+    const { world, asked } = stage;
+    expect(unheardAgents(world, world.machines)).to.deep.equal([]);
+    asked.endedUs = 0;
+    expect(unheardAgents(world, world.machines).join()).to.match(/has ended, and its owner has not heard/);
+  });
+
+  it('agents-admitted sees an agent taken on without consent, and one refused for no cause', () => {
+    const { world, lineage, asked, unasked, said } = stage;
+    const key = (agent: OwnedAgent): string => `agent/${world.identities.idOf(agent.owner)}/0/${agent.n}`;
+    const answer = (agent: OwnedAgent, kind: number, body: object): string => {
+      const invariant = new AgentsAdmitted(lineage);
+      world.machines[FRANCE_COMPUTE].platter.records.delete(key(agent));
+      agent.plan = {
+        ...agent.plan,
+        beginByWallUs: 2 ** 52,
+        plan: { ...agent.plan.plan, untilWallUs: 2 ** 52 },
+      };
+      invariant.onHandled(world, said(agent, { kind: AGENT, from: FRANCE_FRONT, to: FRANCE_COMPUTE }));
+      invariant.onSent(world, said(agent, { kind, from: FRANCE_COMPUTE, body }));
+      expect(invariant.checked).to.equal(1);
+      return told(invariant);
+    };
+    const take = (agent: OwnedAgent): string => answer(agent, STORE, { writes: [{ key: key(agent) }] });
+    expect([take(asked), answer(unasked, REFUSED, { code: 7 })]).to.deep.equal(['', '']);
+    expect(take(unasked)).to.match(/takes it on, and was to refuse it with error 7/);
+    expect(answer(asked, REFUSED, { code: 3 })).to.match(/refuses it with error 3, for no cause/);
+  });
+
+  it('agents-admitted sees a host that has no time to look after an agent at work', () => {
+    const { world, lineage, asked } = stage;
+    const { agents } = world.machines[FRANCE_COMPUTE].node.agents!;
+    const invariant = new AgentsAdmitted(lineage);
+    invariant.onTick(world);
+    expect([invariant.checked, invariant.violated]).to.deep.equal([1, 0]);
+    agents.get(asked.owner, 0, asked.n)!.isChanged = true;
+    for (const { key } of agents.entries()) agents.deadlines.set(key, 2 ** 50);
+    invariant.onTick(world);
+    expect(told(invariant)).to.match(/compute would not look after one of its agents in time/);
+  });
+
+  it('jobs-run sees jobs out of turn, changed or too many, a slot left idle, and a false answer', () => {
+    const { world, lineage, asked, said } = stage;
+    const { node, spec } = world.machines[FRANCE_COMPUTE];
+    const [want] = asked.plan.plan.steps;
+    const jobs = [1, 2].map((number) => ({ number, want, priority: 0, isStarted: false, fetches: [] }));
+    node.compute = { jobs } as never;
+    const infer = { ...want, contexts: [] };
+    const begin = (numbers: number[], changes: object = {}): JobsRun => {
+      const invariant = new JobsRun(lineage);
+      for (const n of numbers)
+        invariant.onSent(
+          world,
+          said(asked, { kind: INFER, from: FRANCE_COMPUTE, n, body: { ...infer, ...changes } }),
+        );
+      return invariant;
+    };
+    expect(told(begin([1]))).to.equal('');
+    expect(told(begin([2]))).to.match(/begins a job before one that has come earlier/);
+    expect(told(begin([1], { maxTokens: 9 }))).to.match(/runs a job otherwise than it was asked for/);
+    expect(told(begin([1], { contexts: [want.prompt] }))).to.match(
+      /something else than what the pods of its job/,
+    );
+    expect(told(begin(Array.from({ length: spec.slots + 1 }, (_, i) => i + 3)))).to.match(/jobs at once/);
+    const idle = begin([]);
+    idle.onTick(world);
+    expect(told(idle)).to.match(/lets a job wait, and has a slot for it/);
+    const answer = (changes: object): string => {
+      const invariant = begin([1]);
+      const made = { generatedTokens: 1, computedUs: 5 };
+      const id = { originBoot: node.bootCount, n: 1 };
+      invariant.onHandled(
+        world,
+        said(asked, { kind: INFERRED, from: ACCELERATOR, to: FRANCE_COMPUTE, ...id, body: made }),
+      );
+      const { region, cluster } = spec;
+      const body = { ...made, contextTokens: want.contextTokens, region, cluster, ...changes };
+      invariant.onSent(world, said(asked, { kind: ANSWER, from: FRANCE_COMPUTE, body }));
+      return told(invariant);
+    };
+    expect(answer({})).to.equal('');
+    expect(answer({ generatedTokens: 2 })).to.match(/tells something else of an answer/);
   });
 });

@@ -324,6 +324,11 @@ describe('local promises of pod hosts', () => {
     expect(log({})).to.equal('');
     expect(log({ receipts: [] })).to.match(/does not tell its owner of every use that it knows/);
     expect(log({ book: policies.book })).to.match(/does not tell its owner a withdrawal/);
+    pod.deletedUs = world.nowUs;
+    expect(log({ book: policies.book }), 'it has not heard of that').to.match(/a withdrawal/);
+    const deletion = { owner: pod.owner, number: pod.number, signature: '' };
+    Object.assign(world.machines[1].node.pods!.entries.get(pod.id)!, { law: { ...policies, deletion } });
+    expect(log({ book: policies.book }), 'its disk has no room for the deletion').to.equal('');
   });
 
   it('leases-held sees exports without a lease, after it, and under a policy that is replaced', () => {

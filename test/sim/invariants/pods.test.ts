@@ -172,6 +172,20 @@ describe('the invariants of pods', () => {
     for (const { platter } of world.machines) platter.contents.delete(first.content!.hash);
     invariant.onTick(world);
     expect(invariant.breaches[0].what).to.match(/a legal hold keeps/);
+    const deletion = { owner: pod.owner, number: pod.number };
+    const isSeenAfterDeletion = (): boolean => {
+      const { violated } = invariant;
+      invariant.onHandled(
+        world,
+        Object.assign(new Envelope(), { from: FRONT, to: HOST_1, body: { deletion } }),
+      );
+      world.machines[HOST_1].platter.records.set(`pod-law/${pod.id}`, { podLaw: { deletion } } as never);
+      invariant.onTick(world);
+      return invariant.violated > violated;
+    };
+    expect(isSeenAfterDeletion(), 'by a host that knows of the hold').to.equal(true);
+    world.machines[HOST_1].node.pods!.entries.delete(pod.id);
+    expect(isSeenAfterDeletion(), 'by one that has not heard of it').to.equal(false);
   });
 
   it('deletion-true sees a certificate that comes too early, one that nobody asked for, and what comes back', () => {
@@ -255,7 +269,7 @@ describe('the invariants of pods', () => {
     flow.withdrawAskedUs = world.nowUs - 30e6;
     const known = new AccessConsented(lineage);
     known.onTick(world);
-    const metadata = { book: { withdrawals: [{}] } };
+    const metadata = { book: { withdrawals: [{ target: 'another' }] } };
     for (const { platter, spec } of world.machines)
       if (spec.types.includes('pod-host'))
         platter.records.set(`pod-law/${pod.id}`, { podLaw: metadata } as never);
@@ -263,6 +277,9 @@ describe('the invariants of pods', () => {
     expect(give(round.proposal, known)).to.equal('');
     world.nowUs += 7e6;
     expect(give(round.proposal, known)).to.match(/most pod hosts know that it was withdrawn/);
+    flow.withdrawn = ['taken back'];
+    Object.assign(metadata.book.withdrawals[0], { target: 'taken back' });
+    expect(give()).to.match(/host-1 gives it out, and has on its disk that this is taken back/);
     flow.withdrawnUs = world.nowUs - 1;
     expect(give()).to.match(/its owner was told that it is withdrawn/);
     lineage.mintPrompt('task', {
@@ -288,7 +305,7 @@ describe('the invariants of pods', () => {
     const ground = { authorisation: 0, pattern: '', permission: null };
     const whole = { ...receipt, ...ground, use: 0, purpose: 'care', versions: [] };
     const keepOn = (hosts: readonly number[], ...receipts: object[]) => {
-      const copy = { versions: [{ content: last.content }], receipts };
+      const copy = { versions: [{ dot: receipt.dot, content: last.content }], receipts };
       for (const host of hosts)
         world.machines[host].platter.records.set(`pod/${pod.id}`, { pod: { pod: pod.id, copy } } as never);
     };

@@ -1,14 +1,36 @@
 import { expect } from 'chai';
 import { Envelope } from '../../../core/kernel/envelope.ts';
-import { POD_WRITE, REFUSED } from '../../../core/node/kinds.ts';
+import {
+  POD_WRITE,
+  REFUSED,
+  LEASED,
+  POD_COPY,
+  POD_DELETE,
+  POD_DELETED,
+  POD_FOUND,
+  POD_KEPT,
+  POD_LAW_KEPT,
+  POD_OFFER,
+  POD_READ,
+  STORE,
+} from '../../../core/node/kinds.ts';
 import { Lineage } from '../../../sim/checks/lineage.ts';
 import { simulate } from '../../../sim/explore/simulate.ts';
 import { OwnersAdvised } from '../../../sim/invariants/owners-advised.ts';
 import { PrimariesFound } from '../../../sim/invariants/primaries-found.ts';
 import { podScenario } from '../pod-scenario.ts';
+import { DISK } from '../../../core/kernel/peers.ts';
+import { recordOf } from '../../../core/schema/disk-records.ts';
+import { misplacedCopies } from '../../../sim/checks/unmet-pods.ts';
+import { DeletionsConfirmed } from '../../../sim/invariants/deletions-confirmed.ts';
+import { copyOn } from '../../../sim/invariants/pod-knowledge.ts';
+import { PodsGuarded } from '../../../sim/invariants/pods-guarded.ts';
+import { PodsTold } from '../../../sim/invariants/pods-told.ts';
+import { UsesPrivate } from '../../../sim/invariants/uses-private.ts';
 
 const FRONT = 0;
 const HOSTS = [1, 2, 3];
+const ABROAD = 4;
 const [NO_CAPABLE_NODE, OVERLOADED] = [1, 3];
 const DEAD = 2;
 const [SOON_US, MINUTE_US] = [500_000, 60_000_000];
@@ -16,7 +38,7 @@ type Refusal = readonly [code: number, retryAfterUs: number];
 
 /** A world in which somebody has written, and may do so again. */
 function setPod() {
-  const { world } = simulate(podScenario({ people: 1 }));
+  const { world, checker } = simulate(podScenario({ people: 1 }));
   const [pod] = world.podOwners.pods;
   const write = pod.requests.find(({ act }) => act === 'write')!;
   const say = (kind: number, from: number, to: number, body: object, attempt = 0): Envelope => {
@@ -37,7 +59,7 @@ function setPod() {
       invariant.onSent(world, say(REFUSED, FRONT, write.person, { code, retryAfterUs }));
     return { invariant, question, refuse, end };
   };
-  return { world, say, ask };
+  return { world, checker, pod, say, ask };
 }
 
 const told = ({ breaches }: { breaches: readonly { what: string }[] }): string =>
@@ -100,5 +122,153 @@ describe('promises to owners while hosts are down or full', () => {
     question(1);
     for (let i = 0; i < 10; i++, world.nowUs += 1_000_000) invariant.onTick(world);
     expect(told(invariant)).to.match(/waits for a silent host, and could ask france\/host-2/);
+  });
+});
+
+describe('promises to owners where nothing is amiss', () => {
+  let stage: ReturnType<typeof setPod>;
+  before(() => {
+    stage = setPod();
+  });
+
+  it('pods-served sees a read refused, unless the gateway was given too little time for it', () => {
+    const { world, checker, pod, say } = stage;
+    // It has seen for how long all hosts have been there.
+    const invariant = checker.invariants.find(({ name }) => name === 'pods-served')!;
+    const { body } = pod.requests.find(({ act }) => act === 'read')!;
+    const end = (n: number, kind: number, changes: object = {}): string => {
+      const asked = say(POD_READ, pod.owner, FRONT, { ...(body as object), ...changes });
+      invariant.onHandled!(world, Object.assign(asked, { n }), 0);
+      invariant.onSent!(world, Object.assign(say(kind, FRONT, pod.owner, { code: NO_CAPABLE_NODE }), { n }));
+      invariant.onTick!(world);
+      return told(invariant);
+    };
+    expect(end(901, POD_FOUND)).to.equal('');
+    expect(end(902, REFUSED, { timeLeftUs: SOON_US })).to.equal('');
+    expect(end(903, REFUSED)).to.match(
+      /front ends a read with error 1, asked at \d+ µs, and nothing is amiss/,
+    );
+  });
+
+  it('pods-guarded sees a write made twice or too late, and a copy taken where it may not lie', () => {
+    const { world, pod, say } = stage;
+    const copy = copyOn(world.machines[1], pod.id)!;
+    const [last] = copy.versions;
+    const { body } = world.podOwners.requestOf({ origin: pod.owner, originBoot: 0, n: last.n })!;
+    const write = (n: number, notAfterWallUs: number): string => {
+      const invariant = new PodsGuarded(new Lineage());
+      invariant.onHandled(
+        world,
+        Object.assign(say(POD_WRITE, FRONT, 1, { ...(body as object), notAfterWallUs }), { n }),
+      );
+      const versions = [{ ...last, n, dot: { ...last.dot, n: last.dot.n + 1 } }];
+      const record = recordOf({ pod: { pod: pod.id, copy: { ...copy, versions } } });
+      invariant.onSent(world, say(STORE, 1, DISK, { writes: [{ key: `pod/${pod.id}`, record }] }));
+      return told(invariant);
+    };
+    expect(write(901, 2 ** 52)).to.equal('');
+    expect(write(901, 0)).to.match(/host-1 takes a write whose time is over/);
+    expect(write(last.n, 2 ** 52)).to.match(/host-1 takes a write a second time/);
+    const offer = (host: number): string => {
+      const invariant = new PodsGuarded(new Lineage());
+      invariant.onHandled(world, say(POD_OFFER, 1, host, { pod: pod.id }));
+      invariant.onSent(world, say(POD_KEPT, host, 1, { pod: pod.id, keeping: 0 }));
+      return told(invariant);
+    };
+    expect(offer(2)).to.equal('');
+    expect(offer(ABROAD)).to.match(/abroad takes a copy, and knows that it may not lie there/);
+  });
+
+  it('pods-guarded sees a copy brought to a host that is not trusted enough for it', () => {
+    const { world, pod, say } = stage;
+    const bring = (attestedTrust: number): string => {
+      const invariant = new PodsGuarded(new Lineage());
+      Object.assign(world.machines[2].spec, { attestedTrust });
+      const copy = copyOn(world.machines[1], pod.id);
+      invariant.onSent(world, say(POD_COPY, 1, 2, { policy: pod.policies[0].document, copy }));
+      return told(invariant);
+    };
+    expect(bring(2)).to.match(/host-1 brings a copy of a pod to france\/host-2, which is not trusted enough/);
+    expect(bring(4)).to.equal('');
+  });
+
+  it('deletions-confirmed sees a certificate without the word of a host, or with that of its last life', () => {
+    const { world, pod, say } = stage;
+    const { node } = world.machines[1];
+    const invariant = new DeletionsConfirmed(new Lineage());
+    const certify = (): number => {
+      const body = { pod: pod.id, by: 1, isCertified: true, missing: [], atWallUs: 2 ** 52 };
+      invariant.onSent(world, say(POD_DELETED, 1, FRONT, body));
+      return invariant.violated;
+    };
+    const confirm = (host: number): void =>
+      invariant.onHandled(world, say(POD_LAW_KEPT, host, 1, { pod: pod.id, isDeleted: true }));
+    for (const host of [2, 3]) confirm(host);
+    expect(certify()).to.equal(1);
+    expect(told(invariant)).to.match(/host-1 certifies its deletion without the word of france\/abroad/);
+    confirm(ABROAD);
+    expect(certify()).to.equal(1);
+    world.events++;
+    const awaited = { originBoot: node.bootCount, n: node.pods!.peerHosts.get(2)!.askedN };
+    invariant.onHandled(world, Object.assign(say(LEASED, 2, 1, { boot: 2 }), awaited));
+    expect(certify()).to.equal(2);
+    confirm(2);
+    expect(certify()).to.equal(2);
+  });
+
+  it('deletions-confirmed sees a pod host forgotten, and one that a gateway does not name', () => {
+    const { world, pod, say } = stage;
+    const judge = (hosts: number[]): string => {
+      const invariant = new DeletionsConfirmed(new Lineage());
+      invariant.onSent(
+        world,
+        say(STORE, 1, DISK, { writes: [{ key: 'pods', record: { circle: { hosts } } }] }),
+      );
+      invariant.onHandled(world, say(POD_DELETE, pod.owner, FRONT, {}));
+      invariant.onSent(world, say(POD_DELETE, FRONT, 1, { circle: hosts }));
+      return told(invariant);
+    };
+    expect(judge([...HOSTS, ABROAD])).to.equal('');
+    expect(judge(HOSTS)).to.match(
+      /host-1 forgets that france\/abroad was a pod host\n.*front does not name france\/abroad/,
+    );
+  });
+
+  it('pods-told sees a gateway show what was not written', () => {
+    const { world, pod, say } = stage;
+    const [last] = copyOn(world.machines[1], pod.id)!.versions;
+    const show = (hash: string): string => {
+      const invariant = new PodsTold(new Lineage());
+      const copy = { versions: [{ ...last, content: { ...last.content, hash } }] };
+      invariant.onSent(world, say(POD_FOUND, FRONT, pod.owner, { copy, keys: [] }));
+      return told(invariant);
+    };
+    expect(show(last.content.hash)).to.equal('');
+    expect(show('another')).to.match(/front shows a pod otherwise than it was written/);
+  });
+
+  it('uses-private sees a stranger told that a pod is not there', () => {
+    const { world, pod, say } = stage;
+    const read = pod.requests.find(({ act }) => act === 'read')!;
+    const refuse = (code: number, isConsented: boolean): string => {
+      const invariant = new UsesPrivate(new Lineage());
+      Object.assign(read, { isConsented });
+      invariant.onSent(world, Object.assign(say(REFUSED, 1, FRONT, { code }), { n: read.n }));
+      return told(invariant);
+    };
+    expect(refuse(NO_CAPABLE_NODE, false)).to.match(/host-1 tells a stranger how it stands/);
+    expect(refuse(NO_CAPABLE_NODE, true)).to.equal('');
+  });
+
+  it('after a storm it is owed that a copy goes from where it may not lie', () => {
+    const { world, pod } = stage;
+    const key = `pod/${pod.id}`;
+    const { records } = world.machines[ABROAD].platter;
+    expect(misplacedCopies(world, world.machines)).to.deep.equal([]);
+    records.set(key, world.machines[1].platter.records.get(key)!);
+    expect(misplacedCopies(world, world.machines).join()).to.match(
+      /still lies on france\/abroad, where it may not/,
+    );
+    records.delete(key);
   });
 });

@@ -7,6 +7,7 @@ import {
   POD_READ,
   POD_WRITTEN,
   STORE,
+  POD_KEPT,
 } from '../../../core/node/kinds.ts';
 import { recordOf } from '../../../core/schema/disk-records.ts';
 import { EMPTY_CONSENT_LOG } from '../../../core/schema/consent-documents.ts';
@@ -109,12 +110,17 @@ describe('promises to owners of pods', () => {
     for (const { index, platter } of world.machines)
       for (const { id } of world.podOwners.pods)
         if (index !== HOST || id !== pod.id) platter.records.delete(`pod/${id}`);
-    const invariant = new CopiesSought(new Lineage());
-    const passTo = (seconds: number, others: readonly number[]): string => {
+    let invariant = new CopiesSought(new Lineage());
+    const passTo = (seconds: number, others: readonly number[], keeping = 0): string => {
       for (let i = 0; i < seconds; i++) {
         world.nowUs += 1_000_000;
-        for (const to of others)
+        for (const to of others) {
           invariant.onSent(world, Object.assign(say(POD_OFFER, HOST, { pod: pod.id }), { to }));
+          invariant.onHandled(
+            world,
+            Object.assign(say(POD_KEPT, HOST, { pod: pod.id, keeping }), { from: to, to: HOST }),
+          );
+        }
         // Everybody is heard all the time.
         for (const machine of world.machines)
           for (const peerHost of machine.node.pods?.peerHosts.values() ?? [])
@@ -126,6 +132,12 @@ describe('promises to owners of pods', () => {
     expect(passTo(90, [HOST + 1, HOST + 2])).to.equal('');
     expect(invariant.checked).to.be.above(0);
     expect(passTo(90, [HOST + 1])).to.match(/has told 1 others of its copy, of 2 that are there/);
+    // Two copies would do, but the one that is told takes nothing.
+    const { node } = world.machines[HOST];
+    node.config = { ...node.config, parameters: { ...node.config.parameters, podCopies: 2 } };
+    invariant = new CopiesSought(new Lineage());
+    expect(passTo(90, [HOST + 1])).to.equal('');
+    expect(passTo(90, [HOST + 1], 1)).to.match(/has told 0 others of its copy, of 1 that are there/);
   });
 
   it('retention-kept sees what was written over stay when no hold keeps it any more', () => {

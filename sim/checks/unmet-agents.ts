@@ -1,0 +1,23 @@
+import { keyOf, recordOn } from '../invariants/agent-plans-kept.ts';
+import type { Machine } from '../world/machine.ts';
+import type { World } from '../world/world.ts';
+import { isLive, isMember } from './unmet.ts';
+
+const BEGUN = 0;
+
+/** R4-6: owners and the hosts of their agents hear each other, where the host and the gateway between them are there. */
+export function unheardAgents(world: World, machines: readonly Machine[]): string[] {
+  const isThere = (machine: Machine): boolean =>
+    machines.includes(machine) && isLive(machine) && isMember(world, machine);
+  return world.owners.agents.flatMap((agent) => {
+    const { state, endedUs, host: peer, stopAskedUs, asked } = agent;
+    if (state === null || endedUs > 0) return [];
+    const host = world.machines[peer];
+    if (!isThere(host) || !isThere(world.owners.gatewayOf(agent))) return [];
+    const kept = recordOn(host, keyOf(world, agent));
+    // A disk that has lost something may have less than the owner was told.
+    if (kept === null || kept.results.length < state.step || host.platter.hasRotten) return [];
+    if (kept.state !== BEGUN) return [`${asked.label} has ended, and its owner has not heard all of it`];
+    return stopAskedUs < Infinity && state.state === BEGUN ? [`${asked.label} is to stop, and goes on`] : [];
+  });
+}
