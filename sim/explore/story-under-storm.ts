@@ -6,7 +6,13 @@ import { usersStopUs } from '../scenario/resolve-users.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 import { writeFault, writeMalice, type Harmed } from '../scenario/faults/write-faults.ts';
 import { writeOrder, writeParameters } from '../scenario/orders/write-orders.ts';
-import { writeAgentHabits, writeAskHabits, writePodHabits } from '../scenario/pods/write-pods.ts';
+import {
+  writeAgentHabits,
+  writeAskHabits,
+  writeOwners,
+  writePodHabits,
+  writePodHost,
+} from '../scenario/pods/write-pods.ts';
 import { withOfAll, withOfGroups, writeComputer } from '../scenario/places/write-computers.ts';
 import { writeCatalogue } from '../scenario/write-catalogue.ts';
 import { withEconomies } from '../scenario/write-economy.ts';
@@ -15,6 +21,7 @@ import { writeDuration, writeShare } from '../scenario/write-quantities.ts';
 import { writePeering } from '../scenario/places/write-peerings.ts';
 import { writeVariant } from '../scenario/write-variant.ts';
 import type { Written } from '../scenario/written.ts';
+import { ODD_HOST, withMorePods, type MorePods } from '../scenario/nemesis/more-pods.ts';
 
 type Entry = Readonly<Record<string, unknown>>;
 
@@ -22,9 +29,10 @@ type Entry = Readonly<Record<string, unknown>>;
  * A scenario under a storm, written so that it says all of that itself: nothing is drawn any more.
  * @param scenario what `written` comes to, with the seed of the storm
  */
-export function writeUnderStorm(written: Written, scenario: ResolvedScenario, storm: Storm): Written {
-  const { durationUs, start, calm, expectations, nodes, peerings } = underStorm(scenario, storm);
-  const { faults, malice, orders = scenario.orders ?? [] } = storm;
+export function writeUnderStorm(plain: Written, scenario: ResolvedScenario, storm: Storm): Written {
+  const written = writeMorePods(plain, storm.morePods);
+  const { durationUs, start, calm, expectations, nodes, peerings, orders = [] } = underStorm(scenario, storm);
+  const { faults, malice } = storm;
   const { startsWithinUs, computers, costs, room, duplicatePpm } = storm;
   const { askHabits, podHabits, agentHabits, economies } = storm;
   const story: Record<string, unknown> = {
@@ -48,6 +56,7 @@ export function writeUnderStorm(written: Written, scenario: ResolvedScenario, st
     story['clusters'] = withOfGroups(story['clusters'], nodes, ({ types }) => ({ types }));
   if (agentHabits !== undefined)
     story['agents'] = (written['agents'] as Entry[]).map((group) => ({
+      until: writeDuration(USUAL_END['agents']!(group, scenario.durationUs)),
       ...group,
       ...writeAgentHabits(agentHabits),
     }));
@@ -69,11 +78,21 @@ export function writeUnderStorm(written: Written, scenario: ResolvedScenario, st
     ...(costs === undefined && room === undefined
       ? {}
       : { clusters: withOfAll(short['clusters'], { costs, room }) }),
-    ...writeHarm({ ...scenario, faults, malice, orders }),
+    ...writeHarm({ ...withMorePods(scenario, storm.morePods), faults, malice, orders }),
     expect: { never: [], ...(suspends === undefined ? {} : { suspends }) },
     calm: { at: writeDuration(calm!.fromUs!), core, within: writeDuration(calm!.withinUs) },
     parameters: { ...(written['parameters'] as Entry), ...writeParameters(storm.parameters ?? {}) },
   };
+}
+
+function writeMorePods(written: Written, { owners, host }: MorePods = {}): Written {
+  const more: Record<string, unknown> = { ...written };
+  if (owners !== undefined) more['pods'] = [...(written['pods'] as Entry[]), writeOwners(owners)];
+  if (host === undefined) return more;
+  const clusters = written['clusters'] as Readonly<Record<string, Entry>>;
+  const own = clusters[host.cluster];
+  const nodes = { ...(own['nodes'] as Entry), [ODD_HOST]: writePodHost(host) };
+  return { ...more, clusters: { ...clusters, [host.cluster]: { ...own, nodes } } };
 }
 
 /** The sections that say what harm comes and what is ordered. Nodes are named one by one, unless `harmed` are given. */

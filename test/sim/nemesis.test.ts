@@ -15,7 +15,12 @@ import { MALICIOUS_ROLES } from '../../sim/scenario/malice/resolved-malice.ts';
 import { runSeed, runUnder } from '../../sim/explore/fuzz.ts';
 import { arbitraries, checkProperty } from '../../sim/explore/property.ts';
 import { ERROR_CODES } from '../../core/schema/outcomes.ts';
-import { tinyScenario } from './tiny-scenario.ts';
+import { tinyScenario, tinyAgents } from './tiny-scenario.ts';
+import { drawHabits } from '../../sim/scenario/nemesis/habits.ts';
+import { drawMorePods } from '../../sim/scenario/nemesis/more-pods.ts';
+import { drawPodTroubles } from '../../sim/scenario/nemesis/pod-troubles.ts';
+import { findPolicyFault } from '../../core/schema/location-policy.ts';
+import { podScenario } from './pod-scenario.ts';
 
 const SEEDS = Array.from({ length: 200 }, (_, i) => i + 1);
 
@@ -73,6 +78,40 @@ describe('the nemesis', () => {
       expect(back).to.be.at.most(span.untilUs);
       if (orders.length === 2) expect(left).to.be.above(10e6);
     }
+  });
+
+  it('brings more owners, under policies that can be, and an odd host, where there are pods', () => {
+    const beginning = { start: 'cold', durationUs: 60e6 } as const;
+    const drawn = SEEDS.map((seed) => drawMorePods(podScenario(), beginning, seed));
+    const owners = drawn.flatMap((more) => more.owners ?? []);
+    const hosts = drawn.flatMap((more) => more.host ?? []);
+    expect(owners.length / SEEDS.length).to.be.within(0.55, 0.8);
+    expect(hosts.length / SEEDS.length).to.be.within(0.3, 0.5);
+    for (const { homeRegion, policies } of owners)
+      for (const policy of policies) expect(findPolicyFault(homeRegion, policy)).to.equal(null);
+    expect(new Set(hosts.map(({ attestedTrust }) => attestedTrust))).to.have.keys([2, 3, 4]);
+    for (const seed of SEEDS) expect(drawMorePods(tinyScenario(), beginning, seed)).to.deep.equal({});
+  });
+
+  it('aims harm at pods from when people use them, and at nothing where there are none', () => {
+    const scenario = podScenario();
+    const drawn = SEEDS.map((seed) => drawPodTroubles(scenario, seed));
+    expect(drawn.filter(({ faults }) => faults.length > 0).length / SEEDS.length).to.be.within(0.75, 0.92);
+    const all = drawn.flatMap(({ faults, orders }) => [...faults, ...orders]);
+    for (const { atUs } of all) expect(atUs).to.be.within(scenario.pods![0].fromUs, scenario.durationUs);
+    expect(all.map(({ kind }) => kind)).to.include.members([
+      'hold',
+      'fullDisk',
+      'deletePods',
+      'takeReceipts',
+    ]);
+    for (const seed of SEEDS) expect(drawPodTroubles(tinyScenario(), seed).faults).to.deep.equal([]);
+  });
+
+  it('gives agents just the tokens for some of their steps, or one less', () => {
+    const scenario = tinyScenario({ agents: [tinyAgents()] });
+    const budgets = SEEDS.flatMap((seed) => drawHabits(scenario, seed).agentHabits?.budgetTokens ?? []);
+    expect(new Set(budgets)).to.have.keys([69, 70, 139, 140, 209, 210]);
   });
 
   it('suspends the promises that a role is known to break, and no others', () => {

@@ -58,7 +58,7 @@ function essence(scenario: ResolvedScenario): object {
       tariffs: economy?.tariffs.filter(({ fromUs }) => fromUs < durationUs),
       spending: economy?.spending.filter(({ atUs }) => atUs < durationUs),
     })),
-    settled: scenario.calm!.settled,
+    settled: { ...scenario.calm!.settled, core: scenario.calm!.settled!.core.toSorted() },
   };
 }
 
@@ -80,6 +80,7 @@ describe('a story under a storm', () => {
     'pilot-three-clusters',
     'small-world',
     'pods-at-home',
+    'few-machines',
     'agents-at-work',
     'protocol-change-waits',
     'seat-recalled',

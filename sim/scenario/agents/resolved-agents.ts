@@ -22,3 +22,8 @@ export interface ResolvedAgents {
   /** Pods of others that each step is given; absent: none. */
   readonly pods?: number;
 }
+
+/** What may be drawn of it under a storm. */
+export type AgentHabits = Partial<
+  Pick<ResolvedAgents, 'meanGapUs' | 'stoppedPpm' | 'revokedPpm' | 'budgetTokens' | 'budgetUs'>
+>;

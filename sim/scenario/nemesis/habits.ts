@@ -1,6 +1,6 @@
 import { SECOND_US } from '../../../core/kernel/time.ts';
 import { LEAST_PEOPLE } from '../pods/resolve-pods.ts';
-import type { ResolvedAgents } from '../agents/resolved-agents.ts';
+import type { AgentHabits } from '../agents/resolved-agents.ts';
 import type { PodHabits, ResolvedConsent } from '../pods/resolved-pods.ts';
 import type { ResolvedScenario, ResolvedWorkload } from '../resolved.ts';
 import { createRoots, drawKeyed } from '../../engine/seeds.ts';
@@ -10,7 +10,7 @@ import { diceFor, PURPOSES } from './dice.ts';
 export interface Habits {
   readonly askHabits?: Pick<ResolvedWorkload, 'meanGapUs' | 'deadlineUs'>;
   readonly podHabits?: PodHabits;
-  readonly agentHabits?: Pick<ResolvedAgents, 'meanGapUs' | 'stoppedPpm' | 'revokedPpm'>;
+  readonly agentHabits?: AgentHabits;
 }
 
 const ALL_PPM = 1_000_000;
@@ -31,9 +31,10 @@ const MOST_TIMES = 3;
  * same, authorise few uses and short times, write again as soon as they have written, while others read, and by two devices of which neither knows what the other has done.
  */
 export function drawHabits(scenario: ResolvedScenario, seed: number): Habits {
+  const agentHabits = { ...drawAgentHabits(scenario, seed), ...drawAgentBudgets(scenario, seed) };
   return {
     ...drawPodHabits(scenario, seed),
-    ...drawAgentHabits(scenario, seed),
+    ...(Object.keys(agentHabits).length === 0 ? {} : { agentHabits }),
     ...drawAskHabits(scenario, seed),
   };
 }
@@ -49,15 +50,25 @@ function drawAskHabits({ workloads }: ResolvedScenario, seed: number): Habits {
   return { askHabits: { meanGapUs, deadlineUs } };
 }
 
-/** Under one of three seeds people begin agents so often that steps wait for one another, and half of them change their minds. */
-function drawAgentHabits({ agents = [] }: ResolvedScenario, seed: number): Habits {
+/** Under half of the seeds people begin agents so often that steps wait for one another, and half of them change their minds. */
+function drawAgentHabits({ agents = [] }: ResolvedScenario, seed: number): AgentHabits {
   const { nemesis } = createRoots(seed);
-  if (agents.length === 0 || drawKeyed(nemesis, PURPOSES.agents, 0) % 3 > 0) return {};
+  if (agents.length === 0 || drawKeyed(nemesis, PURPOSES.agents, 0) % 2 > 0) return {};
   if (agents.some(({ unaskedPpm }) => unaskedPpm > ALL_PPM / 2)) return {};
   const leastUs = Math.min(...agents.map((group) => group.meanGapUs)) / MOST_TIMES;
   const meanGapUs = GAPS_US.find((gapUs) => gapUs >= leastUs) ?? 2 * GAPS_US[GAPS_US.length - 1];
   const stoppedPpm = (drawKeyed(nemesis, PURPOSES.agents, 1) % 40) * PERCENT_PPM;
-  return { agentHabits: { meanGapUs, stoppedPpm, revokedPpm: ALL_PPM / 2 - stoppedPpm } };
+  return { meanGapUs, stoppedPpm, revokedPpm: ALL_PPM / 2 - stoppedPpm };
+}
+
+/** Under a quarter of the seeds agents have just the tokens for some of their steps, or one less, and under another seconds for all. */
+function drawAgentBudgets({ agents = [] }: ResolvedScenario, seed: number): AgentHabits {
+  const draw = diceFor(seed, 'agentBudgets');
+  const what = draw(3);
+  if (agents.length === 0 || what > 1) return {};
+  if (what === 0) return { budgetUs: (2 + draw(10)) * SECOND_US };
+  const [{ steps, contextTokens, maxTokens }] = agents;
+  return { budgetTokens: Math.max(0, (1 + draw(steps.length - 1)) * (contextTokens + maxTokens) - draw(1)) };
 }
 
 function drawPodHabits({ pods = [] }: ResolvedScenario, seed: number): Habits {

@@ -38,6 +38,8 @@ import type {
 } from '../resolved.ts';
 import { createRoots, drawKeyed, keyOfName } from '../../engine/seeds.ts';
 import { withVariant, type Variant } from './variants.ts';
+import { drawMorePods, withMorePods, type MorePods } from './more-pods.ts';
+import { drawPodTroubles } from './pod-troubles.ts';
 
 export type { FaultKind, MaliciousRole };
 
@@ -52,6 +54,8 @@ export interface Storm extends Partial<Beginning>, Hardware, Habits, Pick<Keeper
   /** All that people order besides what they do anyway, planned or drawn; absent: what the scenario plans. */
   readonly orders?: readonly ResolvedOrder[];
   readonly trade?: Trade;
+  /** Faults and orders may name them. */
+  readonly morePods?: MorePods;
   /** Numbers of the protocol that are others than in the scenario; absent: none. */
   readonly parameters?: Partial<Parameters>;
   /** How operators decide, and on what; absent: as the scenario plans. */
@@ -176,12 +180,14 @@ export function drawRoles(seed: number): MaliciousRole[] {
 export function drawStorm(scenario: ResolvedScenario, seed: number): Storm {
   const { faults: lostUses, ...keepers } = drawKeepers(scenario, seed);
   const beginning = { ...drawBeginning(scenario, seed), ...keepers };
-  const shorter = withGateways({ ...scenario, ...beginning }, keepers.gateways);
+  const morePods = drawMorePods(scenario, beginning, seed);
+  const shorter = withGateways({ ...withMorePods(scenario, morePods), ...beginning }, keepers.gateways);
   const { catalogue, askHabits, ...releases } = drawReleases(shorter, swarmOf(shorter), seed);
   const told = withCatalogue(shorter, catalogue);
   const money = drawMoney(told, seed);
   const plots = drawPlots(told, swarmOf(told), seed, money.economies !== undefined);
   const begun = withVariant(told, plots.variant);
+  const troubles = drawPodTroubles(begun, seed);
   const storm = drawOver(begun, seed);
   const own = drawOwnHarm(scenario, seed);
   const lost = drawLostHosts(begun, swarmOf(begun), seed);
@@ -200,6 +206,7 @@ export function drawStorm(scenario: ResolvedScenario, seed: number): Storm {
     ...storm.faults,
     ...lost,
     ...places.faults,
+    ...troubles.faults,
     ...counting,
     ...releases.faults,
     ...lostUses,
@@ -211,7 +218,13 @@ export function drawStorm(scenario: ResolvedScenario, seed: number): Storm {
     ...drawFullDisks(begun, seed),
   ];
   const faults = keepAssumptions([...others, ...drawLoneStart(begun, swarmOf(begun), seed, others)]);
-  const orders = [...(storm.orders ?? []), ...places.orders, ...(traded.orders ?? []), ...absence.orders];
+  const orders = [
+    ...(storm.orders ?? []),
+    ...places.orders,
+    ...troubles.orders,
+    ...(traded.orders ?? []),
+    ...absence.orders,
+  ];
   return {
     ...storm,
     ...(traded.trade === undefined ? {} : { trade: traded.trade }),
@@ -230,13 +243,15 @@ export function drawStorm(scenario: ResolvedScenario, seed: number): Storm {
     ...(catalogue === undefined ? {} : { catalogue }),
     ...(askHabits === undefined ? {} : { askHabits }),
     ...crowd,
-    ...drawHabits(scenario, seed),
+    morePods,
+    ...drawHabits(withMorePods(scenario, morePods), seed),
     ...decided,
     ...money,
     parameters: {
       ...storm.parameters,
       ...plots.parameters,
       ...releases.parameters,
+      ...troubles.parameters,
       ...traded.parameters,
       ...money.parameters,
     },
@@ -296,9 +311,10 @@ const DRAWN_CALM: ResolvedCalm = { fromUs: null, withinUs: 60_000_000, clusters:
 /** The scenario with harm of another's choosing, judged by what must hold in any weather, and calm after it. */
 export function underStorm(
   story: ResolvedScenario,
-  { variant, catalogue, gateways, ...storm }: Storm,
+  { variant, catalogue, gateways, morePods, ...storm }: Storm,
 ): ResolvedScenario {
-  const scenario = withVariant(withCatalogue(withGateways(story, gateways), catalogue), variant);
+  const staffed = withGateways(withMorePods(story, morePods), gateways);
+  const scenario = withVariant(withCatalogue(staffed, catalogue), variant);
   const { suspends } = scenario.expectations;
   const expectations = {
     okAtLeastPpm: 0,

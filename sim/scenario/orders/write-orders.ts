@@ -72,7 +72,7 @@ function writePods(numbers: readonly string[], { pods }: Told): string | string[
   return writeWords(numbers.map((number) => names[Number(number.slice(1)) - 1]?.name ?? number));
 }
 
-function writePolicy(policy: DataLocationPolicy): Record<string, unknown> {
+export function writePolicy(policy: DataLocationPolicy): Record<string, unknown> {
   const { allowedRegions, requiredRegion, crossBorderAllowed, encryptionRequired, retention } = policy;
   return {
     ...(allowedRegions.length === 0 ? {} : { allowed: [...allowedRegions] }),

@@ -6,7 +6,13 @@ import { TRUST_LEVELS, type TrustLevel } from '../word-fields.ts';
 import type { Item, Items } from '../sections.ts';
 import type { Place } from '../source.ts';
 
-const DEFAULTS = { slots: 1, queue: 16, bandwidthBytesPerSecond: 125_000_000, speedPpm: 1_000_000 };
+/** Of a node of which nothing else is said. */
+export const NODE_DEFAULTS = {
+  slots: 1,
+  queue: 16,
+  bandwidthBytesPerSecond: 125_000_000,
+  speedPpm: 1_000_000,
+};
 const MAX_NODES = 1_000_000;
 
 /** 1 experimental … 4 verified. */
@@ -167,10 +173,10 @@ function resolveNode(fields: Fields, definitions: Definitions): Kind | null {
     ...(wanted.length === 0 ? {} : { stockedModels: stocked, wantedModels: wanted }),
     ...(all.publishes === undefined ? {} : { publishedModels: all.publishes }),
     ...(all.modelDisk === undefined ? {} : { modelDiskBytes: all.modelDisk }),
-    slots: all.slots ?? DEFAULTS.slots,
-    queueLimit: all.queue ?? DEFAULTS.queue,
-    bandwidthBytesPerSecond: all.bandwidth ?? DEFAULTS.bandwidthBytesPerSecond,
-    speedPpm: all.speed ?? DEFAULTS.speedPpm,
+    slots: all.slots ?? NODE_DEFAULTS.slots,
+    queueLimit: all.queue ?? NODE_DEFAULTS.queue,
+    bandwidthBytesPerSecond: all.bandwidth ?? NODE_DEFAULTS.bandwidthBytesPerSecond,
+    speedPpm: all.speed ?? NODE_DEFAULTS.speedPpm,
     ...(all.costs === undefined ? {} : { costs: costsOf(all.costs) }),
     ...(all.joins === undefined ? {} : { joinsUs: all.joins }),
     ...(all.leaves === undefined ? {} : { leavesUs: all.leaves }),

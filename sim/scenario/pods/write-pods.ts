@@ -1,7 +1,9 @@
-import type { PodHabits, ResolvedConsent } from './resolved-pods.ts';
-import type { ResolvedWorkload } from '../resolved.ts';
-import type { ResolvedAgents } from '../agents/resolved-agents.ts';
-import { writeDuration, writeShare } from '../write-quantities.ts';
+import type { PodHabits, ResolvedConsent, ResolvedPods } from './resolved-pods.ts';
+import type { ResolvedWorkload, ResolvedNode } from '../resolved.ts';
+import type { AgentHabits } from '../agents/resolved-agents.ts';
+import { writeDuration, writeShare, writeSize } from '../write-quantities.ts';
+import { writePolicy } from '../orders/write-orders.ts';
+import { TRUST_LEVELS } from '../word-fields.ts';
 
 const HOUR_US = 3_600_000_000;
 
@@ -58,7 +60,51 @@ export function writeAgentHabits({
   meanGapUs,
   stoppedPpm,
   revokedPpm,
-}: Pick<ResolvedAgents, 'meanGapUs' | 'stoppedPpm' | 'revokedPpm'>): object {
-  const rate = `${HOUR_US / meanGapUs}/h`;
-  return { rate, stopped: writeShare(stoppedPpm), revoked: writeShare(revokedPpm) };
+  budgetTokens,
+  budgetUs,
+}: AgentHabits): object {
+  return {
+    ...(meanGapUs === undefined ? {} : { rate: `${HOUR_US / meanGapUs}/h` }),
+    ...(stoppedPpm === undefined ? {} : { stopped: writeShare(stoppedPpm) }),
+    ...(revokedPpm === undefined ? {} : { revoked: writeShare(revokedPpm) }),
+    ...(budgetTokens === undefined ? {} : { tokens: budgetTokens }),
+    ...(budgetUs === undefined ? {} : { time: writeDuration(budgetUs) }),
+  };
+}
+
+/** An entry of `pods`, but for habits other than visits and intrusions. */
+export function writeOwners(owners: ResolvedPods): object {
+  const [policy, ...policies] = owners.policies.map(writePolicy);
+  return {
+    in: owners.cluster,
+    people: owners.people,
+    each: owners.each,
+    size: writeSize(owners.sizeBytes),
+    rate: `${HOUR_US / owners.meanGapUs}/h`,
+    from: writeDuration(owners.fromUs),
+    until: writeDuration(owners.untilUs),
+    home: owners.homeRegion,
+    policy,
+    policies,
+    reads: writeShare(owners.readsPpm),
+    deletes: writeShare(owners.deletesPpm),
+    changes: writeShare(owners.rulesPpm),
+    visits: writeShare(owners.visitsPpm),
+    intrusions: writeShare(owners.intrusionsPpm),
+    ...(owners.ageUs === undefined ? {} : { age: writeDuration(owners.ageUs) }),
+  };
+}
+
+/** A node that is a pod host and nothing else, as an entry of `nodes`. */
+export function writePodHost({ types, region, attestedTrust, podStorage, joinsUs }: ResolvedNode): object {
+  const { availableBytes, maxPodBytes, encryption } = podStorage!;
+  return {
+    types: [...types],
+    region,
+    trust: TRUST_LEVELS[attestedTrust - 1],
+    podStorage: writeSize(availableBytes),
+    maxPod: writeSize(maxPodBytes),
+    encryption,
+    ...(joinsUs === undefined ? {} : { joins: writeDuration(joinsUs) }),
+  };
 }
