@@ -299,6 +299,8 @@ function countStarted(jobs: readonly Job[]): number {
 /** R2-5: what is better protected starts first, and of what is protected alike what came first. */
 function isBefore(one: Job, next: Job): boolean {
   const [rank, nextRank] = [one.priority ?? PAID, next.priority ?? PAID];
-  if (rank !== nextRank) return one.isStarted || (!next.isStarted && rank < nextRank);
+  // A job goes before one that waits for pods, and so before those behind that one which had begun before it came.
+  if (rank !== nextRank)
+    return one.isStarted || (next.isStarted ? next.number < one.number : rank < nextRank);
   return one.number < next.number && (one.isStarted || !next.isStarted);
 }

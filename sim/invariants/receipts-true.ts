@@ -20,7 +20,7 @@ import { DiskLosses } from './disk-losses.ts';
 import { hasLied, Invariant } from './invariant.ts';
 import { findAble } from './pod-copies.ts';
 import { copyOn, isHarmedLately, isSeenBy } from './pod-knowledge.ts';
-import { nameOf, standing } from './pods-at-home.ts';
+import { nameOf, allows, standing } from './pods-at-home.ts';
 import { mayBeOver } from './retention.ts';
 
 /** On the wire. */
@@ -269,6 +269,15 @@ export class ReceiptsTrue extends Invariant {
       return;
     }
     if (isDouble ? this.losses.isBeyondOne(world) : host.diskLostUs >= 0) return;
+    // Who leaves hands over to those who may have it, and that may be one other, whose disk is lost then.
+    const able = world.machines.filter(
+      ({ cluster, spec }) =>
+        cluster === host.cluster &&
+        spec.podStorage !== null &&
+        standing(world, pod).every((policy) => allows(policy, spec.region)),
+    );
+    const staying = able.filter(({ node }) => (node.affiliation?.leaving ?? null) === null);
+    if (staying.length === 1 && able.length > 1 && staying[0].diskLostUs >= 0) return;
     this.checked++;
     if (pod.log.some((receipt) => keyIn(receipt) === key)) return;
     this.violate(world, `${nameOf(pod)}: the receipt of a use is on no disk any more`);
