@@ -65,6 +65,12 @@ function have(
     refuse(node, out, envelope, fault.code, fault.detail);
     return;
   }
+  // The later order holds: a removal that still waits would take away what this one is told to be there.
+  if (host.removal?.name === model) {
+    const detail = `${model} has been ordered again meanwhile`;
+    replyTo(node, out, host.removal.owed, REFUSED, refusal(NO_ELIGIBLE_NODE, detail));
+    host.removal = null;
+  }
   let current = host.currents.get(model);
   if (current === undefined) host.currents.set(model, (current = createCurrent()));
   current.isWanted = true;

@@ -46,7 +46,8 @@ export class MemoryReserved extends Invariant {
     if (kind === UNLOAD_MODEL) {
       const isAtWork = [...this.working].some(([key, version]) => version === id && key.startsWith(job));
       // What whoever runs the node has removed goes at once.
-      const isRemoved = world.rollouts.isRemoved(machine.spec.name, world.library?.find(id)?.model ?? '');
+      const isRemoved =
+        machine.node.models?.currents.get(world.library?.find(id)?.model ?? '')?.isWanted === false;
       if (isAtWork && !isRemoved) this.violate(world, `${machine.spec.name} unloads a model that is at work`);
       return;
     }

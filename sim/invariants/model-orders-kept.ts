@@ -113,6 +113,8 @@ export class ModelOrdersKept extends Invariant {
     if (fault !== null) this.violate(world, `${machine.spec.name} ${fault}`);
     if (kind === MODEL_STATE && order.order !== CHECK)
       ordered.wanted.set(order.model, order.order !== REMOVE);
+    // A model that could not be had in the end is still wanted.
+    else if (kind === REFUSED && order.event !== world.events) ordered.wanted.delete(order.model);
   }
 
   /** Of two that are about to remove their copies neither may count on the other. */
@@ -182,7 +184,10 @@ function findNeedless(world: World, machine: Machine, ordered: Ordered, order: O
       ordered.open.some((one) => one.order === REMOVE) || world.nowUs < (ordered.promised.get(id) ?? 0);
     const hasWaited =
       unsure.length > 0 && unasked.length === 0 && world.nowUs - order.atUs >= REMOVAL_US * 0.99;
-    return (isAtOnce ? isBusy : hasWaited) ? null : `refuses to remove ${model}, and has no cause`;
+    const isOvertaken = ordered.open.some((one) => one.model === model && one.event === world.events);
+    return (isAtOnce ? isBusy : hasWaited || isOvertaken)
+      ? null
+      : `refuses to remove ${model}, and has no cause`;
   }
   const { currents, registry } = node.models!;
   const current = currents.get(model);

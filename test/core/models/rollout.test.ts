@@ -510,6 +510,22 @@ describe('orders about models', () => {
     expect(versions(rig)).to.deep.equal([0, 0, 1]);
   });
 
+  it('R7.2-1: a removal that waits for others gives way to a later pull', () => {
+    const { rig } = start({}, { keptIn: ['eu'] });
+    const operator = rig.peer('operator 1 of france');
+    const told = { kind: kinds.MODEL, from: operator, origin: operator, to: rig.peer('c1') };
+    for (const [i, which] of [ORDER_REMOVE, ORDER_PULL].entries())
+      Object.assign(rig.ask('ann', 'front', 50 + i), told, { body: { order: which, model: 'm' } });
+    rig.pump();
+    rig.advance(10 * SECOND_US);
+    const answers = rig.sent.filter(({ to }) => to === operator).map(({ kind, n }) => [n, kind]);
+    expect(answers).to.deep.equal([
+      [50, kinds.REFUSED],
+      [51, kinds.MODEL_STATE],
+    ]);
+    expect(versions(rig)).to.deep.equal([1, 1, 1]);
+  });
+
   it('R7.2-1: of two that ask each other at once neither drops the last copy', () => {
     const { rig } = start({}, { keptIn: ['eu'] });
     order(rig, 'c1', ORDER_REMOVE, 15, 1);
