@@ -39,11 +39,11 @@ export class AlarmsKept extends Invariant {
 
   override onTick(world: World): void {
     for (const machine of world.machines) {
-      const overslept = isHonest(machine) ? findOverslept(machine.node) : null;
+      readClock(machine.clock, world.nowUs, this.now);
+      const overslept = isHonest(machine) ? findOverslept(machine.node, this.now) : null;
       if (overslept !== null) this.violate(world, `${machine.spec.name} would not wake in time ${overslept}`);
       if (easeUs(world, machine) <= LATE_US) continue;
       this.checked++;
-      readClock(machine.clock, world.nowUs, this.now);
       const byUs = this.now.monoUs - LATE_US;
       const { node } = machine;
       const isStarting = node.phase !== READY;
@@ -71,13 +71,14 @@ function hidesDue<E extends RequestEntry>(table: RequestTable<E>, dueOfEntry: (e
 }
 
 /** What is due before the time that a node has set itself, or null. */
-function findOverslept(node: Node): string | null {
+function findOverslept(node: Node, now: Now): string | null {
   const { pods, podClient, models, features, wakeAtUs } = node;
   const due = findDue(node, wakeAtUs);
   if (due !== null) return due;
   if (searchersOf(node).some(({ searches }) => hidesDue(searches, dueOf)))
     return 'to go on with one of its requests';
-  const endOf = ({ dueUs }: { readonly dueUs: number }): number => dueUs;
+  // A node that is behind with its work may set what is overdue to the present.
+  const endOf = ({ dueUs }: { readonly dueUs: number }): number => Math.max(dueUs, now.monoUs);
   if (
     (podClient !== null && hidesDue(podClient.pending, endOf)) ||
     (pods !== null && hidesDue(pods.works, endOf))

@@ -2,6 +2,7 @@ import type { Use } from '../../core/economy/documents.ts';
 import type { Usage } from '../../core/economy/usage-state.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import { SIGN } from '../../core/node/kinds.ts';
+import { NOTE_POD_GONE } from '../../core/schema/notes.ts';
 import { WALL_EPOCH_US } from '../base/clocks.ts';
 import type { Account } from '../people/billing.ts';
 import type { OwnedPod } from '../people/owned-pod.ts';
@@ -37,7 +38,7 @@ const inOrder = (left: string, right: string): number => (left < right ? -1 : 1)
 /** What a host is to count at the end of a day, and what it has counted. */
 class Night {
   day = -1;
-  /** MiB-hours of each pod that costs something, as it was at the last tick; null: the host was not at ease. */
+  /** MiB-hours of each pod that costs something, as it was at the last tick; null: the host was not at ease, or a copy has gone since. */
   due: string | null = null;
   counted: Use[] = [];
 }
@@ -47,7 +48,7 @@ export class StorageCounted extends Invariant {
   readonly name = 'storage-counted';
   readonly promise =
     'where pods cost something their owners are told of all that these took, once a day, and not once a copy';
-  readonly watches = { sent: [SIGN], ticks: true } as const;
+  readonly watches = { sent: [SIGN], notes: [NOTE_POD_GONE], ticks: true } as const;
   private readonly nights = new Lives(() => new Night());
   private readonly accounts = new KnownAccounts();
   private readonly sizes = new Map<OwnedPod, Size>();
@@ -59,6 +60,11 @@ export class StorageCounted extends Invariant {
     if (machine.node.pods === null) return;
     const use = (machine.node.features['usage'] as Usage | null)?.signing.get(n)?.use;
     if (use !== undefined && use.mibHours !== null) this.nights.of(machine).counted.push(use);
+  }
+
+  /** A copy may go and be back between two ticks. */
+  override onNoted({ machines }: World, { from }: Envelope): void {
+    this.nights.of(machines[from]).due = null;
   }
 
   /** Each host counts for itself, since any other may be down. */
