@@ -71,7 +71,11 @@ export function tellAskers(node: Node, host: ModelHost, now: Now, out: Outbox, i
   if (passing === undefined) return;
   const { region } = node.config.manifest;
   const body: Holder = { id, region, isWhole: true, keeps: false, busy: host.handed };
-  for (const to of passing.askers) if (mayGoTo(node, host, now, to, id)) send(node, out, HOLDER, to, body);
+  // Of a bridge whose session has ended since it asked nobody can tell any more what it may have.
+  const isKnown = (peer: Peer): boolean =>
+    node.membership === null || node.membership.table.find(peer) >= 0 || sessionOver(node, peer) !== null;
+  for (const to of passing.askers)
+    if (isKnown(to) && mayGoTo(node, host, now, to, id)) send(node, out, HOLDER, to, body);
   passing.askers = [];
 }
 

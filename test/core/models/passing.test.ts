@@ -1,4 +1,7 @@
 import { expect } from 'chai';
+import { Outbox } from '../../../core/kernel/envelope.ts';
+import { NEVER_US } from '../../../core/kernel/time.ts';
+import { tellAskers } from '../../../core/models/passing.ts';
 import * as kinds from '../../../core/node/kinds.ts';
 import type { EntryTerms } from '../../../core/schema/model-documents.ts';
 import {
@@ -109,6 +112,27 @@ describe('a model that comes over a border', () => {
     const answer = rig.sent.find(({ kind, n }) => kind === kinds.HOLDER && n === 900)!;
     expect((answer.body as { isWhole: boolean }).isWhole).to.equal(false);
     expect(rig.node('france-front').models!.passing.size).to.equal(0);
+  });
+
+  it('R5.2-4: a bridge does not offer what it has fetched to one with which it has no session any more', () => {
+    const { rig, first } = start();
+    const front = rig.node('france-front');
+    const offered = (asker: string): number => {
+      front.models!.passing.set(first.id, { untilUs: NEVER_US, isForOwn: false, askers: [rig.peer(asker)] });
+      const out = new Outbox();
+      tellAskers(
+        front,
+        front.models!,
+        { monoUs: rig.nowUs, wallUs: rig.nowUs + rig.wallOffsetUs },
+        out,
+        first.id,
+      );
+      return out.count;
+    };
+    rig.advance(10 * SECOND_US);
+    expect([offered('france-1'), offered('brazil-front')]).to.deep.equal([1, 1]);
+    front.bridge!.sessions.sessions = [];
+    expect([offered('france-1'), offered('brazil-front')]).to.deep.equal([1, 0]);
   });
 
   it('what a bridge has only to hand it on goes when nobody has asked for a while', () => {
