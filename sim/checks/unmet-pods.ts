@@ -42,6 +42,8 @@ export function pendingPolicies(world: World, machines: readonly Machine[]): str
     // Who has lost its disk may still wait for one that is not there to tell it the policies.
     const knowing = there.filter(({ diskLostUs }) => diskLostUs < 0);
     if (2 * knowing.length <= hosts.length && mayLackPolicies(world, hosts[0].cluster, there)) return [];
+    const isPrimary = (host: Machine): boolean => mayHold(host, pod) && mayLead(pod.policies.at(-1)!, host);
+    if (last?.act === 'write' && !hosts.some(isPrimary)) return [];
     if (last?.act === 'write' && mayMeetFullPrimary(world, hosts, there, pod)) return [];
     if (last?.act === 'write' && !mayBeSafe(world, hosts, there, pod)) return [];
     return [`policy ${document.terms.version} of pod ${pod.name} does not come into force`];

@@ -95,7 +95,15 @@ export class CrossingsTried extends Invariant {
     this.outward.delete(key);
     const other =
       kind === ANSWER || isAnswered ? null : findUnasked(world, machine, outward, body as Refused);
-    if (other !== null) complain(`gives up, and could ask ${world.machines[other].spec.name}`);
+    if (other !== null && !(outward.tried.length > 0 && this.hasRetries(world, machine)))
+      complain(`gives up, and could ask ${world.machines[other].spec.name}`);
+  }
+
+  /** Of other requests. Those that end later in the same step still had the budget of retries. */
+  private hasRetries({ machines }: World, { index, lives }: Machine): boolean {
+    return [...this.outward].some(
+      ([key, { life, tried }]) => key % machines.length === index && life === lives && tried.length > 1,
+    );
   }
 
   override onTick(world: World): void {

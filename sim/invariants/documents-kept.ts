@@ -123,7 +123,9 @@ export class DocumentsKept extends Invariant {
       // What had not come to the disk yet others say again.
       const isKept = isSame || platter.records.has(`governance/${scope.key}/open/${name}`);
       this.checked++;
-      if (isKept && !there.has(document)) this.miss(world, machine, document, 'had');
+      if (!isKept || there.has(document)) continue;
+      // An entry may have counted it, and been taken back since the last tick.
+      if (document.proposal === null || !isContested(open)) this.miss(world, machine, document, 'had');
     }
   }
 
@@ -156,6 +158,11 @@ export class DocumentsKept extends Invariant {
     const name = world.identities.names[world.identities.peerOf(node.pure.idOf(by))];
     this.violate(world, `${spec.name} ${how} a ${what} of ${name}, and does not have it`);
   }
+}
+
+/** Whether two entries have come after one. */
+function isContested(open: Named): boolean {
+  return [...open.values()].some(({ decision, resolution }) => (decision ?? resolution) !== null);
 }
 
 /** Changes that no other decision makes impossible. */
