@@ -4,7 +4,13 @@ import type { ConsentFlow } from './consent-flow.ts';
 import type { PodPolicy } from '../../core/schema/pod-terms.ts';
 import type { Receipt } from '../../core/schema/pod-records.ts';
 import type { Dot } from '../../core/schema/pod-version.ts';
-import { ERROR_CODES, OK } from '../../core/schema/outcomes.ts';
+import {
+  DEADLINE_EXCEEDED,
+  ERROR_CODES,
+  OK,
+  UNKNOWN_OUTCOME,
+  type ErrorCode,
+} from '../../core/schema/outcomes.ts';
 
 export type PodAct = 'write' | 'read' | 'rule' | 'delete' | 'log';
 
@@ -102,4 +108,31 @@ export function createPod(
     certifiedUs: Infinity,
     open: null,
   };
+}
+
+/** What a request has only once it is made, said and answered. */
+const UNSAID = {
+  content: null,
+  policyVersion: 0,
+  kind: 0,
+  body: null,
+  gateway: 0,
+  attempt: 0,
+  isFragile: false,
+  code: -1,
+  endedUs: 0,
+} as const;
+
+export function createPodRequest(asked: Omit<PodRequest, keyof typeof UNSAID | 'askedOf'>): PodRequest {
+  return Object.assign(asked, UNSAID, { askedOf: [] });
+}
+
+/** A read has no effect: nothing is in doubt when no answer comes. */
+export function codeOfSilence({ act }: PodRequest): ErrorCode {
+  return act === 'read' ? DEADLINE_EXCEEDED : UNKNOWN_OUTCOME;
+}
+
+/** What is to come of a request: a policy may take more than one step. */
+export function aimOf({ act, toward }: PodRequest): PodAct {
+  return toward > 0 ? 'rule' : act;
 }

@@ -22,13 +22,20 @@ import {
   OK,
   UNKNOWN_OUTCOME,
   type ErrorCode,
-  DEADLINE_EXCEEDED,
 } from '../../core/schema/outcomes.ts';
 import { WALL_EPOCH_US } from '../base/clocks.ts';
 import type { ConsentFlow } from './consent-flow.ts';
 import { CONSENT_FLOW_BOOT } from './consent-requests.ts';
 import { EXPONENTIAL_PPM } from '../engine/exponential.ts';
-import { createPod, type OwnedPod, type PodAct, type PodRequest } from './owned-pod.ts';
+import {
+  aimOf,
+  codeOfSilence,
+  createPod,
+  createPodRequest,
+  type OwnedPod,
+  type PodAct,
+  type PodRequest,
+} from './owned-pod.ts';
 import {
   AGREEABLE,
   bodyOf,
@@ -306,7 +313,7 @@ export class PodOwners implements Population {
       this.addPolicy(pod, policies[pod.policies.length % policies.length]);
     }
     const act = aim === 'rule' ? stepToward(pod) : aim;
-    const request: PodRequest = {
+    const request = createPodRequest({
       index: this.requests.length,
       pod,
       act,
@@ -316,20 +323,10 @@ export class PodOwners implements Population {
       flow,
       // What takes several steps is done by the first device.
       device: aim !== 'rule' && usesSecondDevice(group, personKey, own.length) ? 1 : 0,
-      content: null,
-      policyVersion: 0,
       toward: aim === 'rule' ? pod.policies.length : 0,
-      kind: 0,
-      body: null,
       askedUs: nowUs,
       dueUs: nowUs + TIME_US,
-      gateway: 0,
-      askedOf: [],
-      attempt: 0,
-      isFragile: false,
-      code: -1,
-      endedUs: 0,
-    };
+    });
     const known = pod.policies.filter(({ inForceUs }) => inForceUs <= nowUs);
     request.gateway = firstGatewayOf(request);
     const isUnderNext = aim === 'rule' && act !== 'read';
@@ -430,15 +427,6 @@ export class PodOwners implements Population {
     const atUs = afterUs + Math.floor((gapPpm * meanGapUs) / 1_000_000);
     if (atUs < untilUs) this.world.schedulePlan(this, atUs, group.owners[0], 2 * i);
   }
-}
-
-/** A read has no effect: nothing is in doubt when no answer comes. */
-function codeOfSilence({ act }: PodRequest): ErrorCode {
-  return act === 'read' ? DEADLINE_EXCEEDED : UNKNOWN_OUTCOME;
-}
-
-function aimOf({ act, toward }: PodRequest): PodAct {
-  return toward > 0 ? 'rule' : act;
 }
 
 interface Group {
