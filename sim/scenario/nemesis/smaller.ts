@@ -24,6 +24,9 @@ export function* smallerStorms(storm: Storm): Generator<Storm> {
     'trade',
     'economies',
     'variant',
+    'morePods',
+    'catalogue',
+    'gateways',
   ] as const)
     if (storm[field] !== undefined) yield without(storm, field);
   for (const fewer of fewerOf(malice)) yield { ...storm, malice: fewer };
