@@ -1,13 +1,9 @@
 /** Does what the command line says. */
-import { setFlagsFromString } from 'node:v8';
+import './engine-flags.ts';
 import { CommanderError } from 'commander';
 import { complain, guardConsole } from './lines.ts';
 import { program } from './main.ts';
 import { isOutside, USAGE } from './usage.ts';
-
-// What nodes allocate while they find one another survives, so V8 would allocate all later messages in the old generation, where they stay until
-// that is collected: with four thousand nodes this takes 600 MB instead of 420, and a tenth more time.
-setFlagsFromString('--no-allocation-site-pretenuring');
 
 // A reader that has seen enough, as `head`, closes the pipe: that is no failure of ours.
 guardConsole();
