@@ -4,6 +4,7 @@ import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync }
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { itLong } from '../long.ts';
 
 const HOME = fileURLToPath(new URL('../..', import.meta.url));
 
@@ -49,7 +50,15 @@ describe('watershed fuzz', function () {
   after(() => rmSync(healthy.folder, { recursive: true, force: true }));
 
   it('finds nothing where nothing is wrong, and says what was covered', () => {
-    const { status, stdout, stderr } = healthy.watershed('fuzz', story, '--seeds', '1..8', '--json');
+    const { status, stdout, stderr } = healthy.watershed(
+      'fuzz',
+      story,
+      '--seeds',
+      '1..8',
+      '--jobs',
+      '1',
+      '--json',
+    );
     expect(status, stderr).to.equal(0);
     const [campaign] = JSON.parse(stdout).campaigns;
     expect(campaign).to.include({ file: story, seeds: 8, completed: '1..8' });
@@ -58,7 +67,7 @@ describe('watershed fuzz', function () {
     expect(campaign.witnesses).to.include.keys('OK', 'CLUSTER_UNREACHABLE', 'UNKNOWN_OUTCOME');
   });
 
-  it('has the same findings whatever the number of jobs', () => {
+  itLong('has the same findings whatever the number of jobs', () => {
     const found = ['1', '3'].map((jobs) => {
       const { stdout } = healthy.watershed('fuzz', story, '--seeds', '5..6', '--jobs', jobs, '--json');
       return stdout;
@@ -70,7 +79,7 @@ describe('watershed fuzz', function () {
     const sick = new Copy();
     cpSync(join(healthy.folder, story), join(sick.folder, story));
     sick.plant('dist/core/requests/decide.js', 'candidate.trust < spec.minTrust', 'candidate.trust > 4');
-    const fuzzed = sick.watershed('fuzz', story, '--seeds', '1..3');
+    const fuzzed = sick.watershed('fuzz', story, '--seeds', '1..3', '--jobs', '1');
     expect(fuzzed.status, fuzzed.stderr).to.equal(1);
     expect(fuzzed.stdout).to.match(/\d distinct failures?$/m);
     expect(fuzzed.stdout.indexOf('npx watershed shrink')).to.be.lessThan(fuzzed.stdout.indexOf('covered:'));
@@ -100,7 +109,7 @@ describe('watershed fuzz', function () {
     expect(healthy.watershed('fuzz', story, '--seeds', '9..1').status).to.equal(64);
   });
 
-  it('stops at Ctrl-C and tells what it has', async () => {
+  itLong('stops at Ctrl-C and tells what it has', async () => {
     const args = ['cli/watershed.js', 'fuzz', story, '--seeds', '1..100000', '--json'];
     let stdout = '';
     let signal: unknown;

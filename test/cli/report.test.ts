@@ -7,6 +7,7 @@ import { summarize } from '../../sim/record/summary.ts';
 import { briefQuickstart } from '../determinism/brief-quickstart.ts';
 import { at, withFaults } from '../sim/harmed-world.ts';
 import type { ResolvedFault, ResolvedScenario } from '../../sim/scenario/resolved.ts';
+import { itLong } from '../long.ts';
 
 /** The lines that are printed for a run. */
 function linesOf(...faults: ResolvedFault[]): string[] {
@@ -37,7 +38,7 @@ describe('the report of a run', () => {
     expect(text).to.match(/Who was found\n {2}directories +\d+ listed, 1 taken off/);
   });
 
-  it('tells in 80 columns of a hundred nodes, and of a cut between continents', () => {
+  itLong('tells in 80 columns of a hundred nodes, and of a cut between continents', () => {
     const lines = linesOfRun(briefQuickstart());
     expect(lines.filter((line) => [...line].length > 80)).to.deep.equal([]);
     const text = lines.join('\n');

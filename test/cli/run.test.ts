@@ -17,6 +17,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { makeFolder } from '../../sim/record/files.ts';
+import { itLong } from '../long.ts';
 
 const CLI = fileURLToPath(new URL('../../cli/watershed.js', import.meta.url));
 const SCENARIOS = fileURLToPath(new URL('../../scenarios', import.meta.url));
@@ -56,17 +57,20 @@ describe('the command line', function () {
   const traced = () => runOnce('--trace', '--out', 'here');
   const ofSeven = () => runOnce('--json', '--seed', '7');
 
-  it('run --jobs has several cores do one run, with the same digest and requests, and judges nothing', () => {
-    const { status, stdout } = watershed('run', PILOT, '--jobs', '2', '--json');
-    const { digest, requests } = JSON.parse(plain().stdout);
-    expect(status).to.equal(2);
-    expect(JSON.parse(stdout)).to.deep.include({ digest, requests, verdict: 'unknown', cores: 2 });
-    const refused = watershed('run', PILOT, '--jobs', '2', '--trace');
-    expect([refused.status, refused.stderr]).to.deep.equal([
-      64,
-      '--trace: a run on several cores writes nothing; leave out --jobs\n',
-    ]);
-  });
+  itLong(
+    'run --jobs has several cores do one run, with the same digest and requests, and judges nothing',
+    () => {
+      const { status, stdout } = watershed('run', PILOT, '--jobs', '2', '--json');
+      const { digest, requests } = JSON.parse(plain().stdout);
+      expect(status).to.equal(2);
+      expect(JSON.parse(stdout)).to.deep.include({ digest, requests, verdict: 'unknown', cores: 2 });
+      const refused = watershed('run', PILOT, '--jobs', '2', '--trace');
+      expect([refused.status, refused.stderr]).to.deep.equal([
+        64,
+        '--trace: a run on several cores writes nothing; leave out --jobs\n',
+      ]);
+    },
+  );
 
   it('run --json prints one object with what it promises, and nothing else', () => {
     const { status, stdout } = plain();
@@ -145,7 +149,7 @@ describe('the command line', function () {
     expect(stdout).to.match(/digest {3}[0-9a-f]{16} {3}\(up to 20s: the same on every machine\)/);
   });
 
-  it('gives each kind of run a folder of its own, by which it can be run again', () => {
+  itLong('gives each kind of run a folder of its own, by which it can be run again', () => {
     const digests = [
       ofSeven(),
       runOnce('--json', '--seed', '7', '--until', '20s'),
@@ -191,25 +195,28 @@ describe('the command line', function () {
     expect(exitOf('expect: { sometimes: [OVERLOADED] }')).to.equal(4);
   });
 
-  it('keeps what was simulated when stopped by Ctrl-C, and dies of it, which ends a loop of the shell', async () => {
-    const child = spawn(process.execPath, [CLI, 'run', QUICKSTART, '--json', '--out', 'stopped'], {
-      cwd: folder,
-    });
-    let stdout = '';
-    child.stdout.on('data', (chunk: Buffer) => (stdout += chunk.toString()));
-    const waitForFrames = setInterval(() => {
-      const frames = join(folder, 'stopped/frames.jsonl');
-      if (!existsSync(frames) || readFileSync(frames).length === 0 || child.killed) return;
-      // As under npm, which passes on what the terminal has told already.
-      child.kill('SIGINT');
-      setTimeout(() => child.kill('SIGINT'), 5);
-    }, 20);
-    const signal = await new Promise((resolve) => child.on('close', (_, by) => resolve(by)));
-    clearInterval(waitForFrames);
-    const summary = JSON.parse(stdout);
-    expect([signal, summary.verdict]).to.deep.equal(['SIGINT', 'unknown']);
-    expect(JSON.parse(readFileSync(join(folder, 'stopped/summary.json'), 'utf8'))).to.deep.equal(summary);
-  });
+  itLong(
+    'keeps what was simulated when stopped by Ctrl-C, and dies of it, which ends a loop of the shell',
+    async () => {
+      const child = spawn(process.execPath, [CLI, 'run', QUICKSTART, '--json', '--out', 'stopped'], {
+        cwd: folder,
+      });
+      let stdout = '';
+      child.stdout.on('data', (chunk: Buffer) => (stdout += chunk.toString()));
+      const waitForFrames = setInterval(() => {
+        const frames = join(folder, 'stopped/frames.jsonl');
+        if (!existsSync(frames) || readFileSync(frames).length === 0 || child.killed) return;
+        // As under npm, which passes on what the terminal has told already.
+        child.kill('SIGINT');
+        setTimeout(() => child.kill('SIGINT'), 5);
+      }, 20);
+      const signal = await new Promise((resolve) => child.on('close', (_, by) => resolve(by)));
+      clearInterval(waitForFrames);
+      const summary = JSON.parse(stdout);
+      expect([signal, summary.verdict]).to.deep.equal(['SIGINT', 'unknown']);
+      expect(JSON.parse(readFileSync(join(folder, 'stopped/summary.json'), 'utf8'))).to.deep.equal(summary);
+    },
+  );
 
   for (const [what, args, says] of [
     ['an unknown option', ['run', PILOT, '--sed', '3'], /--seed/],
@@ -243,7 +250,7 @@ describe('the command line', function () {
     expect(watershed('--version').stdout).to.match(/^\d+\.\d+\.\d+\n$/);
   });
 
-  it('writes no run into a folder with something else in it; over an earlier run, it does', () => {
+  itLong('writes no run into a folder with something else in it; over an earlier run, it does', () => {
     mkdirSync(join(folder, 'mine'));
     writeFileSync(join(folder, 'mine/summary.json'), 'my own');
     const run = () => watershed('run', PILOT, '--until', '1s', '--quiet', '--out', 'mine');
@@ -261,7 +268,7 @@ describe('the command line', function () {
     for (const line of stderr.split('\n')) expect(line.length, line).to.be.at.most(80);
   });
 
-  it('says so when a file of results may not grow to its end, and keeps the run that was there', () => {
+  itLong('says so when a file of results may not grow to its end, and keeps the run that was there', () => {
     const run = (limit: string) => {
       const command = `ulimit -f ${limit}; exec "$0" "$@"`;
       const words = [process.execPath, CLI, 'run', PILOT, '--until', '20s', '--quiet', '--out', 'short'];
@@ -279,24 +286,29 @@ describe('the command line', function () {
     expect(existsSync(join(folder, 'short/earlier-1/summary.json'))).to.equal(true);
   });
 
-  it('says beforehand that there is no room for a cluster of thirty thousand, and stops within a simulated second', async () => {
-    const huge = (count: number) => `--set=clusters.france.nodes.compute.count=${count}`;
-    const refused = watershed('run', PILOT, huge(30_000), '--quiet');
-    expect(refused.status).to.equal(64);
-    expect(refused.stderr.replace(/\s+/g, ' ')).to.contain(
-      '30,002 in france that takes about 109 GB of memory',
-    );
+  itLong(
+    'says beforehand that there is no room for a cluster of thirty thousand, and stops within a simulated second',
+    async () => {
+      const huge = (count: number) => `--set=clusters.france.nodes.compute.count=${count}`;
+      const refused = watershed('run', PILOT, huge(30_000), '--quiet');
+      expect(refused.status).to.equal(64);
+      expect(refused.stderr.replace(/\s+/g, ' ')).to.contain(
+        '30,002 in france that takes about 109 GB of memory',
+      );
 
-    const child = spawn(process.execPath, [CLI, 'run', PILOT, huge(1_500), '--out', 'huge'], { cwd: folder });
-    const ended = once(child, 'exit');
-    // Its folder is there once it simulates; the first second takes much longer than that.
-    while (!existsSync(join(folder, 'huge/scenario.json'))) await sleep(50);
-    await sleep(1_000);
-    child.kill('SIGINT');
-    await ended;
-    const { simulatedUs } = JSON.parse(readFileSync(join(folder, 'huge/summary.json'), 'utf8'));
-    expect(simulatedUs).to.be.below(1_000_000);
-  });
+      const child = spawn(process.execPath, [CLI, 'run', PILOT, huge(1_500), '--out', 'huge'], {
+        cwd: folder,
+      });
+      const ended = once(child, 'exit');
+      // Its folder is there once it simulates; the first second takes much longer than that.
+      while (!existsSync(join(folder, 'huge/scenario.json'))) await sleep(50);
+      await sleep(1_000);
+      child.kill('SIGINT');
+      await ended;
+      const { simulatedUs } = JSON.parse(readFileSync(join(folder, 'huge/summary.json'), 'utf8'));
+      expect(simulatedUs).to.be.below(1_000_000);
+    },
+  );
 
   it('exits 64 when the run cannot be written', () => {
     // Folders are made one by one: there, all at once would be tried for ever.

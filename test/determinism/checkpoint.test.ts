@@ -7,6 +7,7 @@ import { BRIEF_CUT_US, briefQuickstart } from './brief-quickstart.ts';
 import { fingerprintOf } from './fingerprint.ts';
 import { outcomesOf } from './outcomes.ts';
 import { stormyScenario } from './stormy-scenario.ts';
+import { itLong } from '../long.ts';
 
 const SECOND_US = 1_000_000;
 
@@ -62,7 +63,7 @@ describe('a checkpoint', function () {
     }
   });
 
-  it('does so, too, when the run checks itself', () => {
+  itLong('does so, too, when the run checks itself', () => {
     const { world, checkpoints } = runWithCheckpoints(stormyScenario({ seed: 2 }), 30, true);
     expect(world.digest()).to.equal(finish(begin(stormyScenario({ seed: 2 }))).digest());
     for (const checkpoint of checkpoints) {
@@ -70,7 +71,7 @@ describe('a checkpoint', function () {
     }
   });
 
-  it('knows which faults still wait for an event, and how many of those are to come', () => {
+  itLong('knows which faults still wait for an event, and how many of those are to come', () => {
     const after = { event: 'node.down', of: [], nth: 3, delayUs: 400_000, forUs: 2 * SECOND_US };
     const late = { kind: 'crash', nodes: ['germany/front-2'], atUs: 0, untilUs: null, after } as const;
     const storm = stormyScenario();

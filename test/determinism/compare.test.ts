@@ -4,6 +4,7 @@ import { compareRuns, type Comparison } from '../../sim/record/compare.ts';
 import type { ResolvedFault, ResolvedScenario } from '../../sim/scenario/resolved.ts';
 import { World, type Watcher } from '../../sim/world/world.ts';
 import { stormyScenario } from './stormy-scenario.ts';
+import { itLong } from '../long.ts';
 
 const SECOND_US = 1_000_000;
 
@@ -36,7 +37,7 @@ describe('bisecting two runs that differ', function () {
     expect(replayed).to.be.within(1, events / 5);
   });
 
-  it('names the first input in which two full logs differ', () => {
+  itLong('names the first input in which two full logs differ', () => {
     const fault: ResolvedFault = { kind: 'cut', atUs: 41_300_000, untilUs: 45 * SECOND_US, ...onLinks };
     const scenario = stormyScenario();
     const [left, right] = [scenario, { ...scenario, faults: [...scenario.faults, fault] }].map((one) => {

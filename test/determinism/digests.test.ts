@@ -10,6 +10,7 @@ import { summarize } from '../../sim/record/summary.ts';
 import { bundleDigestPrinter } from './digest-bundle.ts';
 import { digestsOf } from './digest-printer.ts';
 import { STORMY_DIGEST, stormyScenario } from './stormy-scenario.ts';
+import { itLong } from '../long.ts';
 
 describe('the digest of a run', function () {
   this.timeout(60_000);
@@ -61,7 +62,7 @@ describe('the digest of a run', function () {
     }
   });
 
-  it('is the same with bytes in between, own numbers in each node, and maps turned around', () => {
+  itLong('is the same with bytes in between, own numbers in each node, and maps turned around', () => {
     const { world } = simulate(stormyScenario(), { isChecking: true });
     expect(world.windows).to.deep.equal(digestsOf(stormyScenario()).windows);
   });

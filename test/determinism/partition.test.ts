@@ -5,6 +5,7 @@ import { World } from '../../sim/world/world.ts';
 import { briefQuickstart } from './brief-quickstart.ts';
 import { outcomesOf } from './outcomes.ts';
 import { stormyScenario } from './stormy-scenario.ts';
+import { itLong } from '../long.ts';
 
 function runWhole(scenario: ResolvedScenario): World {
   const world = new World(scenario);
@@ -50,7 +51,7 @@ describe('a world in parts', function () {
     });
   }
 
-  it('does so when it checks itself, and when it is run in odd slices of time', () => {
+  itLong('does so when it checks itself, and when it is run in odd slices of time', () => {
     const scenario = stormyScenario();
     const digest = runWhole(scenario).digest();
     expect(runParts(scenario, [0, 0, 1, 1], true).digest()).to.equal(digest);
@@ -61,7 +62,7 @@ describe('a world in parts', function () {
     expect(sliced.digest()).to.equal(digest);
   });
 
-  it('gives the federation of the quickstart, a continent a part, its digest', () => {
+  itLong('gives the federation of the quickstart, a continent a part, its digest', () => {
     const scenario = briefQuickstart();
     const continents = [...new Set(scenario.clusters.map(({ region }) => region.split('/')[0]))];
     const partOf = scenario.clusters.map(({ region }) => continents.indexOf(region.split('/')[0]));

@@ -23,6 +23,7 @@ import {
   writeEmbeddingModel,
 } from '../../live/devices/embedding-model.ts';
 import { encodeModel, type GraphNode, type ModelGraph } from '../../live/devices/onnx-writer.ts';
+import { itLong } from '../long.ts';
 const runFile = promisify(execFile);
 const SOURCE_URL = new URL('../../live/', import.meta.url);
 const MODULES_FOLDER = fileURLToPath(new URL('../../node_modules', import.meta.url));
@@ -504,7 +505,7 @@ describe('live accelerator', () => {
       expect(outcome.message).to.match(/provider 'webgpu' is not available.*adapter/s);
     });
 
-    it('runs WebGPU on a software adapter, and refuses a model that would fall back', async function () {
+    itLong('runs WebGPU on a software adapter, and refuses a model that would fall back', async function () {
       if (!existsSync(DRIVER)) this.skip();
       const environment = {
         LD_LIBRARY_PATH: SOFTWARE_VULKAN,

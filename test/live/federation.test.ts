@@ -21,6 +21,7 @@ import {
   threeClusters,
   until,
 } from './pilot.ts';
+import { itLong } from '../long.ts';
 
 describe('a live federation: a process a node, on this machine', function () {
   this.timeout(60_000);
@@ -55,7 +56,7 @@ describe('a live federation: a process a node, on this machine', function () {
     }
   });
 
-  it('keeps its identity over restarts, and refuses a folder that is in use', async () => {
+  itLong('keeps its identity over restarts, and refuses a folder that is in use', async () => {
     const scenario = pairOfNodes();
     const federation = await startFederation(scenario, { folder });
     const idOf = async ({ url }: { url: string }): Promise<string> =>

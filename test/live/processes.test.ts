@@ -8,6 +8,7 @@ import { expect } from 'chai';
 import { runLive } from '../../cli/live.ts';
 import { replayJournal } from '../../live/node/replay.ts';
 import { isAlive, journalsOf, makeFolder, removeFolder, sleep, until } from './pilot.ts';
+import { itLong } from '../long.ts';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 
@@ -93,7 +94,7 @@ describe('the processes of a live federation', function () {
     expect(existsSync(join(folder, 'none'))).to.equal(false);
   });
 
-  it('Ctrl-C while they start stops them too', async () => {
+  itLong('Ctrl-C while they start stops them too', async () => {
     const command = start(
       'cli/watershed.js',
       'live',

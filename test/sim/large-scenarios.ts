@@ -42,18 +42,31 @@ export const LARGE: readonly string[] = [
   'untrusted-newcomer.yaml',
 ];
 
-/** These take as long as all others together: they are run in shipped-checked.long.ts alone. */
+/** These take seconds each: they are run in shipped-checked.long.ts alone. */
 export const LARGEST: readonly string[] = [
+  'busy-neighbour.yaml',
   'captured-vouchers.yaml',
+  'consent-revoked.yaml',
+  'dear-tariff.yaml',
   'disk-trouble.yaml',
+  'emergency-ends.yaml',
+  'eviction-refused.yaml',
   'few-machines.yaml',
   'flapping-link.yaml',
+  'gpu-shortage.yaml',
+  'late-swing.yaml',
   'model-rollout.yaml',
+  'neighbour-owes.yaml',
   'own-data.yaml',
   'policy-tightened.yaml',
+  'protocol-change-waits.yaml',
   'quickstart.yaml',
   'quorum-and-turnout.yaml',
   'region-goes-dark.yaml',
+  'replaying-bridge.yaml',
+  'retries-under-load.yaml',
   'right-to-delete.yaml',
+  'slow-bridge.yaml',
   'sovereign-pod.yaml',
+  'tariffs-and-incomes.yaml',
 ];

@@ -21,6 +21,7 @@ import { drawMorePods } from '../../sim/scenario/nemesis/more-pods.ts';
 import { drawPodTroubles } from '../../sim/scenario/nemesis/pod-troubles.ts';
 import { findPolicyFault } from '../../core/schema/location-policy.ts';
 import { podScenario } from './pod-scenario.ts';
+import { itLong } from '../long.ts';
 
 const SEEDS = Array.from({ length: 200 }, (_, i) => i + 1);
 
@@ -125,7 +126,7 @@ describe('the nemesis', () => {
     expect(by('forger')).to.equal(undefined);
   });
 
-  it('runs a seed to the same result twice, and every request ends', () => {
+  itLong('runs a seed to the same result twice, and every request ends', () => {
     // So long that what an accelerator began while it was slow is over by the end.
     const scenario = tinyScenario({ durationUs: 90e6 });
     for (const seed of SEEDS.slice(0, 10)) {

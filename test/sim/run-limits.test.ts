@@ -4,6 +4,7 @@ import { BudgetExceeded, eventBudgetOf } from '../../sim/base/run-limits.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
 import { simulate } from '../../sim/explore/simulate.ts';
 import { tinyScenario } from './tiny-scenario.ts';
+import { itLong } from '../long.ts';
 
 /** Worker threads run what is built. */
 const { runSeeds } = (await import(
@@ -35,14 +36,14 @@ describe('a run in a campaign', function () {
     return results.map(({ failure, isStopped }) => failure === ENDLESS && isStopped === true);
   };
 
-  it('is stopped when a step does not end, and the seeds after it are run', async () => {
+  itLong('is stopped when a step does not end, and the seeds after it are run', async () => {
     const scenario = tinyScenario();
     // Whoever gossips looks for so many others to tell.
     const parameters = { ...scenario.parameters, gossipNodes: 1e15 };
     expect(await runTwo({ ...scenario, parameters })).to.deep.equal([true, true]);
   });
 
-  it('is not stopped as long as it goes on, however long it takes', async () => {
+  itLong('is not stopped as long as it goes on, however long it takes', async () => {
     expect(await runTwo(tinyScenario({ durationUs: 600e6 }))).to.deep.equal([false, false]);
   });
 });

@@ -9,6 +9,7 @@ import { runStudy, writeTables, type Variant } from '../../sim/study/study.ts';
 import { DECISIONS } from './deciding.ts';
 import { withFaults } from './harmed-world.ts';
 import { load } from './scenario-text.ts';
+import { itLong } from '../long.ts';
 
 /** Worker threads run what is built. */
 const { partsOnCores } = (await import(
@@ -108,7 +109,7 @@ describe('a study', () => {
 
   after(() => folders.forEach((folder) => rmSync(folder, { recursive: true })));
 
-  it('comes to the same tables on one core and on two, and when it is stopped and goes on', async () => {
+  itLong('comes to the same tables on one core and on two, and when it is stopped and goes on', async () => {
     for (let i = 0; i < 2; i++) folders.push(mkdtempSync(join(tmpdir(), 'watershed-study-')));
     const [stopped, whole] = folders;
     expect(await run(stopped, 1, 2)).to.equal(2);

@@ -15,6 +15,7 @@ import type { Machine } from '../../sim/world/machine.ts';
 import { World } from '../../sim/world/world.ts';
 import { nodeRecordOf } from './harmed-world.ts';
 import { tinyNode, tinyScenario } from './tiny-scenario.ts';
+import { itLong } from '../long.ts';
 
 const TINY_DIGEST = '14344804554555e7';
 
@@ -74,7 +75,7 @@ describe('the simulated world', () => {
     expect(new Set(digests)).to.deep.equal(new Set([TINY_DIGEST]));
   });
 
-  it('has that digest in a fresh process', () => {
+  itLong('has that digest in a fresh process', () => {
     const script = fileURLToPath(new URL('./print-digest.ts', import.meta.url));
     const { stdout, stderr } = spawnSync(process.execPath, ['--import', 'tsx/esm', script], {
       encoding: 'utf8',

@@ -6,6 +6,7 @@ import type { Storm } from '../../sim/scenario/nemesis/nemesis.ts';
 import { loadScenario } from '../../sim/scenario/load.ts';
 import { usersStopUs } from '../../sim/scenario/resolve-users.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
+import { itLong } from '../long.ts';
 
 /** What fuzzing has found, by the harm that showed it: a seed alone would draw something else one day. */
 interface Regression {
@@ -14,6 +15,8 @@ interface Regression {
   readonly file: string;
   /** Ends then, where the rest of the scenario shows nothing more. */
   readonly lastsUs?: number;
+  /** Takes many seconds. */
+  readonly isLong?: true;
   readonly seed: number;
   readonly storm: Storm;
 }
@@ -33,8 +36,8 @@ function endAt(scenario: ResolvedScenario, durationUs: number): ResolvedScenario
 describe('storms that have shown a bug', function () {
   this.timeout(120_000);
 
-  for (const { about, file, lastsUs, seed, storm } of REGRESSIONS) {
-    it(`pass: ${about}`, () => {
+  for (const { about, file, lastsUs, isLong, seed, storm } of REGRESSIONS) {
+    (isLong ? itLong : it)(`pass: ${about}`, () => {
       const shipped = loadScenario(fileURLToPath(new URL(`../../scenarios/${file}`, import.meta.url)));
       const scenario = lastsUs === undefined ? shipped : endAt(shipped, lastsUs);
       const { failure, reasons, kinds, roles } = runUnder({ ...scenario, seed }, storm);

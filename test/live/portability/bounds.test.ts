@@ -2,6 +2,7 @@ import { expect } from 'chai';
 import { FORM_NAMES, FORMS } from '../../../live/portability/forms.ts';
 import { rebase } from '../../../live/portability/rebase.ts';
 import { iriOfPath, POD_ROOT } from '../../../live/portability/resource-path.ts';
+import { itLong } from '../../long.ts';
 
 const MIB = 1024 * 1024;
 
@@ -11,7 +12,7 @@ describe('archives at their bounds', function () {
   const longText = '"a\\\n'.repeat(MIB / 2);
 
   for (const form of FORM_NAMES)
-    it(`R6.2-3: a literal of many megabytes goes through ${form}`, async () => {
+    itLong(`R6.2-3: a literal of many megabytes goes through ${form}`, async () => {
       const path = 'memory/long';
       const iri = iriOfPath(path);
       const literal = JSON.stringify(longText);
