@@ -7,7 +7,7 @@ import { dayOf, startOfDay } from './calendar.ts';
 import type { Subscription } from './documents.ts';
 import { subscriptionAt } from './records.ts';
 import { findTariff } from './tariffs.ts';
-import { gatewaysOf, keepersOf, recordsOfSubscriber, type Usage } from './usage-state.ts';
+import { gatewaysOf, keepersOf, recordsOfSubscriber, requestsOf, type Usage } from './usage-state.ts';
 
 /** What a keeper can say of an account: it has all that it takes. */
 export interface Standing {
@@ -41,7 +41,8 @@ export function standingOf(node: Node, subscriber: Peer, wallUs: number): Standi
   const { parameters } = node.config;
   const records = recordsOfSubscriber(node, subscriber);
   const day = dayOf(parameters, wallUs);
-  const used = records.uses.get(subscriber)!.filter((use) => dayOf(parameters, use.wallUs) === day).length;
+  const today = records.uses.get(subscriber)!.filter((use) => dayOf(parameters, use.wallUs) === day);
+  const used = today.reduce((sum, use) => sum + requestsOf(use), 0);
   const usage = node.features['usage'] as Usage | null;
   const lifelines = findTariff(records.tariffs, wallUs)?.lifelineRequests ?? 0;
   return {

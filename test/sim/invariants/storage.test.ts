@@ -1,5 +1,6 @@
 import { expect } from 'chai';
 import type { Use } from '../../../core/economy/documents.ts';
+import { standingOf } from '../../../core/economy/standing.ts';
 import type { Usage } from '../../../core/economy/usage-state.ts';
 import { simulate } from '../../../sim/explore/simulate.ts';
 import type { Machine } from '../../../sim/world/machine.ts';
@@ -36,6 +37,13 @@ describe('what lies in pods', () => {
     expect(account.uses.map((use) => use.mibHours)).to.deep.equal(account.uses.map(() => mibHours));
     expect([ids.size, account.uses.length]).to.deep.equal([2, 2]);
     expect(account.payments.at(-1)!.micros).to.equal(1_000_000 + 2_000 * mibHours);
+  });
+
+  it('is no answer, and so takes none of the lifelines that an account shows', () => {
+    const { world } = simulate(load(STORY));
+    const [{ subscriber, wallUs }] = world.treasurers.list[0].billing.accounts[0].uses;
+    const shown = world.machines.map(({ node }) => standingOf(node, subscriber, wallUs).lifelinesLeft);
+    expect([...new Set(shown)]).to.deep.equal([20]);
   });
 
   it('is told to its owner, or storage-counted says so', () => {
