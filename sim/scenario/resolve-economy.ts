@@ -66,10 +66,10 @@ interface Written {
 /** What people pay in each cluster that has an economy: what it says of itself goes before what is said for all, and is added to its lists. */
 export function resolveEconomy(
   forAll: Item<Economy> | null,
-  tariffNoticeUs: number,
+  { tariffNoticeUs, lifelineRequests }: Parameters,
   town: Ground,
 ): Map<string, ResolvedEconomy> {
-  const ground = { ...town, noticeUs: tariffNoticeUs + HEARD_US };
+  const ground = { ...town, noticeUs: tariffNoticeUs + HEARD_US, leastLifeline: lifelineRequests };
   const found = new Map<string, ResolvedEconomy>();
   for (const { name, place, value } of ground.clusters.values()) {
     const all: Written[] = [];
@@ -84,6 +84,8 @@ export function resolveEconomy(
 /** Where all that is read; a tariff is announced so long before it is in force, at least. */
 interface Market extends Ground {
   readonly noticeUs: number;
+  /** Requests a day that any tariff leaves free. */
+  readonly leastLifeline: number;
 }
 
 function resolveOne(all: readonly Written[], operators: number, ground: Market): ResolvedEconomy {
@@ -144,6 +146,13 @@ function resolveTariffs(all: readonly Written[], merged: Economy, ground: Market
     .sort((left, right) => left.written.from - right.written.from);
   let last: ResolvedTariff = { ...FIRST, ...readTariff(merged), name: FIRST_NAME, fromUs: 0, announcedUs: 0 };
   checkTariff(last, merged, place, ground);
+  // Nodes would refuse it, and then nobody would pay for anything. That they refuse a later one may be the story.
+  if (last.lifelineRequests < ground.leastLifeline)
+    ground.problems.add(
+      place,
+      `a lifeline of ${last.lifelineRequests} requests a day`,
+      `at least ${ground.leastLifeline}, or less by the parameter lifelineRequests`,
+    );
   const tariffs = [last];
   for (const { name, written, place } of later) {
     const { from: fromUs, announced: announcedUs = Math.max(0, fromUs - ground.noticeUs) } = written;

@@ -108,7 +108,7 @@ export function resolveSections(
   const town = { durationUs, regions, models, demands, clusters, nodes, problems };
   const changed = readParameters(reader.single('parameters', parametersSchema)?.value ?? {});
   const billed = { ...DEFAULT_PARAMETERS, ...usualBilling(durationUs, changed), ...changed };
-  const economies = resolveEconomy(reader.single('economy', economySchema), billed.tariffNoticeUs, town);
+  const economies = resolveEconomy(reader.single('economy', economySchema), billed, town);
   const parameters: Parameters = economies.size > 0 ? billed : { ...DEFAULT_PARAMETERS, ...changed };
   const governing = reader.single('governance', federationGovernanceSchema);
   const governance = resolveGovernance(governing, economies, town);

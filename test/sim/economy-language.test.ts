@@ -17,7 +17,7 @@ describe('what people pay, as it is written', () => {
 
   it('a later tariff says what differs, in any order', () => {
     const later = 'dear: { from: 90s, announced: 30s, fixed: 5KES }, cheap: { from: 60s, fixed: 0.5KES }';
-    const text = forAll(`lifeline: 7, fixed: 2KES, tariffs: { ${later} }`);
+    const text = forAll(`lifeline: 27, fixed: 2KES, tariffs: { ${later} }`);
     const { tariffs, currency } = load(`${text}parameters: { tariffNotice: 20s }\n`).clusters[0]!.economy!;
     expect(currency).to.equal('KES');
     expect(
@@ -25,9 +25,9 @@ describe('what people pay, as it is written', () => {
         ...[name, fromUs / SECOND_US, announcedUs / SECOND_US, fixedMicros, lifelineRequests],
       ]),
     ).to.deep.equal([
-      ['first', 0, 0, 2_000_000, 7],
-      ['cheap', 60, 30, 500_000, 7],
-      ['dear', 90, 30, 5_000_000, 7],
+      ['first', 0, 0, 2_000_000, 27],
+      ['cheap', 60, 30, 500_000, 27],
+      ['dear', 90, 30, 5_000_000, 27],
     ]);
   });
 
@@ -75,6 +75,7 @@ describe('what people pay, as it is written', () => {
       'jobs: 60%, levy: 50%',
       '36:10: renewal, jobs and levy are 130% of the income',
     ],
+    ['a lifeline that nodes would refuse', 'lifeline: 5', '36:10: a lifeline of 5 requests a day'],
     ['a last block that ends', 'blocks: [{ upTo: 5, price: 1EUR }]', '36:21: the last block ends'],
     [
       'a block that goes back',
