@@ -116,7 +116,7 @@ export function onFind(node: Node, index: IndexNode, now: Now, out: Outbox, enve
   const find = envelope.body as Find;
   const { directory } = index;
   const bringing = bringingOf(find.minTrust);
-  const refusal = findFault(index, now, envelope.from, bringing);
+  const refusal = findFault(index, now, envelope.from, bringing) ?? findUnheard(node, index, now, find);
   if (refusal !== null) {
     const retryAfterUs = refusal.code === NOT_READY ? Math.max(1, index.warmAtUs - now.monoUs) : 0;
     reply(node, out, envelope, REFUSED, { ...refusal, retryAfterUs, struck: [] });
@@ -144,6 +144,24 @@ function findFault(
   if (slot < 0) return { code: NOT_READY, detail: 'the asker has not announced itself here yet' };
   if (mayDo(trustAt(index, now, slot), bringing) && !directory.isQuarantinedAt(slot)) return null;
   return { code: TRUST_TOO_LOW, detail: 'the asker is trusted with tests only' };
+}
+
+/**
+ * The first heartbeat after a start only has a node asked who it is; what it has installed is told by the second, which may come when the time
+ * to listen is over. Who is sent away for want of that would take it for final.
+ */
+function findUnheard(
+  node: Node,
+  { directory, warmAtUs }: IndexNode,
+  now: Now,
+  { model }: Find,
+): { code: ErrorCode; detail: string } | null {
+  if (now.monoUs >= warmAtUs + node.config.parameters.heartbeatUs) return null;
+  if (directory.offeringOf(model).size > 0) return null;
+  const fitting = directory.fittingOf(model);
+  for (let i = 0; i < fitting.size; i++)
+    if (directory.loadAt(fitting.at(i)) === null) return { code: NOT_READY, detail: 'listening' };
+  return null;
 }
 
 /** What a bridge may tell other clusters that this one offers. */

@@ -51,6 +51,7 @@ export class LevelsDue extends Invariant {
     const { index, config } = machine.node;
     if (kind === FIND) {
       if (index === null || monoUs < index.warmAtUs) return;
+      if (monoUs < index.warmAtUs + config.parameters.heartbeatUs && mayYetHear(index, body as Find)) return;
       this.checked++;
       const isTest = (body as Find).minTrust < PEER;
       const isWorth =
@@ -144,6 +145,13 @@ export class LevelsDue extends Invariant {
     for (const peer of book.conduct.keys()) if (isVouchedFor(book, peer)) judge(peer);
     for (const peer of book.speakers.keys()) judge(peer);
   }
+}
+
+/** Whether it lists nobody with the model, and somebody who has not yet said what is installed. */
+function mayYetHear({ directory }: Index, { model }: Find): boolean {
+  const listed = [...directory.slots()].filter((slot) => !directory.isQuarantinedAt(slot));
+  const loads = listed.map((slot) => directory.loadAt(slot));
+  return loads.includes(null) && !loads.some((load) => load?.installedModels.includes(model) === true);
 }
 
 function isVouchedFor({ speakers }: Book, peer: number): boolean {

@@ -1,4 +1,5 @@
 import { expect } from 'chai';
+import { load } from './scenario-text.ts';
 import { OK } from '../../core/schema/outcomes.ts';
 import { simulate } from '../../sim/explore/simulate.ts';
 import { tinyNode, tinyScenario } from './tiny-scenario.ts';
@@ -42,5 +43,28 @@ describe('a cluster that loses all its index nodes (R3-1)', () => {
       (place) => simulation.world.machines[place].node.index!.directory.size,
     );
     expect([first, second]).to.deep.equal([4, 4]);
+  });
+});
+
+describe('index nodes that start together', () => {
+  it('do not say that nobody has a model before they have heard what is installed', () => {
+    const story = load(`
+scenario: index-restarts
+duration: 90s
+regions: { eu/fr: { label: France, latitude: 49, longitude: 2 } }
+models: { lifeos/a-v1: { memory: 2GB, reads: 40000, writes: 5000 } }
+demands: { steady: { gaps: [0%, 200%], contextTokens: [10, 100], generatedTokens: [5, 50] } }
+clusters:
+  france:
+    region: eu/fr
+    nodes:
+      gateway: { types: [gateway], trust: verified }
+      index: { types: [index], trust: verified, count: 2 }
+      compute: { types: [compute], gpuMemory: 8GB, models: [lifeos/a-v1], trust: verified }
+users: [{ in: france, people: 10, rate: 600/min, demand: steady, asks: [{ model: lifeos/a-v1 }] }]
+faults: [{ at: 10s, for: 4s, every: 9300ms, crash: france/index }]
+expect: { never: [NO_CAPABLE_NODE] }
+`);
+    expect(simulate(story).verdict()).to.deep.equal({ verdict: 'pass', reasons: [] });
   });
 });
