@@ -5,7 +5,7 @@ import { MAX_KNOWN } from '../schema/disk-records.ts';
 import type { Envelope, Outbox } from '../kernel/envelope.ts';
 import { DIAL, JOIN, JOINED, PENDING, REFUSED, ROUTE, type Dialled, type Refused } from '../schema/kinds.ts';
 import type { Node } from '../directory/node.ts';
-import { countRefusal, REFUSAL_UNADMITTED } from '../base/refusals.ts';
+import { countRefusal, REFUSAL_LATE, REFUSAL_UNADMITTED } from '../base/refusals.ts';
 import { reply, send } from '../base/speech.ts';
 import { CLUSTER_UNREACHABLE, isRetryable, NOT_ADMITTED, OVERLOADED } from '../schema/outcomes.ts';
 import { admit } from '../trust/admission.ts';
@@ -41,6 +41,7 @@ export function onJoinOrder(node: Node, now: Now, out: Outbox, envelope: Envelop
   }
   const order = envelope.body as Join;
   if (order.certificate !== null && hasRunOut(order.certificate, now)) {
+    countRefusal(node, REFUSAL_LATE);
     reply(node, out, envelope, REFUSED, refusalOf(NOT_ADMITTED, 'the certificate has run out'));
     return;
   }

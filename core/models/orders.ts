@@ -5,6 +5,7 @@ import { liveMembersOf } from '../membership/members.ts';
 import type { Envelope, Outbox } from '../kernel/envelope.ts';
 import { FIND_HOLDERS, MODEL_STATE, REFUSED } from '../schema/kinds.ts';
 import type { Node } from './node.ts';
+import { countRefusal, REFUSAL_UNADMITTED } from '../base/refusals.ts';
 import { reply, send } from '../base/speech.ts';
 import { coversRegion } from '../schema/regions.ts';
 import {
@@ -248,5 +249,6 @@ function refusal(code: ErrorCode, detail: string) {
 }
 
 function refuse(node: Node, out: Outbox, envelope: Envelope, code: ErrorCode, detail: string): void {
+  if (code === NOT_ADMITTED) countRefusal(node, REFUSAL_UNADMITTED);
   reply(node, out, envelope, REFUSED, refusal(code, detail));
 }

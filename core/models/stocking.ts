@@ -3,6 +3,7 @@ import { replyAddressOf, replyTo } from '../base/reply-address.ts';
 import { DISK_FINE } from '../schema/disk-conditions.ts';
 import type { Envelope, Outbox } from '../kernel/envelope.ts';
 import { HOLDER, REFUSED } from '../schema/kinds.ts';
+import { countRefusal, REFUSAL_UNADMITTED } from '../base/refusals.ts';
 import type { Node } from './node.ts';
 import { reply } from '../base/speech.ts';
 import {
@@ -41,8 +42,10 @@ export function onModelStock(node: Node, host: ModelHost, now: Now, out: Outbox,
   const body = envelope.body as Stock;
   const { entry, page } = body;
   const id = idOfEntry(node.pure, entry);
-  const refuse = (code: ErrorCode, detail: string): void =>
+  const refuse = (code: ErrorCode, detail: string): void => {
+    if (code === NOT_ADMITTED) countRefusal(node, REFUSAL_UNADMITTED);
     reply(node, out, envelope, REFUSED, { ...refusal(code), detail });
+  };
   if (envelope.from !== entry.publisher)
     return refuse(NOT_ADMITTED, 'only the publisher of a version puts it on a disk');
   learnNews(node, host, out, { entries: [entry], channels: [], withdrawals: [], verdicts: [], asks: false });

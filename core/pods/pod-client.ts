@@ -25,7 +25,7 @@ import {
   type PendingRequest,
   type PodClient,
 } from './pod-client-state.ts';
-import { fault, type Fault } from './pod-faults.ts';
+import { fault, refuse, type Fault } from './pod-faults.ts';
 import { hearPeerHost, renewLeases } from './pod-lease.ts';
 import type {
   Leased,
@@ -68,7 +68,7 @@ export function onPodRequest(node: Node, client: PodClient, now: Now, out: Outbo
   }
   const wrong = findFault(node, now, envelope);
   if (wrong !== null) {
-    reply(node, out, envelope, kinds.REFUSED, { ...wrong, retryAfterUs: 0, struck: [] });
+    refuse(node, out, envelope, { ...wrong, retryAfterUs: 0 });
     return;
   }
   const body = bodyFor(node, client, kind, envelope.body);

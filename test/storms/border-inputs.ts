@@ -73,24 +73,25 @@ export class BorderInputs {
       case 2:
         return bytes.slice(0, at);
       case 3:
-        return Uint8Array.of(...bytes, ...this.chance(1 + this.below(40)));
+        return joined(bytes, this.chance(1 + this.below(40)));
       case 4:
-        return Uint8Array.of(...bytes.subarray(0, at), ...bytes.subarray(at + 1 + this.below(4)));
+        return joined(bytes.subarray(0, at), bytes.subarray(at + 1 + this.below(4)));
       case 5:
-        return Uint8Array.of(
-          ...bytes.subarray(0, at),
-          ...this.chance(1 + this.below(4)),
-          ...bytes.subarray(at),
-        );
+        return joined(bytes.subarray(0, at), this.chance(1 + this.below(4)), bytes.subarray(at));
       case 6: {
         // A number that is far too large, where perhaps a length stood.
         const digits = Array.from({ length: 1 + this.below(8) }, () => 255);
-        return Uint8Array.of(...bytes.subarray(0, at), ...digits, 1, ...bytes.subarray(at + 1));
+        return joined(bytes.subarray(0, at), digits, [1], bytes.subarray(at + 1));
       }
       default: {
         const other = this.original();
-        return Uint8Array.of(...bytes.subarray(0, at), ...other.subarray(this.below(other.length)));
+        return joined(bytes.subarray(0, at), other.subarray(this.below(other.length)));
       }
     }
   }
+}
+
+/** Not by spreading: the largest samples have more bytes than a call takes arguments. */
+function joined(...parts: readonly (Uint8Array | readonly number[])[]): Uint8Array {
+  return new Uint8Array(Buffer.concat(parts.map((part) => Uint8Array.from(part))));
 }
