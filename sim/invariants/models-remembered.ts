@@ -35,12 +35,16 @@ export class ModelsRemembered extends Invariant {
     if (models === null || phase !== READY || models.registry.entries.size >= MOST_TOLD) return;
     const { entries, channels, withdrawals, verdicts } = body as ModelNews;
     const { registry } = models;
+    const heard = verdicts.map((verdict) => ({
+      ...verdict,
+      judge: ownPeerOf(world, machine, verdict.judge),
+    }));
     // What it has known is not to give way to anything less.
     this.news = {
       entries,
       channels: [...channels, ...registry.channels.values()],
       withdrawals: [...withdrawals, ...registry.withdrawals.values()],
-      verdicts: [...verdicts, ...registry.verdicts.values()],
+      verdicts: [...heard, ...registry.verdicts.values()],
       asks: false,
     };
   }
@@ -50,7 +54,7 @@ export class ModelsRemembered extends Invariant {
     if (news === null) return;
     this.news = null;
     this.checked++;
-    const missed = findMissed(world, machine, news);
+    const missed = findMissed(machine, news);
     if (missed !== null)
       this.violate(world, `${machine.spec.name} is told ${missed}, and goes by something else`);
   }
@@ -82,7 +86,7 @@ export class ModelsRemembered extends Invariant {
 }
 
 /** What a node has just been told, and does not know, or null. The newest pointer counts, the earliest withdrawal, and whatever is bad. */
-function findMissed(world: World, machine: Machine, news: ModelNews): string | null {
+function findMissed(machine: Machine, news: ModelNews): string | null {
   const { registry } = machine.node.models!;
   const known = new Set([...registry.entries.values()].map(({ signature }) => signature));
   if (news.entries.some(({ signature }) => !known.has(signature))) return 'of a version';
@@ -93,7 +97,7 @@ function findMissed(world: World, machine: Machine, news: ModelNews): string | n
       return 'that a version is withdrawn';
   const table = machine.node.membership?.table;
   for (const { id, judge, isGood } of news.verdicts) {
-    const row = table?.find(ownPeerOf(world, machine, judge)) ?? -1;
+    const row = table?.find(judge) ?? -1;
     // Only members judge for a cluster.
     if (row < 0 || table!.stateAt(row) >= DEAD) continue;
     const known = registry.verdicts.get(id);
