@@ -5,6 +5,7 @@ import { boot, receive, wake } from '../../core/node/node.ts';
 import { createNode, READY, type Node } from '../../core/node/node-state.ts';
 import { LOAD, LOADED, SIGN, SIGNED, STORE, STORED, type Load } from '../../core/node/kinds.ts';
 import { DISK_FINE } from '../../core/schema/disk-conditions.ts';
+import { SET } from '../../core/settings/settings.ts';
 import { load } from '../devices/disk.ts';
 import { CLOCKS_APART_US, easeUs } from '../invariants/conditions.ts';
 import { hadFullDisk, Invariant, mayForget } from '../invariants/invariant.ts';
@@ -29,13 +30,21 @@ export class RestartsAlike extends Invariant {
   readonly name = 'restarts-alike';
   readonly promise =
     'a node that crashes now knows afterwards what it knows now, but for what its disk is yet to have';
-  readonly watches = { ticks: true } as const;
+  readonly watches = { handled: [SET], ticks: true } as const;
   private turn = 0;
+  /** Who has been told other parameters since it was last looked at: that is rare, and would seldom meet its turn. */
+  private readonly told = new Set<Machine>();
+
+  override onHandled({ machines }: World, { to }: Envelope): void {
+    this.told.add(machines[to]);
+  }
 
   override onTick(world: World): void {
     if (++this.turn % EVERY !== 0) return;
-    const machine = world.machines[(this.turn / EVERY) % world.machines.length];
-    if (!isAtRest(world, machine)) return;
+    const next = world.machines[(this.turn / EVERY) % world.machines.length];
+    const machine = [...this.told, next].find((one) => isAtRest(world, one));
+    if (machine === undefined) return;
+    this.told.delete(machine);
     const again = startAgain(world, machine);
     if (again === null) return;
     this.checked++;

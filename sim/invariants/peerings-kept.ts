@@ -25,7 +25,7 @@ export class PeeringsKept extends Invariant {
     'a bridge goes by the last that operators have signed, as soon as it has heard it, tells that to bridges that go by something earlier, and tells others what its cluster exports by it, what is new under another number';
   readonly watches = {
     handled: [PEERING, OFFERED, CROSS, EXPORTS, SESSION],
-    sent: [WORKING, REFUSED, EXPORTS, PEERING],
+    sent: [WORKING, REFUSED, EXPORTS, PEERING, SESSION],
     steps: true,
     ticks: true,
   } as const;
@@ -40,6 +40,8 @@ export class PeeringsKept extends Invariant {
   private readonly owed = new Owed();
   /** By bridge, its life, and whom it tells: what it has last said that it exports. Whoever has heard the number asks for nothing more. */
   private readonly told = new Map<string, Exports>();
+  /** By bridge and whom it has heard: the number of the exports that it has last been brought. */
+  private readonly brought = new Map<number, number>();
   /** A request of another cluster that is no longer, or not yet, to be let in. */
   private unwanted: { readonly event: number; readonly from: number; readonly why: string } | null = null;
 
@@ -51,6 +53,7 @@ export class PeeringsKept extends Invariant {
       this.hearSession(world, machine, from, body as Session);
       return;
     }
+    if (kind === EXPORTS) this.brought.set(to * world.machines.length + from, (body as Exports).version);
     if (kind !== CROSS) {
       const held = kind === PEERING ? heldWith(machine, otherOf(machine, body as PeeringNews)) : undefined;
       const wasWithdrawn = (held?.revocation ?? null) !== null;
@@ -143,6 +146,17 @@ export class PeeringsKept extends Invariant {
     if (machine === undefined || machine.wire !== null || machine.adversary !== null) return;
     if (kind === EXPORTS) {
       this.judgeTold(world, machine, to, body as Exports);
+      return;
+    }
+    if (kind === SESSION) {
+      // What it says to have heard is not told to it again.
+      const { heardVersion } = body as Session;
+      const brought = this.brought.get(from * world.machines.length + to) ?? heardVersion;
+      if (heardVersion !== 0 && heardVersion !== brought)
+        this.violate(
+          world,
+          `${machine.spec.name} says to have heard of exports that it was not brought last`,
+        );
       return;
     }
     const { unwanted } = this;

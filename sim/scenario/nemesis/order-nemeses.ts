@@ -12,12 +12,16 @@ type DrawOrder = (scenario: ResolvedScenario, ground: Ground) => fc.Arbitrary<Ep
 
 const MOST_LATER_MS = 30_000;
 
-const set: DrawOrder = (_, ground) =>
-  fc
-    .tuple(momentOf(ground), someOf(ground.nodes, 3), fc.nat())
-    .map(([atUs, nodes, seed]) => [
-      { kind: 'set', atUs, nodes: nodes.map(({ name }) => name), parameters: drawSettings(seed) },
-    ]);
+/** Half of the time it is taken back: the nodes are told what the scenario says. */
+const set: DrawOrder = (scenario, ground) =>
+  fc.tuple(momentOf(ground), someOf(ground.nodes, 3), fc.nat()).map(([atUs, nodes, seed]) => {
+    const parameters = drawSettings(seed);
+    const order: ResolvedOrder = { kind: 'set', atUs, nodes: nodes.map(({ name }) => name), parameters };
+    if (seed % 2 === 0) return [order];
+    const before = Object.entries(scenario.parameters).filter(([name]) => name in parameters);
+    const backUs = Math.min(atUs + (seed % MOST_LATER_MS) * MS_US, ground.untilUs);
+    return [order, { ...order, atUs: backUs, parameters: Object.fromEntries(before) }];
+  });
 
 /** Some of them, mostly one. */
 function someOf<T>(items: readonly T[], most: number): fc.Arbitrary<T[]> {

@@ -14,6 +14,7 @@ import {
   PENDING,
   REFUSED,
   RUN,
+  SESSION,
   WORKING,
 } from '../../../core/node/kinds.ts';
 import type { Node } from '../../../core/node/node-state.ts';
@@ -133,6 +134,12 @@ describe('the invariants of what operators have settled', () => {
     sessions.ownModels = ownModels;
     expect(tell(3, ownModels)).to.equal(4);
     expect(told(invariant)[3]).to.match(/tells france\/front of other exports under the number of the last/);
+    invariant.onHandled(world, envelopeOf(EXPORTS, FRANCE_FRONT, US_FRONT, { version: 7, models: [] }));
+    for (const heardVersion of [0, 7, 8])
+      invariant.onSent(world, envelopeOf(SESSION, US_FRONT, FRANCE_FRONT, { heardVersion }));
+    expect(told(invariant).slice(4)).to.deep.equal([
+      'us-east/front says to have heard of exports that it was not brought last',
+    ]);
   });
 
   it('peerings-kept sees a bridge that goes back to what was signed before', () => {
