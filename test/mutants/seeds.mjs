@@ -2,11 +2,14 @@
  * `node seeds.mjs TREE SCENARIO FIRST STEP LAST`: runs seeds of a scenario under their storms with the core of a built checkout, and says of
  * each in a line of JSON how it failed, and what was noticed.
  */
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 
 const [tree, scenario, first, step, last] = process.argv.slice(2);
 const load = (path) => import(pathToFileURL(join(tree, 'dist', path)).href);
+// As the command line of that checkout does.
+if (existsSync(join(tree, 'dist/cli/engine-flags.js'))) await load('cli/engine-flags.js');
 const { runSeed } = await load('sim/explore/fuzz.js');
 const { loadScenario } = await load('sim/scenario/load.js');
 const story = loadScenario(join(tree, 'scenarios', scenario));
