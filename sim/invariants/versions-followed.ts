@@ -37,6 +37,8 @@ class Following {
   /** Versions of which it had something at the last tick, and those of them that it ran. */
   held: readonly string[] | null = null;
   ran: readonly string[] = [];
+  /** By model: the heartbeat in which it has last offered it, and ran none of it after that step. */
+  readonly offeredInVain = new Map<string, number>();
 }
 
 /** R7.2-1, R7.2-2: by what a node knows, so that it holds in a split, too. */
@@ -61,7 +63,7 @@ export class VersionsFollowed extends Invariant {
     return nowUs < untilUs;
   }
 
-  override onSent(world: World, { from, body }: Envelope): void {
+  override onSent(world: World, { from, n, body }: Envelope): void {
     if (world.library === null) return;
     const machine = world.machines[from];
     const models = modelsOf(machine);
@@ -72,8 +74,13 @@ export class VersionsFollowed extends Invariant {
       if (installedModels.includes(model)) continue;
       const isOffered = load.installedModels.includes(model);
       if (isOffered === (id !== '')) continue;
-      if (isOffered) this.violate(world, `${name} offers ${model}, and runs no version of it`);
-      else if (!isWithdrawnAt(world, machine, id) && !this.isResting(world, machine, id))
+      if (isOffered) {
+        // In one step it may beat, and then give a version up: the next heartbeat tells.
+        const { offeredInVain } = this.following.of(machine);
+        if (offeredInVain.get(model) === n - 1)
+          this.violate(world, `${name} offers ${model}, and runs no version of it`);
+        offeredInVain.set(model, n);
+      } else if (!isWithdrawnAt(world, machine, id) && !this.isResting(world, machine, id))
         this.violate(world, `${name} runs ${labelOfVersion(world, id)}, and does not offer it`);
     }
   }
