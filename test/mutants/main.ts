@@ -1,15 +1,15 @@
 /**
  * `npm run test:mutants [-- ID…]`: puts realistic bugs into the core, one at a time, and tells which of them fuzzing finds within 300 seeds or
- * 90 seconds. A failure that the core shows at the same seed without the bug counts for nothing.
+ * 90 seconds: those that are named, or else those of bugs/blind.md. A failure that the core shows at the same seed without the bug counts for nothing.
  */
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { PatchError } from '../teeth/patch.ts';
 import { hunt, mutate } from './hunt.ts';
-import { readMutants, type Mutant } from './mutants.ts';
+import { parseMutants, readMutants, type Mutant } from './mutants.ts';
 import { describeHunts, type Result } from './page.ts';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
@@ -21,12 +21,17 @@ const { values, positionals } = parseArgs({
   options: {
     /** Another checkout, built, whose core is changed and whose `fuzz` is run. */
     tree: { type: 'string' },
+    /** Another page of bugs, as one that fits the core of that checkout. */
+    page: { type: 'string', default: join(ROOT, 'test/mutants/bugs/blind.md') },
     /** Where the table of what was found is written. */
     write: { type: 'string' },
   },
 });
 const tree = values.tree ?? ROOT;
-const mutants = readMutants().filter(({ id }) => positionals.length === 0 || positionals.includes(id));
+const mutants =
+  positionals.length === 0
+    ? parseMutants(readFileSync(values.page, 'utf8'))
+    : readMutants().filter(({ id }) => positionals.includes(id));
 if (mutants.length === 0) {
   console.error(
     'There are no such bugs: write some into a page in test/mutants/bugs/, as test/mutants/mutants.ts reads them.',

@@ -8,9 +8,10 @@ import { pathToFileURL } from 'node:url';
 
 const [tree, scenario, first, step, last] = process.argv.slice(2);
 const load = (path) => import(pathToFileURL(join(tree, 'dist', path)).href);
+const has = (path) => existsSync(join(tree, 'dist', path));
 // As the command line of that checkout does.
-if (existsSync(join(tree, 'dist/cli/engine-flags.js'))) await load('cli/engine-flags.js');
-const { runSeed } = await load('sim/explore/fuzz.js');
+if (has('cli/engine-flags.js')) await load('cli/engine-flags.js');
+const { runSeed } = await load(['sim/explore/fuzz.js', 'sim/fuzz.js'].find(has));
 const { loadScenario } = await load('sim/scenario/load.js');
 const story = loadScenario(join(tree, 'scenarios', scenario));
 for (let seed = Number(first); seed <= Number(last); seed += Number(step)) {
