@@ -60,7 +60,8 @@ export class DecisionsTold extends Invariant {
     const [other, machine] = [world.machines[from], world.machines[to]];
     if (kind === BROUGHT) {
       const signature = signatureOf((body as Told).documents[0]);
-      if (signature !== '' && !hasSigned(world, machine, signature))
+      // Who knows nobody yet has nobody to tell: others learn of it by comparing.
+      if (signature !== '' && hasFellow(machine) && !hasSigned(world, machine, signature))
         this.news.of(machine).last ??= { signature, atUs: world.nowUs };
       return;
     }
@@ -139,8 +140,7 @@ export class DecisionsTold extends Invariant {
       const { machine, scope, held } = holding;
       const said = this.saidOf(machine, held.archive.chain.id);
       const { nowUs } = world;
-      const hasFellow = (machine.node.membership?.table.liveCount ?? 0) > 1;
-      const isAble = easeUs(world, machine) > 0 && hasFellow && isFollowedBy(world, machine, scope);
+      const isAble = easeUs(world, machine) > 0 && hasFellow(machine) && isFollowedBy(world, machine, scope);
       const hasBorder =
         scope.cluster === null && bordersOf(world, machine).some((one) => one.isHeard && one.isOpen);
       const news = this.news.of(machine);
@@ -184,4 +184,8 @@ function hasSigned({ scopes }: World, machine: Machine, signature: string): bool
 
 function extentOf({ archive }: Governance): string {
   return `${archive.chain.head} ${archive.open.size}`;
+}
+
+function hasFellow({ node }: Machine): boolean {
+  return (node.membership?.table.liveCount ?? 0) > 1;
 }
