@@ -136,7 +136,11 @@ export class AdmissionHonoured extends Invariant {
     // That is final, and another node of the cluster would have done it.
     if (machine.node.affiliation?.leaving?.stage === GONE)
       this.violate(world, `${machine.spec.name} has left, and says that ${other.spec.name} is not admitted`);
-    if (machine.node.membership === null) return;
+    if (machine.node.membership === null) {
+      if (hasRunOut(world, machine))
+        this.violate(world, `${machine.spec.name} is admitted no more, and says that of ${other.spec.name}`);
+      return;
+    }
     if (other.node.membership === null || !world.operators.isMember(other)) return;
     this.checked++;
     const isKnown = machine.node.membership.table.find(ownPeerOf(world, machine, to)) >= 0;
@@ -179,4 +183,12 @@ function isWrong({ clock }: Machine): boolean {
 /** Elsewhere nobody knows who is a member. */
 function isSwim(world: World, cluster: number): boolean {
   return (world.scenario.clusters[cluster].detector ?? 'swim') === 'swim';
+}
+
+/** Whether a node had an admission, and none holds any more by its own clock. */
+function hasRunOut(world: World, machine: Machine): boolean {
+  const { affiliation, config } = machine.node;
+  const { wallUs } = world.stepper.clockOf(machine);
+  const held = [affiliation?.certificate ?? null, config.certificate].filter((one) => one !== null);
+  return held.length > 0 && held.every(({ untilWallUs }) => wallUs >= untilWallUs);
 }

@@ -187,6 +187,12 @@ describe('the invariants of what operators have settled', () => {
     expect(turnAway()).to.have.length(1);
     invariant.onHandled(world, envelopeOf(MEMBERS, FRANCE_COMPUTE, FRANCE_FRONT, {}));
     expect(turnAway()).to.have.length(1);
+    const { node } = world.machines[FRANCE_FRONT];
+    node.membership = null;
+    const before = send(REFUSED, { code: 9 });
+    node.config = { ...node.config, certificate: { ...node.config.certificate!, untilWallUs: 0 } };
+    expect(send(REFUSED, { code: 9 })).to.equal(before + 1);
+    expect(told(invariant).at(-1)).to.match(/is admitted no more, and says that of/);
   });
 
   it('leaving-done sees a node that goes before its time, with requests that it holds', () => {
