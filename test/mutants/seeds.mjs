@@ -16,6 +16,9 @@ const { loadScenario } = await load('sim/scenario/load.js');
 const story = loadScenario(join(tree, 'scenarios', scenario));
 for (let seed = Number(first); seed <= Number(last); seed += Number(step)) {
   const { failure, verdict, reasons } = runSeed(story, seed);
-  const noticed = failure === null ? [] : reasons.map((reason) => `${verdict}: ${reason}`);
+  const noticed =
+    failure === null
+      ? []
+      : reasons.filter((reason) => !/^and \d+ more$/.test(reason)).map((reason) => `${verdict}: ${reason}`);
   process.stdout.write(`${JSON.stringify({ seed, failure, noticed })}\n`);
 }
