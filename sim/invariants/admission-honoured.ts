@@ -137,7 +137,7 @@ export class AdmissionHonoured extends Invariant {
     if (machine.node.affiliation?.leaving?.stage === GONE)
       this.violate(world, `${machine.spec.name} has left, and says that ${other.spec.name} is not admitted`);
     if (machine.node.membership === null) {
-      if (hasRunOut(world, machine))
+      if (knowsItIsOver(world, machine))
         this.violate(world, `${machine.spec.name} is admitted no more, and says that of ${other.spec.name}`);
       return;
     }
@@ -186,7 +186,7 @@ function isSwim(world: World, cluster: number): boolean {
 }
 
 /** Whether a node had an admission, and none holds any more by its own clock. */
-function hasRunOut(world: World, machine: Machine): boolean {
+function knowsItIsOver(world: World, machine: Machine): boolean {
   const { affiliation, config } = machine.node;
   const { wallUs } = world.stepper.clockOf(machine);
   const held = [affiliation?.certificate ?? null, config.certificate].filter((one) => one !== null);
