@@ -12,7 +12,6 @@ import { parseRedisUrl } from '../../sim/queue/redis.ts';
 import { runStudy, writeTables, type MakeParts, type Progress, type Variant } from '../../sim/study/study.ts';
 import { RedisServer } from '../redis-server.ts';
 import { withFaults } from './harmed-world.ts';
-import { itLong } from '../long.ts';
 
 /** Workers run what is built, and take only that. */
 const built = async <T>(path: string): Promise<T> =>
@@ -131,7 +130,7 @@ describe('runs on many machines', function () {
     expect(there).to.deep.equal(here);
   });
 
-  itLong('are given back by a worker that is stopped, and wait for one of the same version', async () => {
+  it('are given back by a worker that is stopped, and wait for one of the same version', async () => {
     const news: string[] = [];
     let isEnough = false;
     const other = `watershed:${Buffer.from('runs-0.0.9-abcdef01').toString('base64')}:w:leeds-7-x4`;

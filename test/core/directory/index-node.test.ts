@@ -25,7 +25,7 @@ function startIndex(parameters = {}): Rig {
   const rig = new Rig([{ ...front, parameters }], names);
   rig.boot('front');
   rig.pump();
-  rig.advance(2 * SECOND_US);
+  rig.advance(3 * SECOND_US);
   return rig;
 }
 

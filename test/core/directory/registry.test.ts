@@ -163,6 +163,8 @@ describe('the registry of a cluster', () => {
 
   it('takes the announcement with more valid attestations, so nobody is robbed of them by who passes it on', () => {
     const rig = startAlone([here, there]);
+    // Until then it would wait to hear what that node has installed.
+    rig.advance(SECOND_US);
     const [bare, full] = [say(rig, 'compute-1', { attested: false }), say(rig, 'compute-1')];
     const trustAt = (): number => {
       const body = { model: 'a', withBridges: false, minTrust: 1, allowedRegions: ['eu'] };
