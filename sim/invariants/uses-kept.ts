@@ -99,20 +99,21 @@ export class UsesKept extends Invariant {
       world.nowUs - lastHarmUs(world) >= TAKEN_BACK_US &&
       gateways.every((one) => easeUs(world, one) >= TAKEN_BACK_US && one.anchorUs < askedUs);
     if (!isQuiet) return;
-    for (const gateway of gateways) {
+    const held = gateways.flatMap((gateway) => {
       const usage = gateway.node.features['usage'] as Usage | null;
       const months = usage?.accounts.get(ownPeerOf(world, gateway, user))?.months.values() ?? [];
-      for (const uses of months)
-        for (const { wallUs, contextTokens, generatedTokens } of uses.values()) {
-          if (wallUs !== want.notAfterWallUs) continue;
-          this.checked++;
-          if (contextTokens + generatedTokens > 0)
-            this.violate(
-              world,
-              `${labelOf(request)}: it was refused, and ${gateway.spec.name} has a use of it`,
-              request,
-            );
-        }
-    }
+      const uses = [...months].flatMap((month) => [...month.values()]);
+      return uses.filter(({ wallUs }) => wallUs === want.notAfterWallUs).map((use) => ({ gateway, use }));
+    });
+    this.checked += held.length;
+    const counted = held.filter(({ use }) => use.contextTokens + use.generatedTokens > 0);
+    // Who stood in for a keeper is not told. What two others have counts before what it has, wherever they meet.
+    if (held.length - counted.length >= 2) return;
+    for (const { gateway } of counted)
+      this.violate(
+        world,
+        `${labelOf(request)}: it was refused, and ${gateway.spec.name} has a use of it`,
+        request,
+      );
   }
 }

@@ -37,8 +37,8 @@ class Following {
   /** Versions of which it had something at the last tick, and those of them that it ran. */
   held: readonly string[] | null = null;
   ran: readonly string[] = [];
-  /** By model: the heartbeat in which it has last offered it, and ran none of it after that step. */
-  readonly offeredInVain = new Map<string, number>();
+  /** By model: the last heartbeat that said otherwise of it than was so after that step. */
+  readonly outdated = new Map<string, number>();
 }
 
 /** R7.2-1, R7.2-2: by what a node knows, so that it holds in a split, too. */
@@ -74,14 +74,14 @@ export class VersionsFollowed extends Invariant {
       if (installedModels.includes(model)) continue;
       const isOffered = load.installedModels.includes(model);
       if (isOffered === (id !== '')) continue;
-      if (isOffered) {
-        // In one step it may beat, and then give a version up: the next heartbeat tells.
-        const { offeredInVain } = this.following.of(machine);
-        if (offeredInVain.get(model) === n - 1)
-          this.violate(world, `${name} offers ${model}, and runs no version of it`);
-        offeredInVain.set(model, n);
-      } else if (!isWithdrawnAt(world, machine, id) && !this.isResting(world, machine, id))
-        this.violate(world, `${name} runs ${labelOfVersion(world, id)}, and does not offer it`);
+      if (!isOffered && (isWithdrawnAt(world, machine, id) || this.isResting(world, machine, id))) continue;
+      // In one step it may beat, and then take a version up or give one up: the next heartbeat tells.
+      const { outdated } = this.following.of(machine);
+      const isAgain = outdated.get(model) === n - 1;
+      outdated.set(model, n);
+      if (!isAgain) continue;
+      if (isOffered) this.violate(world, `${name} offers ${model}, and runs no version of it`);
+      else this.violate(world, `${name} runs ${labelOfVersion(world, id)}, and does not offer it`);
     }
   }
 
@@ -171,7 +171,7 @@ export class VersionsFollowed extends Invariant {
     const { name } = machine.spec;
     if (spells.lastUs(world, `${model} idle`, isIdle ? wish : '') >= LOOKED_US)
       this.violate(world, `${name} is to run ${labelOfVersion(world, due)}, and does nothing for it`);
-    const poll = wish === '' || isTurn ? '' : `${wish} ${pollUntilUs}`;
+    const poll = wish === '' || isTurn || isAlone ? '' : `${wish} ${pollUntilUs}`;
     if (spells.lastUs(world, `${model} poll`, poll) > POLL_AGAIN_US + POLL_US + LOOKED_US)
       this.violate(
         world,

@@ -28,8 +28,8 @@ function setScene(invariant: Invariant) {
   const [one, two] = [1, 2].map((version) => world.library!.versionOf('m', version).id);
   const found = (): string =>
     [...new Set(invariant.breaches.splice(0).map(({ what }) => what.replace(/^\S+ /, '')))].join('; ');
-  const say = (kind: number, body: object, to = other): string => {
-    invariant.onSent!(world, said({ kind, from: self, to, n: 1, body }));
+  const say = (kind: number, body: object, to = other, n = 1): string => {
+    invariant.onSent!(world, said({ kind, from: self, to, n, body }));
     return found();
   };
   const hear = (kind: number, body: object, from = other): void => {
@@ -86,7 +86,9 @@ describe('promises of rollouts', () => {
   it('versions-followed sees a node that hides what it runs, stays behind, or stays with what is bad', () => {
     const { models, other, one, say, wait, pointAtSecond } = setScene(new VersionsFollowed(new Lineage()));
     expect(wait(5) + say(kinds.BEAT, { load: { installedModels: ['m'] } })).to.equal('');
-    expect(say(kinds.BEAT, { load: { installedModels: [] } })).to.match(/and does not offer it$/);
+    const hide = (n: number): string => say(kinds.BEAT, { load: { installedModels: [] } }, other, n);
+    expect(hide(2), 'it may have taken the version up after it beat').to.equal('');
+    expect(hide(3)).to.match(/and does not offer it$/);
     pointAtSecond();
     expect(wait(5)).to.equal('is to run version 2 of m, and does nothing for it');
     models.registry.verdicts.set(one, { id: one, judge: other, isGood: false, signature: '' });
