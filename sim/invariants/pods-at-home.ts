@@ -75,7 +75,8 @@ export class PodsAtHome extends Invariant {
 
 /**
  * The policies that may be acted on: the last that the owner was told is in force, those asked for since, and those under
- * which something was asked of which nobody knows what has become.
+ * which something was asked of which nobody knows what has become. A write that was taken to another gateway, as the third try is, may
+ * still be under way at the first.
  */
 export function standing({ nowUs }: World, { policies, requests }: OwnedPod): OwnedPolicy[] {
   if (policies.length === 1) return policies;
@@ -83,8 +84,10 @@ export function standing({ nowUs }: World, { policies, requests }: OwnedPod): Ow
   const doubtful = new Set(
     requests
       .filter(
-        ({ act, code, dueUs }) =>
-          (code === UNKNOWN || code < 0 || (act === 'read' && code === TOO_LATE)) && nowUs < dueUs + SKEW_US,
+        ({ act, code, dueUs, attempt }) =>
+          ((code === UNKNOWN || code < 0 || (act === 'read' && code === TOO_LATE)) &&
+            nowUs < dueUs + SKEW_US) ||
+          (act === 'write' && attempt > 2 && nowUs < dueUs),
       )
       .map(({ policyVersion }) => policyVersion),
   );
