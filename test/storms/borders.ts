@@ -7,6 +7,7 @@ import { STORE, typeOfKind } from '../../core/node/kinds.ts';
 import { nameOfKind } from '../../core/node/protocol.ts';
 import { receive, wake } from '../../core/node/node.ts';
 import { cloneNode, foldNode, READY, type Node } from '../../core/node/node-state.ts';
+import { createPodClient } from '../../core/pods/pod-client-state.ts';
 import type { Now } from '../../core/kernel/time.ts';
 import { NOT_ADMITTED } from '../../core/schema/outcomes.ts';
 import { poolOf, startMixed } from '../laws/play.ts';
@@ -188,7 +189,9 @@ const ITEMIZED = new Set([
 
 function foldWithoutCounts(node: Node): string {
   const { self, config, pure, ...state } = node;
-  const rest = withoutChecks({ ...state, refusals: [] }) as typeof state;
+  // The first request about a pod brings an empty client into being, also if it is refused.
+  const podClient = state.podClient ?? createPodClient();
+  const rest = withoutChecks({ ...state, podClient, refusals: [] }) as typeof state;
   return foldNode({ ...rest, self, config, pure }).hex();
 }
 

@@ -7,7 +7,8 @@ import { loadScenario, loadScenarioOrLibrary } from '../../sim/scenario/load.ts'
 import { simulate } from '../../sim/explore/simulate.ts';
 
 const FOLDER = fileURLToPath(new URL('../../scenarios/', import.meta.url));
-const SEEDS = 400;
+/** Stories and their seeds: the small world has all parts but councils. */
+const STORMS = { 'seat-recalled.yaml': 40, 'small-world.yaml': 400 };
 
 describe('what campaigns come to', () => {
   it('is everything that the core knows by its own tables: messages, decisions, refusals and orders', () => {
@@ -18,9 +19,11 @@ describe('what campaigns come to', () => {
       const { checker, world } = simulate(scenario);
       for (const branch of checker.coverage.taken(world)) seen.add(branch);
     }
-    const story = loadScenario(`${FOLDER}small-world.yaml`);
-    for (let seed = 1; seed <= SEEDS && unseenBranches(seen).length > 0; seed++)
-      for (const branch of runSeed(story, seed).branches) seen.add(branch);
+    for (const [file, seeds] of Object.entries(STORMS)) {
+      const story = loadScenario(`${FOLDER}${file}`);
+      for (let seed = 1; seed <= seeds && unseenBranches(seen).length > 0; seed++)
+        for (const branch of runSeed(story, seed).branches) seen.add(branch);
+    }
     expect(unseenBranches(seen)).to.deep.equal([]);
-  }).timeout(1_200_000);
+  }).timeout(2_400_000);
 });
