@@ -1,0 +1,29 @@
+import { expect } from 'chai';
+import { FigureBook } from '../../sim/explore/usual.ts';
+
+/** A campaign whose runs took 100 to 119 ms, times a factor. */
+function campaignOf(runs: number, factor: number): FigureBook {
+  const book = new FigureBook();
+  for (let seed = 1; seed <= runs; seed++) book.add(seed, { ms: Math.round((100 + (seed % 20)) * factor) });
+  return book;
+}
+
+describe('what is usual', () => {
+  const usual = campaignOf(100, 1).keep('print');
+  const found = (runs: number, factor: number): unknown[] =>
+    campaignOf(runs, factor)
+      .compare(usual)
+      .map(({ name, isMore }) => [name, isMore]);
+
+  it('leaves room for a tenth more, and none for twice or half as much', () => {
+    expect([1.1, 2, 0.5].map((factor) => found(60, factor))).to.deep.equal([
+      [],
+      [['ms', true]],
+      [['ms', false]],
+    ]);
+  });
+
+  it('is compared with fifty runs at least', () => {
+    expect([found(49, 2), found(50, 2)]).to.deep.equal([[], [['ms', true]]]);
+  });
+});
