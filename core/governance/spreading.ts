@@ -24,10 +24,11 @@ export type Told = Readonly<Of<typeof toldShape>>;
 
 export const heldShape = record({
   chain: documentId,
-  /** Entries that it has, the charter included, and the names of all else that it has. */
+  /** Entries that it has, the charter included. */
   entries: integer,
   /** A hash of all that; where it is the same nothing else is said. */
   sum: text(128),
+  /** Of the last entries, and of all else that it has. */
   names: list(documentId, MAX_HELD),
   /** See below: an exchange has three steps at most, or two nodes that refuse what the other has would never end. */
   step: upTo(2),
@@ -54,7 +55,7 @@ function heldBy({ archive }: Governance, at: number): Held {
     entries: chain.names.length,
     sum: sum.hex(),
     step: at,
-    names: at === SUM ? [] : names.slice(0, MAX_HELD),
+    names: at === SUM ? [] : [...chain.names.slice(-MAX_TOLD), ...names].slice(0, MAX_HELD),
   };
 }
 
@@ -95,11 +96,17 @@ export function compare(step: GovernanceStep, state: Governance, from: Peer, hel
     step.send(GOVERNANCE_HELD, from, own);
     return;
   }
-  const lacks = own.names.filter((name) => !held.names.includes(name)).map((name) => archive.open.get(name)!);
+  const theirs = new Set(held.names);
+  const lacks = own.names.flatMap((name) => (theirs.has(name) ? [] : (archive.open.get(name) ?? [])));
   const chain = [{ charter: archive.charter }, ...archive.decisions.map((decision) => ({ decision }))];
-  const entries = chain.slice(held.entries, held.entries + MAX_TOLD).map(documentOf);
+  // Where tellers have signed twice, two chains may have parted before the end of either (R8.2-5).
+  const { names } = archive.chain;
+  const common = names.findLastIndex((name, height) => height < held.entries && theirs.has(name));
+  const first = common < 0 ? held.entries : common + 1;
+  const entries = chain.slice(first, first + MAX_TOLD).map(documentOf);
   tell(step, from, [...entries, ...lacks.sort(byDependence)].slice(0, MAX_TOLD));
-  const hasMore = held.entries > own.entries || held.names.some((name) => !archive.open.has(name));
+  const hasMore =
+    held.entries > own.entries || held.names.some((name) => !archive.open.has(name) && !names.includes(name));
   if (held.step === NAMES && hasMore) step.send(GOVERNANCE_HELD, from, own);
 }
 

@@ -61,8 +61,10 @@ export class DecisionsTold extends Invariant {
     if (kind === BROUGHT) {
       const signature = signatureOf((body as Told).documents[0]);
       // Who knows nobody yet has nobody to tell: others learn of it by comparing.
-      if (signature !== '' && hasFellow(machine) && !hasSigned(world, machine, signature))
-        this.news.of(machine).last ??= { signature, atUs: world.nowUs };
+      if (signature === '' || !hasFellow(machine) || hasSigned(world, machine, signature)) return;
+      const news = this.news.of(machine);
+      // What it has refused before is news from now on.
+      if ((news.last?.signature ?? signature) === signature) news.last = { signature, atUs: world.nowUs };
       return;
     }
     if (!isHonest(machine) || other?.cluster !== machine.cluster || !listensTo(world, machine, from)) return;
@@ -78,7 +80,8 @@ export class DecisionsTold extends Invariant {
     }
     const shared = names.filter((name) => open.has(name)).length;
     const documents = Math.min(MOST_TOLD, open.size - shared + Math.max(0, chain.names.length - entries));
-    const isNaming = step === NAMES && (shared < names.length || entries > chain.names.length);
+    const lacksSome = names.some((name) => !open.has(name) && !chain.names.includes(name));
+    const isNaming = step === NAMES && (lacksSome || entries > chain.names.length);
     this.owed = { ...owed, documents, isNaming };
   }
 

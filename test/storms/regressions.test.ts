@@ -6,12 +6,14 @@ import type { Storm } from '../../sim/scenario/nemesis/nemesis.ts';
 import { loadScenario } from '../../sim/scenario/load.ts';
 import { usersStopUs } from '../../sim/scenario/resolve-users.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
+import { simulate } from '../../sim/explore/simulate.ts';
+import { decisionsOf } from '../../sim/invariants/decisions-known.ts';
 import { itLong } from '../long.ts';
 
 /** What fuzzing has found, by the harm that showed it: a seed alone would draw something else one day. */
 interface Regression {
   readonly about: string;
-  /** Among the shipped scenarios. */
+  /** From the folder of the shipped scenarios. */
   readonly file: string;
   /** Ends then, where the rest of the scenario shows nothing more. */
   readonly lastsUs?: number;
@@ -45,4 +47,15 @@ describe('storms that have shown a bug', function () {
       expect(kinds.length + roles.length, 'something was harmed').to.be.greaterThan(0);
     });
   }
+});
+
+describe('chains that have parted on two sides of a split', () => {
+  it('R8.2-5: are found out when it heals, though they are equally long, and all end with one', () => {
+    const simulation = simulate(
+      loadScenario(fileURLToPath(new URL('./decided-twice.yaml', import.meta.url))),
+    );
+    expect(simulation.verdict()).to.deep.equal({ verdict: 'pass', reasons: [] });
+    const heads = simulation.world.machines.map((machine) => decisionsOf(machine)!.archive.chain.head);
+    expect(new Set(heads).size).to.equal(1);
+  });
 });
