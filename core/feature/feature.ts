@@ -61,7 +61,7 @@ export interface Feature<State = unknown, Saved = unknown> {
   nextWakeUs?(state: State): number;
   /** That time has come. */
   onWake?(step: Step<State>): void;
-  /** A member lets the node into its cluster by the word of operators that the node does not know. */
+  /** A member lets the node in, or is one itself, by the word of operators that the node does not know. */
   onUnknownOperators?(step: Step<State>, sponsor: Peer): void;
   /** The disk has answered `keep`. What it has refused it is asked again by itself, until it is there or something newer is to be. */
   onKept?(step: Step<State>, n: number, isKept: boolean): void;

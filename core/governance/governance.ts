@@ -98,7 +98,7 @@ export const governance: Feature<Scopes, Kept> = {
       ...{ body: pageShape, class: CONTROL, costUs: 10, saidBy: 'anybody' },
       on: (step, { documents, next }: Page, { from }) => {
         // Members tell one another.
-        if (step.node.membership !== null) return;
+        if ((step.node.membership?.table.find(from) ?? -1) >= 0) return;
         const isNew = documents.map((document) => bring(step, document)).includes(null);
         act(step);
         if (isNew && next !== null) askWhatIsDecided(step, from);

@@ -27,6 +27,6 @@ export interface MembershipHooks {
     now: Now,
     out: Outbox,
   ): void;
-  /** A member lets the node in by the word of operators that the node does not know. */
+  /** A member lets the node in, or is one itself, by the word of operators that the node does not know. */
   onUnknownOperators(node: Node, now: Now, out: Outbox, sponsor: Peer): void;
 }

@@ -8,7 +8,7 @@ import { MAX_ROWS, type FindMembers, type Members } from './member-messages.ts';
 import type { Node } from './node.ts';
 import { countRefusal, REFUSAL_FORGED, REFUSAL_MISPLACED, REFUSAL_STRANGER } from '../base/refusals.ts';
 import { rememberMembers } from './incarnation.ts';
-import { ALIVE, DEAD, type Member } from './member.ts';
+import { ALIVE, DEAD, LEFT, type Member } from './member.ts';
 import { hearOf } from './transitions.ts';
 import { hasRoom, memberAt, ownMember, sayerOf } from './updates.ts';
 import type { Membership } from './membership-state.ts';
@@ -78,6 +78,16 @@ export function onPushPullAlarm(node: Node, membership: Membership, now: Now, ou
   for (const peer of findExpiring(membership, now)) askMembers(node, membership, out, peer);
   const lost = drawLost(node, membership);
   if (lost !== null) askMembers(node, membership, out, lost);
+  for (const peer of findLeftSeeds(node, membership)) askMembers(node, membership, out, peer);
+}
+
+/** Where no seed is there, one that has left may be back, and know nobody whom it could ask. */
+function findLeftSeeds({ config }: Node, { table }: Membership): Peer[] {
+  const rows = config.seeds
+    .map(({ peer }) => (peer === null ? -1 : table.find(peer)))
+    .filter((row) => row >= 0);
+  if (rows.some((row) => table.isLiveAt(row))) return [];
+  return rows.filter((row) => table.stateAt(row) === LEFT).map((row) => table.peerAt(row));
 }
 
 /** A few of the live members whose admission runs out: they know best whether it was renewed. */
@@ -174,6 +184,8 @@ export function onMembers(
   if (isLast) {
     membership.isTold = true;
     rememberMembers(node, membership, out);
+    // All may have been admitted again by operators of whom this node has never heard.
+    if (table.find(from) < 0) node.hooks.onUnknownOperators(node, now, out, from);
   }
   if (isLast && wantsBack && !isSame) sendTable(node, membership, out, from, false);
 }
