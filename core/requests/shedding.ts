@@ -39,6 +39,8 @@ export function noteFull(full: FullPlaces | null, { monoUs }: Now, search: Searc
   const { priority, want } = search;
   const untilUs = monoUs + roomAfterUs(search);
   if (priority === null || untilUs === monoUs) return full;
+  // An agent, or what is asked with pods, may have found a disk full: that says nothing of room for others.
+  if (search.plan !== null || want.pods.length > 0) return full;
   const what = whatOf(want);
   const others = (full ?? []).filter((one) => one.what !== what && monoUs < one.untilUs);
   return [...others.slice(1 - MAX_FULL), { what, priority, untilUs }];

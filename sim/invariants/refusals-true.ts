@@ -112,7 +112,7 @@ export class RefusalsTrue extends Invariant {
     }
     const question = `${gateway} ${want.model} ${trustFor(want)} ${want.allowedRegions.join()}`;
     const untilUs = this.fullUntilUs.get(question) ?? 0;
-    if (struck.length > 0)
+    if (struck.length > 0 && want.pods.length === 0)
       this.fullUntilUs.set(question, Math.max(untilUs, world.nowUs + retryAfterUs * 1.001));
     if (struck.length > 0 || world.nowUs <= untilUs || detail.startsWith(STRANGER)) return null;
     const { gateway: own, config } = machine.node;
