@@ -81,6 +81,7 @@ function have(
     current.pollFor = stableOf(host, model)!;
     current.pollUntilUs = now.monoUs;
     current.isOvertaken = false;
+    current.waitUntilUs = 0;
   }
   host.nextLookUs = now.monoUs;
   if (host.waiting.length === MAX_WAITING) {

@@ -200,7 +200,8 @@ export function onPolled(node: Node, host: ModelHost, envelope: Envelope): void 
   const { id, isWhole: has } = envelope.body as Holder;
   if (!has) return;
   for (const current of host.currents.values()) {
-    if (current.id !== id || current.pollFor === '') continue;
+    // Who has been told to update since it asked waits for nobody.
+    if (current.id !== id || current.pollFor === '' || current.waitUntilUs === 0) continue;
     if (node.pure.rank(envelope.from) < node.pure.rank(node.self)) current.isOvertaken = true;
   }
 }
