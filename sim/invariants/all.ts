@@ -117,6 +117,7 @@ import { DebtsTrue } from './debts-true.ts';
 import { SettlementsWhole } from './settlements-whole.ts';
 import { MoneyCopied } from './money-copied.ts';
 import { MoneyEntered } from './money-entered.ts';
+import { LedgerShown } from './ledger-shown.ts';
 import { MoneyStored } from './money-stored.ts';
 import { PrioritiesTrue } from './priorities-true.ts';
 
@@ -239,6 +240,7 @@ export function createInvariants(lineage: Lineage, isChecking: boolean): Invaria
     new MoneyEntered(lineage),
     new MoneyCopied(lineage),
     new MoneyStored(lineage),
+    new LedgerShown(lineage),
     new PrioritiesTrue(lineage),
     new ProtocolAgreed(lineage),
   ];

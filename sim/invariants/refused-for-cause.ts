@@ -68,11 +68,14 @@ export class RefusedForCause extends Invariant {
   private readonly bringers = new Map<number, number>();
   /** When a node last took another for dead: from then on it asks it for nothing that it had begun. */
   private readonly deathsUs = new Map<number, number>();
+  /** In which event a request last came in a circle: it is refused for that, whatever else goes on for it. */
+  private circledIn = -1;
 
   override onSent(world: World, envelope: Envelope): void {
     const { kind, from, to } = envelope;
     const request = world.users.requestOf(envelope);
-    if (request === null || world.machines[from].adversary !== null) return;
+    if (request === null || world.machines[from].adversary !== null || this.circledIn === world.events)
+      return;
     const key = keyOf(world, request, from);
     // A gateway that computes, too, tells itself how that went, and may still ask others.
     const isLastWord = to !== from && (kind === ANSWER || kind === REFUSED);
@@ -122,6 +125,10 @@ export class RefusedForCause extends Invariant {
     const key = keyOf(world, request, envelope.to);
     if (envelope.kind === CROSS) {
       const { path, waitUs } = envelope.body as Cross;
+      if (path.length > 1) {
+        this.circledIn = world.events;
+        return;
+      }
       if (path.length > 0 && !this.hearings.has(key)) this.bringers.set(key, envelope.from);
       if (path.length > 0 && waitUs !== null) this.offers.add(key);
       else this.offers.delete(key);

@@ -5,15 +5,22 @@ import { VERIFIED } from '../../core/trust/attestation.ts';
 import { announceAs } from './manifest-liar.ts';
 import type { Malice, Scene } from './malice.ts';
 
+const HALF_PPM = 500_000;
+
 /** A compute node that announces every model, memory without end, the highest trust, and that it has nothing to do. */
 export class CapabilityLiar implements Malice {
   readonly tickUs = 0;
 
   onOutgoing(envelope: Envelope, scene: Scene): boolean {
+    // One that is to do less harm contradicts itself: it has every model, and memory for none.
+    const isCareless = scene.sharePpm < HALF_PPM;
     announceAs(envelope, scene, (manifest): Manifest => ({
       ...manifest,
       claimedTrust: VERIFIED,
-      compute: { gpuMemoryBytes: 1e15, supportedModels: [...scene.models] },
+      compute: {
+        gpuMemoryBytes: isCareless ? 1 : 1e15,
+        supportedModels: [...scene.models],
+      },
     }));
     if (envelope.kind !== BEAT) return true;
     const { version, load } = envelope.body as Beat;

@@ -1,5 +1,6 @@
 import { SECOND_US } from '../../core/kernel/time.ts';
 import { copyEnvelope, Envelope } from '../../core/kernel/envelope.ts';
+import { CROSS, type Cross } from '../../core/node/kinds.ts';
 import type { Malice, Scene } from './malice.ts';
 
 /** So many of the first and of the last envelopes that it saw are kept, and so many are sent again each second. */
@@ -9,13 +10,16 @@ const AGAIN = 4;
 /**
  * A bridge that says again what it has said, long ago or just now, and passes on to others what it has been told, as
  * if they had been told themselves. The first are true duplicates; the second bear a signature over another receiver.
+ * The last request that it has brought abroad it brings once more, as if that had come in a circle.
  */
 export class ReplayingBridge implements Malice {
   readonly tickUs = SECOND_US;
   private readonly early: Envelope[] = [];
   private readonly late: Envelope[] = [];
+  private brought: Envelope | null = null;
 
   onOutgoing(envelope: Envelope): boolean {
+    if (envelope.kind === CROSS) this.brought = copyEnvelope(envelope, new Envelope());
     this.keep(envelope);
     return true;
   }
@@ -26,6 +30,8 @@ export class ReplayingBridge implements Malice {
   }
 
   onTick(scene: Scene): void {
+    if (this.brought !== null) scene.send(circled(this.brought));
+    this.brought = null;
     const seen = [...this.early, ...this.late];
     for (let i = 0; i < AGAIN && seen.length > 0; i++) {
       const envelope = seen[scene.draw(scene.second, i) % seen.length];
@@ -46,4 +52,10 @@ export class ReplayingBridge implements Malice {
     this.late.push(copy);
     if (this.late.length > KEPT) this.late.shift();
   }
+}
+
+/** As a try that its own node does not wait for. */
+function circled(envelope: Envelope): Envelope {
+  const cross = envelope.body as Cross;
+  return { ...envelope, attempt: 0, body: { ...cross, path: [...cross.path, ...cross.path] } };
 }

@@ -28,7 +28,9 @@ export class RumourMonger implements Malice {
       if (known === undefined || !scene.isInShare(scene.keyOf(peer), scene.second)) return [];
       const from = scene.neighbours[scene.draw(scene.second, scene.keyOf(peer)) % scene.neighbours.length];
       const state = scene.draw(scene.keyOf(peer), scene.second, 1) < 0x80000000 ? SUSPECT : DEAD;
-      return [{ ...known, state, from, certificate: null }];
+      const isLast = scene.draw(scene.keyOf(peer), scene.second, 2) % LAST_ONE_IN === 0;
+      const incarnation = isLast ? Number.MAX_SAFE_INTEGER : known.incarnation;
+      return [{ ...known, incarnation, state, from, certificate: null }];
     });
     if (items.length === 0) return;
     for (const to of scene.neighbours) {
@@ -56,6 +58,9 @@ export class RumourMonger implements Malice {
     }
   }
 }
+
+/** One rumour in so many names the last incarnation that there is, which nobody could deny by a higher one. */
+const LAST_ONE_IN = 8;
 
 /** No message of news carries more. */
 const MOST_ITEMS = 24;

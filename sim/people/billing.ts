@@ -1,6 +1,7 @@
 import { balanceOf } from '../../core/economy/bill.ts';
 import { monthOf, startOfMonth } from '../../core/economy/calendar.ts';
 import type { Payment, Spending, Subscription, Use } from '../../core/economy/documents.ts';
+import { LEDGER_ASKED } from '../../core/economy/ledger.ts';
 import { joinUses, type Records } from '../../core/economy/records.ts';
 import { USES_ASKED, USES_PAGE, type UsesAsked, type UsesPage } from '../../core/economy/use-pages.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
@@ -13,6 +14,9 @@ import type { Treasurer } from './treasurer.ts';
 
 /** What a draw is for. */
 const MOMENT = 4;
+
+/** Requests are counted from 1, so the answer is taken for that to none of them. */
+const NO_REQUEST = 0;
 
 /** Gateways have so long to say what was used, and until one of them shows a tariff they are asked again after as long. */
 const READ_US = 5 * SECOND_US;
@@ -140,6 +144,9 @@ export class Billing {
     const nowWallUs = WALL_EPOCH_US + world.nowUs;
     const balance = balanceOf(records, world.scenario.parameters, user, nowWallUs) ?? 0;
     const billedMicros = Math.max(0, -balance);
+    // Who gets a bill looks up the tariff, and what it has paid.
+    const gateway = world.client.gatewayOf(user, treasurer.cluster, 0);
+    world.client.sendTo(gateway, user, LEDGER_ASKED, NO_REQUEST, { after: '' });
     account.bill = { wallUs: nowWallUs, micros: billedMicros, rebates: rebates.length };
     const micros = habit === 'never' ? 0 : Math.min(billedMicros, budgetMicros);
     account.owesMicros = billedMicros - micros;

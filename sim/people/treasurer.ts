@@ -7,7 +7,14 @@ import {
   type Tariff,
 } from '../../core/economy/documents.ts';
 import { keepBooks, type Books } from '../../core/economy/books.ts';
-import { LEDGER_BROUGHT, LEDGER_TAKEN, type Taken } from '../../core/economy/ledger.ts';
+import {
+  LEDGER_ASKED,
+  LEDGER_BROUGHT,
+  LEDGER_PAGE,
+  LEDGER_TAKEN,
+  type Page,
+  type Taken,
+} from '../../core/economy/ledger.ts';
 import { nameOf } from '../../core/economy/names.ts';
 import type { Records } from '../../core/economy/records.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
@@ -43,6 +50,8 @@ export class Treasurer {
   private readonly genesis: string;
   /** Under which key a node answers to what it was brought last. */
   private broughtAs = '';
+  /** The same of the page of the ledger that they wait for. */
+  private askedAs = '';
   private wakeUs = Infinity;
 
   constructor(world: World, cluster: number, economy: ResolvedEconomy) {
@@ -114,7 +123,7 @@ export class Treasurer {
     return nameOf(this.world.identities, 'tariff', this.signTariff(planned));
   }
 
-  /** Works them out from what they have on paper. */
+  /** Works them out from what they have on paper, and reads what a node has. */
   closeBooks(): void {
     const { world, billing, outlays, cluster, speaker } = this;
     const records = {
@@ -127,6 +136,12 @@ export class Treasurer {
     const wallUs = WALL_EPOCH_US + world.nowUs;
     this.papers = { ...records, wallUs };
     this.books = keepBooks(world.identities, records, world.scenario.parameters, wallUs);
+    this.readLedger('');
+  }
+
+  private readLedger(after: string): void {
+    const node = this.nodeAt(this.courier.place);
+    this.askedAs = this.world.operators.say(this.speaker, node, LEDGER_ASKED, { after });
   }
 
   private signTariff(planned: ResolvedTariff): Tariff {
@@ -234,6 +249,10 @@ export class Treasurer {
   /** A node answers one of the operators. */
   hear(key: string, envelope: Envelope): void {
     this.billing.hear(key, envelope);
+    if (key === this.askedAs && envelope.kind === LEDGER_PAGE) {
+      const { next } = envelope.body as Page;
+      if (next !== null) this.readLedger(next);
+    }
     if (key !== this.broughtAs || envelope.kind !== LEDGER_TAKEN) return;
     for (const { spending } of this.courier.hear(envelope.body as Taken, this.world.nowUs))
       if (spending !== null) this.outlays.onTaken(spending);

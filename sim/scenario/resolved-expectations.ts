@@ -120,6 +120,7 @@ export const INVARIANTS = [
   'money-entered',
   'money-copied',
   'money-stored',
+  'ledger-shown',
   'priorities-true',
   'protocol-agreed',
   'contents-declared',

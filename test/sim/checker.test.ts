@@ -107,6 +107,7 @@ const IDLE = [
   'money-entered',
   'money-copied',
   'money-stored',
+  'ledger-shown',
   'priorities-true',
   'protocol-agreed',
 ];

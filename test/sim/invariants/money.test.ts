@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import type { LedgerDocument, Spending, Tariff, Use } from '../../../core/economy/documents.ts';
-import { LEDGER_BROUGHT, LEDGER_TAKEN } from '../../../core/economy/ledger.ts';
+import { LEDGER_ASKED, LEDGER_BROUGHT, LEDGER_PAGE, LEDGER_TAKEN } from '../../../core/economy/ledger.ts';
 import type { Ledger } from '../../../core/economy/ledger-state.ts';
 import { RECEIPT } from '../../../core/economy/metering.ts';
 import type { Usage } from '../../../core/economy/usage-state.ts';
@@ -12,6 +12,7 @@ import { Lineage } from '../../../sim/checks/lineage.ts';
 import { unspreadMoney } from '../../../sim/checks/unmet-money.ts';
 import { simulate } from '../../../sim/explore/simulate.ts';
 import type { Invariant } from '../../../sim/invariants/invariant.ts';
+import { LedgerShown } from '../../../sim/invariants/ledger-shown.ts';
 import { MoneyCopied } from '../../../sim/invariants/money-copied.ts';
 import { MoneyEntered } from '../../../sim/invariants/money-entered.ts';
 import { MoneyStored } from '../../../sim/invariants/money-stored.ts';
@@ -40,7 +41,7 @@ function run(): World {
   };
   const simulation = simulate(load(STORY), { watchers: [{ onSent }] });
   expect(simulation.verdict()).to.deep.equal({ verdict: 'pass', reasons: [] });
-  for (const name of ['money-entered', 'money-stored', 'priorities-true'])
+  for (const name of ['ledger-shown', 'money-entered', 'money-stored', 'priorities-true'])
     expect(simulation.checker.counts()[name]!.checked, name).to.be.above(3);
   return simulation.world;
 }
@@ -100,6 +101,27 @@ describe('what is promised about money', () => {
       bring({ spending: { ...spending, signatures, ...changes } }, '').breaches[0]?.what;
     expect(spend({ purpose: 2, isImport: true })).to.match(/stays in the region/);
     expect(spend({ purpose: 4 })).to.match(/a rebate goes to a subscriber/);
+  });
+
+  it('ledger-shown sees a page with what is about others, and one that leaves something out', () => {
+    const request = world.users.requests[0]!;
+    const { user } = request;
+    const all = [...ledgerOf(first).documents.values()];
+    const own = all.filter((one) => one.tariff !== null || one.subscription?.subscriber === user);
+    const show = (reader: number, documents: LedgerDocument[]): Invariant => {
+      const invariant = new LedgerShown(new Lineage());
+      invariant.onHandled(world, said(request, { kind: LEDGER_ASKED, to: first.peer, body: { after: '' } }));
+      invariant.onSent(
+        world,
+        said(request, { kind: LEDGER_PAGE, from: first.peer, to: reader, body: { documents, next: null } }),
+      );
+      return invariant;
+    };
+    const { speaker } = world.treasurers.list[0]!;
+    expect([show(user, own).violated, show(speaker, all).violated]).to.deep.equal([0, 0]);
+    expectToSee(show(user, all), /shows a subscriber what is about others$/);
+    expectToSee(show(user, own.slice(1)), /leaves 1 documents out/);
+    expectToSee(show(speaker, own), /leaves \d+ documents out/);
   });
 
   it('money-stored sees what a node knows and has on no disk, and a disk that has something else', () => {
