@@ -32,13 +32,16 @@ const ranges = new WeakMap<ResolvedScenario, readonly [least: Parameters, most: 
 
 /**
  * The least and the greatest value of each parameter that any node goes by at any time: operators may tell some another while they
- * run. What a node does at the moment follows from its own configuration; what has come about over time, or at several nodes, from these.
+ * run, or decide on one. What a node does at the moment follows from its own configuration; what has come about over time, or at several nodes, from these.
  */
 export function rangesOf({ scenario }: World): readonly [least: Parameters, most: Parameters] {
   let range = ranges.get(scenario);
   if (range === undefined) {
     const { parameters, orders = [] } = scenario;
-    const told = orders.flatMap((order) => (order.kind === 'set' ? [order.parameters] : []));
+    const told = [
+      ...orders.flatMap((order) => (order.kind === 'set' ? [order.parameters] : [])),
+      ...proposedIn(scenario),
+    ];
     const choose = (among: (...values: number[]) => number): Parameters =>
       Object.fromEntries(
         (Object.entries(parameters) as [ParameterName, number][]).map(([name, value]) => [
@@ -49,6 +52,15 @@ export function rangesOf({ scenario }: World): readonly [least: Parameters, most
     ranges.set(scenario, (range = [choose(Math.min), choose(Math.max)]));
   }
   return range;
+}
+
+/** Values that are proposed for parameters, or as their limits (`retries.most`). */
+function proposedIn({ clusters, assemblies = [] }: ResolvedScenario): Partial<Parameters>[] {
+  return [...clusters.map(({ governance }) => governance), ...assemblies]
+    .flatMap((governance) => governance?.proposals ?? [])
+    .flatMap(({ changes }) => changes)
+    .filter(({ what, value }) => (what === 'parameter' || what === 'limit') && value !== null)
+    .map(({ name, value }) => ({ [name.split('.')[0]]: value }));
 }
 
 /** Where a node holds requests: as a gateway, on their way out of its cluster, and on their way in. */

@@ -3,7 +3,7 @@ import { CHUNK, FIND_HOLDERS, HOLDER } from '../../core/node/kinds.ts';
 import type { FindHolders, Holder } from '../../core/schema/model-bodies.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
-import { easeUs, ownPeerOf, rangesOf } from './conditions.ts';
+import { easeUs, listensTo, ownPeerOf, rangesOf } from './conditions.ts';
 import { Invariant, isCovered } from './invariant.ts';
 import { bordersOf, isExportedBy, type Border } from './borders.ts';
 import { isWholeAt, labelOfVersion, LOOKED_US, mayHold, maySeed, modelsOf } from './known-models.ts';
@@ -133,6 +133,7 @@ export class CopiesHanded extends Invariant {
     const wishes = this.wishes.of(machine);
     for (const [id, { atUs, waiting }] of wishes) {
       const label = labelOfVersion(world, id);
+      for (const peer of waiting) if (!listensTo(world, machine, peer)) waiting.delete(peer);
       if (world.nowUs - atUs > least.passModelUs - LOOKED_US) wishes.delete(id);
       else if (!passing.has(id)) return `has forgotten that it was asked for ${label}`;
       else if (isWholeAt(machine, id)) {

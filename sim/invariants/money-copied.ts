@@ -56,13 +56,12 @@ export class MoneyCopied extends Invariant {
 
   /** Whoever hears that erases its own copy, or lets an answer leave. */
   private judgeHeld(world: World, { node, platter, spec }: Machine, { uses }: Held): void {
-    const months = [...(node.features['usage'] as Usage).accounts.values()].flatMap((one) => [
-      ...one.months.values(),
-    ]);
+    const { accounts } = node.features['usage'] as Usage;
     this.checked++;
     // What it has passed on meanwhile, and is not to keep, it has erased.
     const isUnkept = ({ id }: Held['uses'][number]): boolean =>
-      !platter.records.has(`usage/${id}`) && months.some((month) => month.has(id));
+      !platter.records.has(`usage/${id}`) &&
+      [...accounts.values()].some(({ months }) => [...months.values()].some((month) => month.has(id)));
     if (uses.some(isUnkept))
       this.violate(world, `${spec.name} says that it keeps a use which is not on its disk`);
   }

@@ -13,7 +13,7 @@ const HARMLESS: readonly string[] = [
 /** The pod hosts of a cluster that run, while nothing else is amiss there. */
 export interface SteadyHosts {
   readonly up: readonly Machine[];
-  /** Whether no node of the cluster is down. */
+  /** Whether no node of the cluster is down, or has left it. */
   readonly isWhole: boolean;
   readonly sinceUs: number;
 }
@@ -46,7 +46,11 @@ export function findSteadyHosts(
     if (machine.isUp && hasPart && !isInTouch(world, machine, hosts)) return null;
   }
   const isSame = before?.up.length === up.length && up.every((host) => before.up.includes(host));
-  return { up, isWhole: own.every(({ isUp }) => isUp), sinceUs: isSame ? sinceUs : world.nowUs };
+  return { up, isWhole: own.every(isThere), sinceUs: isSame ? sinceUs : world.nowUs };
+}
+
+function isThere({ isUp, node }: Machine): boolean {
+  return isUp && (node.affiliation?.leaving ?? null) === null;
 }
 
 function isInTouch(world: World, machine: Machine, hosts: readonly Machine[]): boolean {
