@@ -52,6 +52,8 @@ export class RequestsRelayed extends Invariant {
     const { kind, from, to, attempt, body } = envelope;
     const request = world.users.requestOf(envelope);
     if (request === null || to >= world.machines.length) return;
+    // What has come in a circle is refused, whatever else is held under its id.
+    if (kind === CROSS && (body as Cross).path.length > 1) return;
     const isOutward = kind === CROSS && (body as Cross).path.length === 0;
     const role = kind === RUN ? COMPUTING : isOutward ? CROSSING : SEARCHING;
     const key = keyOf(world, request, to, role);
