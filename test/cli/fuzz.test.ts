@@ -75,7 +75,7 @@ describe('watershed fuzz', function () {
     expect(new Set(found).size).to.equal(1);
   });
 
-  it('finds a bug that was planted in routing, shrinks it, and the file it writes shows it', () => {
+  itLong('finds a bug that was planted in routing, shrinks it, and the file it writes shows it', () => {
     const sick = new Copy();
     cpSync(join(healthy.folder, story), join(sick.folder, story));
     sick.plant('dist/core/requests/decide.js', 'candidate.trust < spec.minTrust', 'candidate.trust > 4');
@@ -100,7 +100,7 @@ describe('watershed fuzz', function () {
     rmSync(sick.folder, { recursive: true, force: true });
   });
 
-  it('refuses a resolved file that was changed, and a range that is none', () => {
+  itLong('refuses a resolved file that was changed, and a range that is none', () => {
     const { stdout } = healthy.watershed('resolve', story);
     writeFileSync(join(healthy.folder, 'changed.json'), stdout.replace('"seed": 1,', '"seed": 2,'));
     const changed = healthy.watershed('run', 'changed.json');

@@ -84,7 +84,7 @@ describe('a checkpoint', function () {
     }
   });
 
-  it('of the federation of the quickstart, while the Atlantic is cut, leads to its digest', () => {
+  itLong('of the federation of the quickstart, while the Atlantic is cut, leads to its digest', () => {
     const world = begin(briefQuickstart());
     world.run(BRIEF_CUT_US + 10 * SECOND_US);
     const restored = World.restore(world.checkpoint());

@@ -37,7 +37,7 @@ describe('the digest of a run', function () {
     expect(new Set(upwards).size).to.equal(seeds.length);
   });
 
-  it('is the same in a process that runs nothing else', async () => {
+  itLong('is the same in a process that runs nothing else', async () => {
     const program = `console.log(watershed.digestsOf(${JSON.stringify(stormyScenario())}).digest)`;
     const { stdout, stderr } = spawnSync(process.execPath, ['-'], {
       input: `${await bundleDigestPrinter()}\n${program}`,

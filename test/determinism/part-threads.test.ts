@@ -4,6 +4,7 @@ import { World } from '../../sim/world/world.ts';
 import { countRequests } from '../../sim/record/summary.ts';
 import { briefQuickstart } from './brief-quickstart.ts';
 import { stormyScenario } from './stormy-scenario.ts';
+import { itLong } from '../long.ts';
 
 // Threads run what is built.
 const { runInThreads } = (await import(
@@ -13,7 +14,7 @@ const { runInThreads } = (await import(
 describe('a world in threads', function () {
   this.timeout(60_000);
 
-  it('comes to what it comes to in one piece, through a storm', async () => {
+  itLong('comes to what it comes to in one piece, through a storm', async () => {
     const scenario = stormyScenario();
     const untilUs = 20_000_000;
     const world = new World(scenario);

@@ -49,7 +49,7 @@ describe('the processes of a live federation', function () {
     }
   });
 
-  it('`watershed live` shows where to ask, and Ctrl-C stops all of them within 5 s', async () => {
+  itLong('`watershed live` shows where to ask, and Ctrl-C stops all of them within 5 s', async () => {
     const scenario = 'scenarios/pilot-three-clusters.yaml';
     const command = start('cli/watershed.js', 'live', scenario, '--port', '0', '--dir', folder);
     const told: string[] = [];

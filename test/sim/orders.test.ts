@@ -7,6 +7,7 @@ import type { ResolvedOrder } from '../../sim/scenario/orders/resolved-orders.ts
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
 import { simulate, Simulation } from '../../sim/explore/simulate.ts';
 import { changed, load, problemsOf } from './scenario-text.ts';
+import { itLong } from '../long.ts';
 
 const story: ResolvedScenario = loadScenario(
   fileURLToPath(new URL('../../scenarios/small-world.yaml', import.meta.url)),
@@ -112,7 +113,7 @@ describe('orders', () => {
     expect(heard(52)).to.deep.equal([true, true, true]);
   }).timeout(20_000);
 
-  it('tell nodes other numbers while they run, by which they are judged from then on', () => {
+  itLong('tell nodes other numbers while they run, by which they are judged from then on', () => {
     const parameters = {
       ...{ breakerFailures: 1, breakerPool: 1, workingUs: 20e6, silenceUs: 50e6, podLeaseUs: 30e6 },
       ...{ suspicionMult: 1, suspicionMaxMult: 1, probeTimeoutUs: 100e3 },

@@ -12,6 +12,7 @@ import { parseRedisUrl } from '../../sim/queue/redis.ts';
 import { runStudy, writeTables, type MakeParts, type Progress, type Variant } from '../../sim/study/study.ts';
 import { RedisServer } from '../redis-server.ts';
 import { withFaults } from './harmed-world.ts';
+import { itLong } from '../long.ts';
 
 /** Workers run what is built, and take only that. */
 const built = async <T>(path: string): Promise<T> =>
@@ -110,7 +111,7 @@ describe('runs on many machines', function () {
     while (!isSo()) await delay(50);
   }
 
-  it('have the tables of one core, also when a worker is killed', async () => {
+  itLong('have the tables of one core, also when a worker is killed', async () => {
     const expected = await study('here', partsOnCores(1));
     // Each has a run when the first one comes back.
     await until(() => server.ask('client', 'list').filter((line) => line.includes(':w:')).length === 2);
@@ -130,7 +131,7 @@ describe('runs on many machines', function () {
     expect(there).to.deep.equal(here);
   });
 
-  it('are given back by a worker that is stopped, and wait for one of the same version', async () => {
+  itLong('are given back by a worker that is stopped, and wait for one of the same version', async () => {
     const news: string[] = [];
     let isEnough = false;
     const other = `watershed:${Buffer.from('runs-0.0.9-abcdef01').toString('base64')}:w:leeds-7-x4`;

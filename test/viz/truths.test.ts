@@ -14,6 +14,7 @@ import { HOME, podScenario } from '../sim/pod-scenario.ts';
 import { tinyScenario } from '../sim/tiny-scenario.ts';
 import { startBrowser, type TestBrowser } from './browser.ts';
 import { recordRun } from './recorded-run.ts';
+import { itLong } from '../long.ts';
 
 const SECOND_US = 1_000_000;
 const at = (name: string): string => `[data-test="${name}"]`;
@@ -104,7 +105,7 @@ describe('the page says only what is so', function () {
     expect(await none.textContent('.notice')).to.include('no request r99999');
   });
 
-  it('the map shows the trust that the list tells', async () => {
+  itLong('the map shows the trust that the list tells', async () => {
     recordRun(join(folder, 'vouchers'), loadScenario('scenarios/captured-vouchers.yaml'));
     const url = await serve('vouchers');
     const { durationUs } = JSON.parse(

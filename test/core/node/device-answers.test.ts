@@ -4,6 +4,7 @@ import { findAskers } from '../../../core/node/device-answers.ts';
 import { simulate } from '../../../sim/explore/simulate.ts';
 import { loadScenario } from '../../../sim/scenario/load.ts';
 import type { Watcher } from '../../../sim/world/world.ts';
+import { itLong } from '../../long.ts';
 
 describe('who waits for what a device answers', () => {
   const stories: [string, Asker[]][] = [
@@ -11,7 +12,7 @@ describe('who waits for what a device answers', () => {
     ['split-decision', ['features']],
   ];
   for (const [story, askers] of stories) {
-    it(`can be told from the state of a node at each moment of ${story}`, () => {
+    itLong(`can be told from the state of a node at each moment of ${story}`, () => {
       const seen = new Set<Asker>();
       const onHandled: Watcher['onHandled'] = ({ machines }, { to }) => {
         const node = machines[to]?.node;

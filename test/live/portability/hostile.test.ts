@@ -15,6 +15,7 @@ import type { Consented } from '../../../live/portability/solid-access.ts';
 import type { ConsentLog } from '../../../core/schema/consent-documents.ts';
 import { patternHash } from '../../../core/consent/consent-hashes.ts';
 import { graphAt, Owners, POD_NUMBER, podOfAnn } from './some-pods.ts';
+import { itLong } from '../../long.ts';
 
 /** The fault that something is refused for. */
 async function faultOf(tried: Promise<unknown> | (() => unknown)): Promise<ArchiveFault> {
@@ -366,7 +367,7 @@ describe('graphs that are not as they should be', function () {
     );
   });
 
-  it('R6.2-3: blank nodes that nobody can tell apart in reasonable time', async () => {
+  itLong('R6.2-3: blank nodes that nobody can tell apart in reasonable time', async () => {
     const nodes = Array.from({ length: 12 }, (_, i) => `_:n${i}`);
     const clique = nodes.flatMap((from) =>
       nodes.filter((to) => to !== from).map((to) => `${from} <x:p> ${to}.`),
