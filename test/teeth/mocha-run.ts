@@ -58,7 +58,8 @@ export async function runMocha(request: RunRequest): Promise<RunResult> {
   if (isBailing) options.push('--bail');
   const child = spawn(process.execPath, ['node_modules/mocha/bin/mocha.js', ...options, ...files], {
     cwd: root,
-    env: { ...process.env, ...environment },
+    // A rule may be held by a test that `npm test` leaves out for its length.
+    env: { ...process.env, ALL_CASES: 'yes', ...environment },
     stdio: ['ignore', 'ignore', 'pipe'],
     // A group of its own, so that it can be ended as a whole.
     detached: true,
