@@ -1,5 +1,5 @@
 import type { Envelope } from '../../core/kernel/envelope.ts';
-import { STEP_RESULT } from '../../core/node/kinds.ts';
+import { AGENT, STEP_RESULT } from '../../core/node/kinds.ts';
 import type { Ref } from '../../core/kernel/shape.ts';
 import type { World } from '../world/world.ts';
 import { Invariant, hasLied, labelOf } from './invariant.ts';
@@ -14,9 +14,22 @@ export class AgentStepsOnce extends Invariant {
   readonly name = 'agent-steps-once';
   readonly promise =
     'an owner gets one result for a step, of one host, computed from what the agent was given';
-  readonly watches = { handled: [STEP_RESULT] };
+  readonly watches = { handled: [STEP_RESULT], sent: [AGENT] };
   /** By agent and step. */
   private readonly released = new Map<string, Released>();
+
+  /** By agent and gateway: in which life that has first asked a host to begin it. */
+  private readonly lives = new Map<string, number>();
+  /** Agents for which a gateway has searched again after a crash: it does not know whom it had asked. */
+  private readonly forgotten = new Set<number>();
+
+  override onSent(world: World, envelope: Envelope): void {
+    const [agent, gateway] = [world.owners.agentOf(envelope), world.machines[envelope.from]];
+    if (agent === null || gateway === undefined) return;
+    const key = `${agent.index} ${gateway.index}`;
+    if (!this.lives.has(key)) this.lives.set(key, gateway.lives);
+    else if (this.lives.get(key) !== gateway.lives) this.forgotten.add(agent.index);
+  }
 
   override onHandled(world: World, envelope: Envelope): void {
     const agent = world.owners.agentOf(envelope);
@@ -34,7 +47,7 @@ export class AgentStepsOnce extends Invariant {
     if (isByAdversary) return;
     this.checked++;
     const { asked, plan, index } = agent;
-    const key = `${index} ${step}`;
+    const key = `${index} ${step} ${this.forgotten.has(index) ? host : ''}`;
     const first = this.released.get(key);
     if (first === undefined) this.released.set(key, { hash: answer.hash, host });
     else if (first.hash !== answer.hash || first.host !== host)
