@@ -179,6 +179,8 @@ describe('an admission that is renewed', () => {
     rig.drops = () => false;
     rig.advance(SECOND_US);
     expect(expiryOf(rig, 'thinker', 'compute-2'), 'it has missed them').to.equal(MINUTE_US);
+    const [lacking, knowing] = ['compute-2', 'thinker'].map((name) => rig.node(name).membership!.table);
+    expect(lacking!.liveLow, 'a comparison shows it').not.to.equal(knowing!.liveLow);
     rig.advance(40 * SECOND_US);
     expect(expiryOf(rig, 'thinker', 'compute-2')).to.equal(10 * MINUTE_US);
     rig.advance(MINUTE_US);
