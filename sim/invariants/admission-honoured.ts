@@ -147,6 +147,8 @@ export class AdmissionHonoured extends Invariant {
     // Whoever has lost whom it knew, and is told nothing for so long, takes itself to be alone.
     const isLong = world.nowUs > machine.anchorUs + machine.node.config.parameters.warmUs;
     if (isLong && (machine.diskLostUs >= 0 || hadFullDisk(world, machine.spec.name))) return;
+    // A seed may have met all one by one, and have forgotten one that was long away.
+    if (world.nowUs > machine.anchorUs + machine.node.config.parameters.forgetUs) return;
     if (!isKnown && this.taught.get(machine.index) !== machine.lives)
       this.violate(
         world,

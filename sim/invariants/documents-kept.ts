@@ -124,6 +124,11 @@ export class DocumentsKept extends Invariant {
       const isKept = isSame || platter.records.has(`governance/${scope.key}/open/${name}`);
       this.checked++;
       if (!isKept || there.has(document)) continue;
+      // An author with too many proposals loses the latest, with their ballots; entries since may have made room again.
+      const proposal = document.proposal ?? open.get(document.ballot?.proposal ?? '')?.proposal ?? null;
+      const entries = chain.height - chain.names.indexOf(before.head);
+      if (proposal !== null && entries > 0 && there.countBy(proposal.author) + entries >= MOST_PROPOSALS)
+        continue;
       // An entry may have counted it, and been taken back since the last tick.
       if (document.proposal === null || !isContested(open)) this.miss(world, machine, document, 'had');
     }
@@ -230,6 +235,10 @@ class Sorted {
     const others = this.like(own);
     if (others.some(({ version, words }) => version > own.version || words === own.words)) return true;
     return others.length >= (own.what === 'proposal' ? MOST_PROPOSALS : MOST_SAID);
+  }
+
+  countBy(author: Peer): number {
+    return [...this.open.values()].filter(({ proposal }) => proposal?.author === author).length;
   }
 
   private like(own: Kind): readonly Kind[] {

@@ -59,7 +59,7 @@ export class LostSought extends Invariant {
     this.alone.delete(from);
     const row = table.find(ownPeerOf(world, machine, to));
     if (row < 0 || !table.isLiveAt(row)) this.due = null;
-    else if (this.due === null && hasLost(machine)) {
+    else if (this.due === null && hasLost(machine) && !asksStranger(world, machine)) {
       this.checked++;
       this.due = { event: world.events, machine };
     }
@@ -78,6 +78,12 @@ export class LostSought extends Invariant {
 function toldOf({ node }: Machine): number[] {
   const told = [...node.config.seeds, ...node.known].flatMap(({ peer }) => peer ?? []);
   return [...new Set(told)].filter((peer) => peer !== node.self);
+}
+
+/** Whoever is asked as a stranger may be known by the end of the same step. */
+function asksStranger(world: World, machine: Machine): boolean {
+  const { membership, config } = machine.node;
+  return membership!.nextStrangerUs === world.stepper.clockOf(machine).monoUs + config.parameters.joinUs;
 }
 
 function hasLost(machine: Machine): boolean {

@@ -2,7 +2,7 @@ import type { Envelope } from '../../core/kernel/envelope.ts';
 import { NOTE_DEAD, type Noted } from '../../core/node/kinds.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
-import { SECOND_US } from './conditions.ts';
+import { GONE, SECOND_US } from './conditions.ts';
 import { Invariant } from './invariant.ts';
 
 /** More than this the protocol is not asked to bear: one in fifty is lost. */
@@ -36,6 +36,8 @@ export class NoFalseDeath extends Invariant {
     const [accuser, dead] = [from, (body as Noted).chosen].map((number) => world.machines[number]);
     if (this.isHarmed(accuser) || this.isHarmed(dead) || world.scenario.network.lossPpm > MOST_LOSS_PPM)
       return;
+    // One that has left and was forgotten may be heard of again by old news, and answers nobody.
+    if (dead.node.affiliation?.leaving?.stage === GONE) return;
     const harmedUs = this.linkHarmUs.get(dead.cluster);
     if (harmedUs !== undefined && world.nowUs - harmedUs < AFTERMATH_US) return;
     // Members do not speak with whom they hold for removed, and not all hear of it at once.

@@ -262,6 +262,9 @@ export class ProbesKept extends Invariant {
     const turn = ++round.turn;
     lastTurns.set(target, turn);
     const others = table.count - 1;
+    // Who was forgotten and comes back begins anew.
+    for (const peer of lastTurns.size > others ? lastTurns.keys() : [])
+      if (table.find(ownPeerOf(world, machine, peer)) < 0) lastTurns.delete(peer);
     const row = 1 + (turn % others);
     const peer = worldPeerOf(world, machine, table.peerAt(row));
     const last = lastTurns.get(peer);
