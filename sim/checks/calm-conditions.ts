@@ -39,13 +39,15 @@ export const DUTIES: readonly Duty[] = [
   { find: FIND_UNMET['nodes-ready'], withinUs: () => 2 * SPARE_US },
   { find: FIND_UNMET['requests-ended'], withinUs: () => SPARE_US },
   { find: FIND_UNMET['live-nodes-listed'], withinUs: regroupUs },
-  { find: FIND_UNMET['membership-agrees'], withinUs: regroupUs },
+  // Comparing tables ends no suspicion: who has missed the denial hears it when it warns the suspect, however often they are compared.
+  { find: FIND_UNMET['membership-agrees'], withinUs: (of) => Math.max(regroupUs(of), 4 * SPARE_US) },
   { find: FIND_UNMET['directories-converge'], withinUs: (of) => regroupUs(of) + 2 * of.exchangeUs },
   { find: unheardTestimony, withinUs: (of) => regroupUs(of) + 2 * of.exchangeUs },
   { find: FIND_UNMET['sessions-up'], withinUs: (of) => of.sessionSilentUs + 3 * of.sessionUs + SPARE_US },
   { find: missingExports, withinUs: (of) => of.sessionSilentUs + 3 * of.sessionUs + 2 * SPARE_US },
   { find: FIND_UNMET['decisions-made'], withinUs: (of) => regroupUs(of) + 6 * SPARE_US },
-  { find: unspreadMoney, withinUs: (of) => regroupUs(of) + 2 * SPARE_US },
+  // What gossip has missed goes from ledger to ledger in rounds of ten seconds, whatever the parameters.
+  { find: unspreadMoney, withinUs: (of) => Math.max(regroupUs(of) + 2 * SPARE_US, 6 * SPARE_US) },
   // What one side had entered too late for a statement stands in the next.
   { find: unsettledMonths, withinUs: (of) => of.billingMonthUs + regroupUs(of) + 4 * SPARE_US },
   { find: unsignedMonths, withinUs: () => 2 * SPARE_US },

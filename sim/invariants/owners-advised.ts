@@ -55,6 +55,8 @@ interface Asking {
   asked: Peer[];
   answers: Answer[];
   left: Machine | undefined;
+  /** Whom it has asked in earlier rounds in which somebody was silent: the present one may have begun among these. */
+  readonly before: Peer[];
   /** Whether it goes by something else than these answers, too. */
   isBlurred: boolean;
   /** Its last question, and in which event that was refused. */
@@ -107,7 +109,7 @@ export class OwnersAdvised extends Invariant {
     }
     Object.assign(last, { isRefused: true, event: world.events });
     asking.answers.push(answer);
-    asking.left = findNext(world, asking, asking.asked);
+    asking.left = findNext(world, asking, [...asking.before, ...asking.asked]);
   }
 
   /** Who is silent is passed over. */
@@ -147,6 +149,7 @@ export class OwnersAdvised extends Invariant {
           world,
           `${nameOf(request.pod)}: ${gateway.spec.name} asks hosts again of which none has room in time`,
         );
+      if (asking.isBlurred) asking.before.push(...asked);
       Object.assign(asking, { asked: [], answers: [], isBlurred: false });
     }
     if (!isSame) asking.asked.push(to);
@@ -184,6 +187,7 @@ function createAsking(gateway: Machine, request: PodRequest): Asking {
     asked: [],
     answers: [],
     left: undefined,
+    before: [] as Peer[],
     isBlurred: false,
     last,
     idleTicks: 0,

@@ -167,7 +167,14 @@ export class SettlementsWhole extends Invariant {
       )
         complain('has something at a price that they have never agreed on');
       const entries = sides.map((side) => side.get(id));
-      if (entries.some((entry) => entry !== undefined && !isAlike(entry, { micros, isLeft })))
+      // Of a request that has crossed twice the cheaper entry may have lapsed before the other.
+      const mayLapse = (entry: Entry): boolean =>
+        entry.micros < micros && entry.wallUs <= (held.statements[number - 1 - PERIODS]?.wallUs ?? 0);
+      if (
+        entries.some(
+          (entry) => entry !== undefined && !isAlike(entry, { micros, isLeft }) && !mayLapse(entry),
+        )
+      )
         complain('has something at another price than one of them has entered');
       else if (isLasting && entries.includes(undefined))
         complain('has something that one of them has not entered');

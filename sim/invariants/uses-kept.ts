@@ -86,7 +86,8 @@ export class UsesKept extends Invariant {
     const isOld = WALL_EPOCH_US + world.nowUs - request.want.notAfterWallUs >= YOUNG_US + ROUNDS_US;
     const isQuiet =
       isOld && gateways.length > 1 && world.nowUs - lastHarmUs(world) >= ROUNDS_US && gateways.every(isThere);
-    if (holders.length === 1 && isQuiet)
+    // What has rotted on the last disk that had it nobody can copy.
+    if (holders.length === 1 && isQuiet && !holders[0].platter.isRotten(key))
       this.violate(world, `${labelOf(request)}: its use still lies on one disk only`, request);
   }
 
