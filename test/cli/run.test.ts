@@ -137,7 +137,7 @@ describe('the command line', function () {
     for (const line of traced().stdout.split('\n')) expect([...line].length, line).to.be.at.most(80);
   });
 
-  it('check finds two runs equal', () => {
+  itLong('check finds two runs equal', () => {
     const { status, stdout } = watershed('check', PILOT);
     expect([status, stdout.split(':')[0]]).to.deep.equal([0, 'equal']);
   });
@@ -178,7 +178,7 @@ describe('the command line', function () {
     expect(bad.stderr).to.match(/changed since it was written/);
   });
 
-  it('exits by its verdict: 1 violated, 3 stalled, 4 vacuous', () => {
+  itLong('exits by its verdict: 1 violated, 3 stalled, 4 vacuous', () => {
     const text = readFileSync(join(folder, 'stories/pilot-three-clusters.yaml'), 'utf8');
     const exitOf = (ending: string, change = (from: string) => from): number | null => {
       const story = change(text).replace(/\nexpect:[^]*$/, '\n');

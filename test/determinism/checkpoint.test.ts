@@ -49,7 +49,7 @@ class Log implements Watcher {
 describe('a checkpoint', function () {
   this.timeout(60_000);
 
-  it('leads to the end that the run itself comes to, wherever in a storm it was taken', () => {
+  itLong('leads to the end that the run itself comes to, wherever in a storm it was taken', () => {
     const { world, checkpoints } = runWithCheckpoints(stormyScenario(), 13);
     const straight = finish(begin(stormyScenario()));
     expect(world.windows, 'taking them changes nothing').to.deep.equal(straight.windows);

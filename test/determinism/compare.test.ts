@@ -24,7 +24,7 @@ describe('bisecting two runs that differ', function () {
   this.timeout(30_000);
   const onLinks = { from: ['germany'], to: ['us-east'], bothWays: false } as const;
 
-  it('goes back to the last window at which they were equal, and names the event', () => {
+  itLong('goes back to the last window at which they were equal, and names the event', () => {
     const atUs = 52_400_000;
     const { isEqual, parting, replayed, events, digests } = compareWith(
       withFault({ kind: 'cut', atUs, untilUs: 56 * SECOND_US, ...onLinks }),

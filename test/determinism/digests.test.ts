@@ -28,7 +28,7 @@ describe('the digest of a run', function () {
     expect(new Set(world.users.requests.map(({ code }) => code)).size).to.be.greaterThan(3);
   });
 
-  it('is the same for a seed whatever ran before it in the process', () => {
+  itLong('is the same for a seed whatever ran before it in the process', () => {
     const seeds = [1, 2, 3];
     const run = (seed: number): string => digestsOf(stormyScenario({ seed })).digest;
     const upwards = seeds.map(run);

@@ -35,7 +35,7 @@ describe('the processes of a live federation', function () {
     return started;
   }
 
-  it('leave nobody behind when whoever started them is killed', async () => {
+  itLong('leave nobody behind when whoever started them is killed', async () => {
     const supervisor = start('--import', 'tsx/esm', 'test/live/supervisor.ts', folder);
     const [line] = (await once(createInterface(supervisor.stdout!), 'line')) as [string];
     const { pids } = JSON.parse(line) as { pids: number[] };

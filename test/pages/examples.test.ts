@@ -21,6 +21,7 @@ import { program } from '../../cli/main.ts';
 import { loadScenario, loadScenarioText } from '../../sim/scenario/load.ts';
 import { parseChoice } from '../../sim/scenario/settings.ts';
 import { simulate } from '../../sim/explore/simulate.ts';
+import { itLong } from '../long.ts';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 const PAGES = [
@@ -147,7 +148,7 @@ describe('the examples of the pages', function () {
     expect(count).to.be.greaterThan(5);
   });
 
-  it('are programs that run', () => {
+  itLong('are programs that run', () => {
     const programs = written('ts').filter(({ text }) => text.includes(" from 'watershed'"));
     expect(programs).to.have.length.greaterThan(1);
     programs.forEach(({ text }, i) => {

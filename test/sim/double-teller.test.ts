@@ -3,9 +3,10 @@ import { simulate } from '../../sim/explore/simulate.ts';
 import { decisionsOf } from '../../sim/invariants/decisions-known.ts';
 import { DECISIONS } from './deciding.ts';
 import { load } from './scenario-text.ts';
+import { itLong } from '../long.ts';
 
 describe('a teller that says two things', () => {
-  it('R8.2-5: keeps three others neither from deciding nor from deciding the same', () => {
+  itLong('R8.2-5: keeps three others neither from deciding nor from deciding the same', () => {
     for (const node of [1, 3]) {
       const scenario = load(`${DECISIONS}malice: [{ node: france/node-${node}, as: double-teller }]\n`);
       const simulation = simulate(scenario, { isChecking: true });

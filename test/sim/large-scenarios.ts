@@ -3,6 +3,7 @@
  * these are run so in shipped-checked.long.ts.
  */
 export const LARGE: readonly string[] = [
+  'bad-model.yaml',
   'billed-once.yaml',
   'busy-neighbour.yaml',
   'captured-vouchers.yaml',

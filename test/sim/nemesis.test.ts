@@ -151,7 +151,7 @@ describe('checkProperty', () => {
     checkProperty(tinyScenario({ durationUs: 90e6 }), ({ world }) => world.users.open === 0, { runs: 20 });
   });
 
-  it('finds what does not, and tells the seed and the smallest storm', () => {
+  itLong('finds what does not, and tells the seed and the smallest storm', () => {
     const neverUnreachable = (): void =>
       checkProperty(
         tinyScenario(),

@@ -94,7 +94,7 @@ describe('orders', () => {
     ]);
   }).timeout(20_000);
 
-  it('withdraw a peering and sign another, which bridges go by, also after a restart', () => {
+  itLong('withdraw a peering and sign another, which bridges go by, also after a restart', () => {
     const between = ['japan', 'europe'] as const;
     const orders: ResolvedOrder[] = [
       { kind: 'unpeer', atUs: 20e6, between },
@@ -111,7 +111,7 @@ describe('orders', () => {
     expect(heard(19)).to.deep.equal([true, true, true]);
     expect(heard(39)).to.deep.equal([false, false, false]);
     expect(heard(52)).to.deep.equal([true, true, true]);
-  }).timeout(20_000);
+  });
 
   itLong('tell nodes other numbers while they run, by which they are judged from then on', () => {
     const parameters = {

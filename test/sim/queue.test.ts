@@ -155,6 +155,8 @@ describe('runs on many machines', function () {
   });
 
   it('are an error that names both workers if one run comes out in two ways', async () => {
+    for (const worker of workers) worker.kill('SIGKILL');
+    await until(() => !server.ask('client', 'list').some((line) => line.includes(':w:')));
     const news: string[] = [];
     const asked = ask(news, () => false).then(
       () => 'nothing was wrong',

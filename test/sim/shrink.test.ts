@@ -3,6 +3,7 @@ import { drawStorm, type Storm } from '../../sim/scenario/nemesis/nemesis.ts';
 import { smallerStorms } from '../../sim/scenario/nemesis/smaller.ts';
 import { shrinkStorm, shrinkWhile } from '../../sim/explore/shrink.ts';
 import { tinyScenario } from './tiny-scenario.ts';
+import { itLong } from '../long.ts';
 
 const SEEDS = Array.from({ length: 100 }, (_, i) => i + 1);
 const HARMFUL = SEEDS.map((seed) => drawStorm(tinyScenario(), seed));
@@ -37,7 +38,7 @@ describe('shrinking', () => {
     ).to.equal(true);
   });
 
-  it('offers storms that are smaller only, and never a fault on nothing', () => {
+  itLong('offers storms that are smaller only, and never a fault on nothing', () => {
     for (const storm of HARMFUL) {
       const size = JSON.stringify(storm).length;
       for (const smaller of smallerStorms(storm)) {

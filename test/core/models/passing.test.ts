@@ -14,6 +14,7 @@ import {
   type Release,
 } from '../../publisher.ts';
 import { envelopeOf, namesOf, Rig, SECOND_US, type NodeSpec } from '../../rig.ts';
+import { itLong } from '../../long.ts';
 
 const SHARED = { publishers: [PUBLISHER], exports: ['m'] };
 const nodesOf = (cluster: string, region: string, peered: string[], computes: number): NodeSpec[] => [
@@ -147,7 +148,7 @@ describe('a model that comes over a border', () => {
     expect(versionAt(rig, 'brazil-1')).to.equal(1);
   });
 
-  it('a bridge that crashes while it has a version goes on with it, and erases it later', () => {
+  itLong('a bridge that crashes while it has a version goes on with it, and erases it later', () => {
     const { rig, first } = start();
     rig.advance(60 * SECOND_US);
     rig.crash('brazil-front');

@@ -356,7 +356,7 @@ describe('graphs that are not as they should be', function () {
     });
   }
 
-  it('R6.2-3: too many triples, at once or under short names for long ones', async () => {
+  itLong('R6.2-3: too many triples, at once or under short names for long ones', async () => {
     const triples = Array.from({ length: MAX_TRIPLES_OF_RESOURCE + 1 }, (_, i) => `<x:a> <x:b> ${i}.`).join(
       '\n',
     );

@@ -11,6 +11,7 @@ import { contentOfTree, treeOfContent } from '../../../live/portability/pod-cont
 import { iriOfPath } from '../../../live/portability/resource-path.ts';
 import { hashOf, hashOfTree, type ResourceTree } from '../../../live/portability/tree.ts';
 import { drawnTrees, Owners, podOfAnn, treeOf, type DrawnTree } from './some-pods.ts';
+import { itLong } from '../../long.ts';
 
 /** The hash of a pod as one data set, a graph a resource, told apart from hashOfTree: blank nodes of all resources at once. */
 async function hashOfDataset({ resources }: ResourceTree): Promise<string> {
@@ -62,7 +63,7 @@ describe('laws of archives', function () {
       );
     });
 
-  it('R6.2-3: a pod goes from form to form and comes back as it was', async () => {
+  itLong('R6.2-3: a pod goes from form to form and comes back as it was', async () => {
     const routes = fc.array(fc.constantFrom(...FORM_NAMES), { minLength: 2, maxLength: 5 });
     await fc.assert(
       fc.asyncProperty(trees, routes, async (drawn, route) => {
