@@ -16,7 +16,7 @@ export class LedgerShown extends Invariant {
   readonly promise =
     'a page of the ledger leaves nothing out that its reader may see, and shows a subscriber only tariffs and what is about it';
   readonly watches = { handled: [LEDGER_ASKED], sent: [LEDGER_PAGE] } as const;
-  /** By node: a question is answered in the step that takes it in. */
+  /** By node: after which name the page that it was last asked for begins. It answers in the same step. */
   private readonly after = new Map<Peer, string>();
 
   override onHandled(_world: World, { to, body }: Envelope): void {

@@ -59,7 +59,7 @@ export class RumourMonger implements Malice {
   }
 }
 
-/** One rumour in so many names the last incarnation that there is, which nobody could deny by a higher one. */
+/** One rumour in so many names the highest possible incarnation, which no denial could exceed. */
 const LAST_ONE_IN = 8;
 
 /** No message of news carries more. */

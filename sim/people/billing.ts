@@ -15,7 +15,7 @@ import type { Treasurer } from './treasurer.ts';
 /** What a draw is for. */
 const MOMENT = 4;
 
-/** Requests are counted from 1, so the answer is taken for that to none of them. */
+/** A person's requests are numbered from 1, so an answer under this number is mistaken for none of theirs. */
 const NO_REQUEST = 0;
 
 /** Gateways have so long to say what was used, and until one of them shows a tariff they are asked again after as long. */
