@@ -67,7 +67,8 @@ function findCrowd(document: GovernanceDocument): Crowd {
   if (ballot !== null) return crowd(`ballot ${ballot.operator} ${ballot.proposal}`, 2);
   if (delegation !== null) return crowd(`delegation ${delegation.operator}`, 2, 0, delegation.version);
   if (appointment !== null) return crowd(`appointment ${appointment.operator}`, 2, 0, appointment.version);
-  if (poll !== null) return crowd(`poll ${poll.operator} ${poll.isEarly ? 'early' : ''} ${poll.proposal}`, 2);
+  if (poll !== null)
+    return crowd(`poll ${poll.operator} ${poll.isEarly ? 'early' : ''} ${poll.proposal}`, 2, -poll.wallUs);
   if (offer !== null) return crowd(`offer ${offer.operator}`, MAX_OFFERS, -offer.round);
   if (vote !== null) return crowd(`vote ${vote.operator}`, MAX_VOTES, -vote.round);
   if (resolution !== null) return crowd(`resolution ${resolution.operator} ${resolution.height}`, 1);

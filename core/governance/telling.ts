@@ -78,12 +78,19 @@ function signPolls(step: GovernanceStep, state: Governance, operator: Peer): num
     const isEarly = !isOver && earlyWallUs !== null && now.wallUs >= earlyWallUs;
     // What it has said as soon as the outcome seemed settled may not have sufficed: at the end it says it again.
     const hasEnded = now.wallUs >= endsWallUs;
+    const lostWallUs = endsWallUs + LOST_US;
+    // Nor does what names a ballot that was lost with its disk, and the others may be too few to count without this teller.
+    const isLost = (poll: Poll): boolean =>
+      now.wallUs >= lostWallUs &&
+      now.wallUs > poll.wallUs &&
+      findNamed([poll], electorate, { ballots, delegations: openOf(archive, 'delegation') }) === null;
     const isSaid = polls.some(
       (poll) =>
-        poll.proposal === id && poll.isEarly === isEarly && (!hasEnded || poll.wallUs >= closesWallUs),
+        poll.proposal === id &&
+        poll.isEarly === isEarly &&
+        (!hasEnded || (poll.wallUs >= closesWallUs && !isLost(poll))),
     );
     const isBeforeEarly = !isOver && earlyWallUs !== null && now.wallUs < earlyWallUs;
-    const lostWallUs = endsWallUs + LOST_US;
     if (!hasEnded) nextWallUs = Math.min(nextWallUs, isBeforeEarly ? earlyWallUs : endsWallUs);
     else if (now.wallUs < lostWallUs) nextWallUs = Math.min(nextWallUs, lostWallUs);
     // It is counted without what has not come.

@@ -80,6 +80,29 @@ describe('whoever goes on signing while tellers count', () => {
     expect(outcomes()).to.deep.equal([PASSED, PASSED, PASSED]);
   });
 
+  it('R8.2-5: has lost a ballot that it has named, and says again what it has where it is needed', () => {
+    const assembly = new Assembly(2).found();
+    const { rig } = assembly;
+    const proposal = assembly.propose(1, 'policy', [change('parameter', { name: 'retries', value: 5 })]);
+    assembly.vote(1, proposal, false);
+    assembly.advance(55);
+    rig.drops = ({ kind }) => kind === GOVERNANCE_TOLD || kind === GOVERNANCE_HELD;
+    assembly.advance(4);
+    const terms = {
+      ...{ proposal, operator: assembly.operator(2), isEarly: false, wallUs: assembly.wallUs + 2_000_000 },
+      ...{ ballots: [{ operator: assembly.operator(2), choice: [NO] }], delegations: [] },
+    };
+    const poll = { ...terms, signature: assembly.sign(rig.peer('n2'), nameOf(rig.cast, 'poll', terms)) };
+    for (const node of assembly.nodes) expect(assembly.bring({ poll }, node)).to.equal('');
+    rig.drops = () => false;
+    const isCounted = () =>
+      assembly.nodes.map((node) => assembly.stateOf(node).archive.chain.outcomes.has(proposal));
+    assembly.advance(15);
+    expect(isCounted(), 'it may be on its way').to.deep.equal([false, false]);
+    assembly.advance(20);
+    expect(isCounted()).to.deep.equal([true, true]);
+  });
+
   it('R8.2-5: keeps nobody from counting once it is removed, whoever had not heard of that', () => {
     // Either of them may be the first to offer an entry.
     for (const away of ['n1', 'n2']) {
