@@ -49,18 +49,22 @@ export function evidenceChanged(index: IndexNode, culprit: Peer): void {
 /** One STORE at a time; a disk that did not take it is asked again at the next sweep. */
 export function saveKeepsakes(node: Node, index: IndexNode, now: Now, out: Outbox): void {
   const { keepsakes, book } = index;
-  if (keepsakes.storing !== 0) return;
-  if (keepsakes.unsaved.length > 0) {
-    keepsakes.flying = keepsakes.unsaved.slice(0, MAX_DISK_WRITES);
-    keepsakes.unsaved = keepsakes.unsaved.slice(MAX_DISK_WRITES);
-    const idOf = (one: Peer): string => node.pure.idOf(one);
-    const writes = keepsakes.flying.map((culprit): DiskWrite => {
-      const evidence = index.evidence.get(culprit) ?? null;
-      return { key: evidenceKey(idOf, culprit), record: evidence === null ? null : recordOf({ evidence }) };
-    });
-    save(node, keepsakes, out, writes, false);
-  } else if (book !== null && book.conduct.size > 0 && now.monoUs >= keepsakes.nextConductUs)
-    save(node, keepsakes, out, conductWrites(node, book, now), true);
+  saveEvidence(node, index, out);
+  const isDue = book !== null && book.conduct.size > 0 && now.monoUs >= keepsakes.nextConductUs;
+  if (isDue && keepsakes.storing === 0) save(node, keepsakes, out, conductWrites(node, book, now), true);
+}
+
+export function saveEvidence(node: Node, index: IndexNode, out: Outbox): void {
+  const { keepsakes } = index;
+  if (keepsakes.storing !== 0 || keepsakes.unsaved.length === 0) return;
+  keepsakes.flying = keepsakes.unsaved.slice(0, MAX_DISK_WRITES);
+  keepsakes.unsaved = keepsakes.unsaved.slice(MAX_DISK_WRITES);
+  const idOf = (one: Peer): string => node.pure.idOf(one);
+  const writes = keepsakes.flying.map((culprit): DiskWrite => {
+    const evidence = index.evidence.get(culprit) ?? null;
+    return { key: evidenceKey(idOf, culprit), record: evidence === null ? null : recordOf({ evidence }) };
+  });
+  save(node, keepsakes, out, writes, false);
 }
 
 /** All pages in one batch: those that are not needed any more are removed with it. */
@@ -86,7 +90,7 @@ function save(
 }
 
 /** The disk has answered. */
-export function onKeepsakesStored(node: Node, now: Now, _out: Outbox, _n: number, condition: number): void {
+export function onKeepsakesStored(node: Node, now: Now, out: Outbox, _n: number, condition: number): void {
   const { keepsakes } = node.index!;
   keepsakes.storing = 0;
   if (condition !== DISK_FINE) {
@@ -95,4 +99,5 @@ export function onKeepsakesStored(node: Node, now: Now, _out: Outbox, _n: number
   } else if (keepsakes.isOfConduct)
     keepsakes.nextConductUs = now.monoUs + node.config.parameters.conductSaveUs;
   keepsakes.flying = [];
+  if (condition === DISK_FINE) saveEvidence(node, node.index!, out);
 }

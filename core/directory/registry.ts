@@ -15,7 +15,7 @@ import { note, send } from '../base/speech.ts';
 import type { IndexNode } from './index-node.ts';
 import { countValid, EXPERIMENTAL, validMask } from '../trust/attestation.ts';
 import { fingerprintOf } from './directory.ts';
-import { evidenceChanged } from './keepsakes.ts';
+import { evidenceChanged, saveEvidence } from './keepsakes.ts';
 import { indexNodesOf } from '../membership/members.ts';
 import { compareVersions } from '../schema/manifest.ts';
 import { hashManifest } from '../schema/manifest-hash.ts';
@@ -159,6 +159,7 @@ function addEvidence(node: Node, index: IndexNode, out: Outbox, evidence: Eviden
   if (index.evidence.has(id) || !makeRoom(node, index, slot >= 0)) return;
   index.evidence.set(id, evidence);
   evidenceChanged(index, id);
+  saveEvidence(node, index, out);
   note(node, out, null, NOTE_QUARANTINED, id);
   if (hopsLeft === 0) return;
   for (const peer of drawSome(node.random, otherIndexNodes(node), node.config.parameters.passFanout))

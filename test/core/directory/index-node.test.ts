@@ -178,6 +178,7 @@ describe('an index node', () => {
     announce(rig, compute, { manifest: { claimedTrust: 3 } });
     beat(rig, 'compute-1');
     expect(entryOf(rig, 'compute-1')!.isQuarantined).to.equal(true);
+    expect(rig.node('front').index!.keepsakes.unsaved, 'the disk is asked at once').to.deep.equal([]);
     expect(find(rig, 'a').candidates).to.deep.equal([]);
     announce(rig, compute, { version: 2 });
     expect(entryOf(rig, 'compute-1')!.isQuarantined, 'a new version does not absolve').to.equal(true);
