@@ -161,8 +161,8 @@ export function onPodCopy(node: Node, pods: PodHost, now: Now, out: Outbox, enve
     answer(node, out, envelope, pod, revision, NOT_KEPT, null);
     return;
   }
-  // Records without versions are of use only to who has the versions.
-  const isOfUse = copy.versions.length > 0 || entry.copy !== null;
+  // Records without versions are of use only to who has the versions, and is not erasing them.
+  const isOfUse = copy.versions.length > 0 || (entry.copy !== null && entry.wanted !== null);
   const isFit = isOfUse && (!policy.terms.policy.encryptionRequired || isSealed(copy));
   const isAsked = byWallUs > 0 && now.wallUs < byWallUs + WALL_SKEW_BOUND_US;
   if (!isFit || !mayKeep(node, pods, entry, now, isAsked)) {
@@ -227,7 +227,7 @@ export function onPodOffer(node: Node, pods: PodHost, now: Now, out: Outbox, env
   if (mayStay && isSame && entry.wanted === entry.copy)
     answer(node, out, envelope, pod, revision, KEPT, entry);
   else if (entry === undefined || mayKeep(node, pods, entry, now, false)) {
-    const copy = entry?.copy ?? null;
+    const copy = entry === undefined || entry.wanted === null ? null : entry.copy;
     const hasContents =
       copy !== null && (entry!.contents === contents || knowsAll(node, copy, entry!.law, writes));
     answer(node, out, envelope, pod, revision, hasContents ? RECORDS_WANTED : WANTED, entry ?? null);
