@@ -1,3 +1,4 @@
+import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
 
 /** So long after the last harm has ended, everything that a lost disk had has been made good from others. */
@@ -10,16 +11,26 @@ export class DiskLosses {
   private hinderedUs = 0;
   /** By when all that was lost before had been made good. */
   private madeGoodUs = 0;
+  /** When each was last on its way out of its cluster, or out of it. */
+  private readonly leftUs = new Map<Machine, number>();
 
   /** To be told of every simulated second. */
   onTick(world: World): void {
     const { nowUs, machines } = world;
     if (isHindered(world)) this.hinderedUs = nowUs;
     let lostUs = -1;
-    for (const { diskLostUs } of machines) lostUs = Math.max(lostUs, diskLostUs);
+    for (const machine of machines) {
+      lostUs = Math.max(lostUs, machine.diskLostUs);
+      if ((machine.node.affiliation?.leaving ?? null) !== null) this.leftUs.set(machine, nowUs);
+    }
     const isTime = nowUs - Math.max(lostUs, this.hinderedUs) >= MADE_GOOD_US;
     this.isMadeGood = isTime && lostUs >= 0;
     if (isTime) this.madeGoodUs = nowUs;
+  }
+
+  /** Whether a host has handed over what it had, and has had no time to get it again. */
+  hasLeftLately(machine: Machine): boolean {
+    return (this.leftUs.get(machine) ?? -Infinity) > this.madeGoodUs - MADE_GOOD_US;
   }
 
   /** Whether more disks than one have lost something that nobody had time to make good: what lay on two may be gone. */

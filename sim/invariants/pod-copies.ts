@@ -47,13 +47,20 @@ export function bytesOf({ machines }: World, { id }: OwnedPod): number {
   return all.reduce((sum, { content }) => sum + content.sizeBytes, 0);
 }
 
+interface Copies {
+  readonly holders: number;
+  readonly least: number;
+  /** Hosts that may be given it, and may have no room for it. */
+  readonly unfit: number;
+}
+
 /** On how many disks of hosts that run a write lies, and on how many it is to lie if only these are asked; null while its policy changes, or where none of them has it to give. */
 export function countCopies(
   world: World,
   asked: readonly Machine[],
   pod: OwnedPod,
   { content, person, n }: PodRequest,
-): { readonly holders: number; readonly least: number } | null {
+): Copies | null {
   const cluster = world.podOwners.clusterOf(pod.owner);
   const [policy, ...others] = standing(world, pod);
   if (others.length > 0) return null;
@@ -92,7 +99,8 @@ export function countCopies(
       trustOf(world, host.peer) === PEER &&
       copyOn(host, pod.id)?.versions.some((one) => one.writer === person && one.n === n),
   ).length;
-  return { holders: holders.length, least: Math.min(podCopies - keyless, eligible) };
+  const unfit = allowed.filter((host) => asked.includes(host)).length - eligible;
+  return { holders: holders.length, least: Math.min(podCopies - keyless, eligible), unfit };
 }
 
 /** Those that are there, as a host has lately heard, and that may have a copy; none, while its policy changes. */

@@ -276,7 +276,7 @@ export class ReceiptsTrue extends Invariant {
         spec.podStorage !== null &&
         standing(world, pod).every((policy) => allows(policy, spec.region)),
     );
-    const staying = able.filter(({ node }) => (node.affiliation?.leaving ?? null) === null);
+    const staying = able.filter((machine) => !this.losses.hasLeftLately(machine));
     if (staying.length === 1 && able.length > 1 && staying[0].diskLostUs >= 0) return;
     this.checked++;
     if (pod.log.some((receipt) => keyIn(receipt) === key)) return;

@@ -4,7 +4,7 @@ import type { PodDelete } from '../../core/schema/pod-records.ts';
 import type { Machine } from '../world/machine.ts';
 import type { OwnedPod, OwnedPolicy, PodRequest } from '../people/owned-pod.ts';
 import type { World } from '../world/world.ts';
-import { SECOND_US } from './conditions.ts';
+import { rangesOf, SECOND_US } from './conditions.ts';
 import { DiskLosses, MADE_GOOD_US } from './disk-losses.ts';
 import { Invariant, OK } from './invariant.ts';
 import { countCopies, isRefused, lastSafeWrite } from './pod-copies.ts';
@@ -136,7 +136,9 @@ export class WritesSurvive extends Invariant {
     if (!this.losses.isMadeGood || world.nowUs - changedUs < MADE_GOOD_US) return;
     const copies = countCopies(world, this.hosts, pod, last);
     if (copies === null) return;
-    const { holders, least } = copies;
+    const { holders, least, unfit } = copies;
+    // Each host that takes nothing is waited for before the next is asked.
+    if (world.nowUs - changedUs < MADE_GOOD_US + unfit * rangesOf(world)[1].podRepairAfterUs) return;
     if (holders >= least) this.short.delete(pod);
     else if (!this.short.has(pod)) {
       this.short.add(pod);
