@@ -11,6 +11,9 @@ import { podLawShape } from '../../core/schema/pod-records.ts';
 /** Null: the disk is yet to have it. */
 export type Facts = Map<string, string | null>;
 
+/** Of a version that was given up half-way the disk may have a little more than the node counts, or less: the last chunk, too. */
+export const PARTLY = 'a part';
+
 /** What a node knows that is to outlast a crash, by what it is. */
 export function lastingFacts(node: Node): Facts {
   const facts: Facts = new Map();
@@ -83,10 +86,9 @@ function addModels(facts: Facts, { models }: Node): void {
     );
   facts.set('which versions there are', listOf(registry.entries.keys()));
   for (const [name, { sequence }] of registry.channels) facts.set(`the pointer of ${name}`, String(sequence));
-  // Of what was given up half-way the disk may have a little more than the node counts, or less.
   for (const [id, { isWhole }] of held) {
     const isComing = pull?.id === id || stocking.some((one) => one.id === id);
-    if (isComing || isWhole) facts.set(`that all of ${id} is there`, isComing ? null : 'yes');
+    facts.set(`how much of ${id} is there`, isComing ? null : isWhole ? 'all' : PARTLY);
   }
   facts.set('which versions are withdrawn', listOf(registry.withdrawals.keys()));
   facts.set('how versions did', listOf(registry.verdicts.keys()));

@@ -11,7 +11,7 @@ import { CLOCKS_APART_US, easeUs } from '../invariants/conditions.ts';
 import { hadFullDisk, Invariant, mayForget } from '../invariants/invariant.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
-import { lastingFacts } from './lasting-facts.ts';
+import { lastingFacts, PARTLY } from './lasting-facts.ts';
 
 /** A node is looked at once in so many seconds, one after the other. */
 const EVERY = 10;
@@ -52,6 +52,7 @@ export class RestartsAlike extends Invariant {
     for (const what of [...new Set([...now.keys(), ...then.keys()])].sort(compareTexts)) {
       const [known, remembered] = [now.get(what), then.get(what)];
       if (known === remembered || known === null || remembered === null) continue;
+      if (known === PARTLY || (known === undefined && remembered === PARTLY)) continue;
       this.violate(
         world,
         `${machine.spec.name} would know ${what} otherwise after a restart: ${known ?? 'nothing'}, and then ${remembered ?? 'nothing'}`,

@@ -35,9 +35,12 @@ export class RegionsHonoured extends Invariant {
     }
   }
 
-  private judge(world: World, { spec, cluster }: Machine, kind: number, request: Asked): void {
+  private judge(world: World, { spec, cluster, adversary }: Machine, kind: number, request: Asked): void {
     const { allowedRegions } = request.want;
     if (isCovered(spec.region, allowedRegions)) return;
+    // A pod host that says it lies elsewhere is believed in its other roles, too.
+    if (adversary?.role.as === 'region-lying-host' && isCovered(adversary.role.region, allowedRegions))
+      return;
     const isAtHome = kind !== RUN && cluster === request.cluster;
     if (isAtHome) return;
     this.violate(
