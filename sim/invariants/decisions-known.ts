@@ -7,7 +7,7 @@ import type { Scope } from '../people/scopes.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
 import { isHonest } from './conditions.ts';
-import { mayForget } from './invariant.ts';
+import { hasLied, mayForget } from './invariant.ts';
 
 /** As operators say it on the wire, and as entries have it. */
 export const BROUGHT = kindOf('REQUEST', 10);
@@ -76,7 +76,11 @@ export function isBeyondBound(world: World, { governance }: Scope, sinceUs: numb
   const forgetful = machines.filter((one) => one.adversary === null && one.diskLostUs >= sinceUs).length;
   // What one alone knows is gone with any part of its disk.
   if (tellers.length === 1) return liars + forgetful > 0 || mayForget(world, tellers[0]);
-  if (tellers.length <= 3) return liars > 0 || forgetful > 1;
+  // So few go by their disks, and one that has lost what it called synced makes a liar of its node.
+  const isMisled = machines.some(
+    ({ spec, diskLostUs }) => diskLostUs >= sinceUs && hasLied(world, spec.name),
+  );
+  if (tellers.length <= 3) return liars > 0 || isMisled || forgetful > 1;
   return 3 * (liars + forgetful) >= tellers.length;
 }
 

@@ -97,6 +97,8 @@ export class PodsServed extends Invariant {
     const tookUs = world.nowUs - errand.atUs;
     const steady = this.steady.get(errand.gateway.cluster);
     if ((code === OK && tookUs < PROMPT_US) || steady === undefined) return;
+    // It may have been told to come back before the next tick sees that it leaves.
+    if ((errand.gateway.node.affiliation?.leaving ?? null) !== null) return;
     if (isExcused(world, errand, steady, code) || !isDue(world, errand, steady)) return;
     const what =
       code === OK

@@ -97,7 +97,10 @@ export class PrioritiesTrue extends Invariant {
     // Those of days that are over it does not count any more.
     let used = account?.day === day ? answered : 0;
     let most = 0;
+    const isToldCounts = world.client.countGateways(machine.cluster) > ALL_KEEP;
     for (const other of this.ofItsDay(world, request)) {
+      // Who hears only a count from a keeper cannot tell that what is asked again is in it already.
+      if (isToldCounts && other.attempt > 1) most++;
       if (other === request) continue;
       if (!isRefused(other)) most++;
       // An answer that waits for a disk has a use already.

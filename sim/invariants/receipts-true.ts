@@ -188,6 +188,7 @@ export class ReceiptsTrue extends Invariant {
         one.adversary === null &&
         !this.doubted.has(one.index) &&
         !isComing(one.spec) &&
+        (one.node.affiliation?.leaving ?? null) === null &&
         !world.settlements.wasRemoved(one, world.nowUs),
     );
     if (!isCalm || pod.policies.length > 1) return false;

@@ -53,18 +53,15 @@ export class TrueStanding {
       rangesOf(world);
     // What a node was told holds a while longer.
     const wallUs = WALL_EPOCH_US + world.nowUs - levelUs;
-    const counted = [...(this.said.get(peer) ?? [])].filter(
-      ([voucher, { untilWallUs }]) => world.machines[voucher].spec.attestedTrust >= 3 && untilWallUs > wallUs,
+    const ever = [...(this.said.get(peer) ?? [])].filter(
+      ([voucher, { level }]) => world.machines[voucher].spec.attestedTrust >= 3 && level >= 2,
     );
-    const since = (level: number): number[] =>
-      counted
-        .filter(([, one]) => one.level >= level)
-        .map(([, { sinceUs }]) => sinceUs)
-        .sort((left, right) => left - right);
+    const counted = ever.filter(([, { untilWallUs }]) => untilWallUs > wallUs);
     const forCommunity = counted.filter(([, { level }]) => level >= 3);
     const organisations = new Set(forCommunity.map(([voucher]) => world.machines[voucher].spec.runBy ?? ''));
-    const first = since(2)[0];
-    if (first === undefined || world.nowUs - first < risePeerUs) return 1;
+    // How it did under a vouch that has run out counts for the next.
+    const first = Math.min(...ever.map(([, { sinceUs }]) => sinceUs));
+    if (counted.length === 0 || world.nowUs - first < risePeerUs) return 1;
     const isOfCommunity =
       forCommunity.length >= communityVouches &&
       organisations.size >= communityControllers &&
