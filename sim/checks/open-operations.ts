@@ -6,6 +6,7 @@ import type { Parameters } from '../../core/schema/parameters.ts';
 import type { Node } from '../../core/node/node-state.ts';
 import type { Searcher } from '../../core/requests/search-state.ts';
 import { readClock } from '../base/clocks.ts';
+import { isAlive } from '../invariants/conditions.ts';
 import type { Machine } from '../world/machine.ts';
 import { NamesOfNode } from '../base/names.ts';
 import { isHeldWhole, isMember, isWithinReach } from './unmet.ts';
@@ -127,6 +128,17 @@ function listPodWork(
   }
 }
 
+/** Nobody is asked who is taken for dead, and views have a time of their own to agree after a split. */
+function seesAll(world: World, machine: Machine): boolean {
+  const isMissed = (other: Machine): boolean =>
+    other.cluster === machine.cluster &&
+    other.isUp &&
+    other.adversary === null &&
+    isMember(world, other) &&
+    !isAlive(world, machine, other.peer);
+  return machine.node.membership === null || !world.machines.some(isMissed);
+}
+
 function listModelWork(world: World, machine: Machine, monoUs: number, add: Add): void {
   const { node, cluster } = machine;
   const { models, config } = node;
@@ -136,6 +148,7 @@ function listModelWork(world: World, machine: Machine, monoUs: number, add: Add)
   // Whoever is no member for a while gets nothing, and asks less often each time. For other clusters a bridge asks its own only.
   const canPull = (id: string): boolean =>
     isMember(world, machine) &&
+    seesAll(world, machine) &&
     isHeldWhole(world, id, passing.get(id)?.isForOwn === false ? cluster : null) &&
     isWithinReach(world, cluster, id);
   const isInVain = pull !== null && !canPull(pull.id);

@@ -34,6 +34,7 @@ export class PodsAtHome extends Invariant {
       this.checked++;
       if (isAllowedByAll(pod, region) || standing(world, pod).some((policy) => allows(policy, region)))
         continue;
+      if (isOwnRead(world, envelope, pod, region)) continue;
       const { spec } = world.machines[from];
       this.violate(
         world,
@@ -92,6 +93,14 @@ export function standing({ nowUs }: World, { policies, requests }: OwnedPod): Ow
       .map(({ policyVersion }) => policyVersion),
   );
   return policies.filter((_, i) => i >= inForce || doubtful.has(i + 1));
+}
+
+/** An owner reads on both sides of a split: through the gateway that it has gone to, by the last policy that the host has heard of. */
+function isOwnRead(world: World, { kind, from, origin }: Envelope, pod: OwnedPod, region: string): boolean {
+  if (kind !== POD_FOUND || origin !== pod.owner) return false;
+  const version = world.machines[from].node.pods?.entries.get(pod.id)?.law.policy?.terms.version;
+  const known = pod.policies.find(({ document }) => document.terms.version === version);
+  return known !== undefined && allows(known, region);
 }
 
 function isAllowedByAll({ policies }: OwnedPod, region: string): boolean {

@@ -38,6 +38,8 @@ interface Round {
   /** How many it has asked to probe the same, and how many of them have heard nothing either. */
   relays: number;
   nacks: number;
+  /** How many members it took to be alive when it asked them, or else when the probe began. */
+  live: number;
   /** How unwell it must think itself; and the event of an answer by which it is better, once all that came with it has been heard. */
   score: number;
   answerEvent: number;
@@ -128,7 +130,9 @@ export class ProbesKept extends Invariant {
     const round = this.rounds[from];
     const isOfRound = round?.membership === membership && round.n === n;
     if (kind === PING_REQ) {
-      if (isOfRound) round.relays++;
+      if (!isOfRound) return;
+      round.relays++;
+      round.live = membership.table.liveCount;
     } else if (membership.probe.n === n && !isOfRound) this.begin(world, machine, membership, to);
   }
 
@@ -195,6 +199,7 @@ export class ProbesKept extends Invariant {
       round = {
         membership,
         ...none,
+        live: 0,
         score: membership.score,
         answerEvent: -1,
         turn: 0,
@@ -209,6 +214,7 @@ export class ProbesKept extends Invariant {
     round.isAnswered = false;
     round.relays = 0;
     round.nacks = 0;
+    round.live = membership.table.liveCount;
     this.judgeTurn(world, machine, round);
   }
 
@@ -224,7 +230,7 @@ export class ProbesKept extends Invariant {
     if (!isAnswered && isThere) {
       const change = areNacks > 0 && relays > 0 ? Math.max(0, relays - nacks) : 1;
       round.score = Math.min(healthMax, round.score + change);
-      const others = membership.table.liveCount - 2;
+      const others = Math.min(round.live, membership.table.liveCount) - 2;
       if (isPrompt && others > 0) this.noteAsking(world, name, relays < Math.min(indirectProbes, others));
     }
     this.checked++;
