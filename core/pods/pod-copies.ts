@@ -393,7 +393,7 @@ export function onKeysDestroyed(node: Node, pods: PodHost, now: Now, out: Outbox
   save(node, entry, out);
 }
 
-/** A copy in excess goes when all who are to hold it do, with its keys; one that may not be here any more as soon as another has it. */
+/** A copy in excess goes when all who are to hold it do, with its keys; one that may not be here any more when all do that take it. */
 function isToLetGo(node: Node, pods: PodHost, entry: PodEntry, now: Now): boolean {
   const rule = holdersRuleOf(entry);
   if (rule === null) return false;
@@ -409,9 +409,11 @@ function isToLetGo(node: Node, pods: PodHost, entry: PodEntry, now: Now): boolea
   });
   // At least one holder must be there: those that are away may come back without their copies.
   const isThere = (place: Place): boolean => hasKeys(place) && isAlive(node, place.peer);
-  // Whoever takes nothing is waited for, unless others have it in its place.
+  // Whoever takes nothing is waited for, unless others have it in its place, or the policy forbids it here (R6.1-3).
+  const isForbidden = !allowsStorage(rule, node.config.manifest.region);
+  const awaited = isForbidden ? holders.filter(({ peer }) => !isIdle(node, entry, now, peer)) : holders;
   const { podCopies } = node.config.parameters;
-  if (haveIt.length < Math.min(podCopies, holders.length) || !haveIt.some(isThere)) return false;
+  if (haveIt.length < Math.min(podCopies, awaited.length) || !haveIt.some(isThere)) return false;
   const mayStay = mayHold(rule, ownPlace(node, now));
   return !mayStay || (holders.length >= podCopies && hasLease(node, pods, now));
 }
