@@ -185,9 +185,11 @@ function isAtLimit(
     1,
     Math.floor(maxInFlight / Math.max(1, recordOf(directory, agreements.own)?.bridges.length ?? 1)),
   );
+  // Also what a bridge has asked whose session has begun anew since, and that has not been heard again.
+  const ofCluster = sessions.sessions.filter((session) => session.genesis === genesis);
   let count = 0;
   for (const { asker } of inward.searches.entries())
-    if (sessionWith(sessions, asker)?.genesis === genesis) count++;
+    if (ofCluster.some(({ peer }) => peer === asker)) count++;
   return count >= roomFor(priority, share);
 }
 
