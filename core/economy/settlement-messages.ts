@@ -136,6 +136,8 @@ function findPart(
   if (held === undefined) return {};
   if (number === 0) return unsettledAfter(held, after, untilWallUs);
   const { statements, settled, remittances, offer } = held;
+  // Who forgets it in a crash may sign another of that number.
+  if (held.writing > 0 && number === statements.length) return {};
   if (offer?.statement.number !== number) {
     const told = { statement: statements[number - 1] ?? null, remittance: remittances.get(number) ?? null };
     return { ...told, ...findPage(settled.get(number) ?? [], after) };

@@ -58,7 +58,8 @@ export class SettlementsTrue extends Invariant {
     const of = `${names.join(' ')} ${account.currency}`;
     const key = `${machine.index} ${machine.lives} ${of}`;
     const last = statements.at(-1);
-    if (last === undefined || this.judged.get(key) === last.number) return;
+    // Nobody hears of a statement before it is on the disk.
+    if (last === undefined || held.writing > 0 || this.judged.get(key) === last.number) return;
     this.judged.set(key, last.number);
     this.checked++;
     const { name } = machine.spec;
