@@ -128,7 +128,7 @@ function listPodWork(
   }
 }
 
-/** Nobody is asked who is taken for dead, and views have a time of their own to agree after a split. */
+/** Neither who pulls nor a bridge asks anybody whom it takes for dead, and views have a time of their own to agree after a split. */
 function seesAll(world: World, machine: Machine): boolean {
   const isMissed = (other: Machine): boolean =>
     other.cluster === machine.cluster &&
@@ -136,7 +136,7 @@ function seesAll(world: World, machine: Machine): boolean {
     other.adversary === null &&
     isMember(world, other) &&
     !isAlive(world, machine, other.peer);
-  return machine.node.membership === null || !world.machines.some(isMissed);
+  return !machine.isUp || machine.node.membership === null || !world.machines.some(isMissed);
 }
 
 function listModelWork(world: World, machine: Machine, monoUs: number, add: Add): void {
@@ -148,7 +148,7 @@ function listModelWork(world: World, machine: Machine, monoUs: number, add: Add)
   // Whoever is no member for a while gets nothing, and asks less often each time. For other clusters a bridge asks its own only.
   const canPull = (id: string): boolean =>
     isMember(world, machine) &&
-    seesAll(world, machine) &&
+    world.machines.every((one) => (one !== machine && one.node.bridge === null) || seesAll(world, one)) &&
     isHeldWhole(world, id, passing.get(id)?.isForOwn === false ? cluster : null) &&
     isWithinReach(world, cluster, id);
   const isInVain = pull !== null && !canPull(pull.id);

@@ -37,6 +37,10 @@ export function pendingPolicies(world: World, machines: readonly Machine[]): str
     if (inForceUs < Infinity || pod.deletedUs < Infinity || last?.code === NO_ELIGIBLE_NODE) return [];
     if (mayBeOver(world, pod) || isOutOfReach(world, pod, machines)) return [];
     const hosts = hostsOf(world, pod);
+    // What is lost with all its disks nobody can seal.
+    const isLost = hosts.every((host) => copyOn(host, pod.id) === null);
+    if (isLost && document.terms.policy.encryptionRequired && hosts.some(({ diskLostUs }) => diskLostUs >= 0))
+      return [];
     const there = hosts.filter((host) => isThere(world, host, machines));
     if (2 * there.length <= hosts.length || !hosts.some((host) => mayHold(host, pod))) return [];
     // Who has lost its disk may still wait for one that is not there to tell it the policies.

@@ -241,7 +241,9 @@ function unmetByModels(world: World, machines: readonly Machine[]): string[] {
       // If what is pointed at is bad nodes come to what was there before, and only if they know it to be good.
       const due = findDue(world, machine, name, id);
       const isAgreed = due === pointed.id || (due === rollouts.previousOf(name) && verdictOn(due) === true);
-      if (!isDue && !(isAgreed && isHeldWhole(world, due) && isWithinReach(world, cluster, due))) return [];
+      const isComing = isDue && isInReach(cluster);
+      if (!isComing && !(isAgreed && isHeldWhole(world, due) && isWithinReach(world, cluster, due)))
+        return [];
       const other = first.get(spec.cluster);
       if (other === undefined) first.set(spec.cluster, id);
       return other === undefined || other === id ? [] : [`${label}, others of ${spec.cluster} another`];

@@ -177,12 +177,12 @@ const ALWAYS_POSSIBLE: readonly number[] = [CHANGED_PARAMETER, EXPORTED, PEERED,
 function outlastsEntries({ archive }: Governance, name: string, document: GovernanceDocument): boolean {
   const { chain, decisions } = archive;
   const { proposal, ballot, delegation } = document;
-  if (proposal === null) return ballot !== null || delegation !== null;
-  const hasAuthor = chain.rules.seats.some(({ operator }) => operator === proposal.author);
-  // Whoever is removed for a while has lost what it had proposed.
+  // Whoever is removed for a while has lost what it had proposed, with the ballots on it.
   const wasAway = decisions.some(({ entry }) =>
     entry.proposal?.changes.some(({ subject }) => subject !== null),
   );
+  if (proposal === null) return (ballot !== null && !wasAway) || delegation !== null;
+  const hasAuthor = chain.rules.seats.some(({ operator }) => operator === proposal.author);
   const isOpen = (chain.outcomes.get(name) ?? EXTENDED) === EXTENDED;
   return (
     isOpen && hasAuthor && !wasAway && proposal.changes.every(({ what }) => ALWAYS_POSSIBLE.includes(what))

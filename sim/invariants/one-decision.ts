@@ -1,12 +1,12 @@
 import type { World } from '../world/world.ts';
+import { SECOND_US } from './conditions.ts';
 import { decidingNodes, isBeyondBound, type Holding } from './decisions-known.ts';
 import { Invariant } from './invariant.ts';
 
-/** The first entry that a node has held at some height, who that was, and when. */
+/** The first entry that a node has held after some other, and who that was. */
 interface First {
   readonly entry: string;
   readonly node: string;
-  readonly atUs: number;
 }
 
 /** R8.2-5: two sides of a split never find differently. */
@@ -14,8 +14,10 @@ export class OneDecision extends Invariant {
   readonly name = 'one-decision';
   readonly promise = 'nodes never hold different decisions in one place of a chain';
   readonly watches = { ticks: true } as const;
-  /** By the name of the scope, then by height. */
-  private readonly entries = new Map<string, First[]>();
+  /** By the name of the scope and the entry before: chains that have parted once are judged there, and not at each height after. */
+  private readonly firsts = new Map<string, First>();
+  /** When each entry was first seen. */
+  private readonly seenUs = new Map<string, number>();
   /** How far each node's chains have been looked at, and the last entry then, by node and scope. */
   private readonly seen = new Map<string, { readonly height: number; readonly head: string }>();
 
@@ -28,22 +30,23 @@ export class OneDecision extends Invariant {
       if (before?.head === head) continue;
       this.seen.set(key, { height, head });
       const from = before !== undefined && names[before.height] === before.head ? before.height + 1 : 0;
-      for (let at = from; at <= height; at++) this.judge(world, holding, at, names[at]);
+      for (let at = from; at <= height; at++) this.judge(world, holding, at);
     }
   }
 
-  private judge(world: World, { machine, scope }: Holding, height: number, entry: string): void {
-    const firsts = this.entries.get(scope.name) ?? [];
-    this.entries.set(scope.name, firsts);
-    const first = firsts[height];
+  private judge(world: World, { machine, scope, held }: Holding, height: number): void {
+    const { names } = held.archive.chain;
+    const [before = '', entry] = [names[height - 1], names[height]];
     const node = machine.spec.name;
+    if (!this.seenUs.has(entry)) this.seenUs.set(entry, world.nowUs);
+    const first = this.firsts.get(`${scope.name} ${before}`);
     if (first === undefined) {
-      firsts[height] = { entry, node, atUs: world.nowUs };
+      this.firsts.set(`${scope.name} ${before}`, { entry, node });
       return;
     }
     this.checked++;
-    // What came before the height was decided says nothing about it.
-    const sinceUs = height === 0 ? 0 : firsts[height - 1].atUs;
+    // What came before the entry before it was decided says nothing about it.
+    const sinceUs = Math.max(0, (this.seenUs.get(before) ?? 0) - SECOND_US);
     if (first.entry === entry || isBeyondBound(world, scope, sinceUs)) return;
     this.violate(world, `${node} holds another decision ${height} of ${scope.name} than ${first.node}`);
   }

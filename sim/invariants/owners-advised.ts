@@ -109,6 +109,10 @@ export class OwnersAdvised extends Invariant {
     }
     Object.assign(last, { isRefused: true, event: world.events });
     asking.answers.push(answer);
+    // Whom it has given up waiting for, or doubts just now, it does not go by.
+    const [{ podSilenceUs }] = rangesOf(world);
+    const isDoubted = from !== to && !isAlive(world, asking.gateway, from);
+    if (isDoubted || world.nowUs - last.atUs >= podSilenceUs) asking.isBlurred = true;
     asking.left = findNext(world, asking, [...asking.before, ...asking.asked]);
   }
 

@@ -4,6 +4,7 @@ import type { Item } from '../../core/economy/settlement-documents.ts';
 import type { Entry, Held, Settlement } from '../../core/economy/settlement-state.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import { kindOf } from '../../core/node/kinds.ts';
+import { WALL_EPOCH_US } from '../base/clocks.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
 import { easeUs, lastHarmUs, READY, worldPeerOf } from './conditions.ts';
@@ -180,7 +181,10 @@ export class SettlementsWhole extends Invariant {
         complain('has something that one of them has not entered');
     }
     const lastUs = held.statements[number - 2]?.wallUs ?? 0;
-    if (this.isCalm(world, left, right) && this.isLate(world, statement, lastUs, items, sides))
+    // A month that has ended in a storm is settled with the next.
+    const sinceUs = statement.wallUs - world.scenario.parameters.billingMonthUs - WALL_EPOCH_US;
+    const wasCalm = this.isCalm(world, left, right) && lastHarmUs(world) <= Math.max(0, sinceUs);
+    if (wasCalm && this.isLate(world, statement, lastUs, items, sides))
       complain('has something of a month for which there was none');
     const sinceWallUs = held.statements[number - 1 - PERIODS]?.wallUs ?? 0;
     const isDue = ({ wallUs, sinceUs }: { wallUs: number; sinceUs: number }): boolean =>

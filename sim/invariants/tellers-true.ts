@@ -25,6 +25,8 @@ interface Teller {
   /** How often, and when, its disk had lost something when it was last looked at. */
   losses: number;
   lostUs: number;
+  /** Since which boot it has lost nothing. */
+  soundBoot: number;
   /** It may have forgotten what it has signed, until enough others have said where they are. */
   isUnsure: boolean;
   readonly answers: Set<Peer>;
@@ -75,7 +77,7 @@ export class TellersTrue extends Invariant {
 
   private look(
     { nowUs }: World,
-    { peer, bootCount, lives, diskLosses, diskLostUs }: Machine,
+    { peer, bootCount, lives, diskLosses, diskLostUs, anchorUs }: Machine,
     held: Governance,
   ): Teller {
     const { id, electorate, height } = held.archive.chain;
@@ -96,6 +98,7 @@ export class TellersTrue extends Invariant {
         seenBoot: lives > 1 ? 0 : bootCount,
         losses: 0,
         lostUs: -1,
+        soundBoot: 0,
         height: 0,
         sinceUs: 0,
         ...nothing,
@@ -111,11 +114,16 @@ export class TellersTrue extends Invariant {
     }
     if (teller.lostUs !== diskLostUs) {
       teller.lostUs = diskLostUs;
+      // A disk may be lost in the course of a boot, too.
+      teller.soundBoot = diskLostUs <= anchorUs ? bootCount : bootCount + 1;
       teller.forgotten.push(...teller.votes.splice(0));
     }
     const { size } = teller.answers;
-    // In the boot in which it was chosen it has never counted before.
-    const isNew = electorate.some((seat) => seat.teller === peer && seat.boot === bootCount);
+    // In the boot in which it was chosen it has never counted before. One of few goes by a disk that is as old as that.
+    const sinceBoot = electorate.length <= 3 && teller.soundBoot > 0 ? teller.soundBoot : bootCount;
+    const isNew = electorate.some(
+      ({ teller: one, boot }) => one === peer && boot >= sinceBoot && boot <= bootCount,
+    );
     const isAnswered =
       electorate.length <= 3 ? size >= electorate.length - 1 : isQuorum(size + 1, electorate.length);
     teller.isUnsure &&= !isAnswered && !isNew;
