@@ -180,7 +180,10 @@ export function misplacedCopies(world: World, machines: readonly Machine[]): str
     if (wrong.length === 0 || !hosts.every((host) => isThere(world, host, machines) && !isTight(world, host)))
       return [];
 
-    const hasPlace = hosts.some((host) => mayHold(host, pod) && trustOf(world, host.peer) >= COMMUNITY);
+    const places = hosts.filter((host) => mayHold(host, pod) && trustOf(world, host.peer) >= COMMUNITY);
+    const fit = places.filter((host) => !isTooLarge(world, [host], pod));
+    // Where a host is too small for it, a copy stays until two others have it.
+    const hasPlace = fit.length > 1 || (fit.length === 1 && places.length === 1);
     return hasPlace && !isKeyLost(holders, pod) && !isTooLarge(world, holders, pod) ? wrong : [];
   });
 }
