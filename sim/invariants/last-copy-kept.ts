@@ -29,18 +29,22 @@ export class LastCopyKept extends Invariant {
     const key = `${model} ${region}`;
     const before = this.holders.get(key) ?? new Map<number, number>();
     const now = new Map<number, number>();
+    let isThere = false;
     for (const machine of world.own) {
       if (!isCovered(machine.spec.region, [region])) continue;
       for (let version = 1; version <= versions; version++) {
         const published = library.versionOf(model, version);
         if (world.rollouts.withdrawn.has(published.id) || !isWholeOn(machine, published)) continue;
-        now.set(machine.index, machine.diskLosses);
+        isThere = true;
+        // What a bridge has only to hand it on goes after a while, whatever has become of the others.
+        if (machine.node.models?.passing.has(published.id) !== true)
+          now.set(machine.index, machine.diskLosses);
       }
     }
     this.holders.set(key, now);
     const removed = [...before].filter(([index, losses]) => world.machines[index].diskLosses === losses);
     if (before.size > 0) this.checked++;
-    if (now.size > 0 || removed.length === 0) return;
+    if (isThere || removed.length === 0) return;
     const isWithdrawn = [...world.rollouts.withdrawn.keys()].some((id) => library.find(id)?.model === model);
     const isRotten = removed.some(([index]) => world.machines[index].platter.rotten.size > 0);
     if (isWithdrawn || isRotten) return;
