@@ -24,7 +24,7 @@ import {
   OVERLOADED,
 } from '../schema/outcomes.ts';
 import { WALL_SKEW_BOUND_US } from '../schema/request-spec.ts';
-import { joinCopies } from './pod-copies.ts';
+import { joinCopies } from './pod-merging.ts';
 import { fault, GONE, refuse, type Fault } from './pod-faults.ts';
 import { consentedFor } from './pod-giving.ts';
 import { isOver, learnMetadata } from './pod-metadata.ts';

@@ -32,7 +32,6 @@ import {
 } from './pod-placement.ts';
 import {
   KEPT,
-  MAX_RECENT,
   NOT_KEPT,
   RECORDS_WANTED,
   WANTED,
@@ -40,7 +39,6 @@ import {
   type PodCopy,
   type PodKept,
   type PodOffer,
-  type WriteId,
 } from '../schema/pod-records.ts';
 import {
   bytesOf,
@@ -55,33 +53,14 @@ import {
   type PodEntry,
   type PodHost,
 } from './pod-state.ts';
-import { joinAccounts } from './pod-receipts.ts';
-import { compareDots, isSeen, joinVersions, lastOf, type Dot } from '../schema/pod-version.ts';
+import { joinCopies } from './pod-merging.ts';
+import { compareDots, isSeen, lastOf, type Dot } from '../schema/pod-version.ts';
 
 /** Pods that are looked after at once. */
 const MAX_A_ROUND = 256;
 
 /** How long a host that was told of a copy has to say something before it is told again. */
 const AGAIN_US = 1_000_000;
-
-/** Merges two copies of a pod. A CRDT merge, except for which writes were the last. */
-export function joinCopies(
-  node: Pick<Node, 'pure'>,
-  left: PodCopy | null,
-  right: PodCopy,
-  isHeld: boolean,
-): PodCopy {
-  const { pure } = node;
-  const isSame = (one: WriteId, other: WriteId): boolean =>
-    one.writer === other.writer && one.writerBoot === other.writerBoot && one.n === other.n;
-  const recent = [...(left?.recent ?? [])];
-  for (const one of right.recent) if (!recent.some((other) => isSame(one, other))) recent.push(one);
-  return {
-    versions: joinVersions(pure, left?.versions ?? [], right.versions, isHeld),
-    recent: recent.slice(-MAX_RECENT),
-    ...joinAccounts(pure, left, right),
-  };
-}
 
 /** Brings the pod to those who are to hold it and have not said that they do. */
 export function pushEntry(node: Node, pods: PodHost, entry: PodEntry, now: Now, out: Outbox): void {

@@ -9,7 +9,7 @@ import { findPodPolicyFault, isDeletionSigned, podIdOf } from '../schema/pod-doc
 import type { PodPolicy } from '../schema/pod-terms.ts';
 import { NO_CAPABLE_NODE, NO_ELIGIBLE_NODE, NOT_ADMITTED, NOT_READY } from '../schema/outcomes.ts';
 import { UNHEARD } from './pod-candidates.ts';
-import { joinCopies } from './pod-copies.ts';
+import { joinCopies } from './pod-merging.ts';
 import { hasSealed, isSealed } from './pod-exports.ts';
 import { fault, findPlaceFault, GONE, noRoom, refuse, type Fault } from './pod-faults.ts';
 import { decideGiving, receiptFor, receiptOf } from './pod-giving.ts';

@@ -43,6 +43,6 @@ export const PINNED: Readonly<Record<string, { digest: string; verdict: string }
   'pods-paid.yaml': { digest: '794877f75e48b897', verdict: 'pass' },
   'pods-at-home.yaml': { digest: 'd51720cc8a11aeb5', verdict: 'pass' },
   'policy-tightened.yaml': { digest: 'b0c11b30d24775c2', verdict: 'pass' },
-  'right-to-delete.yaml': { digest: '87ee720b53a90c11', verdict: 'pass' },
-  'sovereign-pod.yaml': { digest: '8f141dc8d48775fd', verdict: 'pass' },
+  'right-to-delete.yaml': { digest: 'b4c0a6ecf5f43608', verdict: 'pass' },
+  'sovereign-pod.yaml': { digest: '2f06ffc9da8ae974', verdict: 'pass' },
 };

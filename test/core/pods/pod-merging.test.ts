@@ -1,0 +1,27 @@
+import { expect } from 'chai';
+import { joinCopies } from '../../../core/pods/pod-merging.ts';
+import { MAX_RECENT, type PodCopy } from '../../../core/schema/pod-records.ts';
+
+const node = { pure: { rank: (peer: number) => peer } } as never;
+const [HOST, WRITER] = [1, 7];
+
+/** What a host has after so many writes, one after the other. */
+function copyAfter(writes: number): PodCopy {
+  const dot = (n: number) => ({ host: HOST, epoch: 1, n });
+  const write = (n: number) => ({ writer: WRITER, writerBoot: 0, n });
+  const content = { hash: `content-${writes}`, sizeBytes: 1, keyId: 0 };
+  return {
+    versions: [{ content, dot: dot(writes), context: [dot(writes - 1)], ...write(writes), wallUs: 0 }],
+    recent: Array.from({ length: writes }, (_, i) => write(i + 1)).slice(-MAX_RECENT),
+    ...{ receipts: [], taken: [], spent: [] },
+  };
+}
+
+describe('two copies of a pod', () => {
+  for (const behind of [1, 5, 2 * MAX_RECENT])
+    it(`name the last writes together, where one is ${behind} behind, whichever is brought`, () => {
+      const [early, late] = [copyAfter(20), copyAfter(20 + behind)];
+      expect(joinCopies(node, late, early, false).recent).to.deep.equal(late.recent);
+      expect(joinCopies(node, early, late, false).recent).to.deep.equal(late.recent);
+    });
+});
