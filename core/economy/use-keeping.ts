@@ -172,7 +172,8 @@ function tellHeld(step: UsageStep, to: Peer, uses: readonly Use[]): void {
     const subscribers = [...new Set(some.map(({ subscriber }) => subscriber))];
     const accounts = subscribers.map((subscriber) => {
       const account = accountOf(usageOf(step), subscriber);
-      const { day, requests } = account;
+      const { day } = account;
+      const requests = Math.max(0, account.requests - countUntold(step, subscriber, day, to));
       return { subscriber, day, requests, isInArrears: isInArrears(step, subscriber, account) };
     });
     const held = some.map((use) => ({
@@ -181,6 +182,16 @@ function tellHeld(step: UsageStep, to: Peer, uses: readonly Use[]): void {
     }));
     step.send(USES_HELD, to, { uses: held, accounts });
   }
+}
+
+/** Uses of a day that a member has brought, and counts itself until it hears that they are on the disk. */
+function countUntold(step: UsageStep, subscriber: Peer, day: number, member: Peer): number {
+  const { parameters } = step.node.config;
+  let count = 0;
+  for (const { use, from } of usageOf(step).writes.values())
+    if (from === member && use.subscriber === subscriber && dayOf(parameters, use.wallUs) === day)
+      count += requestsOf(use);
+  return count;
 }
 
 /** A keeper has uses on its disk, and says what it knows of whose they are. */
