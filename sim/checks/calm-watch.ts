@@ -5,6 +5,7 @@ import type { Machine } from '../world/machine.ts';
 import { debtorsOf } from './unmet-money.ts';
 import { countOldJobs, isMember } from './unmet.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
+import type { OwnedAgent } from '../people/owned-agent.ts';
 import type { UserRequest } from '../people/users.ts';
 import type { World } from '../world/world.ts';
 
@@ -135,9 +136,12 @@ function wasChanged({ scenario, machines }: World, askedUs: number): boolean {
   );
 }
 
-/** Whether computers of the same cluster have answered somebody since, from wherever, or any have answered somebody there. */
-function isServed({ users, scenario }: World, { cluster, askedUs }: UserRequest): boolean {
+/** Whether computers of the same cluster have answered somebody since, from wherever, or have done steps of agents, or any have answered somebody there. */
+function isServed({ users, owners, machines, scenario }: World, { cluster, askedUs }: UserRequest): boolean {
   const { name } = scenario.clusters[cluster];
+  const isAtWork = ({ state, endedUs, host }: OwnedAgent): boolean =>
+    machines[host]?.cluster === cluster && endedUs > askedUs && state !== null && state.step > 0;
+  if (owners.agents.some(isAtWork)) return true;
   return users.requests.some(
     ({ answer, endedUs, cluster: of }) =>
       answer !== null && endedUs > askedUs && (answer.cluster === name || of === cluster),

@@ -82,7 +82,9 @@ function missingOf(world: World, scope: Scope, own: readonly Machine[]): string[
       // It is open for as long from when others hear of it.
       const openedUs = Math.max(proposal.wallUs, heard.get(id)!) - WALL_EPOCH_US;
       const overUs = openedUs + discussionUs + ballotUs + extensionUs + agreedUs;
-      return world.nowUs <= overUs ? [] : [`${name} waits for the count of “${proposal.title}” of ${of}`];
+      // Each decision before it has its own time: tellers that have lost their memory sit out its first rounds.
+      const waits = `${name} waits for the count of “${proposal.title}” of ${of}, after ${chain.height} decisions`;
+      return world.nowUs <= overUs ? [] : [waits];
     });
   });
 }

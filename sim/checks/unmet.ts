@@ -305,19 +305,17 @@ function isRunBeside({ machines, rollouts, nowUs }: World, machine: Machine, nam
 }
 
 /**
- * Whether an honest node that is up, and after a storm one of the core, has all of a version where it may: a publisher may point at one that everybody
+ * Whether an honest member that is up, and after a storm one of the core, has all of a version where it may: a publisher may point at one that everybody
  * has erased.
  * @param within a cluster; else any
  */
-export function isHeldWhole(
-  { machines, scenario, library }: World,
-  id: string,
-  within: number | null = null,
-): boolean {
+export function isHeldWhole(world: World, id: string, within: number | null = null): boolean {
+  const { machines, scenario, library } = world;
   const core = scenario.calm?.settled?.core;
   return machines.some(
     (machine) =>
       isLive(machine) &&
+      isMember(world, machine) &&
       (within === null || machine.cluster === within) &&
       machine.adversary === null &&
       isCovered(machine.spec.region, library!.find(id)!.entry.regions) &&

@@ -3,6 +3,7 @@ import {
   FIND,
   FOUND,
   NOTE_ASKED,
+  REFUSED,
   RUN,
   type Candidate,
   type Found,
@@ -36,7 +37,7 @@ interface Choice {
 export class BreakersBounded extends Invariant {
   readonly name = 'breakers-bounded';
   readonly promise = 'breakers eject at most their share of a small pool, and never everybody';
-  readonly watches = { sent: [FIND, RUN], handled: [FOUND], notes: [NOTE_ASKED] };
+  readonly watches = { sent: [FIND, RUN, REFUSED], handled: [FOUND], notes: [NOTE_ASKED] };
   /** By request and node. */
   private readonly choices = new Map<number, Choice>();
 
@@ -45,6 +46,11 @@ export class BreakersBounded extends Invariant {
     const request = world.users.requestOf(envelope);
     if (request === null || from >= world.machines.length) return;
     const key = keyOf(world, request, from);
+    // Who is asked for the same once more begins anew.
+    if (kind === REFUSED) {
+      this.choices.delete(key);
+      return;
+    }
     const life = world.machines[from].lives;
     let choice = this.choices.get(key);
     if (choice === undefined || choice.life !== life)

@@ -16,6 +16,8 @@ const UNKNOWN_SERVICE_US = 1_000_000;
 const LOCAL = 0;
 /** So many standard deviations beyond what chance explains is no chance: once in a thousand million runs. */
 const BEYOND_CHANCE = 6;
+/** By so much at most one choice is worse than expected. Few choices are not distributed normally: the bound is Freedman's. */
+const MOST_WORSE = 2 / 3;
 
 /** A choice by rank among those that it was made of: 0 nobody waits less, 1 nobody waits longer. */
 interface Chance {
@@ -83,8 +85,8 @@ export class ChoicesBetter extends Invariant {
     this.checked++;
     this.worse += rank - expected;
     this.variance += variance;
-    const isByChance = this.worse * this.worse <= BEYOND_CHANCE * BEYOND_CHANCE * this.variance;
-    if (isByChance || this.worse <= 1) return;
+    const spread = this.variance + (MOST_WORSE * this.worse) / 3;
+    if (this.worse <= 0 || this.worse * this.worse <= BEYOND_CHANCE * BEYOND_CHANCE * spread) return;
     this.violate(
       world,
       `requests go where they wait longer, more often than by chance, in ${this.checked} choices`,

@@ -122,7 +122,9 @@ export class ModelsTold extends Invariant {
     }
     if (this.owed.length === 0) return;
     for (const { machine, life, why, signatures } of this.owed) {
-      const models = machine.lives === life && signatures.length > 0 ? modelsOf(machine) : null;
+      // Its admission may have run out in that very step.
+      const isThere = machine.lives === life && machine.node.membership !== null;
+      const models = isThere && signatures.length > 0 ? modelsOf(machine) : null;
       this.checked++;
       // What it has not taken, or has had to give up for something else, is no news.
       if (models !== null && signaturesOf(models.registry).some((one) => signatures.includes(one)))

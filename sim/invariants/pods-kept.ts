@@ -1,6 +1,6 @@
 import type { DiskRecord } from '../../core/schema/disk-records.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
-import { POD_WRITE, REFUSED, STORE, type Refused, type Store } from '../../core/node/kinds.ts';
+import { POD_KEY, POD_WRITE, REFUSED, STORE, type Refused, type Store } from '../../core/node/kinds.ts';
 import type { PodCopy } from '../../core/schema/pod-records.ts';
 import type { Version } from '../../core/schema/pod-version.ts';
 import type { Machine } from '../world/machine.ts';
@@ -37,7 +37,7 @@ export class PodsKept extends Invariant {
   readonly name = 'pods-kept';
   readonly promise =
     'a record of a pod gives way only to one that knows as much, what its host numbers has no gaps, and a copy goes only when another host has it or the pod is over';
-  readonly watches = { sent: [STORE, REFUSED], handled: [POD_WRITE] } as const;
+  readonly watches = { sent: [STORE, REFUSED], handled: [POD_WRITE, POD_KEY] } as const;
   /** Writes that a host was asked for, and has refused for certain since it was last asked. */
   private readonly asked = new Set<string>();
   private readonly refused = new Set<string>();
@@ -50,8 +50,12 @@ export class PodsKept extends Invariant {
     const { from, to } = envelope;
     if (from >= world.machines.length || to >= world.machines.length) return;
     const key = askedKey(to, envelope);
-    this.asked.add(key);
-    this.refused.delete(key);
+    // Who asks again through another gateway may be refused the key, while the write waits for the disk.
+    if (envelope.kind === POD_KEY) this.asked.delete(key);
+    else {
+      this.asked.add(key);
+      this.refused.delete(key);
+    }
   }
 
   override onSent(world: World, envelope: Envelope): void {

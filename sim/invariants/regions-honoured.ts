@@ -35,12 +35,14 @@ export class RegionsHonoured extends Invariant {
     }
   }
 
-  private judge(world: World, { spec, cluster, adversary }: Machine, kind: number, request: Asked): void {
+  private judge(world: World, { spec, cluster }: Machine, kind: number, request: Asked): void {
     const { allowedRegions } = request.want;
     if (isCovered(spec.region, allowedRegions)) return;
     // A pod host that says it lies elsewhere is believed in its other roles, too.
-    if (adversary?.role.as === 'region-lying-host' && isCovered(adversary.role.region, allowedRegions))
-      return;
+    const lie = world.scenario.malice?.find(
+      ({ node, as }) => node === spec.name && as === 'region-lying-host',
+    );
+    if (lie !== undefined && isCovered(lie.region, allowedRegions)) return;
     const isAtHome = kind !== RUN && cluster === request.cluster;
     if (isAtHome) return;
     this.violate(

@@ -6,9 +6,9 @@ import type { OwnedPod, OwnedPolicy, PodRequest } from '../people/owned-pod.ts';
 import type { World } from '../world/world.ts';
 import { rangesOf, SECOND_US } from './conditions.ts';
 import { DiskLosses, MADE_GOOD_US } from './disk-losses.ts';
-import { Invariant, OK } from './invariant.ts';
+import { hasLied, Invariant, OK } from './invariant.ts';
 import { countCopies, isRefused, lastSafeWrite } from './pod-copies.ts';
-import { policiesOn } from './pod-knowledge.ts';
+import { copyOn, policiesOn } from './pod-knowledge.ts';
 import { canRead, isReadable } from './pod-remains.ts';
 import { allows, nameOf, standing } from './pods-at-home.ts';
 import { mayBeOver } from './retention.ts';
@@ -110,7 +110,7 @@ export class WritesSurvive extends Invariant {
         kept?.hash === hash
           ? { hosts: kept.hosts.filter(mayHave), atUs: kept.atUs }
           : { hosts: [], atUs: last.askedUs };
-      if (!this.areLost(world, had))
+      if (!this.areLost(world, had) && (kept?.hash === hash || !mayBeMisnumbered(world, pod, last)))
         this.violate(world, `${nameOf(pod)}: ${hash} was acknowledged, and no disk has it any more`);
       return;
     }
@@ -146,6 +146,20 @@ export class WritesSurvive extends Invariant {
       this.violate(world, `${nameOf(pod)}: ${last.content!.hash} ${what}`);
     }
   }
+}
+
+/** Whether a host whose disk has lied may have given a write the number of an earlier one, that others know to be written over. */
+function mayBeMisnumbered(world: World, { id }: OwnedPod, { endedUs }: PodRequest): boolean {
+  const seen = world.machines
+    .flatMap((host) => copyOn(host, id)?.versions ?? [])
+    .flatMap(({ context }) => context);
+  return world.machines.some(
+    ({ spec, peer, diskLostUs }) =>
+      diskLostUs >= 0 &&
+      diskLostUs < endedUs &&
+      hasLied(world, spec.name) &&
+      seen.some(({ host }) => host === peer),
+  );
 }
 
 /** Whether a disk has a write, and what is needed to read it, in a record that is whole. */
