@@ -326,8 +326,10 @@ function partWith(node: Node, pods: PodHost, entry: PodEntry, now: Now, out: Out
     letGo(node, pods, entry, out);
     return;
   }
-  const toldUs = Math.max(0, now.monoUs - AGAIN_US);
-  for (const [peer, other] of entry.others) entry.others.set(peer, { ...other, toldUs });
+  // Never to a later time: one that takes nothing is asked seldom, and its turn would never come.
+  const agoUs = Math.max(0, now.monoUs - AGAIN_US);
+  for (const [peer, other] of entry.others)
+    entry.others.set(peer, { ...other, toldUs: Math.min(other.toldUs, agoUs) });
   // Confirmations that are still under way were given before this, and do not count.
   entry.revision++;
   pushEntry(node, pods, entry, now, out);
