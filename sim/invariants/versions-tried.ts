@@ -176,6 +176,9 @@ export class VersionsTried extends Invariant {
       const models = modelsOf(machine);
       if (models === null) continue;
       const trying = this.trying.of(machine);
+      // Who knows nobody seeks without a word.
+      if (models.pull !== null && fellowsOf(world, machine, 'compute').length === 0)
+        trying.sought.add(models.pull.id);
       const isAtEase = easeUs(world, machine) > 0;
       for (const [name, { id, previous, isTrial, isWanted }] of models.currents) {
         trying.currents.set(name, { id, previous, isTrial, isWanted });
