@@ -65,6 +65,12 @@ export function wantToPass(node: Node, host: ModelHost, now: Now, from: Peer, id
   if (known === undefined || known.isForOwn !== isForOwn) host.nextLookUs = now.monoUs;
 }
 
+/** What is being fetched from a bridge is still asked for, however long that takes. */
+export function keepPassing(node: Node, host: ModelHost, now: Now, id: string): void {
+  const passing = host.passing.get(id);
+  if (passing !== undefined) passing.untilUs = now.monoUs + node.config.parameters.passModelUs;
+}
+
 /** It is here: whoever waits for it need not ask once more to hear so. */
 export function tellAskers(node: Node, host: ModelHost, now: Now, out: Outbox, id: string): void {
   const passing = host.passing.get(id);

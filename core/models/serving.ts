@@ -5,7 +5,7 @@ import type { Node } from './node.ts';
 import { reply } from '../base/speech.ts';
 import type { ChunkBrought, ChunkWanted, FindHolders, Holder, PageBrought } from '../schema/model-bodies.ts';
 import { entryOf, type ModelHost } from './model-state.ts';
-import { wantToPass, mayGoTo } from './passing.ts';
+import { keepPassing, wantToPass, mayGoTo } from './passing.ts';
 import { isWhole, refOfChunk } from './holding.ts';
 import type { Peer } from '../kernel/peers.ts';
 import { ownTrust } from '../trust/attestation.ts';
@@ -48,6 +48,7 @@ export function onChunkWanted(node: Node, host: ModelHost, now: Now, out: Outbox
     return;
   }
   host.handed++;
+  keepPassing(node, host, now, id);
   const body: ChunkBrought = { id, page, place, chunk };
   reply(node, out, envelope, CHUNK, body);
 }

@@ -76,6 +76,17 @@ describe('a model that comes over a border', () => {
     expect(chunks(rig, 'brazil-front', 'chile-front')).to.equal(20);
   });
 
+  it('R7.2-1: stays with a bridge for as long as chunks of it are fetched', () => {
+    const { rig, first } = start();
+    rig.advance(180 * SECOND_US);
+    const passing = rig.node('france-front').models!.passing.get(first.id)!;
+    const beforeUs = passing.untilUs;
+    const [from, to] = [rig.peer('brazil-front'), rig.peer('france-front')];
+    rig.wire.push(envelopeOf(kinds.CHUNK_WANTED, from, to, { id: first.id, page: 0, place: 0 }, { n: 900 }));
+    rig.pump();
+    expect(passing.untilUs).to.be.greaterThan(beforeUs);
+  });
+
   it('R5.2-4: a bridge has from another of its cluster what that one has fetched', () => {
     const gate = { ...SHARED, name: 'brazil-gate', cluster: 'brazil', region: 'americas/br' };
     const specs: NodeSpec[] = [
