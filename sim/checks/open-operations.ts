@@ -9,7 +9,7 @@ import { readClock } from '../base/clocks.ts';
 import { isAlive } from '../invariants/conditions.ts';
 import type { Machine } from '../world/machine.ts';
 import { NamesOfNode } from '../base/names.ts';
-import { isHeldWhole, isMember, isWithinReach } from './unmet.ts';
+import { describePull, isHeldWhole, isMember, isWithinReach } from './unmet.ts';
 import type { World } from '../world/world.ts';
 
 /** Something that a node has begun and must bring to an end, named so that the same one is named alike until it gets on. */
@@ -144,7 +144,7 @@ function listModelWork(world: World, machine: Machine, monoUs: number, add: Add)
   const { models, config } = node;
   const { pullWaitMostUs, chunkUs } = config.parameters;
   if (models === null) return;
-  const { pull, held, stocking, removal, signing, loads, waiting, passing } = models;
+  const { pull, stocking, removal, signing, loads, waiting, passing } = models;
   // Whoever is no member for a while gets nothing, and asks less often each time. For other clusters a bridge asks its own only.
   const canPull = (id: string): boolean =>
     isMember(world, machine) &&
@@ -153,8 +153,7 @@ function listModelWork(world: World, machine: Machine, monoUs: number, add: Add)
     isWithinReach(world, cluster, id);
   const isInVain = pull !== null && !canPull(pull.id);
   if (pull !== null && !isInVain) {
-    const count = held.get(pull.id)?.pages.reduce((sum, page) => sum + (page?.count ?? 0), 0) ?? 0;
-    add(`pulls ${pull.id}, ${count} chunks so far`, pullWaitMostUs + 2 * chunkUs);
+    add(`pulls ${pull.id}, ${describePull(world, machine, pull.id)}`, pullWaitMostUs + 2 * chunkUs);
   }
   for (const { id, page, n } of stocking) add(`stores page ${page} of ${id}, ${n}`, DEVICE_US);
   if (removal !== null && monoUs > removal.untilUs) add(`removes ${removal.id}`, LATE_US);

@@ -236,7 +236,12 @@ function unmetByModels(world: World, machines: readonly Machine[]): string[] {
       if (isDue && id !== pointed.id && waitsForOthers(world, machine, machines, id)) return [];
       const label = `${spec.name} runs ${name} in version ${runs.version}`;
       const isKnownGone = isWithdrawn(id) && node.models!.registry.withdrawals.has(id);
-      if (isDue ? id !== pointed.id && isInReach(cluster) : isKnownGone) return [label];
+      if (isDue ? id !== pointed.id && isInReach(cluster) : isKnownGone) {
+        const isPulling = node.models!.pull?.id === pointed.id;
+        return [
+          isPulling ? `${label}, and has of the next ${describePull(world, machine, pointed.id)}` : label,
+        ];
+      }
       if (verdictOn(id) === false) return [`${label}, which was found bad`];
       // If what is pointed at is bad nodes come to what was there before, and only if they know it to be good.
       const due = findDue(world, machine, name, id);
@@ -275,6 +280,14 @@ export function countOldJobs({ scenario, nowUs }: World, { node, clock }: Machin
   return (
     node.compute?.jobs.filter(({ isStarted, startedUs }) => isStarted && startedUs < begunUs).length ?? 0
   );
+}
+
+/** How far a pull has come. Bridges have to have all of what comes over a border before they hand it on. */
+export function describePull({ machines }: World, machine: Machine, id: string): string {
+  const countAt = ({ node }: Machine): number =>
+    node.models?.held.get(id)?.pages.reduce((sum, page) => sum + (page?.count ?? 0), 0) ?? 0;
+  const bridges = machines.filter((one) => one !== machine && one.node.bridge !== null);
+  return `${countAt(machine)} chunks so far, ${bridges.reduce((sum, one) => sum + countAt(one), 0)} at bridges`;
 }
 
 /** Whether a version can come to a cluster: somebody there has it, or its peerings are as they were from the start. */
