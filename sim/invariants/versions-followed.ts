@@ -171,7 +171,7 @@ export class VersionsFollowed extends Invariant {
     const { name } = machine.spec;
     if (spells.lastUs(world, `${model} idle`, isIdle ? wish : '') >= LOOKED_US)
       this.violate(world, `${name} is to run ${labelOfVersion(world, due)}, and does nothing for it`);
-    const poll = wish === '' || isTurn || isAlone ? '' : `${wish} ${pollUntilUs}`;
+    const poll = wish === '' || isTurn || isAlone || pull?.id === due ? '' : `${wish} ${pollUntilUs}`;
     if (spells.lastUs(world, `${model} poll`, poll) > POLL_AGAIN_US + POLL_US + LOOKED_US)
       this.violate(
         world,
