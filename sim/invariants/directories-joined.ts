@@ -49,9 +49,13 @@ export class DirectoriesJoined extends Invariant {
       const isNew = !isHeld(versionListed(directory, ownPeerOf(world, machine, manifest.id)), version);
       this.isNews = isNew && from === manifest.id;
     }
-    const { monoUs } = world.stepper.clockOf(machine);
+    const { monoUs, wallUs } = world.stepper.clockOf(machine);
+    const table = machine.node.membership?.table;
     for (const { announced, ageUs } of rows ?? []) {
-      const slot = directory.slotOf(ownPeerOf(world, machine, announced.manifest.id));
+      const own = ownPeerOf(world, machine, announced.manifest.id);
+      const row = table?.find(own) ?? -1;
+      // Whose admission has run out is struck off first, in the same step.
+      const slot = row >= 0 && table!.untilWallUsAt(row) <= wallUs ? -1 : directory.slotOf(own);
       this.latestUs.set(announced.manifest.id, slot < 0 ? monoUs - ageUs : directory.heardAt(slot));
     }
   }

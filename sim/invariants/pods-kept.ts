@@ -1,7 +1,15 @@
 import type { DiskRecord } from '../../core/schema/disk-records.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
-import { POD_KEY, POD_WRITE, REFUSED, STORE, type Refused, type Store } from '../../core/node/kinds.ts';
-import type { PodCopy } from '../../core/schema/pod-records.ts';
+import {
+  POD_COPY,
+  POD_KEY,
+  POD_WRITE,
+  REFUSED,
+  STORE,
+  type Refused,
+  type Store,
+} from '../../core/node/kinds.ts';
+import type { PodCopied, PodCopy } from '../../core/schema/pod-records.ts';
 import type { Version } from '../../core/schema/pod-version.ts';
 import type { Machine } from '../world/machine.ts';
 import type { OwnedPod } from '../people/owned-pod.ts';
@@ -37,10 +45,12 @@ export class PodsKept extends Invariant {
   readonly name = 'pods-kept';
   readonly promise =
     'a record of a pod gives way only to one that knows as much, what its host numbers has no gaps, and a copy goes only when another host has it or the pod is over';
-  readonly watches = { sent: [STORE, REFUSED], handled: [POD_WRITE, POD_KEY] } as const;
+  readonly watches = { sent: [STORE, REFUSED], handled: [POD_WRITE, POD_KEY, POD_COPY] } as const;
   /** Writes that a host was asked for, and has refused for certain since it was last asked. */
   private readonly asked = new Set<string>();
   private readonly refused = new Set<string>();
+  /** Writes that a host had made before its disk lost them, and that others have brought it back. */
+  private readonly brought = new Set<string>();
   /** Numbers that hosts have given to writes and receipts, and the requests that those are of. */
   private readonly numbered = new Map<string, string>();
   /** How many of a sort each host has numbered in an epoch. */
@@ -49,6 +59,11 @@ export class PodsKept extends Invariant {
   override onHandled(world: World, envelope: Envelope): void {
     const { from, to } = envelope;
     if (from >= world.machines.length || to >= world.machines.length) return;
+    if (envelope.kind === POD_COPY) {
+      for (const { dot, content } of (envelope.body as PodCopied).copy.versions)
+        if (dot.host === to) this.brought.add(`${to} ${dot.epoch} ${dot.n} ${content.hash}`);
+      return;
+    }
     const key = askedKey(to, envelope);
     // Who asks again through another gateway may be refused the key, while the write waits for the disk.
     if (envelope.kind === POD_KEY) this.asked.delete(key);
@@ -179,10 +194,7 @@ export class PodsKept extends Invariant {
       seen.length === context.length &&
       seen.every((one) => context.some((other) => isSameDot(one, other)));
     if (!isAsSaid) this.violate(world, `${nameOf(pod)}: ${name} takes a write otherwise than it was said`);
-    // What it had made before its disk lost it others bring it back.
-    const isBrought = podHostsOf(world, machine.cluster).some(
-      (other) => other !== machine && copyOn(other, pod.id)?.versions.some((one) => isSameDot(one.dot, dot)),
-    );
+    const isBrought = this.brought.has(`${machine.peer} ${dot.epoch} ${dot.n} ${content.hash}`);
     if (!isBrought && this.refused.has(askedKey(machine.peer, { origin: writer, originBoot: writerBoot, n })))
       this.violate(world, `${nameOf(pod)}: ${name} makes a write that it has refused`);
     if (
