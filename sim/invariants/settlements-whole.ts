@@ -4,11 +4,10 @@ import type { Item } from '../../core/economy/settlement-documents.ts';
 import type { Entry, Held, Settlement } from '../../core/economy/settlement-state.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import { kindOf } from '../../core/node/kinds.ts';
-import { WALL_EPOCH_US } from '../base/clocks.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
 import { easeUs, lastHarmUs, READY, worldPeerOf } from './conditions.ts';
-import { Invariant, mayForget } from './invariant.ts';
+import { hadFullDisk, Invariant, mayForget } from './invariant.ts';
 import { RECEIPT } from './known-accounts.ts';
 import { costsOf, isPaidFor } from './known-prices.ts';
 
@@ -181,10 +180,9 @@ export class SettlementsWhole extends Invariant {
         complain('has something that one of them has not entered');
     }
     const lastUs = held.statements[number - 2]?.wallUs ?? 0;
-    // A month that has ended in a storm is settled with the next.
-    const sinceUs = statement.wallUs - world.scenario.parameters.billingMonthUs - WALL_EPOCH_US;
-    const wasCalm = this.isCalm(world, left, right) && lastHarmUs(world) <= Math.max(0, sinceUs);
-    if (wasCalm && this.isLate(world, statement, lastUs, items, sides))
+    // What a full disk has lost with a restart its bridge gets back too late for that month.
+    const wasFull = [left, right].some(({ spec, lives }) => lives > 1 && hadFullDisk(world, spec.name));
+    if (!wasFull && this.isCalm(world, left, right) && this.isLate(world, statement, lastUs, items, sides))
       complain('has something of a month for which there was none');
     const sinceWallUs = held.statements[number - 1 - PERIODS]?.wallUs ?? 0;
     const isDue = ({ wallUs, sinceUs }: { wallUs: number; sinceUs: number }): boolean =>
