@@ -63,8 +63,13 @@ function append(keeper: Keeper, decision: Decision): void {
     const id = nameOf(pure, 'proposal', proposal!);
     if (archive.open.has(id)) put(keeper, id, documentOf({ proposal }));
   }
+  dropWhatIsOver(keeper);
+}
+
+/** After each entry, and at a start: a crash may have come between the entry and this. */
+export function dropWhatIsOver(keeper: Keeper): void {
   const isProposal = ([, one]: readonly [string, GovernanceDocument]): boolean => one.proposal !== null;
-  const all = openInOrder(archive);
+  const all = openInOrder(keeper.archive);
   // What is about a proposal goes after it.
   for (const [name, document] of [...all.filter(isProposal), ...all.filter((one) => !isProposal(one))])
     if (isOver(keeper, name, document)) drop(keeper, name);

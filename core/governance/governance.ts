@@ -9,10 +9,12 @@ import { documentsIn, nameOfDocument, open } from './archive.ts';
 import { extendChain, findCharterFault } from './chain.ts';
 import { beginHeight, resumeHeight } from './closing.ts';
 import { isDiscussed } from './document-faults.ts';
+import { dropWhatIsOver } from './decisions.ts';
 import { CLUSTER, documentId, documentShape, type Charter, type GovernanceDocument } from './documents.ts';
 import { findFollowed, followedOf } from './following.ts';
 import {
   begin,
+  keeperOf,
   keptOf,
   keptShape,
   passOn,
@@ -240,6 +242,7 @@ function resume(step: GovernanceStep): void {
   if (step.state === null) return;
   for (const state of knownTo(step)) {
     const { chain } = state.archive;
+    dropWhatIsOver(keeperOf(step, state));
     state.inForce = findInForce(chain, now.wallUs);
     if (state.closing === null) continue;
     // A backup has brought it back: the teller has forgotten what it has signed since.
