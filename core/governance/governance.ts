@@ -240,9 +240,9 @@ function restore(step: GovernanceStep, key: string, { document, wallUs, closing,
 function resume(step: GovernanceStep): void {
   const { node, now } = step;
   if (step.state === null) return;
+  for (const state of knownTo(step)) dropWhatIsOver(keeperOf(step, state));
   for (const state of knownTo(step)) {
     const { chain } = state.archive;
-    dropWhatIsOver(keeperOf(step, state));
     state.inForce = findInForce(chain, now.wallUs);
     if (state.closing === null) continue;
     // A backup has brought it back: the teller has forgotten what it has signed since.
