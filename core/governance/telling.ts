@@ -79,7 +79,7 @@ function signPolls(step: GovernanceStep, state: Governance, operator: Peer): num
     // What it has said as soon as the outcome seemed settled may not have sufficed: at the end it says it again.
     const hasEnded = now.wallUs >= endsWallUs;
     const lostWallUs = endsWallUs + LOST_US;
-    // Nor does what names a ballot that was lost with its disk, and the others may be too few to count without this teller.
+    // So it does if a ballot that it has named was lost with its disk: the others may be too few to count without this teller.
     const isLost = (poll: Poll): boolean =>
       now.wallUs >= lostWallUs &&
       now.wallUs > poll.wallUs &&
