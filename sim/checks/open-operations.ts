@@ -128,7 +128,7 @@ function listPodWork(
   }
 }
 
-/** Neither who pulls nor a bridge asks anybody whom it takes for dead, and views have a time of their own to agree after a split. */
+/** Whether a node takes all running members for alive. It asks no others for a model, and after a split its view needs time to heal. */
 function seesAll(world: World, machine: Machine): boolean {
   const isMissed = (other: Machine): boolean =>
     other.cluster === machine.cluster &&

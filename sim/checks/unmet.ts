@@ -239,7 +239,7 @@ function unmetByModels(world: World, machines: readonly Machine[]): string[] {
       if (isDue ? id !== pointed.id && isInReach(cluster) : isKnownGone) {
         const isPulling = node.models!.pull?.id === pointed.id;
         return [
-          isPulling ? `${label}, and has of the next ${describePull(world, machine, pointed.id)}` : label,
+          isPulling ? `${label}, and pulls the next, ${describePull(world, machine, pointed.id)}` : label,
         ];
       }
       if (verdictOn(id) === false) return [`${label}, which was found bad`];

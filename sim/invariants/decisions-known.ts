@@ -76,7 +76,7 @@ export function isBeyondBound(world: World, { governance }: Scope, sinceUs: numb
   const forgetful = machines.filter((one) => one.adversary === null && one.diskLostUs >= sinceUs).length;
   // What one alone knows is gone with any part of its disk.
   if (tellers.length === 1) return liars + forgetful > 0 || mayForget(world, tellers[0]);
-  // So few go by their disks, and one that has lost what it called synced makes a liar of its node.
+  // Up to three tellers trust their disks, so one whose disk has lost synced writes may sign twice.
   const isMisled = machines.some(
     ({ spec, diskLostUs }) => diskLostUs >= sinceUs && hasLied(world, spec.name),
   );

@@ -11,8 +11,8 @@ export class DiskLosses {
   private hinderedUs = 0;
   /** By when all that was lost before had been made good. */
   private madeGoodUs = 0;
-  /** When each was last on its way out of its cluster, or out of it. */
-  private readonly leftUs = new Map<Machine, number>();
+  /** When each was last on its way out of its cluster, or out of it: it has handed over what it had, even if it comes back. */
+  readonly leftUs = new Map<Machine, number>();
 
   /** To be told of every simulated second. */
   onTick(world: World): void {

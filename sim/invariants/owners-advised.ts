@@ -109,7 +109,7 @@ export class OwnersAdvised extends Invariant {
     }
     Object.assign(last, { isRefused: true, event: world.events });
     asking.answers.push(answer);
-    // Whom it has given up waiting for, or doubts just now, it does not go by.
+    // The gateway ignores a refusal that comes too late, or from a host that it suspects.
     const [{ podSilenceUs }] = rangesOf(world);
     const isDoubted = from !== to && !isAlive(world, asking.gateway, from);
     if (isDoubted || world.nowUs - last.atUs >= podSilenceUs) asking.isBlurred = true;

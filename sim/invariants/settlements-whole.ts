@@ -180,7 +180,7 @@ export class SettlementsWhole extends Invariant {
         complain('has something that one of them has not entered');
     }
     const lastUs = held.statements[number - 2]?.wallUs ?? 0;
-    // What a full disk has lost with a restart its bridge gets back too late for that month.
+    // A bridge that restarts with a full disk forgets its statement, and that month goes into a later one.
     const wasFull = [left, right].some(({ spec, lives }) => lives > 1 && hadFullDisk(world, spec.name));
     if (!wasFull && this.isCalm(world, left, right) && this.isLate(world, statement, lastUs, items, sides))
       complain('has something of a month for which there was none');

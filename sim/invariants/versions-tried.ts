@@ -176,7 +176,7 @@ export class VersionsTried extends Invariant {
       const models = modelsOf(machine);
       if (models === null) continue;
       const trying = this.trying.of(machine);
-      // Who knows nobody seeks without a word.
+      // A node that knows no others has nobody to ask: its pull counts as a search.
       if (models.pull !== null && fellowsOf(world, machine, 'compute').length === 0)
         trying.sought.add(models.pull.id);
       const isAtEase = easeUs(world, machine) > 0;

@@ -34,8 +34,6 @@ export class WritesSurvive extends Invariant {
   /** The pod hosts that belong to their clusters, and since when. */
   private hosts: readonly Machine[] = [];
   private hostsSinceUs = 0;
-  /** When each was last on its way out of its cluster, or out of it: what it had it has handed over, also if it comes back. */
-  private readonly leftUs = new Map<Machine, number>();
   /** Pods that are known to be short of copies. */
   private readonly short = new Set<OwnedPod>();
   /** Pods that a host was asked to delete while it knew of no legal hold: if it has done so, that beats a hold that others know. */
@@ -75,8 +73,6 @@ export class WritesSurvive extends Invariant {
 
   /** Who has just come has no copies yet, and who has gone leaves fewer. */
   private noteHosts({ machines, operators, nowUs, scenario }: World): void {
-    for (const machine of machines)
-      if ((machine.node.affiliation?.leaving ?? null) !== null) this.leftUs.set(machine, nowUs);
     const hosts = machines.filter(
       (machine) =>
         machine.spec.podStorage !== null &&
@@ -88,7 +84,7 @@ export class WritesSurvive extends Invariant {
     const left = (scenario.orders ?? []).flatMap((order) =>
       order.kind === 'leave' && order.atUs <= nowUs && order.atUs > nowUs - SECOND_US ? order.nodes : [],
     );
-    for (const machine of hosts) if (left.includes(machine.spec.name)) this.leftUs.set(machine, nowUs);
+    for (const machine of hosts) if (left.includes(machine.spec.name)) this.losses.leftUs.set(machine, nowUs);
     if (!isSame || left.length > 0) this.hostsSinceUs = nowUs;
     this.hosts = hosts;
   }
@@ -120,7 +116,7 @@ export class WritesSurvive extends Invariant {
   /** Whether the disks that had it, or two where nobody saw any, have all lost something since. */
   private areLost({ machines }: World, { hosts, atUs }: Pick<Kept, 'hosts' | 'atUs'>): boolean {
     const isGone = (machine: Machine): boolean =>
-      machine.diskLostUs >= atUs || (this.leftUs.get(machine) ?? -1) >= atUs;
+      machine.diskLostUs >= atUs || (this.losses.leftUs.get(machine) ?? -1) >= atUs;
     // What an adversary had it may have let go of; who leaves hands over to those who may have it, and that may be one other.
     if (hosts.length > 0) return hosts.every((host) => host.adversary !== null || isGone(host));
     return machines.filter(isGone).length > 1;
