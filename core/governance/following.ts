@@ -1,21 +1,28 @@
-import { CHANGES } from './changes.ts';
+import { CHANGES, type Change } from './changes.ts';
 import { CLUSTER } from './documents.ts';
 import type { Governance, Scopes } from './governance-state.ts';
-import { joinedBy, type Joined } from './scopes.ts';
+import { isOfRegion, joinedBy, type Joined } from './scopes.ts';
 
 /**
  * Which chains a node follows besides that of its cluster: the operators of the cluster have decided so, and nobody else can. Who follows a
- * council follows the regions that it names.
+ * council follows the regions that it names, and those that it has named: a node that comes late checks the council's seats by them.
  */
 export function findFollowed({ scopes }: Scopes): Joined[] {
-  const own = joinsOf(scopes.get(CLUSTER));
-  const ofCouncils = own.flatMap(({ charter }) => joinsOf(scopes.get(charter)));
-  const regions = ofCouncils.filter(({ scope }) => scope.startsWith('region '));
-  return [...own, ...regions.filter((one) => !own.some(({ charter }) => charter === one.charter))];
+  const own = joinsOf(scopes.get(CLUSTER)?.inForce.settled ?? []);
+  const joined = own.flatMap(({ charter }) => scopes.get(charter) ?? []);
+  const named = joined.flatMap((state) => joinsOf([...state.inForce.settled, ...pastOf(state)]));
+  const all = [...own, ...named.filter(isOfRegion)];
+  return all.filter((one, place) => all.findIndex(({ charter }) => charter === one.charter) === place);
 }
 
-function joinsOf(state: Governance | undefined): Joined[] {
-  return (state?.inForce.settled ?? []).flatMap(({ what, name, value }) =>
+/** All that has come into force, the latest first. */
+function pastOf({ archive, inForce }: Governance): Change[] {
+  const past = archive.chain.effects.filter(({ fromWallUs }) => fromWallUs < inForce.untilWallUs);
+  return past.map(({ change }) => change).reverse();
+}
+
+function joinsOf(changes: readonly Pick<Change, 'what' | 'name' | 'value'>[]): Joined[] {
+  return changes.flatMap(({ what, name, value }) =>
     CHANGES[what] === 'join' && value === 1 ? (joinedBy(name) ?? []) : [],
   );
 }
