@@ -153,7 +153,10 @@ function listModelWork(world: World, machine: Machine, monoUs: number, add: Add)
     isWithinReach(world, cluster, id);
   const isInVain = pull !== null && !canPull(pull.id);
   if (pull !== null && !isInVain) {
-    add(`pulls ${pull.id}, ${describePull(world, machine, pull.id)}`, pullWaitMostUs + 2 * chunkUs);
+    // A bridge looks for one version after the other.
+    const bridges = world.machines.filter((one) => one.cluster === cluster && one.node.bridge !== null);
+    const turns = Math.max(1, ...bridges.map((one) => one.node.models?.passing.size ?? 0));
+    add(`pulls ${pull.id}, ${describePull(world, machine, pull.id)}`, turns * pullWaitMostUs + 2 * chunkUs);
   }
   for (const { id, page, n } of stocking) add(`stores page ${page} of ${id}, ${n}`, DEVICE_US);
   if (removal !== null && monoUs > removal.untilUs) add(`removes ${removal.id}`, LATE_US);

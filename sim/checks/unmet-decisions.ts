@@ -131,12 +131,19 @@ function canCount(world: World, scope: Scope, ahead: Machine, own: readonly Mach
   const { identities } = world;
   const { electorate } = decisionsOf(ahead, scope)?.archive.chain ?? { electorate: [] };
   const { pure } = ahead.node;
-  const there = electorate.flatMap(
-    ({ teller }) => own.find(({ peer }) => peer === identities.peerOf(pure.idOf(teller))) ?? [],
-  );
+  const there = electorate
+    .flatMap(({ teller }) => own.find(({ peer }) => peer === identities.peerOf(pure.idOf(teller))) ?? [])
+    .filter((machine) => !isSwamped(machine));
   if (electorate.length > 3) return 3 * there.length > 2 * electorate.length;
   // Of up to three, whoever may have forgotten something has to hear all others first.
   const areAll = there.length === electorate.length;
   const able = there.filter((machine) => areAll || !isUnsure(world, scope, machine));
   return 2 * able.length > electorate.length;
+}
+
+/** So many messages wait where nodes share a computer that is too small for what is asked of them. */
+const SWAMPED = 64;
+
+function isSwamped({ computer, inbox }: Machine): boolean {
+  return computer !== null && (inbox?.size ?? 0) >= SWAMPED;
 }

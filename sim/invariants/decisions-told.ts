@@ -2,7 +2,7 @@ import type { GovernanceDocument } from '../../core/governance/documents.ts';
 import type { Governance } from '../../core/governance/governance-state.ts';
 import type { Held, Told } from '../../core/governance/spreading.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
-import { kindOf } from '../../core/node/kinds.ts';
+import { kindOf, NOTE_DEAD, NOTE_EXPIRED } from '../../core/node/kinds.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
 import { bordersOf } from './borders.ts';
@@ -47,7 +47,12 @@ export class DecisionsTold extends Invariant {
   readonly name = 'decisions-told';
   readonly promise =
     'nodes pass on what operators say, compare what they have in rounds, and give one another all that either lacks; bridges do so with other clusters, for regions and councils only';
-  readonly watches = { handled: [HELD, BROUGHT], sent: [HELD, TOLD], ticks: true } as const;
+  readonly watches = {
+    handled: [HELD, BROUGHT],
+    sent: [HELD, TOLD],
+    notes: [NOTE_DEAD, NOTE_EXPIRED],
+    ticks: true,
+  } as const;
   /** By chain. */
   private readonly said = new Lives(() => new Map<string, Said>());
   /** The last entry, and how much else, whoever has said a sum had then. */
@@ -116,6 +121,12 @@ export class DecisionsTold extends Invariant {
         `${machine.spec.name} sums up what it has of ${holding.scope.name} as one that had something else`,
       );
     this.sums.set(sum, extent);
+  }
+
+  /** It may be alone for less than a tick, and that when its round is due. */
+  override onNoted({ machines, nowUs }: World, { from }: Envelope): void {
+    if (!hasFellow(machines[from]))
+      for (const said of this.said.of(machines[from]).values()) said.homeUs = nowUs;
   }
 
   private saidOf(machine: Machine, chain: string): Said {

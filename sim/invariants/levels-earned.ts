@@ -74,7 +74,8 @@ export class LevelsEarned extends Invariant {
     const heard = machine.node.index.book?.speakers;
     const isRoom = heard === undefined || heard.size < machine.node.config.parameters.maxSpeakers;
     const isTaken = isRoom || heard.has(ownPeerOf(world, machine, speaker));
-    if (!isTaken || !listensTo(world, machine, from)) return;
+    // One that is leaving still hears itself.
+    if (!isTaken || (from !== to && !listensTo(world, machine, from))) return;
     const log = this.logOf(machine);
     for (const vouch of vouches) {
       const { subject, version, level } = vouch;
