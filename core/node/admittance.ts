@@ -76,7 +76,9 @@ function isFromMember(node: Node, envelope: Envelope): boolean {
 function isYoung(node: Node, now: Now): boolean {
   const { startedUs, table, isTold } = node.membership!;
   if (isTold) return false;
-  const isNew = now.monoUs < startedUs + node.config.parameters.warmUs && table.liveCount <= 1;
+  // One that starts again may have been greeted by a member, and its disk may have lost the others.
+  const mayLack = table.liveCount <= 1 || node.bootCount > 1;
+  const isNew = now.monoUs < startedUs + node.config.parameters.warmUs && mayLack;
   return isNew || acquaintancesOf(node).some((peer) => table.find(peer) < 0);
 }
 
