@@ -82,13 +82,15 @@ export function openArchive(pure: Pure, genesis: Genesis, charter: Charter): Arc
   };
 }
 
-/** All that it holds: the charter, all entries by height, and all else by name. */
-export function documentsIn(archive: Archive): GovernanceDocument[] {
+/** All that it holds, or so many from a place on: the charter, all entries by height, and all else by name. */
+export function documentsIn(archive: Archive, from = 0, most = Infinity): GovernanceDocument[] {
   const { charter, decisions } = archive;
+  const partOf = <T>(items: readonly T[], first: number): T[] =>
+    items.slice(Math.max(0, from - first), Math.max(0, from + most - first));
   return [
-    documentOf({ charter }),
-    ...decisions.map((decision) => documentOf({ decision })),
-    ...openInOrder(archive).map(([, document]) => document),
+    ...partOf([documentOf({ charter })], 0),
+    ...partOf(decisions, 1).map((decision) => documentOf({ decision })),
+    ...partOf(openInOrder(archive), 1 + decisions.length).map(([, document]) => document),
   ];
 }
 

@@ -297,7 +297,7 @@ function askWhatIsDecided(step: GovernanceStep, member: Peer): void {
 
 function pageFrom(step: GovernanceStep, { from, chain }: Asked): Page {
   const state = chain === null ? step.state?.scopes.get(CLUSTER) : findChain(step, chain);
-  const all = state ? documentsIn(state.archive) : [];
-  const next = from + MAX_PAGE;
-  return { documents: all.slice(from, next), next: next < all.length ? next : null };
+  // One more says whether there is a next page.
+  const some = state ? documentsIn(state.archive, from, MAX_PAGE + 1) : [];
+  return { documents: some.slice(0, MAX_PAGE), next: some.length > MAX_PAGE ? from + MAX_PAGE : null };
 }

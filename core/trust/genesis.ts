@@ -49,8 +49,16 @@ export function isRemoved(genesis: Genesis, node: Peer): boolean {
 
 /** The name by which certificates call a cluster: another cluster of the same name has another. */
 export function genesisHash(pure: Pure, genesis: Genesis): string {
-  return hashDocument(pure, genesisShape, successions.get(genesis)?.founding ?? genesis);
+  const founding = successions.get(genesis)?.founding ?? genesis;
+  const known = hashes.get(founding);
+  if (known?.pure === pure) return known.hash;
+  const hash = hashDocument(pure, genesisShape, founding);
+  hashes.set(founding, { pure, hash });
+  return hash;
 }
+
+/** Bridges ask for it with each record of a cluster that they hear. */
+const hashes = new WeakMap<Genesis, { readonly pure: Pure; readonly hash: string }>();
 
 /** What is wrong with a genesis record, or null. */
 export function findGenesisFault({ cluster, region, operators, threshold }: Genesis): string | null {
