@@ -1,5 +1,5 @@
 import { drop, KNOWN, nameOfDocument, openInOrder, put, sortOf, type Keeper } from './archive.ts';
-import { settle, takeDecision } from './decisions.ts';
+import { dropWhatIsOver, settle, takeDecision } from './decisions.ts';
 import { findDocumentFault } from './document-faults.ts';
 import type { GovernanceDocument } from './documents.ts';
 
@@ -28,6 +28,8 @@ export function takeDocument(keeper: Keeper, document: GovernanceDocument): stri
   if (!left.some(([one]) => one === name)) return 'there are enough of its kind';
   for (const [one] of others) if (!left.some(([kept]) => kept === one)) drop(keeper, one);
   put(keeper, name, document);
+  // What was said of a proposal that has had to make room goes with it.
+  if (document.proposal !== null && left.length < all.length) dropWhatIsOver(keeper);
   // It may be the last that it takes.
   if (document.resolution !== null) settle(keeper);
   return null;
