@@ -22,7 +22,8 @@ import { isEligible, isGone } from './refused-for-cause.ts';
 const BROKEN: readonly number[] = [10, 12];
 /** As good as these, unless it is another cluster that has nobody. */
 const NO_CAPABLE_NODE = 1;
-const FEDERATION = 2;
+/** Stages of a search. */
+const [LOCAL, FEDERATION] = [0, 2];
 
 /** R5.3-3. */
 export class BreakersTrue extends Invariant {
@@ -158,6 +159,8 @@ export class BreakersTrue extends Invariant {
       const target = targets.get(to);
       if (search?.asked === to && target === undefined) this.judgeRoom(world, machine, targets, monoUs);
       if (search?.asked !== to || search.candidates === null || target === undefined) continue;
+      // Who asks itself first has no others to choose from, also when a request comes home.
+      if (search.stage === LOCAL) return;
       // It may have been asked in the same step, and before.
       if (target.isOnTrial || target.ejectedUntilUs <= monoUs || isJustOut(machine, target, monoUs)) return;
       const earlier = search.tried.slice(0, -1);

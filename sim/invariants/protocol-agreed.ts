@@ -91,7 +91,8 @@ function readEntries(
   const agreed: Agreed = new Map();
   let fault: string | null = null;
   const known = new Map<string, Known>();
-  const clusters = new Set<string>();
+  // Until when each must be ready: a decision may last for a while only.
+  const asked = new Map<string, { readonly isAsked: boolean; readonly untilWallUs: number }[]>();
   for (const { entry } of held.archive.decisions) {
     const { proposal, count, wallUs } = entry;
     if (proposal === null) continue;
@@ -103,7 +104,11 @@ function readEntries(
     for (const { what, name, value } of proposal.changes) {
       const [protocol, who] = name.split(' ');
       const one = known.get(protocol);
-      if (what === ASKED_CLUSTER) setIn(clusters, name, value);
+      if (what === ASKED_CLUSTER) {
+        const { timelockUs, lastsUs } = settlements.trackOn(machine, scope, proposal.track, entry.height)!;
+        const said = { isAsked: value === 1, untilWallUs: wallUs + timelockUs + lastsUs };
+        asked.set(name, [...(asked.get(name) ?? []), said]);
+      }
       if (what === CHANGED_PROTOCOL && value === 0) {
         agreed.set(name, null);
         known.delete(name);
@@ -133,10 +138,13 @@ function readEntries(
       one.spent.add(proposal.author);
       one.endsWallUs = wallUs + one.commentUs;
     }
+    const clusters = [...asked.keys()].filter(
+      (name) => asked.get(name)!.findLast(({ untilWallUs }) => wallUs < untilWallUs)?.isAsked === true,
+    );
     for (const [name, { endsWallUs, objectors, programs, ready }] of known) {
       const isHeard = objectors.size === 0 && wallUs >= endsWallUs && programs.size >= 2;
-      const count = [...clusters].filter((cluster) => ready.has(cluster)).length;
-      const isReady = count > 0 && 5 * count >= 4 * clusters.size;
+      const count = clusters.filter((cluster) => ready.has(cluster)).length;
+      const isReady = count > 0 && 5 * count >= 4 * clusters.length;
       if (isHeard && isReady && agreed.get(name) === Infinity) agreed.set(name, wallUs);
     }
   }

@@ -62,8 +62,11 @@ export class RecalledTrue extends Invariant {
   private readonly rounds = new Map<number, { readonly all: readonly Peer[]; readonly asked: Peer[] }>();
 
   override onTick({ machines, nowUs }: World): void {
-    for (const { index, isUp, pauses, isHarmed } of machines)
-      if (!isUp || pauses > 0 || isHarmed) this.harmedUs[index] = nowUs;
+    for (const { index, isUp, pauses, isHarmed, computer } of machines) {
+      // A node that is slowed down keeps others from the cores that they share.
+      const isHeldUp = computer !== null && machines.some((one) => one.computer === computer && one.isHarmed);
+      if (!isUp || pauses > 0 || isHarmed || isHeldUp) this.harmedUs[index] = nowUs;
+    }
   }
 
   override onHandled(world: World, envelope: Envelope): void {
