@@ -121,8 +121,9 @@ export class ModelsTold extends Invariant {
       this.comparing = null;
     }
     if (this.owed.length === 0) return;
-    for (const { machine, life, why, signatures } of this.owed) {
-      // Its admission may have run out in that very step.
+    for (const { machine, life, to, why, signatures } of this.owed) {
+      // Its admission may have run out in that very step, or those of all others.
+      if (to === ANYBODY && signatures.length > 0 && !hasFellows(world, machine)) continue;
       const isThere = machine.lives === life && machine.node.membership !== null;
       const models = isThere && signatures.length > 0 ? modelsOf(machine) : null;
       this.checked++;

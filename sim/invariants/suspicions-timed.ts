@@ -37,8 +37,11 @@ export class SuspicionsTimed extends Invariant {
   /** The event in which a node hears news, and how many members it had known before. */
   private newsEvent = -1;
   private membersBefore = 0;
+  /** Whether it is a whole table: of these rows some may bring members back, and later ones take others away. */
+  private isTable = false;
 
-  override onHandled(world: World, { to }: Envelope): void {
+  override onHandled(world: World, { kind, to }: Envelope): void {
+    this.isTable = kind === MEMBERS;
     this.newsEvent = world.events;
     this.membersBefore = membersOf(world, to);
   }
@@ -80,7 +83,9 @@ export class SuspicionsTimed extends Invariant {
     if (note === NOTE_SUSPECTED) {
       const members = membersOf(world, from);
       const before = this.newsEvent === world.events ? this.membersBefore : members;
-      const [fewest, most] = [Math.min(members, before), Math.max(members, before)];
+      const isInTable = this.newsEvent === world.events && this.isTable;
+      const rows = isInTable ? (world.machines[from].node.membership?.table.count ?? 0) : 0;
+      const [fewest, most] = [Math.min(members, before), Math.max(members, before, rows)];
       this.suspicions.set(key, { sinceUs: world.nowUs, fewest, most, toldUs: Infinity });
       return;
     }
