@@ -261,7 +261,9 @@ export function onPodKept(
   const surely = isSure ? Math.max(other.revision, revision) : 0;
   // Who has said so may be told of what comes next.
   const toldUs = isSure ? Math.max(0, now.monoUs - AGAIN_US) : other.toldUs;
-  const idleUs = isSure ? 0 : other.idleUs;
+  // Who takes a key, which it says under no revision, may still have no room for the copy.
+  const isKeyOnly = revision === 0 && entry.copy !== null && surely < entry.revision;
+  const idleUs = isSure && !isKeyOnly ? 0 : other.idleUs;
   entry.others.set(envelope.from, { ...other, revision: surely, toldUs, idleUs, keys: [...keys] });
   const place = placesOfPeerHosts(pods.peerHosts, now).find(({ peer }) => peer === envelope.from);
   const byWallUs = waitingUntil(pods, entry);

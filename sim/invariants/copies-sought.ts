@@ -58,10 +58,11 @@ export class CopiesSought extends Invariant {
 
   /** An answer may have taken long, and counts from when it comes. */
   override onHandled({ nowUs }: World, { from, to, body }: Envelope): void {
-    const { pod, keeping } = body as PodKept;
+    const { pod, keeping, revision } = body as PodKept;
     const key = `${to} ${pod} ${from}`;
     this.toldUs.set(key, nowUs);
-    if (keeping === KEPT) this.untaken.delete(key);
+    // Under no revision it speaks of a key.
+    if (keeping === KEPT && revision > 0) this.untaken.delete(key);
   }
 
   override onTick(world: World): void {
@@ -136,9 +137,10 @@ export class CopiesSought extends Invariant {
       copyOn(machine, pod.id)!.versions.some(({ content }) => content.keyId === 0);
     const keyOf = ({ other }: Heard): string => `${machine.peer} ${pod.id} ${other.peer}`;
     const isTold = (one: Heard): boolean => (this.toldUs.get(keyOf(one)) ?? -1) >= sinceUs;
-    // One that takes nothing is asked on, and counts for nothing meanwhile.
-    const isIdle = (one: Heard): boolean =>
-      !isStuck && isTold(one) && (this.untaken.get(keyOf(one))?.sinceUs ?? Infinity) < sinceUs;
+    // One that takes nothing is asked on, and counts for nothing meanwhile. One that was away is waited for anew.
+    const idleUs = (one: Heard): number =>
+      Math.max(this.untaken.get(keyOf(one))?.sinceUs ?? Infinity, world.nowUs - one.thereUs);
+    const isIdle = (one: Heard): boolean => !isStuck && isTold(one) && idleUs(one) < sinceUs;
     const taking = there.filter((one) => !isIdle(one));
     const told = taking.filter(isTold);
     // Adversaries may be found out and count for nothing by now, or have lied themselves into a place.
