@@ -49,7 +49,10 @@ function missingOf(world: World, scope: Scope, own: readonly Machine[]): string[
   const ahead = own.find((one) => decisionsOf(one, scope)?.archive.chain.height === most);
   // Those who have founded it may have left it: nobody tells others of it then.
   const { tellers } = scope.governance;
-  if (ahead === undefined && !own.some(({ spec }) => tellers.includes(spec.name))) return [];
+  const isWithOutsider = (one: Machine): boolean =>
+    one.node.membership === null && decisionsOf(one, scope) !== null;
+  const isGone = !own.some(({ spec }) => tellers.includes(spec.name)) || world.machines.some(isWithOutsider);
+  if (ahead === undefined && isGone) return [];
   // All disks on which it lay are lost: only its operators have it still.
   const isLost = own.every((one) => decisionsOf(one, scope) === null && one.diskLostUs >= 0);
   if (isLost) return [];

@@ -91,7 +91,8 @@ export class NewsTaken extends Invariant {
     const isLast = kind === MEMBERS && (this.body as Members).isLast;
     if (isLast) this.judgeKnown(world, machine, table);
     if (kind !== FIND_MEMBERS && !(isLast && (this.body as Members).wantsBack)) return;
-    if (table.find(from) >= 0 && !hasSums(table, this.body as Members))
+    // Its goodbye, at the end of the same step, has changed its sums.
+    if (table.find(from) >= 0 && !membership.isLeaving && !hasSums(table, this.body as Members))
       this.owed.add(world, machine, MEMBERS, from, 'knows other members, and does not tell');
   }
 

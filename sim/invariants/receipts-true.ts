@@ -214,7 +214,11 @@ export class ReceiptsTrue extends Invariant {
       host.node.pods?.peerHosts.get(ownPeerOf(world, host, peer))?.isLeaving !== true;
     const others = hosts.filter((other) => other !== host);
     const awaited = [...others.filter(isTold), ...findAble(world, host, pod, others)];
-    return awaited.some(({ peer }) => isAlive(world, host, peer));
+    // Back from a split, one may speak of pods before it has renewed a lease, by which it counts as a holder again.
+    const sinceUs = world.stepper.clockOf(host).monoUs - host.node.config.parameters.podRepairAfterUs;
+    const isHeard = (peer: number): boolean =>
+      (host.node.pods?.peerHosts.get(ownPeerOf(world, host, peer))?.heardUs ?? 0) > sinceUs;
+    return awaited.some(({ peer }) => isAlive(world, host, peer) && isHeard(peer));
   }
 
   override onTick(world: World): void {

@@ -4,6 +4,7 @@ import type { Item } from '../../core/economy/settlement-documents.ts';
 import type { Entry, Held, Settlement } from '../../core/economy/settlement-state.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import { kindOf } from '../../core/node/kinds.ts';
+import { WALL_EPOCH_US } from '../base/clocks.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
 import { easeUs, lastHarmUs, READY, worldPeerOf } from './conditions.ts';
@@ -182,7 +183,15 @@ export class SettlementsWhole extends Invariant {
     const lastUs = held.statements[number - 2]?.wallUs ?? 0;
     // A bridge that restarts with a full disk forgets its statement, and that month goes into a later one.
     const wasFull = [left, right].some(({ spec, lives }) => lives > 1 && hadFullDisk(world, spec.name));
-    if (!wasFull && this.isCalm(world, left, right) && this.isLate(world, statement, lastUs, items, sides))
+    // So does one at whose end it was down.
+    const monthAgoUs = statement.wallUs - WALL_EPOCH_US - world.scenario.parameters.billingMonthUs;
+    const wasDown = [left, right].some(({ anchorUs, lives }) => lives > 1 && anchorUs > monthAgoUs);
+    if (
+      !wasFull &&
+      !wasDown &&
+      this.isCalm(world, left, right) &&
+      this.isLate(world, statement, lastUs, items, sides)
+    )
       complain('has something of a month for which there was none');
     const sinceWallUs = held.statements[number - 1 - PERIODS]?.wallUs ?? 0;
     const isDue = ({ wallUs, sinceUs }: { wallUs: number; sinceUs: number }): boolean =>
