@@ -269,7 +269,8 @@ export function onPodKept(
   const byWallUs = waitingUntil(pods, entry);
   if (isSure) {
     if (place !== undefined) pushKeys(node, pods, entry, now, out, [place], byWallUs);
-    if (entry.copy !== null && entry.wanted === entry.copy && isToLetGo(node, pods, entry, now)) {
+    const isSettled = entry.copy !== null && entry.wanted === entry.copy;
+    if (isSettled && isConfirmedSince(entry, other.toldUs) && isToLetGo(node, pods, entry, now)) {
       letGo(node, pods, entry, out);
       if (entry.wanted === null) save(node, entry, out);
     }
@@ -282,6 +283,13 @@ export function onPodKept(
   if (isWanted && entry.copy !== null && mayGo(node, pods, entry, now, place, byWallUs))
     sendCopy(node, entry, out, envelope.from, byWallUs, isWhole);
   return null;
+}
+
+/** Whether nobody's word that it has the copy is older than that. Else the next round asks all again, see `partWith`. */
+function isConfirmedSince({ others, revision }: PodEntry, sinceUs: number): boolean {
+  return [...others.values()].every(
+    (other) => other.revision < revision || other.toldUs + AGAIN_US >= sinceUs,
+  );
 }
 
 /** Repairs every pod: first brings it to hosts that should hold it, then erases it here if this host should not. */

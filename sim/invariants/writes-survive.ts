@@ -97,12 +97,6 @@ export class WritesSurvive extends Invariant {
     } else {
       const hosts = world.machines.filter((host) => hasSound(world, host, pod, hash));
       if (hosts.length > 1) this.kept.set(pod, (kept = { hash, hosts, atUs: world.nowUs }));
-      else if (kept?.hash === hash && hosts.length === 1) {
-        // Who hands over may not know yet that the other has lost it.
-        const lost = kept.hosts.filter(({ diskLostUs }) => diskLostUs >= kept!.atUs);
-        if (lost.length > 0)
-          this.kept.set(pod, (kept = { ...kept, hosts: [...new Set([...lost, ...hosts])] }));
-      }
     }
     if (!isReadable(world, hash)) {
       // Who may not have it any more has let go of it.
