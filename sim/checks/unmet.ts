@@ -313,7 +313,10 @@ function isRunBeside({ machines, rollouts, nowUs }: World, machine: Machine, nam
   return machines.some((other) => {
     const id = other.node.models?.currents.get(name)?.id ?? '';
     const isBeside = other !== machine && other.cluster === machine.cluster && isLive(other);
-    return isBeside && id !== '' && nowUs < (rollouts.withdrawn.get(id) ?? Infinity);
+    // A node installs what is pointed at, or what was before.
+    const isNamed =
+      id === rollouts.previousOf(name) || id === machine.node.models?.registry.channels.get(name)?.id;
+    return isBeside && isNamed && id !== '' && nowUs < (rollouts.withdrawn.get(id) ?? Infinity);
   });
 }
 
