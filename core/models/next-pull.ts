@@ -40,6 +40,15 @@ export function isInVain({ holders, wanted, tries, restUntilUs }: Pull, untilUs:
   );
 }
 
+/** Whether a version has no room beside those that stay, and nothing is under way after which there may be some. */
+export function isCrowdedOut(node: Node, host: ModelHost, id: string): boolean {
+  const entry = entryOf(host, id);
+  if (entry === null || host.held.has(id) || host.pull !== null || host.removal !== null) return false;
+  if ([...host.currents.values()].some(({ isTrial, previous }) => isTrial || previous !== '')) return false;
+  if (host.passing.size > 0 || [...host.held.keys()].some((other) => isLeftOver(host, other))) return false;
+  return heldBytes(host) + entry.sizeBytes > node.config.modelDiskBytes;
+}
+
 /** Whether there is room on the disk for a version, once what nobody is to run any more has made way. */
 function makeRoom(node: Node, host: ModelHost, out: Outbox, id: string, due: readonly string[]): boolean {
   const neededBytes = host.held.has(id) ? 0 : entryOf(host, id)!.sizeBytes;

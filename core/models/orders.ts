@@ -31,6 +31,7 @@ import {
 import { entryOf, MAX_WAITING, stableOf, type Current, type ModelHost } from './model-state.ts';
 import { noteGone, noteRefused } from './model-notes.ts';
 import { createCurrent, isUsable, storeCurrent, targetOf } from './rollout.ts';
+import { isCrowdedOut } from './next-pull.ts';
 import { stopPull } from './pull.ts';
 
 /** What whoever runs a node tells it to do with a model: the four verbs of §7.2, each answered when it has been done. */
@@ -144,6 +145,14 @@ export function settleOrders(node: Node, host: ModelHost, now: Now, out: Outbox)
       );
     else if (isWithout(node, host, name, now))
       replyTo(node, out, owed, REFUSED, refusal(NO_ELIGIBLE_NODE, `${name} has been withdrawn meanwhile`));
+    else if (isCrowdedOut(node, host, targetOf(node, host, name, current, now) ?? current.id))
+      replyTo(
+        node,
+        out,
+        owed,
+        REFUSED,
+        refusal(NO_CAPABLE_NODE, `${name} does not fit on the disk beside what is there`),
+      );
     else continue;
     host.waiting.splice(host.waiting.indexOf(waiting), 1);
   }

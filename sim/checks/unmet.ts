@@ -231,7 +231,9 @@ function unmetByModels(world: World, machines: readonly Machine[]): string[] {
       const isDue = isSound && mayRun && verdictOn(pointed.id) !== false;
       const isToBeHad = isDue && (isInReach(cluster) || isRunBeside(world, machine, name));
       if (runs === undefined ? isToBeHad : current?.isTrial === true)
-        return [`${spec.name} runs no version of ${name} for good`];
+        return [
+          `${spec.name} runs no version of ${name} for good, ${describePull(world, machine, pointed.id)}`,
+        ];
       if (runs === undefined) return [];
       if (isDue && id !== pointed.id && waitsForOthers(world, machine, machines, id)) return [];
       const label = `${spec.name} runs ${name} in version ${runs.version}`;

@@ -20,6 +20,7 @@ import {
   UPDATE,
 } from './known-models.ts';
 import { Lives, Spells } from './lives.ts';
+import { hasRoomFor } from './model-room.ts';
 
 /** So long a node waits for others to say that they keep a copy. */
 const REMOVAL_US = 3 * SECOND_US;
@@ -206,10 +207,11 @@ function findNeedless(world: World, machine: Machine, ordered: Ordered, order: O
 }
 
 /** Whether there is no version that would do. */
-function isHopeless(world: World, machine: Machine, { order, model }: Open): boolean {
+function isHopeless(world: World, machine: Machine, { order, model, event }: Open): boolean {
   const { currents, registry } = machine.node.models!;
   if (order === UPDATE && !mayRun(world, machine, registry.channels.get(model)?.id ?? '')) return true;
-  return findDue(world, machine, model, currents.get(model)?.id ?? '') === '';
+  const due = findDue(world, machine, model, currents.get(model)?.id ?? '');
+  return due === '' || (event !== world.events && !hasRoomFor(machine, due));
 }
 
 /** Why an order is to be answered now, or ''. */
