@@ -9,10 +9,11 @@ import { countRefusal, REFUSAL_FORGED, REFUSAL_MISPLACED } from '../base/refusal
 import { foldValue } from '../kernel/snapshot.ts';
 import { noteLevel, send } from '../base/speech.ts';
 import type { IndexNode } from './index-node.ts';
-import { effectiveTrust, keepMasked, keepValid, ownTrust } from '../trust/attestation.ts';
+import { effectiveTrust, EXPERIMENTAL, keepMasked, keepValid, ownTrust } from '../trust/attestation.ts';
 import { mayDo } from '../trust/operations.ts';
 import {
   backingIn,
+  hasVouchedTooOften,
   createStandingLog,
   joinTestimony,
   observe,
@@ -192,8 +193,10 @@ function workOut(node: Node, index: IndexNode, book: StandingLog, now: Now, out:
     const slot = directory.slotOf(subject);
     const before = book.earned.get(subject);
     if (slot < 0) {
-      // Whoever is listed again is worth no more than before until the next sweep.
-      if (before !== undefined) book.earned.set(subject, { ...before, untilWallUs: UNLISTED });
+      // Whoever is listed again is worth no more than before until the next sweep, and nothing if there is proof against it.
+      const isProved = isGuilty(subject) || hasVouchedTooOften(book, subject, now.wallUs, parameters);
+      const level = isProved ? EXPERIMENTAL : before?.level;
+      if (level !== undefined) book.earned.set(subject, { level, untilWallUs: UNLISTED });
       continue;
     }
     const { manifest, attestations } = directory.at(slot);

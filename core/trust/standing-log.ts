@@ -126,6 +126,17 @@ export function vouchedIn({ speakers }: StandingLog): Set<Peer> {
   return vouched;
 }
 
+/** Its own signatures are proof against it then. */
+export function hasVouchedTooOften(
+  log: StandingLog,
+  subject: Peer,
+  wallUs: number,
+  rules: Parameters,
+): boolean {
+  const spoken = log.speakers.get(subject);
+  return spoken !== undefined && countInForce(spoken, wallUs) > rules.maxVouches;
+}
+
 /** What a node has earned, by all that the log holds. */
 export function standingIn(
   log: StandingLog,
@@ -140,7 +151,7 @@ export function standingIn(
   const own = rootOf(attestations, wallUs);
   const conduct = log.conduct.get(subject) ?? { observedUs: 0, awayUs: 0 };
   const { observedUs, awayUs } = conduct;
-  const isOver = spoken !== undefined && countInForce(spoken, wallUs) > rules.maxVouches;
+  const isOver = hasVouchedTooOften(log, subject, wallUs, rules);
   return standingOf(
     {
       attested: own.level,
