@@ -202,16 +202,16 @@ function findNeedless(world: World, machine: Machine, ordered: Ordered, order: O
       entry.sizeBytes <= node.config.modelDiskBytes &&
       ordered.open.length < MOST_WAITING &&
       (isAtOnce || current?.isWanted === true) &&
-      !isHopeless(world, machine, order));
+      !isHopeless(world, machine, order) &&
+      (isAtOnce || hasRoomFor(machine, findDue(world, machine, model, current?.id ?? ''))));
   return isAble ? `refuses an order about ${model}, and has no cause` : null;
 }
 
 /** Whether there is no version that would do. */
-function isHopeless(world: World, machine: Machine, { order, model, event }: Open): boolean {
+function isHopeless(world: World, machine: Machine, { order, model }: Open): boolean {
   const { currents, registry } = machine.node.models!;
   if (order === UPDATE && !mayRun(world, machine, registry.channels.get(model)?.id ?? '')) return true;
-  const due = findDue(world, machine, model, currents.get(model)?.id ?? '');
-  return due === '' || (event !== world.events && !hasRoomFor(machine, due));
+  return findDue(world, machine, model, currents.get(model)?.id ?? '') === '';
 }
 
 /** Why an order is to be answered now, or ''. */
