@@ -144,8 +144,8 @@ export class LevelsEarned extends Invariant {
   private judgeSilence(world: World, { node, clock, spec }: Machine): void {
     const { vouches } = node.config;
     if (node.affiliation !== null) return;
-    // One that has been told of a level may have fallen, and vouches for nobody meanwhile.
-    if (node.presence.toldUntilUs > 0) return;
+    // One that has been told of a level may have fallen, or forgotten that it rose, and vouches for nobody meanwhile.
+    if (node.presence.toldUntilUs > 0 || spec.attestedTrust < COMMUNITY) return;
     if (!vouches.some(({ signature }) => this.signed.has(signature))) return;
     const wallUs = WALL_EPOCH_US + world.nowUs + clock.wallOffsetUs;
     for (const { subject, version, signature, fromWallUs } of vouches) {

@@ -124,8 +124,11 @@ export class RecalledTrue extends Invariant {
     if (request === null) return;
     const key = request.index * world.machines.length + index;
     const round = this.rounds.get(key);
-    if (round !== undefined) round.asked.push(envelope.to);
-    else this.rounds.set(key, { all: indexNodesOf(node).slice(), asked: [envelope.to] });
+    const all = indexNodesOf(node).slice();
+    if (round === undefined) this.rounds.set(key, { all, asked: [envelope.to] });
+    // One may go and be back before the round is over.
+    else if (round.all.length !== all.length) this.rounds.set(key, { all: [], asked: [] });
+    else round.asked.push(envelope.to);
   }
 
   /** A gateway says that no index node has answered. */
