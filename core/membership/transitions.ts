@@ -222,6 +222,7 @@ function depart(
 function revive(node: Node, membership: Membership, now: Now, out: Outbox, row: number, told: Member): void {
   const { peer, types } = told;
   const { table } = membership;
+  const isOther = table.typesAt(row) !== types;
   const before = table.stateAt(row);
   endSuspicion(membership, peer);
   if (!table.isLiveAt(row)) comeBack(node, membership, now, peer);
@@ -231,6 +232,8 @@ function revive(node: Node, membership: Membership, now: Now, out: Outbox, row: 
   // Whoever came while it was away has never heard of it.
   spread(node, membership, now, peer, peer, isNew || !isLiveState(before));
   if (before !== ALIVE) changed(node, membership, peer, types, before, ALIVE, now, out);
+  // It has started with other roles before anybody missed it: in these it is new.
+  if (isOther && isLiveState(before)) changed(node, membership, peer, types, null, ALIVE, now, out);
 }
 
 function comeBack(node: Node, membership: Membership, now: Now, peer: Peer): void {

@@ -100,7 +100,7 @@ export function changed(
   now: Now,
   out: Outbox,
 ): void {
-  if ((types & bitOfType('index')) !== 0) listIndexNodes(node, membership, peer, isLiveState(state));
+  listIndexNodes(node, membership, peer, (types & bitOfType('index')) !== 0 && isLiveState(state));
   node.hooks.onMemberChanged(node, peer, types, before, state, now, out);
 }
 
