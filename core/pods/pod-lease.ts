@@ -12,7 +12,7 @@ import { MAX_DEADLINE_US, WALL_SKEW_BOUND_US } from '../schema/request-spec.ts';
 import { EXPERIMENTAL, keepValid, ownTrust } from '../trust/attestation.ts';
 import { learnMetadata } from './pod-metadata.ts';
 import { MAX_KNOWN_HOSTS, MAX_METADATA_TOLD, type Lease, type Leased } from '../schema/pod-records.ts';
-import type { PeerHost, PeerHosts, PodHost } from './pod-state.ts';
+import { createOther, type PeerHost, type PeerHosts, type PodHost } from './pod-state.ts';
 
 /**
  * Leases on policies (R6.1-3). A host may export what its owner does not ask for just now only while a majority of the pod hosts
@@ -209,7 +209,10 @@ export function hearPeerHost(
 /** A host that has restarted may have lost its copies, or have erased ones back from a backup: ask it again. */
 function doubt({ entries, works }: PodHost, peer: Peer): void {
   for (const entry of entries.values()) {
-    entry.others.delete(peer);
+    // One that starts again and again, and never takes the copy, is not to keep its place by that.
+    const idleUs = entry.others.get(peer)?.idleUs ?? 0;
+    if (idleUs > 0) entry.others.set(peer, { ...createOther(), idleUs });
+    else entry.others.delete(peer);
     entry.spread = [];
     entry.confirmed = entry.confirmed.filter((one) => one !== peer);
   }
