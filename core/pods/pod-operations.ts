@@ -411,3 +411,11 @@ export function goOnWhenStored(
     save(node, entry, out);
   else pods.works.deadlines.set(operation.key, now.monoUs);
 }
+
+/** Whether no other host is there that may hold the pod: what is written lies on one disk then. */
+export function isAloneWith(node: Node, pods: PodHost, entry: PodEntry, now: Now): boolean {
+  const rule = holdersRuleOf(entry);
+  if (rule === null || rule.required !== null) return false;
+  const places = eligiblePlaces(node, pods.peerHosts, now, entry.pod, rule);
+  return !places.some(({ peer }) => peer !== node.self && isAlive(node, peer));
+}

@@ -49,7 +49,7 @@ import {
   MAX_VECTOR,
   type Version,
 } from '../schema/pod-version.ts';
-import { createOperation, goOnWhenStored } from './pod-operations.ts';
+import { createOperation, goOnWhenStored, isAloneWith } from './pod-operations.ts';
 import { findHeldFault, findWriterFault, openPod } from './pod-writers.ts';
 import { replyAddressOf } from '../base/reply-address.ts';
 
@@ -73,7 +73,8 @@ export function onPodWrite(node: Node, pods: PodHost, now: Now, out: Outbox, env
   if (version === null) {
     // Written long since, and others after it. Those this writer may never have read.
     const vector = [...write.context];
-    reply(node, out, envelope, POD_WRITTEN, { vector, isFragile: false, primary: node.self });
+    const isFragile = isAloneWith(node, pods, entry, now);
+    reply(node, out, envelope, POD_WRITTEN, { vector, isFragile, primary: node.self });
     return;
   }
   const refusal = known === null ? findRoomFault(node, pods, entry, version) : null;
