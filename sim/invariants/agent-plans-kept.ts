@@ -88,7 +88,11 @@ export class AgentPlansKept extends Invariant {
     const other = world.machines.find(
       (one) => one !== machine && one.adversary === null && recordOn(one, key)?.state === BEGUN,
     );
-    if (other !== undefined) say(`is at work on it, and so is ${other.spec.name}`);
+    // A gateway that has crashed does not know where it had sent the plan.
+    const isForgotten = ({ node, lives, anchorUs }: Machine): boolean =>
+      node.gateway !== null && lives > 1 && anchorUs > agent.askedUs;
+    if (other !== undefined && !world.machines.some(isForgotten))
+      say(`is at work on it, and so is ${other.spec.name}`);
   }
 
   private judgeBeginning(world: World, machine: Machine, { prompt }: Infer): void {

@@ -111,7 +111,7 @@ export class PodsKnown extends Invariant {
       if (!holder.isUp || holder.pauses > 0) continue;
       const there = copyOn(holder, pod);
       if (there !== null && copy!.versions.every(({ dot }) => knowsWrite(there, dot))) continue;
-      if (holder.platter.isRotten(`pod/${pod}`)) continue;
+      if (holder.platter.isRotten(`pod/${pod}`) || isInMinority(world, machine)) continue;
       const key = `${machine.index} ${pod} ${peer}`;
       const sinceUs = this.wrong.get(key) ?? world.nowUs;
       wrong.set(key, sinceUs);
@@ -128,4 +128,12 @@ export class PodsKnown extends Invariant {
 function labelOf({ podOwners }: World, id: string): string {
   const pod = podOwners.podOf(id);
   return pod === undefined ? id : nameOf(pod);
+}
+
+/** A host that does not hear most others has no lease, and asks nobody about copies. */
+function isInMinority({ stepper }: World, machine: Machine): boolean {
+  const { pods, config } = machine.node;
+  const sinceUs = stepper.clockOf(machine).monoUs - config.parameters.podLeaseUs;
+  const heard = [...pods!.peerHosts.values()].filter(({ heardUs }) => heardUs > sinceUs);
+  return 2 * (heard.length + 1) <= pods!.peerHosts.size + 1;
 }

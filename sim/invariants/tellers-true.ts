@@ -120,13 +120,16 @@ export class TellersTrue extends Invariant {
     }
     const { size } = teller.answers;
     // In the boot in which it was chosen it has never counted before. One of few goes by a disk that is as old as that.
-    const sinceBoot = electorate.length <= 3 && teller.soundBoot > 0 ? teller.soundBoot : bootCount;
+    const sinceBoot =
+      electorate.length <= 3 && teller.soundBoot > 0 ? Math.min(teller.soundBoot, bootCount) : bootCount;
     const isNew = electorate.some(
       ({ teller: one, boot }) => one === peer && boot >= sinceBoot && boot <= bootCount,
     );
     const isAnswered =
       electorate.length <= 3 ? size >= electorate.length - 1 : isQuorum(size + 1, electorate.length);
-    teller.isUnsure &&= !isAnswered && !isNew;
+    // Tellers may have become few since it started.
+    const isTrusted = electorate.length <= 3 && diskLosses === 0;
+    teller.isUnsure &&= !isAnswered && !isNew && !isTrusted;
     return teller;
   }
 
