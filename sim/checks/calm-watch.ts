@@ -137,14 +137,23 @@ function wasChanged({ scenario, machines }: World, askedUs: number): boolean {
 }
 
 /** Whether computers of the same cluster have answered somebody since, from wherever, or have done steps of agents, or any have answered somebody there. */
-function isServed({ users, owners, machines, scenario }: World, { cluster, askedUs }: UserRequest): boolean {
+function isServed(
+  { users, owners, machines, scenario }: World,
+  { cluster, askedUs, want }: UserRequest,
+): boolean {
   const { name } = scenario.clusters[cluster];
+  // Where it has no computers for the model those of others are meant.
+  const isImported = !machines.some(
+    (one) => one.cluster === cluster && one.spec.installedModels.includes(want.model),
+  );
   const isAtWork = ({ state, endedUs, host }: OwnedAgent): boolean =>
     machines[host]?.cluster === cluster && endedUs > askedUs && state !== null && state.step > 0;
   if (owners.agents.some(isAtWork)) return true;
   return users.requests.some(
-    ({ answer, endedUs, cluster: of }) =>
-      answer !== null && endedUs > askedUs && (answer.cluster === name || of === cluster),
+    ({ answer, endedUs, cluster: of, want: { model } }) =>
+      answer !== null &&
+      endedUs > askedUs &&
+      (answer.cluster === name || of === cluster || (isImported && model === want.model)),
   );
 }
 

@@ -286,10 +286,13 @@ export function countOldJobs({ scenario, nowUs }: World, { node, clock }: Machin
 
 /** How far a pull has come. Bridges have to have all of what comes over a border before they hand it on. */
 export function describePull({ machines }: World, machine: Machine, id: string): string {
-  const countAt = ({ node }: Machine): number =>
-    node.models?.held.get(id)?.pages.reduce((sum, page) => sum + (page?.count ?? 0), 0) ?? 0;
+  const countAt = ({ node }: Machine, of = id): number =>
+    node.models?.held.get(of)?.pages.reduce((sum, page) => sum + (page?.count ?? 0), 0) ?? 0;
+  // They fetch one version after the other.
+  const passedAt = (one: Machine): number =>
+    [...new Set([id, one.node.models?.pull?.id ?? id])].reduce((sum, of) => sum + countAt(one, of), 0);
   const bridges = machines.filter((one) => one !== machine && one.node.bridge !== null);
-  return `${countAt(machine)} chunks so far, ${bridges.reduce((sum, one) => sum + countAt(one), 0)} at bridges`;
+  return `${countAt(machine)} chunks so far, ${bridges.reduce((sum, one) => sum + passedAt(one), 0)} at bridges`;
 }
 
 /** Whether a version can come to a cluster: somebody there has it, or its peerings are as they were from the start. */

@@ -47,7 +47,11 @@ export class LastCopyKept extends Invariant {
     if (isThere || removed.length === 0) return;
     const isWithdrawn = [...world.rollouts.withdrawn.keys()].some((id) => library.find(id)?.model === model);
     const isRotten = removed.some(([index]) => world.machines[index].platter.rotten.size > 0);
-    if (isWithdrawn || isRotten) return;
+    // Who says that it lies elsewhere keeps nothing for the region.
+    const isLiar = removed.some(
+      ([index]) => world.machines[index].node.config.manifest.region !== world.machines[index].spec.region,
+    );
+    if (isWithdrawn || isRotten || isLiar) return;
     const names = removed.map(([index]) => world.machines[index].spec.name).join(', ');
     this.violate(world, `${region} is promised a copy of ${model}, and the last is gone from ${names}`);
   }

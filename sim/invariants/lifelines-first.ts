@@ -56,7 +56,9 @@ export class LifelinesFirst extends Invariant {
     const { jobs } = node.compute;
     // One that is displaced leaves a place.
     const isFull = jobs.length + 1 >= node.config.slots + node.config.queueLimit;
-    if ((body as Refused).code !== OVERLOADED || !isFull) return;
+    const { code, detail } = body as Refused;
+    // A job that had a place may pass on what the host of its pod has said.
+    if (code !== OVERLOADED || !isFull || detail.startsWith('the disk of its host is full')) return;
     this.checked++;
     const kept = jobs.find((job) => !job.isStarted && priorityOf(job) > priority);
     if (kept !== undefined) this.complain(world, spec.name, 'keeps', priorityOf(kept), priority);
