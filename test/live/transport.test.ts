@@ -1,9 +1,11 @@
+import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'chai';
 import { decodeEnvelope, MAX_ENVELOPE_BYTES, WIRE_VERSION, Encoder } from '../../core/node/codec.ts';
 import { Envelope } from '../../core/kernel/envelope.ts';
 import { AGENT, BEAT, FIND, INFERRED, REFUSED, RUN, type Refused } from '../../core/node/kinds.ts';
 import type { Ref } from '../../core/kernel/shape.ts';
 import { NOT_ADMITTED } from '../../core/schema/outcomes.ts';
+import { DEFAULT_PARAMETERS } from '../../core/schema/parameters.ts';
 import type { Carried } from '../../live/base/frames.ts';
 import { startFederation, type Federation } from '../../live/pilot/federation.ts';
 import { hashBytes, LiveIds, openIdentity, type Identity } from '../../live/base/identity.ts';
@@ -137,6 +139,8 @@ describe('the transport between live nodes', function () {
   });
 
   it('hears nodes that nobody has told it of, as themselves, and answers over their connection', async () => {
+    // A node that has just started calls nobody a stranger.
+    await sleep(DEFAULT_PARAMETERS.warmUs / 1_000);
     const stranger = openIdentity(`${folder}/stranger`);
     const from = ids.peerOf(stranger.id);
     const answers: unknown[][] = [];

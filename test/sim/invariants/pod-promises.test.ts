@@ -443,6 +443,10 @@ describe('local promises of pod hosts', () => {
     invariant.onTick(world);
     expect(told(invariant)).to.match(/host-1 takes a copy to be on its disk/);
     world.nowUs += 80_000_000;
+    // All still hear one another.
+    for (const machine of world.machines)
+      for (const peerHost of machine.node.pods?.peerHosts.values() ?? [])
+        peerHost.heardUs = world.stepper.clockOf(machine).monoUs;
     invariant.onTick(world);
     expect(told(invariant)).to.match(/takes france\/host-1 to have a copy, and it has none/);
     recordsOf(2).delete(`pod-law/${pod.id}`);

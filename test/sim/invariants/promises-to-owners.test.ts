@@ -118,7 +118,7 @@ describe('promises to owners of pods', () => {
           invariant.onSent(world, Object.assign(say(POD_OFFER, HOST, { pod: pod.id }), { to }));
           invariant.onHandled(
             world,
-            Object.assign(say(POD_KEPT, HOST, { pod: pod.id, keeping }), { from: to, to: HOST }),
+            Object.assign(say(POD_KEPT, HOST, { pod: pod.id, revision: 1, keeping }), { from: to, to: HOST }),
           );
         }
         // Everybody is heard all the time.

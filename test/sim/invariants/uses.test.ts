@@ -114,7 +114,7 @@ describe('what is promised about use', () => {
     expectToSee(invariant, /begins paid before lifeline$/);
     jobs[1] = waits(2, PAID, false);
     invariant.onSent(world, run(LIFELINE));
-    const refused = { kind: REFUSED, from: gateway, to: gateway, body: { code: OVERLOADED } };
+    const refused = { kind: REFUSED, from: gateway, to: gateway, body: { code: OVERLOADED, detail: '' } };
     invariant.onSent(world, said(request, refused));
     expectToSee(invariant, /keeps paid before lifeline$/);
     machine.node.compute = compute;
