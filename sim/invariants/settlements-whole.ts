@@ -183,9 +183,9 @@ export class SettlementsWhole extends Invariant {
     const lastUs = held.statements[number - 2]?.wallUs ?? 0;
     // A bridge that restarts with a full disk forgets its statement, and that month goes into a later one.
     const wasFull = [left, right].some(({ spec, lives }) => lives > 1 && hadFullDisk(world, spec.name));
-    // So does one at whose end it was down.
-    const monthAgoUs = statement.wallUs - WALL_EPOCH_US - world.scenario.parameters.billingMonthUs;
-    const wasDown = [left, right].some(({ anchorUs, lives }) => lives > 1 && anchorUs > monthAgoUs);
+    // Of all months at whose ends it was down it makes one statement, when it is back.
+    const endUs = statement.wallUs - WALL_EPOCH_US;
+    const wasDown = [left, right].some(({ anchorUs, lives }) => lives > 1 && anchorUs > endUs);
     if (
       !wasFull &&
       !wasDown &&
