@@ -222,7 +222,7 @@ function depart(
 function revive(node: Node, membership: Membership, now: Now, out: Outbox, row: number, told: Member): void {
   const { peer, types } = told;
   const { table } = membership;
-  const isOther = table.typesAt(row) !== types;
+  const hasOtherRoles = table.typesAt(row) !== types;
   const before = table.stateAt(row);
   endSuspicion(membership, peer);
   if (!table.isLiveAt(row)) comeBack(node, membership, now, peer);
@@ -233,7 +233,7 @@ function revive(node: Node, membership: Membership, now: Now, out: Outbox, row: 
   spread(node, membership, now, peer, peer, isNew || !isLiveState(before));
   if (before !== ALIVE) changed(node, membership, peer, types, before, ALIVE, now, out);
   // It has started with other roles before anybody missed it: in these it is new.
-  if (isOther && isLiveState(before)) changed(node, membership, peer, types, null, ALIVE, now, out);
+  if (hasOtherRoles && isLiveState(before)) changed(node, membership, peer, types, null, ALIVE, now, out);
 }
 
 function comeBack(node: Node, membership: Membership, now: Now, peer: Peer): void {

@@ -261,7 +261,7 @@ export function onPodKept(
   const surely = isSure ? Math.max(other.revision, revision) : 0;
   // Who has said so may be told of what comes next.
   const toldUs = isSure ? Math.max(0, now.monoUs - AGAIN_US) : other.toldUs;
-  // Who takes a key, which it says under no revision, may still have no room for the copy.
+  // Revision 0 confirms a key only: that host may still have no room for the copy.
   const isKeyOnly = revision === 0 && entry.copy !== null && surely < entry.revision;
   const idleUs = isSure && !isKeyOnly ? 0 : other.idleUs;
   entry.others.set(envelope.from, { ...other, revision: surely, toldUs, idleUs, keys: [...keys] });
@@ -285,7 +285,7 @@ export function onPodKept(
   return null;
 }
 
-/** Whether nobody's word that it has the copy is older than that. Else the next round asks all again, see `partWith`. */
+/** Whether all confirmations of the copy have come since `sinceUs`. If not, the next round asks again: see `partWith`. */
 function isConfirmedSince({ others, revision }: PodEntry, sinceUs: number): boolean {
   return [...others.values()].every(
     (other) => other.revision < revision || other.toldUs + AGAIN_US >= sinceUs,

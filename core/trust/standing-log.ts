@@ -126,7 +126,7 @@ export function vouchedIn({ speakers }: StandingLog): Set<Peer> {
   return vouched;
 }
 
-/** Its own signatures are proof against it then. */
+/** Whether a node has more vouches in force than it may: its own signatures are proof against it. */
 export function hasVouchedTooOften(
   log: StandingLog,
   subject: Peer,

@@ -61,7 +61,7 @@ export class CopiesSought extends Invariant {
     const { pod, keeping, revision } = body as PodKept;
     const key = `${to} ${pod} ${from}`;
     this.toldUs.set(key, nowUs);
-    // Under no revision it speaks of a key.
+    // Revision 0 confirms a key, not the copy.
     if (keeping === KEPT && revision > 0) this.untaken.delete(key);
   }
 
