@@ -47,7 +47,7 @@ export const podClientShape = record({
   pending: own(() => new RequestTable(pendingRequestShape)),
   /** What was asked, by key: a body. */
   bodies: own(() => new Bodies()),
-  /** What was found and is being opened. */
+  /** What was found and is being opened, or is a stray copy that waits for the next. */
   found: own(() => new Bodies()),
   /** What keys are wrapped with for this gateway; '': KEYS has not said so yet. */
   agreement: agreementKey,

@@ -38,6 +38,7 @@ import type {
   PodWrite,
 } from '../schema/pod-records.ts';
 import { askToOpen, askToSeal, isToSeal, nextVersion, withOpened } from './pod-sealing.ts';
+import { isStray, joinFound } from './pod-strays.ts';
 import { findWriterFault } from './pod-writers.ts';
 
 /** After all hosts have refused, until they are asked again. */
@@ -145,6 +146,12 @@ function askNext(node: Node, client: PodClient, request: PendingRequest, now: No
   const next = places.find(({ peer }) => !request.tried.includes(peer));
   request.stage = AT_HOST;
   request.asking = 0;
+  // Stray copies are all that there is.
+  if (next === undefined && client.found.byKey.has(request.key)) {
+    request.opened = [];
+    openNext(node, client, request, now, out);
+    return;
+  }
   if (next === undefined || client.agreement === '') {
     // The reason that is given if the time runs out.
     if (places.length === 0) explain(request, explainNobody(node, client.peerHosts, now, request.kind, body));
@@ -218,9 +225,13 @@ export function onPodAnswer(
     return true;
   }
   if (kind === kinds.POD_FOUND) {
+    const read = client.bodies.byKey.get(request.key) as PodRead;
+    const stray = client.found.byKey.get(request.key) as PodFound | undefined;
+    const found = body as PodFound;
     request.opened = [];
-    client.found.byKey.set(request.key, body);
-    openNext(node, client, request, now, out);
+    client.found.byKey.set(request.key, stray === undefined ? found : joinFound(node, read, stray, found));
+    if (origin !== read.owner || !isStray(found)) openNext(node, client, request, now, out);
+    else if (request.asked === from || request.asked === NOBODY) askNext(node, client, request, now, out);
     return true;
   }
   if (kind !== kinds.REFUSED) {
@@ -351,6 +362,7 @@ export function onPodClientAlarm(node: Node, client: PodClient, now: Now, out: O
     if (now.monoUs < due.dueUs) {
       // Silence: whoever has it may have done it.
       if (mayBeDone(due)) due.isDoubtful = true;
+      if (due.stage === OPENING) client.found.byKey.delete(due.key);
       askNext(node, client, due, now, out);
       continue;
     }

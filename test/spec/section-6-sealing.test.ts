@@ -158,6 +158,31 @@ describe('§6.1 Encryption', () => {
     }
   });
 
+  it('R6.1-4, R6.1-5: an open copy that a legal hold keeps behind hides nothing that was written since', () => {
+    for (const plain of ['host-1', 'host-2', 'host-3']) {
+      const specs = podCluster(FRANCE).map((spec) =>
+        spec.name === plain ? { ...spec, encryption: false } : spec,
+      );
+      const rig = new Rig(specs).start();
+      const ann = new PodOwner(rig);
+      const under = (version: number, encryptionRequired: boolean, legalHold: boolean) =>
+        signPolicy(rig.cast, ann.peer, 1, version, {
+          encryptionRequired,
+          retention: { maxDays: null, legalHold },
+        });
+      const { vector } = bodyOf<PodWritten>(ann.write(under(1, false, false), 'one', [], 9 * SECOND_US));
+      rig.crash(plain);
+      rig.advance(20 * SECOND_US);
+      expect(ann.write(under(2, true, false), 'two', vector)?.kind).to.equal(kinds.POD_WRITTEN);
+      ann.rule(under(3, true, true), 8 * SECOND_US);
+      rig.boot(plain);
+      rig.pump();
+      rig.advance(20 * SECOND_US);
+      expect(holdersOf(rig, ann.podId())).to.include(plain);
+      expect(hashesOf(ann.read()), plain).to.deep.equal(['two']);
+    }
+  });
+
   it('R6.1-6: who holds it for its key alone hears what was written openly since, and lets go', () => {
     const specs = podCluster([...FRANCE, 'eu/fr']).map((spec) =>
       spec.name === 'host-3' ? { ...spec, encryption: false } : spec,
