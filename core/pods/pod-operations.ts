@@ -26,7 +26,7 @@ import { giveFound } from './pod-keys.ts';
 import { isClean, isOver, queueTask, save, versionOf } from './pod-metadata.ts';
 import { graceOf, hasLease, isMajority } from './pod-lease.ts';
 import { notePending } from './pod-notes.ts';
-import { eligiblePlaces, isAlive, mayHaveKey, witnessesFor } from './pod-placement.ts';
+import { eligiblePlaces, isAlive, mayHaveKey, witnessesFor, type Place } from './pod-placement.ts';
 import {
   MAX_KNOWN_HOSTS,
   type PodDeleted,
@@ -164,19 +164,15 @@ function finishWrite(
   const rule = holdersRuleOf(entry);
   // What its retention has ended meanwhile is safe nowhere.
   if (rule === null || isOver(entry, now) || operation.version === null || operation.revision === 0) return;
-  const places = eligiblePlaces(node, pods.peerHosts, now, operation.pod, rule);
   const { keyId } = operation.version.content;
   // Another host may have taken it before, and sealed it with a key that is not here yet.
   if (keyId !== 0 && !entry.keys.includes(keyId)) return;
-  const others = places.filter(
-    (place) =>
-      place.peer !== node.self && isDurablePlace(rule, place.region) && (keyId === 0 || mayHaveKey(place)),
-  );
+  const others = secondPlaces(node, pods, entry, now, keyId);
   const isSafe = others.some(({ peer }) => {
     const { revision = 0, keys = [] } = entry.others.get(peer) ?? {};
     return revision >= operation.revision && (keyId === 0 || keys.includes(keyId));
   });
-  const isAlone = rule.required === null && !others.some(({ peer }) => isAlive(node, peer));
+  const isAlone = rule.required === null && isAloneWith(node, pods, entry, now, keyId);
   if (!isSafe && !isAlone) return;
   const body = {
     vector: seenAfter(node.pure, operation.version as Version),
@@ -184,6 +180,20 @@ function finishWrite(
     primary: node.self,
   };
   end(node, pods, operation, out, POD_WRITTEN, body);
+}
+
+/** The other hosts whose copy makes a write safe that is sealed with this key; 0: that is open. */
+function secondPlaces(node: Node, pods: PodHost, entry: PodEntry, now: Now, keyId: number): Place[] {
+  const rule = holdersRuleOf(entry)!;
+  return eligiblePlaces(node, pods.peerHosts, now, entry.pod, rule).filter(
+    (place) =>
+      place.peer !== node.self && isDurablePlace(rule, place.region) && (keyId === 0 || mayHaveKey(place)),
+  );
+}
+
+/** Whether none of them is there: what is written lies on one disk then. */
+export function isAloneWith(node: Node, pods: PodHost, entry: PodEntry, now: Now, keyId: number): boolean {
+  return !secondPlaces(node, pods, entry, now, keyId).some(({ peer }) => isAlive(node, peer));
 }
 
 /** R6.2-4: what others are given is given when two hosts have its receipt, or the one that there is. */
@@ -410,12 +420,4 @@ export function goOnWhenStored(
   else if (queueTask(entry, { what: GO_ON, key: operation.key, to: node.self, boot: 0, n: 0, revision: 0 }))
     save(node, entry, out);
   else pods.works.deadlines.set(operation.key, now.monoUs);
-}
-
-/** Whether no other host is there that may hold the pod: what is written lies on one disk then. */
-export function isAloneWith(node: Node, pods: PodHost, entry: PodEntry, now: Now): boolean {
-  const rule = holdersRuleOf(entry);
-  if (rule === null || rule.required !== null) return false;
-  const places = eligiblePlaces(node, pods.peerHosts, now, entry.pod, rule);
-  return !places.some(({ peer }) => peer !== node.self && isAlive(node, peer));
 }

@@ -73,7 +73,7 @@ export function onPodWrite(node: Node, pods: PodHost, now: Now, out: Outbox, env
   if (version === null) {
     // Written long since, and others after it. Those this writer may never have read.
     const vector = [...write.context];
-    const isFragile = isAloneWith(node, pods, entry, now);
+    const isFragile = isAloneWith(node, pods, entry, now, write.content.keyId);
     reply(node, out, envelope, POD_WRITTEN, { vector, isFragile, primary: node.self });
     return;
   }
