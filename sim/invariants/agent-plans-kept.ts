@@ -89,10 +89,10 @@ export class AgentPlansKept extends Invariant {
       (one) => one !== machine && one.adversary === null && recordOn(one, key)?.state === BEGUN,
     );
     // A gateway that has crashed does not know where it had sent the plan.
-    const isForgotten = ({ node, lives, anchorUs }: Machine): boolean =>
-      node.gateway !== null && lives > 1 && anchorUs > agent.askedUs;
-    if (other !== undefined && !world.machines.some(isForgotten))
-      say(`is at work on it, and so is ${other.spec.name}`);
+    const isForgotten = Array.from({ length: agent.gateway + 1 }, (_, gateway) =>
+      world.owners.gatewayOf({ ...agent, gateway }),
+    ).some(({ lives, anchorUs }) => lives > 1 && anchorUs > agent.askedUs);
+    if (other !== undefined && !isForgotten) say(`is at work on it, and so is ${other.spec.name}`);
   }
 
   private judgeBeginning(world: World, machine: Machine, { prompt }: Infer): void {

@@ -137,9 +137,11 @@ export class CopiesSought extends Invariant {
       copyOn(machine, pod.id)!.versions.some(({ content }) => content.keyId === 0);
     const keyOf = ({ other }: Heard): string => `${machine.peer} ${pod.id} ${other.peer}`;
     const isTold = (one: Heard): boolean => (this.toldUs.get(keyOf(one)) ?? -1) >= sinceUs;
-    // One that takes nothing is asked on, and counts for nothing meanwhile. One that was away is waited for anew.
+    // One that takes nothing is asked on, and counts for nothing meanwhile. One that was away is waited for anew, and so is one whose
+    // place that one has taken for a while.
+    const lastCameUs = world.nowUs - Math.min(...there.map(({ thereUs }) => thereUs));
     const idleUs = (one: Heard): number =>
-      Math.max(this.untaken.get(keyOf(one))?.sinceUs ?? Infinity, world.nowUs - one.thereUs);
+      Math.max(this.untaken.get(keyOf(one))?.sinceUs ?? Infinity, lastCameUs);
     const isIdle = (one: Heard): boolean => !isStuck && isTold(one) && idleUs(one) < sinceUs;
     const taking = there.filter((one) => !isIdle(one));
     const told = taking.filter(isTold);

@@ -156,12 +156,15 @@ export class VersionsFollowed extends Invariant {
     isAtEase: boolean,
   ): void {
     const { id, previous, isWanted, isTrial, isOvertaken, pollUntilUs } = current;
-    const { spells } = this.following.of(machine);
+    const { spells, setbacks } = this.following.of(machine);
     const { pull, registry } = machine.node.models!;
     const due = isAtEase && isWanted && !isTrial ? findDue(world, machine, model, id) : id;
     // Who was alone asks those who come who goes first.
     const isAlone = due !== id && fellowsOf(world, machine, 'compute').length === 0;
-    const wish = due === id ? '' : `${id} ${due} ${registry.channels.get(model)!.sequence} ${isAlone}`;
+    // So does one whose own trial has ended at once, since the version could not be loaded.
+    const tries = setbacks.get(due)?.times ?? 0;
+    const wish =
+      due === id ? '' : `${id} ${due} ${registry.channels.get(model)!.sequence} ${isAlone} ${tries}`;
     const waitedUs = spells.lastUs(world, `${model} due`, wish);
     const isFree = id === '' || due === previous || isProvenAt(machine, model, due);
     const isPolling = world.stepper.clockOf(machine).monoUs < pollUntilUs;
