@@ -31,7 +31,7 @@ import type { Version } from '../../core/schema/pod-version.ts';
 import type { Machine } from '../world/machine.ts';
 import type { OwnedPod } from '../people/owned-pod.ts';
 import type { World } from '../world/world.ts';
-import { isAlive, LEFT } from './conditions.ts';
+import { isAlive, LEFT, ownPeerOf } from './conditions.ts';
 import { keyOf } from './access-consented.ts';
 import { Invariant, isCovered, mayRegress, OK } from './invariant.ts';
 import {
@@ -231,8 +231,12 @@ export class PodsConfirmed extends Invariant {
     if (!holders.includes(machine) && request.code !== OK)
       this.violate(world, `${nameOf(pod)}: ${name} acknowledges a write that is not on its disk`);
     const others = hosts.filter((host) => host !== machine);
+    // One that leaves hands its copies on at once, and this host hears of that with its next lease.
+    const isGoneUnheard = (host: Machine): boolean =>
+      (host.node.affiliation?.leaving ?? null) !== null &&
+      machine.node.pods?.peerHosts.get(ownPeerOf(world, machine, host.peer))?.isLeaving === false;
     const mayHaveHad = (host: Machine): boolean =>
-      holders.includes(host) || (host !== machine && isHarmedLately(world, [host]));
+      holders.includes(host) || (host !== machine && (isHarmedLately(world, [host]) || isGoneUnheard(host)));
     // What its owner has written after it is to be safe, and no more what it has replaced.
     const own = copyOn(machine, pod.id)?.versions ?? [];
     const isLast = own.some(({ dot }) => versions.some((version) => isSameDot(version.dot, dot)));

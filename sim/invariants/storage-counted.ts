@@ -54,11 +54,14 @@ export class StorageCounted extends Invariant {
   /** By cluster, the last day that was judged. */
   private readonly judged = new Map<number, number>();
 
-  override onSent({ machines }: World, { from, n }: Envelope): void {
-    const machine = machines[from];
+  override onSent(world: World, { from, n }: Envelope): void {
+    const machine = world.machines[from];
     if (machine.node.pods === null) return;
     const use = (machine.node.features['usage'] as Usage | null)?.signing.get(n)?.use;
-    if (use !== undefined && use.mibHours !== null) this.nights.of(machine).counted.push(use);
+    if (use === undefined || use.mibHours === null) return;
+    this.nights.of(machine).counted.push(use);
+    // A pod may be written and deleted between two ticks, with the end of a day in between.
+    for (const pod of podsOf(world, machine.cluster)) this.measure(world, machine.cluster, pod);
   }
 
   /** A copy may go and be back between two ticks. */
