@@ -144,6 +144,8 @@ function askNext(node: Node, client: PodClient, request: PendingRequest, now: No
   const body = client.bodies.byKey.get(request.key);
   const places = candidatesFor(node, client.peerHosts, now, request, body);
   const next = places.find(({ peer }) => !request.tried.includes(peer));
+  // What could not be opened is given up.
+  if (request.stage === OPENING) client.found.byKey.delete(request.key);
   request.stage = AT_HOST;
   request.asking = 0;
   // Stray copies are all that there is.
@@ -286,7 +288,6 @@ function passOver(
   detail: string,
 ): void {
   explain(request, fault(NO_ELIGIBLE_NODE, detail));
-  client.found.byKey.delete(request.key);
   askNext(node, client, request, now, out);
 }
 
@@ -362,7 +363,6 @@ export function onPodClientAlarm(node: Node, client: PodClient, now: Now, out: O
     if (now.monoUs < due.dueUs) {
       // Silence: whoever has it may have done it.
       if (mayBeDone(due)) due.isDoubtful = true;
-      if (due.stage === OPENING) client.found.byKey.delete(due.key);
       askNext(node, client, due, now, out);
       continue;
     }

@@ -30,7 +30,8 @@ import { consentedFor } from './pod-giving.ts';
 import { isOver, learnMetadata } from './pod-metadata.ts';
 import { EMPTY_COPY, type PodConsent, type PodMetadata } from '../schema/pod-records.ts';
 import { CONSENTING, isHeld, type PodEntry, type PodHost } from './pod-state.ts';
-import { createOperation, goOnWhenStored } from './pod-operations.ts';
+import { createOperation } from './pod-operations.ts';
+import { goOnWhenStored } from './pod-progress.ts';
 
 /**
  * Proposers, owners and delegates say something of consent to uses of a pod, or ask how it stands (R6.2-4). What was said is in force,

@@ -1,10 +1,9 @@
 import type { Peer } from '../kernel/peers.ts';
 import type { Now } from '../kernel/time.ts';
 import type { Envelope, Outbox } from '../kernel/envelope.ts';
-import { isDeparting } from '../membership/affiliation.ts';
 import { DEAD } from '../membership/member.ts';
 import { memberStateOf } from '../membership/members.ts';
-import { POD_COPY, POD_KEPT, POD_OFFER, type KeysDestroyed } from '../schema/kinds.ts';
+import { POD_COPY, POD_KEPT, POD_OFFER } from '../schema/kinds.ts';
 import type { Node } from './node.ts';
 import { countRefusal, REFUSAL_LATE } from '../base/refusals.ts';
 import { reply, send } from '../base/speech.ts';
@@ -16,7 +15,7 @@ import { keysOf, pushKeys } from './pod-keys.ts';
 import { hasLease, mayTakeIn } from './pod-lease.ts';
 import { isOver, learnMetadata, letGo, NO_CONSENT_LOG, queueTask, save, tellTask } from './pod-metadata.ts';
 import { baseOf } from './pod-past.ts';
-import { noteAstray, noteDeclined, notePlacement } from './pod-notes.ts';
+import { noteDeclined } from './pod-notes.ts';
 import {
   eligiblePlaces,
   placesOfPeerHosts,
@@ -42,7 +41,6 @@ import {
 } from '../schema/pod-records.ts';
 import {
   bytesOf,
-  entriesInOrder,
   holdersRuleOf,
   isHeld,
   createOther,
@@ -54,13 +52,10 @@ import {
   type PodHost,
 } from './pod-state.ts';
 import { joinCopies } from './pod-merging.ts';
-import { compareDots, isSeen, lastOf, type Dot } from '../schema/pod-version.ts';
-
-/** Pods that are looked after at once. */
-const MAX_A_ROUND = 256;
+import { compareDots, isSeen, type Dot } from '../schema/pod-version.ts';
 
 /** How long a host that was told of a copy has to say something before it is told again. */
-const AGAIN_US = 1_000_000;
+export const AGAIN_US = 1_000_000;
 
 /** Brings the pod to those who are to hold it and have not said that they do. */
 export function pushEntry(node: Node, pods: PodHost, entry: PodEntry, now: Now, out: Outbox): void {
@@ -292,100 +287,8 @@ function isConfirmedSince({ others, revision }: PodEntry, sinceUs: number): bool
   );
 }
 
-/** Repairs every pod: first brings it to hosts that should hold it, then erases it here if this host should not. */
-export function onRepairAlarm(node: Node, pods: PodHost, now: Now, out: Outbox): void {
-  if (now.monoUs < pods.nextRepairUs) return;
-  const { podRepairUs, podPushUs } = node.config.parameters;
-  const next = entriesInOrder(pods, pods.repairedTo, MAX_A_ROUND + 1);
-  const some = next.slice(0, MAX_A_ROUND);
-  const isLast = some.length === next.length;
-  pods.repairedTo = isLast ? '' : some[some.length - 1].pod;
-  pods.nextRepairUs = now.monoUs + (isLast ? podRepairUs : podPushUs);
-  for (const entry of some) {
-    forgetFormerHolders(node, pods, entry, now);
-    const isHeld = entry.wanted !== null || entry.keys.length > 0;
-    if (isHeld && isOver(entry, now)) letGo(node, pods, entry, out);
-    else if (
-      entry.wanted === entry.copy &&
-      isHeld &&
-      // What others have confirmed before they were told to leave as well must not count.
-      ((isDeparting(node) && entry.copy !== null) || isToLetGo(node, pods, entry, now))
-    )
-      partWith(node, pods, entry, now, out);
-    else {
-      dropSuperseded(entry);
-      pushEntry(node, pods, entry, now, out);
-    }
-    const rule = holdersRuleOf(entry);
-    noteAstray(node, entry, now, out);
-    if (entry.copy !== null && rule !== null)
-      notePlacement(node, pods, entry, holdersFor(node, pods, entry, now), now, out);
-    const isUnsaved = entry.wanted !== entry.copy || entry.storedLawSeq !== entry.lawSeq;
-    // When the keys are destroyed, only the answer to those who waited for that may be left to do.
-    const isAwaited = entry.queued.length > 0 && entry.destroying === 0;
-    if ((isUnsaved || isAwaited) && entry.storing === 0) save(node, entry, out);
-  }
-}
-
-/**
- * Erases the copy here only after the other holders have just confirmed theirs. An earlier confirmation may be out of
- * date: since then one may have lost its disk, or have left.
- */
-function partWith(node: Node, pods: PodHost, entry: PodEntry, now: Now, out: Outbox): void {
-  if (entry.copy === null) {
-    letGo(node, pods, entry, out);
-    return;
-  }
-  // Never to a later time: one that takes nothing is asked seldom, and its turn would never come.
-  const agoUs = Math.max(0, now.monoUs - AGAIN_US);
-  for (const [peer, other] of entry.others)
-    entry.others.set(peer, { ...other, toldUs: Math.min(other.toldUs, agoUs) });
-  // Confirmations that are still under way were given before this, and do not count.
-  entry.revision++;
-  pushEntry(node, pods, entry, now, out);
-}
-
-/**
- * Hosts that should no longer hold a pod erase it without a word. Forget what they had, so that they are asked if they
- * should hold it again.
- */
-function forgetFormerHolders(node: Node, pods: PodHost, entry: PodEntry, now: Now): void {
-  if (holdersRuleOf(entry) === null || entry.others.size === 0) return;
-  if (pods.works.entries().some(({ pod }) => pod === entry.pod)) return;
-  const holders = holdersFor(node, pods, entry, now);
-  for (const peer of [...entry.others.keys()])
-    if (!holders.some((holder) => holder.peer === peer)) entry.others.delete(peer);
-}
-
-/** A legal hold is over: what was written over goes, with the STORE that the caller sees to. */
-function dropSuperseded(entry: PodEntry): void {
-  const { law, copy, wanted } = entry;
-  if (copy === null || wanted !== copy || isHeld(law)) return;
-  const versions = lastOf(copy.versions);
-  if (versions.length < copy.versions.length) entry.wanted = { ...copy, versions };
-}
-
-/**
- * The keys of a pod are destroyed, so what is left of it here is unreadable. Erase it, unless the pod is to stay after
- * all.
- */
-export function onKeysDestroyed(node: Node, pods: PodHost, now: Now, out: Outbox, envelope: Envelope): void {
-  const { pod, isDone } = envelope.body as KeysDestroyed;
-  const entry = pods.entries.get(pod);
-  if (entry === undefined || entry.destroying !== envelope.n) return;
-  entry.destroying = 0;
-  if (!isDone) return;
-  entry.keys = [];
-  // What has come since the keys were to go nobody else may have yet.
-  const isSettled = entry.wanted === entry.copy;
-  const isToGo = isOver(entry, now) || pods.isLongGone || (isSettled && isToLetGo(node, pods, entry, now));
-  if (!isToGo) return;
-  entry.wanted = null;
-  save(node, entry, out);
-}
-
 /** A copy in excess goes when all who are to hold it do, with its keys; one that may not be here any more when all do that take it. */
-function isToLetGo(node: Node, pods: PodHost, entry: PodEntry, now: Now): boolean {
+export function isToLetGo(node: Node, pods: PodHost, entry: PodEntry, now: Now): boolean {
   const rule = holdersRuleOf(entry);
   if (rule === null) return false;
   const holders = holdersFor(node, pods, entry, now);

@@ -8,7 +8,8 @@ import type { Envelope, Outbox } from '../kernel/envelope.ts';
 import * as kinds from '../schema/kinds.ts';
 import type { Node } from './node.ts';
 import { NOT_READY, OVERLOADED } from '../schema/outcomes.ts';
-import { onKeysDestroyed, onPodCopy, onPodKept, onPodOffer, onRepairAlarm, pushEntry } from './pod-copies.ts';
+import { onPodCopy, onPodKept, onPodOffer, pushEntry } from './pod-copies.ts';
+import { onKeysDestroyed, onRepairAlarm } from './pod-repair.ts';
 import { diskFault, fault, refuse } from './pod-faults.ts';
 import { onKeyed, onKeysListed, onPodKey, onPodKeyCopy, onWrapped, startKeys } from './pod-keys.ts';
 import {
@@ -60,12 +61,10 @@ import {
   confirmationOf,
   finishMetadata,
   hearConfirmation,
-  onKept,
   onCertificateSigned,
-  onWorksAlarm,
-  proceedOperation,
-  refuseOperation,
-} from './pod-operations.ts';
+} from './pod-confirmations.ts';
+import { refuseOperation } from './pod-operations.ts';
+import { onKept, onWorksAlarm, proceedOperation } from './pod-progress.ts';
 import { send } from '../base/speech.ts';
 
 /** A pod host (§4.1) holds what people entrust to their cluster, where they have said that it may be (§6.1). */

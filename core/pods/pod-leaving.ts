@@ -7,7 +7,7 @@ import { entriesInOrder, type PodEntry } from './pod-state.ts';
 
 /**
  * A pod host that leaves hands its pods over first (R5.1-3). It says so with each lease; then it counts as a holder for nobody, so others
- * are to hold what it has, it brings it to them, and lets go when they have it (see pod-copies). Where pods are to be is looked at anew when
+ * are to hold what it has, it brings it to them, and lets go when they have it (see pod-repair). Where pods are to be is looked at anew when
  * it begins to leave, and when it stays after all.
  */
 export function movePods({ pods }: Node, now: Now): void {

@@ -49,7 +49,8 @@ import {
   MAX_VECTOR,
   type Version,
 } from '../schema/pod-version.ts';
-import { createOperation, goOnWhenStored, isAloneWith } from './pod-operations.ts';
+import { createOperation } from './pod-operations.ts';
+import { goOnWhenStored, isAloneWith } from './pod-progress.ts';
 import { findHeldFault, findWriterFault, openPod } from './pod-writers.ts';
 import { replyAddressOf } from '../base/reply-address.ts';
 

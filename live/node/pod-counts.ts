@@ -1,7 +1,7 @@
 import type { Node } from '../../core/node/node-state.ts';
 import { eligiblePlaces } from '../../core/pods/pod-placement.ts';
 import { DELETING, ruleOf, type PodEntry, type PodHost } from '../../core/pods/pod-state.ts';
-import { missingOf } from '../../core/pods/pod-operations.ts';
+import { missingOf } from '../../core/pods/pod-confirmations.ts';
 
 /** Pods of one host, in numbers. */
 export interface PodCounts {
