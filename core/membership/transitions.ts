@@ -84,14 +84,17 @@ export function addMember(node: Node, membership: Membership, now: Now, out: Out
   const isAlive = told.state === ALIVE && told.from === null;
   const row = table.add(node.pure.rank(peer), isAlive ? told : { ...told, state: ALIVE, from: null });
   spreadNewcomer(node, membership, now, peer);
-  resumeComparing(node, membership, now);
+  resumeTalking(node, membership, now);
   changed(node, membership, peer, types, null, ALIVE, now, out);
   return row;
 }
 
-/** Whoever knew of nobody to ask has somebody now. */
-function resumeComparing(node: Node, membership: Membership, now: Now): void {
-  if (membership.nextSyncUs === NEVER_US) membership.nextSyncUs = now.monoUs + node.config.parameters.syncUs;
+/** Whoever knew of nobody to ask, or to tell, has somebody now. */
+function resumeTalking(node: Node, membership: Membership, now: Now): void {
+  const { syncUs, gossipUs } = node.config.parameters;
+  if (membership.nextSyncUs === NEVER_US) membership.nextSyncUs = now.monoUs + syncUs;
+  if (membership.nextGossipUs === NEVER_US && membership.queue.size > 0)
+    membership.nextGossipUs = now.monoUs + gossipUs;
 }
 
 /**
@@ -240,5 +243,5 @@ function comeBack(node: Node, membership: Membership, now: Now, peer: Peer): voi
   const place = membership.departed.findIndex((one) => one.peer === peer);
   if (place >= 0) membership.departed.splice(place, 1);
   endOutage(membership.outages, peer, now.monoUs);
-  resumeComparing(node, membership, now);
+  resumeTalking(node, membership, now);
 }
