@@ -56,7 +56,8 @@ export const DUTIES: readonly Duty[] = [
     find: FIND_UNMET['pods-replicated'],
     withinUs: (of) => regroupUs(of) + of.podRepairAfterUs + 2 * of.podRepairUs,
   },
-  { find: excessCopies, withinUs: (of) => regroupUs(of) + 4 * of.podRepairUs },
+  // A holder that took nothing is asked again only after `podRepairAfterUs`, and another stands in until then.
+  { find: excessCopies, withinUs: (of) => regroupUs(of) + of.podRepairAfterUs + 4 * of.podRepairUs },
   { find: misplacedCopies, withinUs: (of) => regroupUs(of) + of.podRepairAfterUs + 2 * of.podRepairUs },
   { find: unheardAgents, withinUs: (of) => regroupUs(of) + SPARE_US },
   { find: missingLeases, withinUs: (of) => regroupUs(of) + of.podLeaseUs + of.podRenewUs },

@@ -65,6 +65,8 @@ function missingOf(world: World, scope: Scope, own: readonly Machine[]): string[
   const isQuorum = ahead !== undefined && canCount(world, scope, ahead, own);
   const agreedUs = cluster === null ? AGREED_AFAR_US : AGREED_US;
   return own.flatMap((machine) => {
+    // Requests are served before what other members tell.
+    if (isSwamped(machine)) return [];
     const { name } = machine.spec;
     const held = decisionsOf(machine, scope);
     if (held === null) return [`${name} knows no charter${cluster === null ? ` of ${of}` : ''}`];

@@ -114,6 +114,12 @@ export class CopiesSought extends Invariant {
     const [policy, ...doubtful] = standing(world, pod);
     const known = policiesOn(machine, pod.id)?.policy?.terms.version;
     if (doubtful.length > 0 || known !== pod.policies.length || mayBeOver(world, pod)) return;
+    // A policy that cannot be read any more is not known.
+    if (
+      machine.node.pods!.entries.get(pod.id)?.law.policy === null &&
+      machine.platter.isRotten(`pod-law/${pod.id}`)
+    )
+      return;
     const roundsUs = roundsOf(machine);
     const hasSealed = copyOn(machine, pod.id)!.versions.some(({ content }) => content.keyId !== 0);
     const able = peerHosts.filter(
