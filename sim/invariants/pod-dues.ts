@@ -5,7 +5,7 @@ import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
 import { WALL_EPOCH_US } from '../base/clocks.ts';
 import { trustOf } from './attested-trust.ts';
-import { CLOCKS_APART_US } from './conditions.ts';
+import { CLOCKS_APART_US, rangesOf } from './conditions.ts';
 import { OK } from './invariant.ts';
 import { bytesOf, isDurable, isKnown, isTight, mayLead } from './pod-copies.ts';
 import { copyOn, isSeenBy, policiesOn } from './pod-knowledge.ts';
@@ -180,7 +180,14 @@ function isWordDue(world: World, { pod, origin, body }: Errand, up: readonly Mac
 }
 
 /** Whether what an owner says may have to wait for leases to run out: of hosts that are down, or of models that were given the pod. */
-export function mayWaitForLeases(world: World, { pod, kind }: Errand, { isWhole }: SteadyHosts): boolean {
+export function mayWaitForLeases(
+  world: World,
+  { pod, kind, atUs }: Errand,
+  { isWhole, up }: SteadyHosts,
+): boolean {
   if (kind === POD_WRITE || kind === POD_READ) return false;
+  // A host that has restarted does not know what it gave out before.
+  const [, { podLeaseUs }] = rangesOf(world);
+  if (up.some(({ lives, anchorUs }) => lives > 1 && atUs < anchorUs + podLeaseUs)) return true;
   return !isWhole || world.consentFlows.all.some((flow) => flow.pod === pod && flow.wanted.use !== 0);
 }

@@ -112,7 +112,8 @@ export class PodsKnown extends Invariant {
       const there = copyOn(holder, pod);
       if (there !== null && copy!.versions.every(({ dot }) => knowsWrite(there, dot))) continue;
       if (holder.platter.isRotten(`pod/${pod}`) || isInMinority(world, machine)) continue;
-      const key = `${machine.index} ${pod} ${peer}`;
+      // Between two ticks it may have taken the copy again, and handed it on.
+      const key = `${machine.index} ${pod} ${peer} ${holder.node.pods?.entries.get(pod)?.revision}`;
       const sinceUs = this.wrong.get(key) ?? world.nowUs;
       wrong.set(key, sinceUs);
       if (world.nowUs - sinceUs <= NOTICED_US) continue;

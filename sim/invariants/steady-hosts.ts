@@ -33,7 +33,9 @@ export function findSteadyHosts(
     if (HARMLESS.includes(kind)) continue;
     const isDown = kind === 'crash' && !('flap' in fault) && !('point' in fault);
     if (isActing && !isDown) return null;
-    sinceUs = Math.max(sinceUs, beganUs, endedUs);
+    // The last write to a slow disk takes its time when the fault is over.
+    const lagUs = fault.kind === 'stalledDisk' && beganUs >= 0 ? (fault.byUs ?? 0) : 0;
+    sinceUs = Math.max(sinceUs, beganUs, endedUs + lagUs);
   }
   const own = world.machines.filter((machine) => machine.cluster === cluster);
   const hosts = own.filter(({ spec }) => spec.podStorage !== null);
