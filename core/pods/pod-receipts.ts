@@ -33,8 +33,10 @@ export function joinAccounts(pure: Order, left: Accounts | null, right: Accounts
   const taken = joinVectors(pure, left?.taken ?? [], right.taken);
   const receipts: Receipt[] = [];
   for (const receipt of [...(left?.receipts ?? []), ...right.receipts]) {
-    const isKnown = receipts.some((one) => compareReceipts(pure, one, receipt) === 0);
-    if (!isKnown && countOf(taken, receipt.dot) < receipt.dot.n) receipts.push(receipt);
+    const at = receipts.findIndex((one) => compareReceipts(pure, one, receipt) === 0);
+    if (at < 0 && countOf(taken, receipt.dot) < receipt.dot.n) receipts.push(receipt);
+    // It may also write the same one again, later: the first stands.
+    else if (at >= 0 && receipt.wallUs < receipts[at].wallUs) receipts[at] = receipt;
   }
   receipts.sort((one, other) => compareReceipts(pure, one, other));
   return { receipts, taken, spent: joinSpent(pure, left?.spent ?? [], right.spent) } as Accounts;

@@ -98,7 +98,10 @@ export function joinVersions(
   const all = [...left, ...right];
   const ordered = (isHeld ? all : lastOf(all)).sort((one, other) => {
     const difference = compareDots(pure, one.dot, other.dot);
-    return difference !== 0 ? difference : one.content.hash < other.content.hash ? -1 : 1;
+    if (difference !== 0) return difference;
+    // It may also take the same write again, later: the first stands.
+    if (one.content.hash === other.content.hash) return one.wallUs - other.wallUs;
+    return one.content.hash < other.content.hash ? -1 : 1;
   });
   return ordered
     .filter(({ dot, content }, i) => {

@@ -67,6 +67,13 @@ describe('laws of pods', () => {
     { seed: 61, runs: 400 },
   );
 
+  it('a write that a host has taken twice under one number is joined alike in either order', () => {
+    const [first] = play([{ host: 0, other: 0, seen: 'nothing' }])[0];
+    const again = { ...first, wallUs: first.wallUs + 1 };
+    expect(joinVersions(rig.cast, [first], [again])).to.deep.equal([first]);
+    expect(joinVersions(rig.cast, [again], [first])).to.deep.equal([first]);
+  });
+
   law(
     'a write that nobody has seen is replaced by none',
     moves,
