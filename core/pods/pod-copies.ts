@@ -254,8 +254,9 @@ export function onPodKept(
   if (other === undefined) return null;
   const isSure = keeping === KEPT;
   const surely = isSure ? Math.max(other.revision, revision) : 0;
-  // Who has said so may be told of what comes next.
-  const toldUs = isSure ? Math.max(0, now.monoUs - AGAIN_US) : other.toldUs;
+  // Who has said so may be told of what comes next. A key says nothing of whether it still has the copy.
+  const isOld = revision === 0 && entry.copy !== null && other.revision >= entry.revision;
+  const toldUs = isSure && !isOld ? Math.max(0, now.monoUs - AGAIN_US) : other.toldUs;
   // Revision 0 confirms a key only: that host may still have no room for the copy.
   const isKeyOnly = revision === 0 && entry.copy !== null && surely < entry.revision;
   const idleUs = isSure && !isKeyOnly ? 0 : other.idleUs;
