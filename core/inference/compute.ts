@@ -24,6 +24,7 @@ import {
   isRetryable,
   NO_CAPABLE_NODE,
   NO_ELIGIBLE_NODE,
+  NOT_ADMITTED,
   NOT_READY,
   OVERLOADED,
   STAGE_CLUSTER,
@@ -283,7 +284,8 @@ export function onPodGiven(node: Node, compute: Compute, now: Now, out: Outbox, 
     compute.jobs.splice(compute.jobs.indexOf(job), 1);
     // Nobody has given it the pod so far. While there is time another node may be given it.
     const isEarly = refused.code === DEADLINE_EXCEEDED && now.monoUs < job.deadlineUs;
-    const code = isEarly ? NOT_READY : refused.code;
+    // It is this node that is not admitted, and not whoever has asked it.
+    const code = isEarly || refused.code === NOT_ADMITTED ? NOT_READY : refused.code;
     sendRefusal(node, out, job, code, refused.retryAfterUs, refused.detail);
   }
   startJobs(node, compute, now, out);
@@ -314,6 +316,9 @@ function startJobs(node: Node, compute: Compute, now: Now, out: Outbox): void {
       sendRefusal(node, out, job, DEADLINE_EXCEEDED, 0, 'the deadline passed in the queue');
     } else if (compute.running >= node.config.slots) {
       i++;
+    } else if (ownTrust(node, now) < leastTrust(job.want.minTrust, job.want.pods.length > 0)) {
+      compute.jobs.splice(i, 1);
+      sendRefusal(node, out, job, TRUST_TOO_LOW, 0, 'the trust of the node has fallen while it waited');
     } else {
       const version = findVersion(node, job.want.model, now);
       if (version === null) {
