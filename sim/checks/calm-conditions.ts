@@ -1,5 +1,6 @@
 import { GONE } from '../../core/membership/affiliation.ts';
 import type { Parameters } from '../../core/schema/parameters.ts';
+import { isInMinority } from '../invariants/pod-knowledge.ts';
 import type { Machine } from '../world/machine.ts';
 import { openOperations, type Operation } from './open-operations.ts';
 import { unheardTestimony } from './unmet-trust.ts';
@@ -53,7 +54,11 @@ export const DUTIES: readonly Duty[] = [
   { find: unsignedMonths, withinUs: () => 2 * SPARE_US },
   { find: FIND_UNMET['clusters-discovered'], withinUs: (of) => 2 * of.clusterRoundUs + SPARE_US },
   {
-    find: FIND_UNMET['pods-replicated'],
+    find: (world, machines) =>
+      FIND_UNMET['pods-replicated'](
+        world,
+        machines.filter((one) => one.node.pods === null || !isInMinority(world, one)),
+      ),
     withinUs: (of) => regroupUs(of) + of.podRepairAfterUs + 2 * of.podRepairUs,
   },
   // A holder that took nothing is asked again only after `podRepairAfterUs`, and another stands in until then.

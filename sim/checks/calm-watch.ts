@@ -107,6 +107,10 @@ export class CalmWatch {
         !world.payers.mayLackAccount(request.user, request.cluster),
     );
     if (asked.length === 0 && world.nowUs >= untilUs) return [];
+    // Accounts are lost with the last disk of their cluster.
+    const { economy } = world.scenario.clusters.find(({ name }) => name === cluster)!;
+    const own = world.machines.filter(({ spec }) => spec.cluster === cluster);
+    if (economy !== undefined && own.every(({ diskLostUs }) => diskLostUs >= 0)) return [];
     const lastUs = asked[asked.length - 1]?.askedUs ?? Infinity;
     if (wasChanged(world, lastUs)) return [];
     // If all queues are full, or too long, others are being answered.

@@ -1,4 +1,4 @@
-import { isCovered } from '../invariants/invariant.ts';
+import { isCovered, mayRegress } from '../invariants/invariant.ts';
 import { findDue } from '../invariants/known-models.ts';
 import { hasRoomFor } from '../invariants/model-room.ts';
 import { countCopies, lastSafeWrite } from '../invariants/pod-copies.ts';
@@ -223,6 +223,8 @@ function unmetByModels(world: World, machines: readonly Machine[]): string[] {
         one.node.models?.registry.channels.get(name)?.sequence === rollouts.sequenceOf(name);
       if (rollouts.sequenceOf(name) > 1 && !membersOf(world, machines).some(isTold)) return [];
       const current = node.models?.currents.get(name);
+      // A backup may be from between its removal and the order to have it again.
+      if (current?.isWanted === false && mayRegress(world, spec.name)) return [];
       const id = current?.id ?? '';
       const runs = library.find(id);
       const mayRun = world.settlements.mayRun(machine, name, pointed.id, nowUs);

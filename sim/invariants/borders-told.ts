@@ -24,6 +24,8 @@ const FULL = 3;
 interface Heard {
   hops: number;
   spokenUs: number;
+  /** By the last who told it: it may have had no time to check what came before. */
+  lastSpokenUs: number;
   /** Somebody who forges has told it as well: the bridge may have taken that or not. */
   isDoubtful: boolean;
 }
@@ -69,10 +71,12 @@ export class BordersTold extends Invariant {
       const key = keyOf(world, to, item);
       const spokenUs = world.nowUs - item.ageUs;
       const before = this.heard.get(key);
-      if (before === undefined) this.heard.set(key, { hops: item.hops, spokenUs, isDoubtful });
+      if (before === undefined)
+        this.heard.set(key, { hops: item.hops, spokenUs, lastSpokenUs: spokenUs, isDoubtful });
       else {
         before.hops = Math.min(before.hops, item.hops);
         before.spokenUs = Math.max(before.spokenUs, spokenUs);
+        before.lastSpokenUs = spokenUs;
         before.isDoubtful ||= isDoubtful;
       }
     }
@@ -146,7 +150,7 @@ export class BordersTold extends Invariant {
     else if (!isOwn) {
       const leastUs = world.nowUs - heard.spokenUs;
       const slackUs = 2 + (leastUs * MAX_DRIFT_PPM) / 1_000_000;
-      if (Math.abs(ageUs - leastUs) > slackUs)
+      if (ageUs < leastUs - slackUs || ageUs > world.nowUs - heard.lastSpokenUs + slackUs)
         this.violate(world, `${told} as ${ageUs} µs old, and it is ${leastUs} µs`);
     }
   }

@@ -35,6 +35,8 @@ export class DeletionTrue extends Invariant {
     }
     // What a host gave before that may still be on its way to whoever had asked.
     if (to >= world.machines.length) return;
+    // What has come back to a disk is judged by how long it stays there.
+    if (mayRegress(world, world.machines[from].spec.name)) return;
     const { terms } = (body as PodFound).policy;
     const pod = [...this.certified].find(
       ({ owner, number }) => owner === terms.owner && number === terms.number,

@@ -131,3 +131,11 @@ export function mayLackPolicies(world: World, cluster: number, there: readonly M
     hosts.some(({ diskLostUs }) => diskLostUs >= 0 && world.nowUs < diskLostUs + OLD_REQUESTS_US)
   );
 }
+
+/** A host that does not hear most others has no lease, and asks nobody about copies. */
+export function isInMinority({ stepper }: World, machine: Machine): boolean {
+  const { pods, config } = machine.node;
+  const sinceUs = stepper.clockOf(machine).monoUs - config.parameters.podLeaseUs;
+  const heard = [...pods!.peerHosts.values()].filter(({ heardUs }) => heardUs > sinceUs);
+  return 2 * (heard.length + 1) <= pods!.peerHosts.size + 1;
+}

@@ -77,7 +77,7 @@ export class PodsAtHome extends Invariant {
 /**
  * The policies that may be acted on: the last that the owner was told is in force, those asked for since, and those under
  * which something was asked of which nobody knows what has become. A write that was taken to another gateway, as the third try is, may
- * still be under way at the first.
+ * still be under way at the first, which takes it up for as long as clocks may differ.
  */
 export function standing({ nowUs }: World, { policies, requests }: OwnedPod): OwnedPolicy[] {
   if (policies.length === 1) return policies;
@@ -88,7 +88,7 @@ export function standing({ nowUs }: World, { policies, requests }: OwnedPod): Ow
         ({ act, code, dueUs, attempt }) =>
           ((code === UNKNOWN || code < 0 || (act === 'read' && code === TOO_LATE)) &&
             nowUs < dueUs + SKEW_US) ||
-          (act === 'write' && attempt > 2 && nowUs < dueUs),
+          (act === 'write' && attempt > 2 && nowUs < dueUs + SKEW_US),
       )
       .map(({ policyVersion }) => policyVersion),
   );

@@ -3,7 +3,14 @@ import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
 import { easeUs, isHonest, worldPeerOf } from './conditions.ts';
 import { Invariant, mayRegress } from './invariant.ts';
-import { copyOn, findLostFromCopy, findLostFromPolicies, knowsWrite, policiesOn } from './pod-knowledge.ts';
+import {
+  copyOn,
+  isInMinority,
+  findLostFromCopy,
+  findLostFromPolicies,
+  knowsWrite,
+  policiesOn,
+} from './pod-knowledge.ts';
 import { nameOf } from './pods-at-home.ts';
 
 /** Who lets go of a copy says nothing: others notice when they next ask, which they do at least once a minute. */
@@ -129,12 +136,4 @@ export class PodsKnown extends Invariant {
 function labelOf({ podOwners }: World, id: string): string {
   const pod = podOwners.podOf(id);
   return pod === undefined ? id : nameOf(pod);
-}
-
-/** A host that does not hear most others has no lease, and asks nobody about copies. */
-function isInMinority({ stepper }: World, machine: Machine): boolean {
-  const { pods, config } = machine.node;
-  const sinceUs = stepper.clockOf(machine).monoUs - config.parameters.podLeaseUs;
-  const heard = [...pods!.peerHosts.values()].filter(({ heardUs }) => heardUs > sinceUs);
-  return 2 * (heard.length + 1) <= pods!.peerHosts.size + 1;
 }

@@ -274,7 +274,7 @@ export class ReceiptsTrue extends Invariant {
       return;
     }
     if (isDouble ? this.losses.isBeyondOne(world) : host.diskLostUs >= 0) return;
-    // Who leaves hands over to those who may have it, and that may be one other, whose disk is lost then.
+    // Who leaves, or may not keep it any more, hands over to those who may have it, and that may be one other, whose disk is lost then.
     const able = world.machines.filter(
       ({ cluster, spec }) =>
         cluster === host.cluster &&
@@ -282,7 +282,7 @@ export class ReceiptsTrue extends Invariant {
         standing(world, pod).every((policy) => allows(policy, spec.region)),
     );
     const staying = able.filter((machine) => !this.losses.hasLeftLately(machine));
-    if (staying.length === 1 && able.length > 1 && staying[0].diskLostUs >= 0) return;
+    if (staying.length === 1 && staying[0].diskLostUs >= 0) return;
     this.checked++;
     if (pod.log.some((receipt) => keyIn(receipt) === key)) return;
     this.violate(world, `${nameOf(pod)}: the receipt of a use is on no disk any more`);
