@@ -135,13 +135,10 @@ export class BillsTrue extends Invariant {
     // What was taken back later than that operators do not read again.
     const lately = uses.filter((use) => tokensOf(use) > 0 && use.wallUs >= sinceWallUs);
     const dates = new Set(lately.map(({ wallUs }) => wallUs));
-    const refused = world.users.requests.find(
-      (request) =>
-        request.user === user &&
-        dates.has(request.want.notAfterWallUs) &&
-        isRefused(world, request) &&
-        request.endedUs < untilUs,
-    );
+    const own = world.users.requests.filter((request) => request.user === user);
+    // Two requests may be made in the same moment.
+    for (const request of own) if (!isRefused(world, request)) dates.delete(request.want.notAfterWallUs);
+    const refused = own.find(({ want, endedUs }) => dates.has(want.notAfterWallUs) && endedUs < untilUs);
     if (refused !== undefined) this.violate(world, `${who} is billed for what it was refused`, refused);
   }
 }

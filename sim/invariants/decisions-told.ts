@@ -2,7 +2,7 @@ import type { GovernanceDocument } from '../../core/governance/documents.ts';
 import type { Governance } from '../../core/governance/governance-state.ts';
 import type { Held, Told } from '../../core/governance/spreading.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
-import { kindOf, NOTE_DEAD, NOTE_EXPIRED } from '../../core/node/kinds.ts';
+import { kindOf, JOINED, NOTE_DEAD, NOTE_EXPIRED } from '../../core/node/kinds.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
 import { bordersOf } from './borders.ts';
@@ -48,7 +48,7 @@ export class DecisionsTold extends Invariant {
   readonly promise =
     'nodes pass on what operators say, compare what they have in rounds, and give one another all that either lacks; bridges do so with other clusters, for regions and councils only';
   readonly watches = {
-    handled: [HELD, BROUGHT],
+    handled: [HELD, BROUGHT, JOINED],
     sent: [HELD, TOLD],
     notes: [NOTE_DEAD, NOTE_EXPIRED],
     ticks: true,
@@ -61,6 +61,10 @@ export class DecisionsTold extends Invariant {
   private owed: Owed | null = null;
 
   override onHandled(world: World, { kind, from, to, body }: Envelope): void {
+    if (kind === JOINED) {
+      this.allowForBeingAlone(world, world.machines[to]);
+      return;
+    }
     this.settle(world);
     const [other, machine] = [world.machines[from], world.machines[to]];
     if (kind === BROUGHT) {
@@ -123,10 +127,13 @@ export class DecisionsTold extends Invariant {
     this.sums.set(sum, extent);
   }
 
+  override onNoted(world: World, { from }: Envelope): void {
+    if (!hasFellow(world.machines[from])) this.allowForBeingAlone(world, world.machines[from]);
+  }
+
   /** It may be alone for less than a tick, and that when its round is due. */
-  override onNoted({ machines, nowUs }: World, { from }: Envelope): void {
-    if (!hasFellow(machines[from]))
-      for (const said of this.said.of(machines[from]).values()) said.homeUs = nowUs;
+  private allowForBeingAlone({ nowUs }: World, machine: Machine): void {
+    for (const said of this.said.of(machine).values()) said.homeUs = nowUs;
   }
 
   private saidOf(machine: Machine, chain: string): Said {
