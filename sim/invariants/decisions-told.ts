@@ -62,7 +62,7 @@ export class DecisionsTold extends Invariant {
 
   override onHandled(world: World, { kind, from, to, body }: Envelope): void {
     if (kind === JOINED) {
-      this.allowForBeingAlone(world, world.machines[to]);
+      if (to < world.machines.length) this.allowForBeingAlone(world, world.machines[to]);
       return;
     }
     this.settle(world);
