@@ -248,8 +248,8 @@ function stepBack(
   const isLeft = previous !== '' && isWhole(host, previous) && isUsable(node, host, previous, now);
   noteBack(node, host, out, name, current, isLeft ? previous : '', why);
   current.id = isLeft ? previous : '';
-  // Those that it has asked who goes first were those that run what it gives up.
-  current.pollFor = '';
+  // Those that it has asked who goes first were those that run what it gives up. An order to update to another version stands.
+  if (current.pollFor === id || current.waitUntilUs > 0) current.pollFor = '';
   current.previous = '';
   current.isTrial = false;
   storeCurrent(node, out, name, current);
