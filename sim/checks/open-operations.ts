@@ -106,7 +106,10 @@ function listPodWork(
   if (podClient !== null) {
     const { pending, bodies, found } = podClient;
     if (pending.deadlines.nextUs < monoUs)
-      add(`lets what was asked of ${names.account(pending.first()!)} wait`, LATE_US);
+      add(
+        `lets what was asked of ${names.account(pending.first()!)} wait since ${pending.deadlines.nextUs} µs`,
+        LATE_US,
+      );
     if (bodies.byKey.size > pending.size || found.byKey.size > pending.size)
       add('keeps bodies of pod requests that have ended', 0);
   }
