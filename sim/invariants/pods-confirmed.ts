@@ -234,6 +234,7 @@ export class PodsConfirmed extends Invariant {
     // One that leaves hands its copies on at once, and this host hears of that with its next lease.
     const isGoneUnheard = (host: Machine): boolean =>
       (host.node.affiliation?.leaving ?? null) !== null &&
+      isAlive(world, machine, host.peer) &&
       machine.node.pods?.peerHosts.get(ownPeerOf(world, machine, host.peer))?.isLeaving === false;
     const mayHaveHad = (host: Machine): boolean =>
       holders.includes(host) || (host !== machine && (isHarmedLately(world, [host]) || isGoneUnheard(host)));
