@@ -148,7 +148,7 @@ function askNext(node: Node, client: PodClient, request: PendingRequest, now: No
   if (request.stage === OPENING) client.found.byKey.delete(request.key);
   request.stage = AT_HOST;
   request.asking = 0;
-  // Stray copies are all that there is.
+  // Only stray copies were found: give those.
   if (next === undefined && client.found.byKey.has(request.key)) {
     request.opened = [];
     openNext(node, client, request, now, out);

@@ -254,12 +254,12 @@ export function onPodKept(
   if (other === undefined) return null;
   const isSure = keeping === KEPT;
   const surely = isSure ? Math.max(other.revision, revision) : 0;
-  // Who has said so may be told of what comes next. A key says nothing of whether it still has the copy.
-  const isOld = revision === 0 && entry.copy !== null && other.revision >= entry.revision;
-  const toldUs = isSure && !isOld ? Math.max(0, now.monoUs - AGAIN_US) : other.toldUs;
-  // Revision 0 confirms a key only: that host may still have no room for the copy.
-  const isKeyOnly = revision === 0 && entry.copy !== null && surely < entry.revision;
-  const idleUs = isSure && !isKeyOnly ? 0 : other.idleUs;
+  // Revision 0 confirms a key only: that host may have no room for the copy, or may have erased it since it confirmed it.
+  const isKeyOnly = revision === 0 && entry.copy !== null;
+  const hadCopy = other.revision >= entry.revision;
+  // A host that has answered may be sent the next revision at once.
+  const toldUs = isSure && !(isKeyOnly && hadCopy) ? Math.max(0, now.monoUs - AGAIN_US) : other.toldUs;
+  const idleUs = isSure && (!isKeyOnly || hadCopy) ? 0 : other.idleUs;
   entry.others.set(envelope.from, { ...other, revision: surely, toldUs, idleUs, keys: [...keys] });
   const place = placesOfPeerHosts(pods.peerHosts, now).find(({ peer }) => peer === envelope.from);
   const byWallUs = waitingUntil(pods, entry);

@@ -93,7 +93,7 @@ function finishWrite(
   end(node, pods, operation, out, POD_WRITTEN, body);
 }
 
-/** The other hosts whose copy makes a write safe that is sealed with this key; 0: that is open. */
+/** The hosts whose copy counts as the second one of a write. `keyId` is 0 if the write is not sealed. */
 function secondPlaces(node: Node, pods: PodHost, entry: PodEntry, now: Now, keyId: number): Place[] {
   const rule = holdersRuleOf(entry)!;
   return eligiblePlaces(node, pods.peerHosts, now, entry.pod, rule).filter(
@@ -102,7 +102,7 @@ function secondPlaces(node: Node, pods: PodHost, entry: PodEntry, now: Now, keyI
   );
 }
 
-/** Whether none of them is there: what is written lies on one disk then. */
+/** Whether no host is alive that could hold the second copy of a write. */
 export function isAloneWith(node: Node, pods: PodHost, entry: PodEntry, now: Now, keyId: number): boolean {
   return !secondPlaces(node, pods, entry, now, keyId).some(({ peer }) => isAlive(node, peer));
 }

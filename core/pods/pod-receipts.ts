@@ -35,7 +35,7 @@ export function joinAccounts(pure: Order, left: Accounts | null, right: Accounts
   for (const receipt of [...(left?.receipts ?? []), ...right.receipts]) {
     const at = receipts.findIndex((one) => compareReceipts(pure, one, receipt) === 0);
     if (at < 0 && countOf(taken, receipt.dot) < receipt.dot.n) receipts.push(receipt);
-    // It may also write the same one again, later: the first stands.
+    // A host whose disk has lost a receipt may write it again under the same number: the earlier one wins.
     else if (at >= 0 && receipt.wallUs < receipts[at].wallUs) receipts[at] = receipt;
   }
   receipts.sort((one, other) => compareReceipts(pure, one, other));

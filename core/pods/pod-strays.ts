@@ -11,7 +11,7 @@ export function isStray({ policy, copy }: PodFound): boolean {
   return policy.terms.policy.encryptionRequired && !isSealed(copy);
 }
 
-/** What a stray copy and the next one come to. */
+/** Merges a stray copy with the next host's answer. */
 export function joinFound(node: Node, { plan }: PodRead, stray: PodFound, next: PodFound): PodFound {
   const isNew = ({ keyId }: PodFound['keys'][number]): boolean =>
     stray.keys.every((key) => key.keyId !== keyId);

@@ -99,7 +99,7 @@ export function joinVersions(
   const ordered = (isHeld ? all : lastOf(all)).sort((one, other) => {
     const difference = compareDots(pure, one.dot, other.dot);
     if (difference !== 0) return difference;
-    // It may also take the same write again, later: the first stands.
+    // A host whose disk has lost a write may take it again under the same number: the earlier one wins.
     if (one.content.hash === other.content.hash) return one.wallUs - other.wallUs;
     return one.content.hash < other.content.hash ? -1 : 1;
   });

@@ -1,5 +1,6 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
+import { joinAccounts } from '../../core/pods/pod-receipts.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import * as kinds from '../../core/node/kinds.ts';
 import { allowsStorage, compilePolicy, findPolicyFault } from '../../core/schema/location-policy.ts';
@@ -72,6 +73,17 @@ describe('laws of pods', () => {
     const again = { ...first, wallUs: first.wallUs + 1 };
     expect(joinVersions(rig.cast, [first], [again])).to.deep.equal([first]);
     expect(joinVersions(rig.cast, [again], [first])).to.deep.equal([first]);
+  });
+
+  it('so is a receipt that it has written twice', () => {
+    const first = { dot: { host: HOSTS[0], epoch: 1, n: 1 }, asker: HOSTS[1], askerBoot: 1, n: 1, wallUs: 1 };
+    const [early, late] = [first, { ...first, wallUs: 2 }].map((receipt) => ({
+      receipts: [receipt],
+      taken: [],
+      spent: [],
+    }));
+    expect(joinAccounts(rig.cast, early, late).receipts).to.deep.equal([first]);
+    expect(joinAccounts(rig.cast, late, early).receipts).to.deep.equal([first]);
   });
 
   law(
