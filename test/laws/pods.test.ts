@@ -82,8 +82,8 @@ describe('laws of pods', () => {
       taken: [],
       spent: [],
     }));
-    expect(joinAccounts(rig.cast, early, late).receipts).to.deep.equal([first]);
-    expect(joinAccounts(rig.cast, late, early).receipts).to.deep.equal([first]);
+    expect(joinAccounts(rig.cast, early as never, late as never).receipts).to.deep.equal([first]);
+    expect(joinAccounts(rig.cast, late as never, early as never).receipts).to.deep.equal([first]);
   });
 
   law(
