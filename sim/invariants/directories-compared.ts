@@ -1,6 +1,7 @@
 import type { Envelope } from '../../core/kernel/envelope.ts';
-import { DIRECTORY, EVIDENCE, ROWS } from '../../core/node/kinds.ts';
+import { DIRECTORY, EVIDENCE, ROWS, TESTIMONY_SUM } from '../../core/node/kinds.ts';
 import type { DirectoryPart, EvidenceFound, Rows } from '../../core/schema/registry-bodies.ts';
+import type { TestimonySum } from '../../core/schema/standing-documents.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
 import { isHonest, listensTo } from './conditions.ts';
@@ -23,10 +24,16 @@ interface Due {
 export class DirectoriesCompared extends Invariant {
   readonly name = 'directories-compared';
   readonly promise =
-    'index nodes find by sums whether they list the same, and then give one another what is newer and what proves somebody guilty';
-  readonly watches = { handled: [DIRECTORY], sent: [DIRECTORY, ROWS, EVIDENCE], ticks: true } as const;
+    'index nodes find by sums whether they list the same and have heard the same on trust, and then give one another what is newer and what proves somebody guilty';
+  readonly watches = {
+    handled: [DIRECTORY],
+    sent: [DIRECTORY, ROWS, EVIDENCE, TESTIMONY_SUM],
+    ticks: true,
+  } as const;
   private readonly owed = new Owed();
   private due: Due | null = null;
+  /** By sum of testimonies: the signatures that it has stood for. */
+  private readonly summed = new Map<string, string>();
 
   override onHandled(world: World, { from, to, body }: Envelope): void {
     this.settle(world);
@@ -69,6 +76,10 @@ export class DirectoriesCompared extends Invariant {
   }
 
   override onSent(world: World, envelope: Envelope): void {
+    if (envelope.kind === TESTIMONY_SUM) {
+      this.judgeSum(world, world.machines[envelope.from], envelope.body as TestimonySum);
+      return;
+    }
     this.owed.onSent(world, envelope);
     const { due } = this;
     if (due?.event !== world.events) return;
@@ -77,6 +88,19 @@ export class DirectoriesCompared extends Invariant {
     else if (kind === DIRECTORY)
       for (const peer of (body as DirectoryPart).wanted) due.questions.delete(peer);
     else for (const { announced } of (body as Rows).rows) due.rows.delete(announced.manifest.id);
+  }
+
+  /** A sum that stays when a vouch is withdrawn hides that from whoever has missed it. */
+  private judgeSum(world: World, { node, spec, adversary }: Machine, { sum }: TestimonySum): void {
+    if (adversary !== null) return;
+    const signatures = [...(node.index?.book?.speakers.values() ?? [])]
+      .flatMap(({ vouches, audits }) => [...vouches, ...audits].map(({ signature }) => signature))
+      .sort()
+      .join();
+    this.checked++;
+    if ((this.summed.get(sum) ?? signatures) !== signatures)
+      this.violate(world, `${spec.name} has one sum for testimonies that differ`);
+    this.summed.set(sum, signatures);
   }
 
   override onTick(world: World): void {

@@ -175,6 +175,13 @@ const CASES: readonly (readonly [new (lineage: Lineage) => Invariant, Lie, RegEx
   ],
   [DirectoriesCompared, unsaid(kinds.DIRECTORY), /lists others, and does not tell/],
   [
+    DirectoriesCompared,
+    {
+      sent: (one) => ({ ...one, kind: kinds.TESTIMONY_SUM, body: { sum: 'the same', asks: 0 } }),
+    },
+    /has one sum for testimonies that differ/,
+  ],
+  [
     LevelsDue,
     holding(SECOND, (node) => node.index?.book?.earned.get(NEWCOMER), { level: 1 }),
     /it has earned 2/,
