@@ -4,6 +4,7 @@ import type { PodCopied, PodKept, PodOffer } from '../../core/schema/pod-records
 import type { Machine } from '../world/machine.ts';
 import type { OwnedPod, OwnedPolicy } from '../people/owned-pod.ts';
 import type { World } from '../world/world.ts';
+import { trustOf } from './attested-trust.ts';
 import { ALIVE, easeUs, ownPeerOf, READY } from './conditions.ts';
 import { Invariant } from './invariant.ts';
 import { copyOn, OLD_REQUESTS_US, podHostsOf, policiesOn } from './pod-knowledge.ts';
@@ -16,6 +17,8 @@ const [PEER, COMMUNITY] = [2, 3];
 const KEPT = 0;
 /** An owner may wait for so long for a write, and meanwhile others are told of that alone. */
 const WAITING_US = 12_000_000;
+/** Keys are handed over again each second, and a copy may follow its offer by some more. */
+const HANDED_US = 5_000_000;
 
 /** How a host stands with another, as far as it can know itself. */
 interface Heard {
@@ -46,6 +49,8 @@ export class CopiesSought extends Invariant {
         ? (body as PodOffer).pod
         : world.podOwners.findPod((body as PodCopied).policy.terms)?.id;
     if (id === undefined) return;
+    if (kind === POD_COPY && (body as PodCopied).copy.versions.length > 0)
+      this.judgeKeys(world, world.machines[from], id, world.machines[to]);
     const key = `${from} ${id} ${to}`;
     // It counts anew with a start of either, and with one that was left out of a round: that one was not to hold the pod meanwhile.
     const life = world.machines[from].lives + world.machines[to].lives;
@@ -54,6 +59,24 @@ export class CopiesSought extends Invariant {
     if (this.untaken.get(key)?.life !== life || !isAgain)
       this.untaken.set(key, { life, sinceUs: world.nowUs });
     this.toldUs.set(key, world.nowUs);
+  }
+
+  /** Hosts that were apart may each have made a key: whoever is brought the pod is handed those that it has not said that it has. */
+  private judgeKeys(world: World, machine: Machine, id: string, holder: Machine): void {
+    const { pods } = machine.node;
+    const peer = ownPeerOf(world, machine, holder.peer);
+    const entry = pods?.entries.get(id);
+    const other = entry?.others.get(peer);
+    if (entry === undefined || other === undefined || other.keys.length === 0) return;
+    const trust = Math.min(trustOf(world, holder.peer), pods!.peerHosts.get(peer)?.trust ?? 0);
+    if (trust < COMMUNITY || entry.destroying !== 0 || machine.adversary !== null) return;
+    if (entry.keys.every((keyId) => other.keys.includes(keyId))) return;
+    this.checked++;
+    if (world.stepper.clockOf(machine).monoUs - other.keyToldUs > HANDED_US)
+      this.violate(
+        world,
+        `${machine.spec.name} brings ${holder.spec.name} a pod, and not a key that it lacks`,
+      );
   }
 
   /** An answer may have taken long, and counts from when it comes. */

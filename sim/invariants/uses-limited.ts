@@ -30,7 +30,7 @@ export class UsesLimited extends Invariant {
   private readonly grounds = new Map<string, Ground>();
   /** By proposal: the hosts that gave it out, each with the request. */
   private readonly uses = new Map<string, Map<string, Use>>();
-  /** By pod, pod hosts of its cluster, and number of uses: the hosts that have given it out where only so many were authorised. */
+  /** By pod, policy, pod hosts of its cluster, and number of uses: the hosts that have given it out where only so many were authorised. */
   private readonly givers = new Map<string, Set<number>>();
 
   override onSent(world: World, envelope: Envelope): void {
@@ -58,8 +58,9 @@ export class UsesLimited extends Invariant {
     const { uses } = round.proposal.terms;
     const hosts = podHostsOf(world, host.cluster);
     const knowsAll = host.node.pods?.circle.length === hosts.length;
-    if (uses === 0 || pod.policies.length > 1 || !knowsAll) return;
-    const key = `${pod.index} ${hosts.length} ${uses}`;
+    if (uses === 0 || !knowsAll) return;
+    const version = host.node.pods!.entries.get(pod.id)?.law.policy?.terms.version;
+    const key = `${pod.index} ${version} ${hosts.length} ${uses}`;
     const givers = this.givers.get(key) ?? new Set();
     this.givers.set(key, givers.add(host.index));
     if (givers.size > uses)

@@ -409,12 +409,21 @@ export class PodOwners implements Population {
     if (act === 'delete' || act === 'rule') this.scheduleLook(request, AGAIN_US);
     else if (request.toward > 0) this.scheduleLook(request, code === OK ? NEXT_STEP_US : AGAIN_US);
     else if (act === 'write' && code === OK) this.writeAgain(request);
+    else if (flow !== null && code === OK) this.readAgain(request, flow);
   }
 
   private writeAgain({ pod, person, n }: PodRequest): void {
     const group = this.groups[pod.group];
     if (this.world.nowUs < group.pods.untilUs && isWrittenAgain(group, this.world.keyOf(person), n))
       this.ask(pod, 'write', person, true);
+  }
+
+  /** Where people act in quick succession, a visitor who may read so many times tries once more than that. */
+  private readAgain({ pod, person }: PodRequest, flow: ConsentFlow): void {
+    const { againPpm = 0, untilUs } = this.groups[pod.group].pods;
+    const given = pod.requests.filter((one) => one.flow === flow && one.code === OK).length;
+    if (againPpm > 0 && this.world.nowUs < untilUs && pod.open === null && given <= flow.wanted.uses)
+      this.ask(pod, 'read', person, true, flow);
   }
 
   private scheduleLook(request: PodRequest, afterUs: number): void {

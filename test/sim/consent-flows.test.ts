@@ -144,6 +144,16 @@ describe('consent flows between owners of pods and those who ask for their use',
     expect(checker.counts()['access-consented'].checked).to.be.above(20);
   });
 
+  it('R6.2-4: a visitor who reads again at once is given the pod as often as is authorised, and then refused', () => {
+    const scenario = withPodUsers({ uses: 3 });
+    const pods = scenario.pods!.map((group) => ({ ...group, againPpm: 1 }));
+    const { podOwners, consentFlows } = passed(simulate({ ...scenario, pods })).world;
+    const codes = consentFlows.all.map((flow) =>
+      podOwners.requests.filter((one) => one.flow === flow).map(({ code }) => code),
+    );
+    expect(codes).to.deep.include([OK, OK, OK, CONSENT_REQUIRED]);
+  });
+
   it('R6.2-4: what is authorised for few uses, or a short time, is asked for anew when that is over', () => {
     const limited = runOften({ uses: 2 });
     expect(limited.checker.counts()['uses-limited'].checked).to.be.above(10);

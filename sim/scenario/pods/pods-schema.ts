@@ -81,7 +81,7 @@ export const podsSchema = mapField('People who entrust pods to their cluster.', 
     'Of what owners read and write this much is done by a second device, which has seen only what it has itself read or written. Default 0%.',
   ).optional(),
   again: chanceField(
-    'Of writes so much is followed at once by another, as by editors that save often. Default 0%.',
+    'Of writes so much is followed at once by another, as by editors that save often. Above 0%, a visitor whose uses are counted also reads until it is refused. Default 0%.',
   ).optional(),
   meanwhile: chanceField(
     'While somebody else reads, with consent, the owner writes at the same moment this often. Default 0%.',

@@ -2,6 +2,7 @@ import { expect } from 'chai';
 import { Envelope } from '../../../core/kernel/envelope.ts';
 import {
   POD_CONSENTED,
+  POD_COPY,
   POD_FOUND,
   POD_OFFER,
   POD_READ,
@@ -9,6 +10,7 @@ import {
   STORE,
   POD_KEPT,
 } from '../../../core/node/kinds.ts';
+import { createOther } from '../../../core/pods/pod-state.ts';
 import { recordOf } from '../../../core/schema/disk-records.ts';
 import { EMPTY_CONSENT_LOG } from '../../../core/schema/consent-documents.ts';
 import type { Dot } from '../../../core/schema/pod-version.ts';
@@ -138,6 +140,38 @@ describe('promises to owners of pods', () => {
     invariant = new CopiesSought(new Lineage());
     expect(passTo(90, [HOST + 1])).to.equal('');
     expect(passTo(90, [HOST + 1], 1)).to.match(/has told 0 others of its copy, of 1 that are there/);
+  });
+
+  it('copies-sought sees a host bring its copy, and not a key that the other lacks', () => {
+    const { world, pod, say } = setPods();
+    const machine = world.machines[HOST];
+    const entry = machine.node.pods!.entries.get(pod.id)!;
+    const { monoUs } = world.stepper.clockOf(machine);
+    const bring = (keys: number[], keyToldUs: number): string => {
+      const invariant = new CopiesSought(new Lineage());
+      entry.keys = [1, 2];
+      entry.others.set(HOST + 1, { ...createOther(), keys, keyToldUs });
+      const body = { policy: pod.policies[0].document, copy: entry.copy };
+      invariant.onSent(world, Object.assign(say(POD_COPY, HOST, body), { to: HOST + 1 }));
+      return invariant.breaches.map(({ what }) => what).join();
+    };
+    expect([bring([1, 2], 0), bring([1], monoUs)]).to.deep.equal(['', '']);
+    expect(bring([1], 0)).to.match(/host-1 brings france\/host-2 a pod, and not a key that it lacks/);
+  });
+
+  it('uses-limited sees more hosts give a pod out than uses are authorised, also under a later policy', () => {
+    const { world, pod, other, say } = setPods();
+    pod.policies.push(pod.policies[0]);
+    const invariant = new UsesLimited(new Lineage());
+    const wanted = { use: 0, plan: '', untilWallUs: 2 ** 52 };
+    const give = (from: number, n: number): number => {
+      const { rounds } = world.consentFlows.begin(pod, other.owner, { ...AGREEABLE, uses: 1 }, wanted);
+      invariant.onSent(world, say(POD_READ, other.owner, { permission: rounds[0] }, n));
+      invariant.onSent(world, Object.assign(say(POD_FOUND, other.owner, {}, n), { from }));
+      return invariant.violated;
+    };
+    expect([give(HOST, 1), give(HOST, 2), give(HOST + 1, 3)]).to.deep.equal([0, 0, 1]);
+    expect(invariant.breaches[0].what).to.match(/host-2 is host 2 to give it out where 1 uses/);
   });
 
   it('retention-kept sees what was written over stay when no hold keeps it any more', () => {
