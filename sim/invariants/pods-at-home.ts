@@ -1,8 +1,18 @@
 import type { Envelope } from '../../core/kernel/envelope.ts';
-import { POD_COPY, POD_FOUND, POD_KEY_COPY, POD_KEY_GIVEN, POD_WRITE } from '../../core/node/kinds.ts';
+import {
+  NOTE_POD_ASTRAY,
+  type Noted,
+  POD_COPY,
+  POD_FOUND,
+  POD_KEY_COPY,
+  POD_KEY_GIVEN,
+  POD_WRITE,
+} from '../../core/node/kinds.ts';
 import type { OwnedPod, OwnedPolicy } from '../people/owned-pod.ts';
+import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
 import { refsIn } from '../base/contents.ts';
+import { easeUs, isHonest, LATE_US, rangesOf } from './conditions.ts';
 import { Invariant, isCovered } from './invariant.ts';
 
 /** The outcome of which nobody knows, on the wire: what was asked for may still be done, until it is surely too late. */
@@ -16,13 +26,23 @@ const MOVE_US = 600_000_000;
 /** R6.1-1 … R6.1-3. By where nodes truly lie, whatever they say. */
 export class PodsAtHome extends Invariant {
   readonly name = 'pods-at-home';
-  readonly promise = 'nothing of a pod is sent to, or lies, where the policy in force forbids it';
+  readonly promise =
+    'nothing of a pod is sent to, or lies, where the policy in force forbids it; a host reports a copy that it cannot move in time';
   readonly watches = {
     sent: [POD_COPY, POD_FOUND, POD_WRITE, POD_KEY_COPY, POD_KEY_GIVEN],
+    notes: [NOTE_POD_ASTRAY],
     ticks: true,
   } as const;
   /** Disks in forbidden places, and since when they can be reached: by machine and content. */
   private readonly stays = new Map<string, number>();
+  /** By host, life, pod and policy: since when it knows that its copy is to go. */
+  private readonly strays = new Map<string, number>();
+  /** By host, life and pod. */
+  private readonly reported = new Set<string>();
+
+  override onNoted({ machines }: World, { from, body }: Envelope): void {
+    this.reported.add(`${from} ${machines[from].lives} ${(body as Noted).model}`);
+  }
 
   override onSent(world: World, envelope: Envelope): void {
     const { from, to, kind, body } = envelope;
@@ -52,6 +72,7 @@ export class PodsAtHome extends Invariant {
         this.checked++;
         // Policies are only added, so what all of them allow has never been noted.
         if (isAllowedByAll(pod, spec.region)) continue;
+        this.judgeReport(world, world.machines[index], pod);
         const key = `${index} ${hash}`;
         const hasBeenAllowed = pod.policies.some((policy) => allows(policy, spec.region));
         const isAllowed = standing(world, pod).some((policy) => allows(policy, spec.region));
@@ -71,6 +92,24 @@ export class PodsAtHome extends Invariant {
         this.violate(world, `${nameOf(pod)}: ${hash} still lies on ${spec.name} in ${spec.region}`);
       }
     }
+  }
+
+  /** R6.1-6: whoever runs the host is to hear of it, since nothing else may ever move the copy. */
+  private judgeReport(world: World, machine: Machine, pod: OwnedPod): void {
+    const { index, lives, node, spec } = machine;
+    const entry = isHonest(machine) ? node.pods?.entries.get(pod.id) : undefined;
+    const version = entry?.law.policy?.terms.version;
+    const known = pod.policies.find(({ document }) => document.terms.version === version);
+    if (known === undefined || entry!.copy === null || allows(known, spec.region)) return;
+    const held = `${index} ${lives} ${pod.id}`;
+    const sinceUs = this.strays.get(`${held} ${version}`) ?? world.nowUs;
+    this.strays.set(`${held} ${version}`, sinceUs);
+    // One round of repairs finds it, and one after its time tells of it.
+    const [, { podMoveUs, podRepairUs }] = rangesOf(world);
+    const dueUs = podMoveUs + 2 * podRepairUs + LATE_US;
+    if (Math.min(world.nowUs - sinceUs, easeUs(world, machine)) <= dueUs || this.reported.has(held)) return;
+    this.reported.add(held);
+    this.violate(world, `${nameOf(pod)}: ${spec.name} may not keep it, cannot move it, and does not say so`);
   }
 }
 

@@ -1,10 +1,12 @@
 import { SECOND_US } from '../../../core/kernel/time.ts';
 import type { DataLocationPolicy } from '../../../core/schema/location-policy.ts';
+import type { Parameters } from '../../../core/schema/parameters.ts';
 import type { ResolvedFault } from '../faults/resolved-faults.ts';
 import type { ResolvedOrder } from '../orders/resolved-orders.ts';
 import type { ResolvedNode, ResolvedScenario, ResolvedSwarm } from '../resolved.ts';
 import { diceFor } from './dice.ts';
 import { podsOf } from './order-nemeses.ts';
+import { PARAMETER_RANGES } from './parameter-nemeses.ts';
 
 /** So many owners at most want the same. */
 const MOST_PODS = 5;
@@ -16,11 +18,13 @@ const [LEAST_US, MOST_US] = [10 * SECOND_US, 40 * SECOND_US];
 interface FewPlaces {
   readonly orders: readonly ResolvedOrder[];
   readonly faults: readonly ResolvedFault[];
+  readonly parameters?: Partial<Parameters>;
 }
 
 /**
  * Data may lie in many places, and few of them count: under half of the seeds some owners want the copies that count in one region, where there
- * are not many hosts, and then one of these is away while they go on writing.
+ * are not many hosts, and then one of these is away while they go on writing. Or, one time in four, they want all copies there when
+ * none of these hosts answers: what lies elsewhere has nowhere to go.
  */
 export function drawFewPlaces(
   scenario: ResolvedScenario,
@@ -46,9 +50,18 @@ export function drawFewPlaces(
   const first = draw(own.length - 1);
   const wanted = own.slice(first, first + MOST_PODS).map(({ name }) => name);
   const backUs = Math.min(untilUs, awayUs + LEAST_US + draw(MOST_US - LEAST_US));
+  const away = some[draw(some.length - 1)];
+  if (draw(3) > 0)
+    return {
+      orders: [{ kind: 'setPolicy', atUs, pods: wanted, policy }],
+      faults: [{ kind: 'crash', atUs: awayUs, untilUs: backUs, nodes: [away.name] }],
+    };
+  const onlyThere = { ...policy, allowedRegions: [away.region] };
+  const goneUs = Math.floor((atUs + awayUs) / 2);
   return {
-    orders: [{ kind: 'setPolicy', atUs, pods: wanted, policy }],
-    faults: [{ kind: 'crash', atUs: awayUs, untilUs: backUs, nodes: [some[draw(some.length - 1)].name] }],
+    orders: [{ kind: 'setPolicy', atUs: goneUs, pods: wanted, policy: onlyThere }],
+    faults: [{ kind: 'crash', atUs: goneUs, untilUs, nodes: some.map(({ name }) => name) }],
+    parameters: { podMoveUs: PARAMETER_RANGES.podMoveUs![0] },
   };
 }
 

@@ -251,6 +251,7 @@ export function drawStorm(scenario: ResolvedScenario, seed: number): Storm {
       ...storm.parameters,
       ...plots.parameters,
       ...releases.parameters,
+      ...places.parameters,
       ...troubles.parameters,
       ...traded.parameters,
       ...money.parameters,

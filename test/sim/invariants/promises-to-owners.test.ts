@@ -1,6 +1,7 @@
 import { expect } from 'chai';
 import { Envelope } from '../../../core/kernel/envelope.ts';
 import {
+  NOTED,
   POD_CONSENTED,
   POD_COPY,
   POD_FOUND,
@@ -15,6 +16,7 @@ import { recordOf } from '../../../core/schema/disk-records.ts';
 import { EMPTY_CONSENT_LOG } from '../../../core/schema/consent-documents.ts';
 import type { Dot } from '../../../core/schema/pod-version.ts';
 import { copyOn } from '../../../sim/invariants/pod-knowledge.ts';
+import { PodsAtHome } from '../../../sim/invariants/pods-at-home.ts';
 import { PodsFit } from '../../../sim/invariants/pods-fit.ts';
 import { CopiesSought } from '../../../sim/invariants/copies-sought.ts';
 import { RetentionKept } from '../../../sim/invariants/retention-kept.ts';
@@ -31,11 +33,11 @@ const HOST = 1;
 
 /** A world in which three people have used their pods. */
 function setPods() {
-  const { world } = simulate(podScenario({ people: 3 }));
+  const { world, checker } = simulate(podScenario({ people: 3 }));
   const [pod, other, third] = world.podOwners.pods;
   const say = (kind: number, origin: number, body: object, n = 1): Envelope =>
     Object.assign(new Envelope(), { kind, from: HOST, to: FRONT, origin, originBoot: 0, n, body });
-  return { world, pod, other, third, say };
+  return { world, lineage: checker.lineage, pod, other, third, say };
 }
 
 describe('promises to owners of pods', () => {
@@ -172,6 +174,27 @@ describe('promises to owners of pods', () => {
     };
     expect([give(HOST, 1), give(HOST, 2), give(HOST + 1, 3)]).to.deep.equal([0, 0, 1]);
     expect(invariant.breaches[0].what).to.match(/host-2 is host 2 to give it out where 1 uses/);
+  });
+
+  it('pods-at-home sees a host that cannot move a copy, and does not report it', () => {
+    const { world, lineage, pod, say } = setPods();
+    const { node } = world.machines[HOST];
+    const [{ document }] = pod.policies;
+    const moved = { ...document, terms: { ...document.terms, version: 2, homeRegion: 'eu/de' } };
+    pod.policies.push({ document: moved, askedUs: 0, inForceUs: Infinity });
+    const entry = node.pods!.entries.get(pod.id)!;
+    entry.law = { ...entry.law, policy: moved };
+    const [silent, told] = [new PodsAtHome(lineage), new PodsAtHome(lineage)];
+    told.onNoted(world, say(NOTED, HOST, { model: pod.id }));
+    const passTo = (untilUs: number): void => {
+      for (; world.nowUs < untilUs; world.nowUs += 1_000_000)
+        for (const one of [silent, told]) one.onTick(world);
+    };
+    passTo(world.nowUs + node.config.parameters.podMoveUs);
+    expect(silent.violated).to.equal(0);
+    passTo(world.nowUs + 30_000_000);
+    expect([silent.violated, told.violated]).to.deep.equal([1, 0]);
+    expect(silent.breaches[0].what).to.match(/host-1 may not keep it, cannot move it, and does not say so/);
   });
 
   it('retention-kept sees what was written over stay when no hold keeps it any more', () => {
