@@ -17,8 +17,8 @@ const [PEER, COMMUNITY] = [2, 3];
 const KEPT = 0;
 /** An owner may wait for so long for a write, and meanwhile others are told of that alone. */
 const WAITING_US = 12_000_000;
-/** Keys are handed over again each second, and a copy may follow its offer by some more. */
-const HANDED_US = 5_000_000;
+/** Keys are handed over again after so long. */
+const HANDED_US = 1_000_000;
 
 /** How a host stands with another, as far as it can know itself. */
 interface Heard {
@@ -42,6 +42,8 @@ export class CopiesSought extends Invariant {
   private readonly heardSinceUs = new Map<number, number>();
   /** By host and pod: since when nothing has changed of what is to be done with it. */
   private readonly sameSince = new Map<string, { readonly policies: number; readonly sinceUs: number }>();
+  /** The event in which a host last heard what another keeps. */
+  private answeredIn = -1;
 
   override onSent(world: World, { kind, from, to, body }: Envelope): void {
     const id =
@@ -49,7 +51,8 @@ export class CopiesSought extends Invariant {
         ? (body as PodOffer).pod
         : world.podOwners.findPod((body as PodCopied).policy.terms)?.id;
     if (id === undefined) return;
-    if (kind === POD_COPY && (body as PodCopied).copy.versions.length > 0)
+    // What is wanted may have been offered long ago, and before a key came.
+    if (kind === POD_COPY && world.events !== this.answeredIn)
       this.judgeKeys(world, world.machines[from], id, world.machines[to]);
     const key = `${from} ${id} ${to}`;
     // It counts anew with a start of either, and with one that was left out of a round: that one was not to hold the pod meanwhile.
@@ -80,10 +83,11 @@ export class CopiesSought extends Invariant {
   }
 
   /** An answer may have taken long, and counts from when it comes. */
-  override onHandled({ nowUs }: World, { from, to, body }: Envelope): void {
+  override onHandled({ nowUs, events }: World, { from, to, body }: Envelope): void {
     const { pod, keeping, revision } = body as PodKept;
     const key = `${to} ${pod} ${from}`;
     this.toldUs.set(key, nowUs);
+    this.answeredIn = events;
     // Revision 0 confirms a key, not the copy.
     if (keeping === KEPT && revision > 0) this.untaken.delete(key);
   }
