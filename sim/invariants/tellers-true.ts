@@ -136,7 +136,7 @@ export class TellersTrue extends Invariant {
   override onSent(world: World, { kind, from, n, body }: Envelope): void {
     const machine = world.machines[from];
     if (kind === STORE) {
-      this.noteWritten(machine, body as Store);
+      this.noteWritten(world, machine, body as Store);
       return;
     }
     // In runs that check a node has numbers of its own for others.
@@ -151,12 +151,16 @@ export class TellersTrue extends Invariant {
     }
   }
 
-  private noteWritten({ node, peer, bootCount }: Machine, { writes }: Store): void {
+  private noteWritten(world: World, machine: Machine, { writes }: Store): void {
+    const { node, peer, bootCount } = machine;
     for (const { key, record } of writes) {
       if (!record?.feature || !key.endsWith('/closing')) continue;
       const { scopes } = (node.features['governance'] as Scopes | null) ?? {};
-      const closing = scopes?.get(key.split('/')[1])?.closing;
-      if (!closing) continue;
+      const held = scopes?.get(key.split('/')[1]);
+      if (!held?.closing) continue;
+      const { closing } = held;
+      // The seat to which it was appointed may be gone before the next tick.
+      this.look(world, machine, held);
       this.written.set(record.feature.document, closing);
       for (const vote of closing.votes) {
         const name = nameOfVote(peer, vote);
