@@ -25,6 +25,6 @@ describe('stories in storms, at length', function () {
   });
 
   it('have put every invariant to the test', () => {
-    for (const name of INVARIANTS) expect(report.checked.get(name) ?? 0, name).to.be.greaterThan(0);
+    expect(INVARIANTS.filter((name) => (report.checked.get(name) ?? 0) === 0)).to.deep.equal([]);
   });
 });

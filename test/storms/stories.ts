@@ -10,7 +10,7 @@ import { loadScenario } from '../../sim/scenario/load.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
 import { simulate } from '../../sim/explore/simulate.ts';
 
-/** Shipped stories, of pods, consent, models and trust. */
+/** Shipped stories, of pods, consent, models, trust, decisions and money: together they give each invariant something to judge. */
 export const STORIES = [
   'sovereign-pod',
   'right-to-delete',
@@ -20,6 +20,11 @@ export const STORIES = [
   'bad-model',
   'captured-vouchers',
   'disk-trouble',
+  'small-world',
+  'seat-recalled',
+  'protocol-change-waits',
+  'neighbour-owes',
+  'pods-paid',
 ] as const;
 export type Story = (typeof STORIES)[number];
 
