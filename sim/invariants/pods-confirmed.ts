@@ -285,7 +285,8 @@ export class PodsConfirmed extends Invariant {
     if (envelope.kind === POD_RULED) {
       const { missing } = envelope.body as PodRuled;
       const table = machine.node.membership?.table;
-      const hasLeft = (host: Machine): boolean => table?.stateAt(table.find(host.peer)) === LEFT;
+      const hasLeft = (host: Machine): boolean =>
+        table?.stateAt(table.find(ownPeerOf(world, machine, host.peer))) === LEFT;
       const untold = hosts.find(
         (host) =>
           circle.includes(host.peer) &&
