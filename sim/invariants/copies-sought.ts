@@ -51,8 +51,8 @@ export class CopiesSought extends Invariant {
         ? (body as PodOffer).pod
         : world.podOwners.findPod((body as PodCopied).policy.terms)?.id;
     if (id === undefined) return;
-    // What is wanted may have been offered long ago, and before a key came.
-    if (kind === POD_COPY && world.events !== this.answeredIn)
+    // Only for a write that waits, and unasked: a copy that answers another host goes without a look at the keys.
+    if (kind === POD_COPY && (body as PodCopied).byWallUs > 0 && world.events !== this.answeredIn)
       this.judgeKeys(world, world.machines[from], id, world.machines[to]);
     const key = `${from} ${id} ${to}`;
     // It counts anew with a start of either, and with one that was left out of a round: that one was not to hold the pod meanwhile.

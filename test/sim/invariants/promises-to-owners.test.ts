@@ -153,7 +153,7 @@ describe('promises to owners of pods', () => {
       const invariant = new CopiesSought(new Lineage());
       entry.keys = [1, 2];
       entry.others.set(HOST + 1, { ...createOther(), keys, keyToldUs });
-      const body = { policy: pod.policies[0].document, copy: entry.copy };
+      const body = { policy: pod.policies[0].document, copy: entry.copy, byWallUs: 1 };
       invariant.onSent(world, Object.assign(say(POD_COPY, HOST, body), { to: HOST + 1 }));
       return invariant.breaches.map(({ what }) => what).join();
     };
