@@ -104,6 +104,28 @@ describe('§6 Data sovereignty', () => {
     expect(versions.map(({ content }) => content.hash)).to.have.members(['two', 'three']);
   });
 
+  it('R6.1-6: a write that is said again when it has been written over is called fragile by the rule of a new one', () => {
+    const { rig, ann, home } = stage(['eu/fr', 'eu/fr']);
+    const write = { policy: home, content: contentOf('one'), context: [], opening: null };
+    const n = ann.send(kinds.POD_WRITE, write);
+    rig.advance(SECOND_US);
+    const { vector, primary } = bodyOf<PodWritten>(ann.answerTo(n));
+    ann.write(home, 'two', vector);
+    const sayAgain = (): boolean => {
+      rig.mail.length = 0;
+      const time = { timeLeftUs: SECOND_US, notAfterWallUs: rig.nowUs + rig.wallOffsetUs + SECOND_US };
+      const again = envelopeOf(kinds.POD_WRITE, ann.peer, rig.peer('front'), { ...write, ...time });
+      rig.wire.push(Object.assign(again, { origin: ann.peer, n }));
+      rig.pump();
+      return bodyOf<PodWritten>(ann.answerTo(n)).isFragile;
+    };
+    expect(sayAgain()).to.equal(false);
+    const other = rig.peer(primary === rig.peer('host-1') ? 'host-2' : 'host-1');
+    rig.drops = ({ from, to }) => from === other || to === other;
+    rig.advance(60 * SECOND_US);
+    expect(sayAgain()).to.equal(true);
+  });
+
   it('R6.1-6: a host that asks late for the receipts of an older copy does not count as a holder of what was written since', () => {
     const { rig, ann, home } = stage(['eu/fr', 'eu/fr']);
     const ben = new PodOwner(rig, 'ben');
