@@ -21,6 +21,8 @@ const KEPT_US = 10_000_000;
 const MOST_RECORDS = 200;
 /** Pages of a disk, and what else is asked of devices until a node is ready. */
 const MOST_QUESTIONS = 1_000;
+/** Words of a fact that is told in full. */
+const MOST_TOLD = 6;
 
 /**
  * Starts a second node from the disk of the first, outside the simulated world, and compares their state: a crash may come at any moment, and
@@ -55,12 +57,21 @@ export class RestartsAlike extends Invariant {
       if (known === PARTLY || (known === undefined && remembered === PARTLY)) continue;
       this.violate(
         world,
-        `${machine.spec.name} would know ${what} otherwise after a restart: ${known ?? 'nothing'}, and then ${remembered ?? 'nothing'}`,
+        `${machine.spec.name} would know ${what} otherwise after a restart: ${onlyIn(known, remembered)}, and then ${onlyIn(remembered, known)}`,
       );
     }
     if (isShutOut(world, machine, again))
       this.violate(world, `${machine.spec.name} is a member, and would be none after a restart`);
   }
+}
+
+/** Of long lists a reader needs only what differs. */
+function onlyIn(fact: string | undefined, other: string | undefined): string {
+  const words = fact?.split(' ') ?? [];
+  if (words.length <= MOST_TOLD) return fact ?? 'nothing';
+  const others = new Set(other?.split(' '));
+  const own = words.filter((word) => !others.has(word));
+  return [...own, `(${words.length - own.length} alike)`].join(' ');
 }
 
 /** A member checks its own admission only when it starts, and again at its first alarm, by all that has been decided. */
