@@ -36,6 +36,7 @@ export function takeDecision(keeper: Keeper, name: string, decision: Decision): 
   }
   put(keeper, name, documentOf({ decision }));
   settle(keeper);
+  if (held !== undefined) dropWhatIsOver(keeper);
   return null;
 }
 
@@ -66,7 +67,7 @@ function append(keeper: Keeper, decision: Decision): void {
   dropWhatIsOver(keeper);
 }
 
-/** After each entry, and at a start: a crash may have come between the entry and this. */
+/** Whenever the chain has gone on or been cut back, and at a start: a crash may have come between that and this. */
 export function dropWhatIsOver(keeper: Keeper): void {
   const isProposal = ([, one]: readonly [string, GovernanceDocument]): boolean => one.proposal !== null;
   const all = openInOrder(keeper.archive);
@@ -91,7 +92,7 @@ function isOver({ pure, archive }: Keeper, name: string, document: GovernanceDoc
   const height = (offer ?? vote ?? position)?.height;
   // Who has not heard of a proposal that has become impossible refuses it: it could wait for ever where somebody has.
   if (proposal !== null) return isCounted(chain, name) || findProposalFault(pure, chain, proposal) !== null;
-  if (comment !== null) return !isDiscussed(archive, comment.proposal);
+  if (comment !== null) return !isDiscussed(pure, archive, comment.proposal);
   if (height !== undefined) return height <= chain.height;
   if (appointment !== null)
     return appointment.version <= (chain.appointed.get(appointment.operator)?.version ?? 0);

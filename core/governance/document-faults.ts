@@ -1,5 +1,5 @@
-import type { Peer } from '../kernel/peers.ts';
-import type { Archive, Keeper } from './archive.ts';
+import type { Peer, Pure } from '../kernel/peers.ts';
+import { openOf, type Archive, type Keeper } from './archive.ts';
 import { isCounted, timesOf, trackOf, type Chain } from './chain.ts';
 import type { GovernanceDocument, Poll, Proposal } from './documents.ts';
 import { findProposalFault, isOfOperator, isOfTeller } from './entries.ts';
@@ -25,7 +25,7 @@ export function findDocumentFault(
     return findProposalFault(pure, chain, proposal);
   }
   if (comment !== null) {
-    if (!isDiscussed(archive, comment.proposal)) return 'there is no such proposal, or it was long ago';
+    if (!isDiscussed(pure, archive, comment.proposal)) return 'there is no such proposal, or it was long ago';
     if (comment.text.trim() === '') return 'it says nothing';
     const isOfOne = isOfSeated(chain, comment) && comment.wallUs <= now.wallUs + SKEW_US;
     return isOfOne && isOfOperator(pure, 'comment', comment) ? null : FORGED;
@@ -62,9 +62,14 @@ export function findDocumentFault(
 const RECENT = 16;
 
 /** Whether there is something to say about a proposal. */
-export function isDiscussed({ chain, open }: Archive, proposal: string): boolean {
+export function isDiscussed(pure: Pure, archive: Archive, proposal: string): boolean {
+  const { chain, open } = archive;
   if (open.has(proposal) || [...chain.outcomes.keys()].slice(-RECENT).includes(proposal)) return true;
-  return [...chain.rfcs.values()].some((rfc) => !rfc.isInForce && rfc.proposal === proposal);
+  if ([...chain.rfcs.values()].some((rfc) => !rfc.isInForce && rfc.proposal === proposal)) return true;
+  // An entry that is contested, or comes after such a one, may stand again.
+  return openOf(archive, 'decision').some(
+    ({ entry }) => entry.proposal !== null && nameOf(pure, 'proposal', entry.proposal) === proposal,
+  );
 }
 
 function isOfSeated({ rules }: Chain, { operator }: { readonly operator: Peer }): boolean {

@@ -181,7 +181,7 @@ function findHome(step: GovernanceStep, document: GovernanceDocument): Governanc
     document;
   const { comment } = document;
   if (comment !== null)
-    return allOf(step).find(({ archive }) => isDiscussed(archive, comment.proposal)) ?? null;
+    return allOf(step).find(({ archive }) => isDiscussed(step.node.pure, archive, comment.proposal)) ?? null;
   const about = (ballot ?? poll)?.proposal;
   if (about !== undefined) return allOf(step).find(({ archive }) => archive.open.has(about)) ?? null;
   const one =

@@ -1,6 +1,7 @@
 import { expect } from 'chai';
 import { tariffAt } from '../../../core/economy/accounts.ts';
 import { nameOfDocument } from '../../../core/economy/records.ts';
+import { openOf } from '../../../core/governance/archive.ts';
 import type { Change, ChangeName } from '../../../core/governance/changes.ts';
 import { PASSED, REJECTED, type Decision } from '../../../core/governance/documents.ts';
 import { makeRoster } from '../../../core/governance/entries.ts';
@@ -298,6 +299,30 @@ describe('governance of a cluster', () => {
       [5, 5, 5],
     ]);
     expect(assembly.bring({ decision: rival })).to.equal('operators have chosen another');
+  });
+
+  it('R8.2-5: comments on what was decided outlast a contest, also at a node that starts again meanwhile', () => {
+    const assembly = new Assembly(3).found();
+    const rival = makeRival(assembly, 3, 50);
+    for (const value of [4, 5]) {
+      const proposal = assembly.propose(1, 'policy', [change('parameter', { name: 'retries', value })]);
+      assembly.comment(2, proposal, `Why ${value}?`);
+      for (const by of [1, 2]) assembly.vote(by, proposal, true);
+      assembly.advance(80);
+    }
+    const commentsAt = (node: string) =>
+      openOf(assembly.stateOf(node).archive, 'comment').map(({ text }) => text);
+    const [, held] = assembly.stateOf('n1').archive.chain.names;
+    assembly.bring({ decision: rival });
+    assembly.advance(20);
+    assembly.rig.crash('n3');
+    assembly.rig.boot('n3');
+    assembly.rig.pump();
+    expect(commentsAt('n3')).to.have.members(['Why 4?', 'Why 5?']);
+    for (const by of [1, 2, 3]) choose(assembly, assembly.operator(by), held);
+    assembly.advance(20);
+    expect(assembly.heights()).to.deep.equal([2, 2, 2]);
+    expect(commentsAt('n1')).to.have.members(['Why 4?', 'Why 5?']);
   });
 
   it('R8.2-5: an operator who is alone chooses also between entries that its node has signed both', () => {
