@@ -95,7 +95,7 @@ export class DirectoriesCompared extends Invariant {
     if (adversary !== null) return;
     const signatures = [...(node.index?.book?.speakers.values() ?? [])]
       .flatMap(({ vouches, audits }) => [...vouches, ...audits].map(({ signature }) => signature))
-      .sort()
+      .sort((left, right) => (left < right ? -1 : 1))
       .join();
     this.checked++;
     if ((this.summed.get(sum) ?? signatures) !== signatures)
