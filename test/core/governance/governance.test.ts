@@ -325,6 +325,19 @@ describe('governance of a cluster', () => {
     expect(commentsAt('n1')).to.have.members(['Why 4?', 'Why 5?']);
   });
 
+  it('R8.2-5: a proposal that rests on a contested entry is dropped at once, as it would be at a restart', () => {
+    const assembly = new Assembly(3).found();
+    const rival = makeRival(assembly, 3, 50);
+    const urgent = assembly.propose(1, 'emergency', [change('parameter', { name: 'retries', value: 5 })]);
+    for (const by of [1, 2, 3]) assembly.vote(by, urgent, true);
+    assembly.advance(80);
+    const { archive } = assembly.stateOf('n1');
+    const confirming = assembly.propose(1, 'policy', [change('confirm', { name: archive.chain.head })]);
+    expect(archive.open.has(confirming)).to.equal(true);
+    assembly.bring({ decision: rival });
+    expect([archive.chain.height, archive.open.has(confirming)]).to.deep.equal([0, false]);
+  });
+
   it('R8.2-5: an operator who is alone chooses also between entries that its node has signed both', () => {
     const assembly = new Assembly(1).found();
     const proposal = assembly.propose(1, 'policy', [change('parameter', { name: 'retries', value: 5 })]);
