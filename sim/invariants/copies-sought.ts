@@ -51,7 +51,7 @@ export class CopiesSought extends Invariant {
         ? (body as PodOffer).pod
         : world.podOwners.findPod((body as PodCopied).policy.terms)?.id;
     if (id === undefined) return;
-    // Only for a write that waits, and unasked: a copy that answers another host goes without a look at the keys.
+    // Keys go along only with a copy that is pushed for a pending write, not with one that answers another host.
     if (kind === POD_COPY && (body as PodCopied).byWallUs > 0 && world.events !== this.answeredIn)
       this.judgeKeys(world, world.machines[from], id, world.machines[to]);
     const key = `${from} ${id} ${to}`;

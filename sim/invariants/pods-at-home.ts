@@ -36,7 +36,7 @@ export class PodsAtHome extends Invariant {
   /** Disks in forbidden places, and since when they can be reached: by machine and content. */
   private readonly stays = new Map<string, number>();
   /** By host, life, pod and policy: since when it knows that its copy is to go. */
-  private readonly strays = new Map<string, number>();
+  private readonly astraySinceUs = new Map<string, number>();
   /** By host, life and pod. */
   private readonly reported = new Set<string>();
 
@@ -102,9 +102,9 @@ export class PodsAtHome extends Invariant {
     const known = pod.policies.find(({ document }) => document.terms.version === version);
     if (known === undefined || entry!.copy === null || allows(known, spec.region)) return;
     const held = `${index} ${lives} ${pod.id}`;
-    const sinceUs = this.strays.get(`${held} ${version}`) ?? world.nowUs;
-    this.strays.set(`${held} ${version}`, sinceUs);
-    // One round of repairs finds it, and one after its time tells of it.
+    const sinceUs = this.astraySinceUs.get(`${held} ${version}`) ?? world.nowUs;
+    this.astraySinceUs.set(`${held} ${version}`, sinceUs);
+    // A host looks only in rounds of repair: it may notice one round late, and report one round late.
     const [, { podMoveUs, podRepairUs }] = rangesOf(world);
     const dueUs = podMoveUs + 2 * podRepairUs + LATE_US;
     if (Math.min(world.nowUs - sinceUs, easeUs(world, machine)) <= dueUs || this.reported.has(held)) return;

@@ -418,12 +418,12 @@ export class PodOwners implements Population {
       this.ask(pod, 'write', person, true);
   }
 
-  /** Where people act in quick succession, a visitor who may read so many times tries once more than that. */
+  /** A visitor with a limited number of uses reads again at once, up to one read past the limit. */
   private readAgain({ pod, person }: PodRequest, flow: ConsentFlow): void {
     const { againPpm = 0, untilUs } = this.groups[pod.group].pods;
+    if (againPpm === 0 || this.world.nowUs >= untilUs || pod.open !== null) return;
     const given = pod.requests.filter((one) => one.flow === flow && one.code === OK).length;
-    if (againPpm > 0 && this.world.nowUs < untilUs && pod.open === null && given <= flow.wanted.uses)
-      this.ask(pod, 'read', person, true, flow);
+    if (given <= flow.wanted.uses) this.ask(pod, 'read', person, true, flow);
   }
 
   private scheduleLook(request: PodRequest, afterUs: number): void {
