@@ -14,6 +14,7 @@ import type { World } from '../world/world.ts';
 import { refsIn } from '../base/contents.ts';
 import { easeUs, isHonest, LATE_US, rangesOf } from './conditions.ts';
 import { Invariant, isCovered } from './invariant.ts';
+import { isHarmedLately, podHostsOf, policiesOn } from './pod-knowledge.ts';
 
 /** The outcome of which nobody knows, on the wire: what was asked for may still be done, until it is surely too late. */
 const UNKNOWN = 11;
@@ -54,11 +55,13 @@ export class PodsAtHome extends Invariant {
       this.checked++;
       if (isAllowedByAll(pod, region) || standing(world, pod).some((policy) => allows(policy, region)))
         continue;
-      if (isOwnRead(world, envelope, pod, region)) continue;
-      const { spec } = world.machines[from];
+      const sender = world.machines[from];
+      const isExcused = isOwnRead(envelope, pod) || isPolicyLost(world, sender, pod);
+      const known = policyKnownTo(sender, pod);
+      if (isExcused && known !== undefined && allows(known, region)) continue;
       this.violate(
         world,
-        `${nameOf(pod)}: ${spec.name} sends ${hash} to ${world.machines[to].spec.name} in ${region}, which its policy forbids`,
+        `${nameOf(pod)}: ${sender.spec.name} sends ${hash} to ${world.machines[to].spec.name} in ${region}, which its policy forbids`,
       );
     }
   }
@@ -97,10 +100,10 @@ export class PodsAtHome extends Invariant {
   /** R6.1-6: whoever runs the host is to hear of it, since nothing else may ever move the copy. */
   private judgeReport(world: World, machine: Machine, pod: OwnedPod): void {
     const { index, lives, node, spec } = machine;
-    const entry = isHonest(machine) ? node.pods?.entries.get(pod.id) : undefined;
-    const version = entry?.law.policy?.terms.version;
-    const known = pod.policies.find(({ document }) => document.terms.version === version);
-    if (known === undefined || entry!.copy === null || allows(known, spec.region)) return;
+    const known = isHonest(machine) ? policyKnownTo(machine, pod) : undefined;
+    if (known === undefined || allows(known, spec.region)) return;
+    if (node.pods!.entries.get(pod.id)!.copy === null) return;
+    const { version } = known.document.terms;
     const held = `${index} ${lives} ${pod.id}`;
     const sinceUs = this.astraySinceUs.get(`${held} ${version}`) ?? world.nowUs;
     this.astraySinceUs.set(`${held} ${version}`, sinceUs);
@@ -135,11 +138,22 @@ export function standing({ nowUs }: World, { policies, requests }: OwnedPod): Ow
 }
 
 /** An owner reads on both sides of a split: through the gateway that it has gone to, by the last policy that the host has heard of. */
-function isOwnRead(world: World, { kind, from, origin }: Envelope, pod: OwnedPod, region: string): boolean {
-  if (kind !== POD_FOUND || origin !== pod.owner) return false;
-  const version = world.machines[from].node.pods?.entries.get(pod.id)?.law.policy?.terms.version;
-  const known = pod.policies.find(({ document }) => document.terms.version === version);
-  return known !== undefined && allows(known, region);
+function isOwnRead({ kind, origin }: Envelope, pod: OwnedPod): boolean {
+  return kind === POD_FOUND && origin === pod.owner;
+}
+
+/** Whether a disk that was lost has left the policy in force on so few hosts that the others can make a majority without it. */
+function isPolicyLost(world: World, { cluster }: Machine, pod: OwnedPod): boolean {
+  const hosts = podHostsOf(world, cluster);
+  const sound = hosts.filter((host) => !isHarmedLately(world, [host]));
+  const inForce = pod.policies.filter(({ inForceUs }) => inForceUs <= world.nowUs).length;
+  const knowing = sound.filter((host) => (policiesOn(host, pod.id)?.policy?.terms.version ?? 0) >= inForce);
+  return sound.length < hosts.length && 2 * knowing.length <= hosts.length;
+}
+
+function policyKnownTo({ node }: Machine, { id, policies }: OwnedPod): OwnedPolicy | undefined {
+  const version = node.pods?.entries.get(id)?.law.policy?.terms.version;
+  return policies.find(({ document }) => document.terms.version === version);
 }
 
 function isAllowedByAll({ policies }: OwnedPod, region: string): boolean {

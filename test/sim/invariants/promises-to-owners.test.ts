@@ -15,7 +15,7 @@ import { createOther } from '../../../core/pods/pod-state.ts';
 import { recordOf } from '../../../core/schema/disk-records.ts';
 import { EMPTY_CONSENT_LOG } from '../../../core/schema/consent-documents.ts';
 import type { Dot } from '../../../core/schema/pod-version.ts';
-import { copyOn } from '../../../sim/invariants/pod-knowledge.ts';
+import { copyOn, podHostsOf, policiesOn } from '../../../sim/invariants/pod-knowledge.ts';
 import { PodsAtHome } from '../../../sim/invariants/pods-at-home.ts';
 import { PodsFit } from '../../../sim/invariants/pods-fit.ts';
 import { CopiesSought } from '../../../sim/invariants/copies-sought.ts';
@@ -195,6 +195,29 @@ describe('promises to owners of pods', () => {
     passTo(world.nowUs + 30_000_000);
     expect([silent.violated, told.violated]).to.deep.equal([1, 0]);
     expect(silent.breaches[0].what).to.match(/host-1 may not keep it, cannot move it, and does not say so/);
+  });
+
+  it('pods-at-home excuses a copy under an old policy only where a lost disk has taken the majority for the new one', () => {
+    const breachesWith = ({ knowing, wiped }: { knowing: number; wiped: number }): number => {
+      const { world, lineage, pod, say } = setPods();
+      const [{ document }] = pod.policies;
+      const moved = { ...document, terms: { ...document.terms, version: 2, homeRegion: 'eu/de' } };
+      pod.policies.push({ document: moved, askedUs: 0, inForceUs: 0 });
+      const others = podHostsOf(world, 0).slice(1);
+      for (const host of others.slice(0, knowing)) {
+        const podLaw = { ...policiesOn(host, pod.id)!, policy: moved };
+        host.platter.records.set(`pod-law/${pod.id}`, recordOf({ podLaw }));
+      }
+      const nodes = [world.machines[HOST], ...others].slice(0, wiped).map(({ spec }) => spec.name);
+      const wipe = { kind: 'wipe', fault: { nodes }, fired: 1, endedUs: world.nowUs };
+      Object.assign(world.faults, { counts: [wipe] });
+      const invariant = new PodsAtHome(lineage);
+      invariant.onSent(world, say(POD_COPY, HOST, { copy: copyOn(world.machines[HOST], pod.id) }));
+      return invariant.violated;
+    };
+    expect(breachesWith({ knowing: 2, wiped: 0 })).to.equal(1);
+    expect(breachesWith({ knowing: 3, wiped: 1 })).to.equal(1);
+    expect(breachesWith({ knowing: 3, wiped: 2 })).to.equal(0);
   });
 
   it('retention-kept sees what was written over stay when no hold keeps it any more', () => {
