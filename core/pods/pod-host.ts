@@ -282,7 +282,7 @@ export function onPodKeys(node: Node, pods: PodHost, now: Now, out: Outbox, enve
       pods.agreement = (envelope.body as kinds.Agreed).agreement;
       return;
     case kinds.KEYS_LISTED:
-      onKeysListed(node, pods, now, out, envelope.body as kinds.KeysListed);
+      onKeysListed(node, pods, out, envelope.body as kinds.KeysListed);
       return;
     case kinds.KEYED: {
       const entry = onKeyed(node, pods, out, envelope);

@@ -80,13 +80,7 @@ export function askKeys(node: Node, out: Outbox, kind: number, body: unknown): n
   return send(node, out, kind, KEYS, body);
 }
 
-export function onKeysListed(
-  node: Node,
-  pods: PodHost,
-  now: Now,
-  out: Outbox,
-  { keys, next }: KeysListed,
-): void {
+export function onKeysListed(node: Node, pods: PodHost, out: Outbox, { keys, next }: KeysListed): void {
   for (const { pod, keyId } of keys) {
     // Its metadata may have been lost, or never stored: others tell it, or nobody ever asks for the pod.
     const entry =
@@ -99,7 +93,7 @@ export function onKeysListed(
   }
   pods.areKeysListed = true;
   for (const entry of entriesInOrder(pods)) {
-    if (!pods.isLongGone && !isOver(entry, now)) continue;
+    if (!pods.isLongGone && entry.law.deletion === null) continue;
     letGo(node, pods, entry, out);
     if (entry.wanted !== entry.copy && entry.storing === 0) save(node, entry, out);
   }

@@ -47,7 +47,7 @@ export function learnMetadata(
   }
   known.law = joinMetadata(node.pure, pruneMetadata(known.law, now), told) as PodEntry['law'];
   known.lawSeq = ++pods.lawSeq;
-  if (isOver(known, now)) letGo(node, pods, known, out);
+  if (known.law.deletion !== null) letGo(node, pods, known, out);
   save(node, known, out);
   return known;
 }
@@ -174,10 +174,11 @@ export function onEntryStored(
 ): Task[] {
   entry.storing = 0;
   const had = entry.copy !== null;
+  const isDeleted = entry.law.deletion !== null;
   const tasks = entry.flying.splice(0);
   if (!isFine) {
     // A copy that the disk rejects was not taken. Metadata applies all the same, and is written when there is room.
-    entry.wanted = isOver(entry, now) && entry.keys.length === 0 ? null : entry.copy;
+    entry.wanted = isDeleted && entry.keys.length === 0 ? null : entry.copy;
     entry.isChanged = false;
     return [...tasks, ...entry.queued.splice(0)];
   }
@@ -188,7 +189,7 @@ export function onEntryStored(
     entry.print = fingerprintOf(node, entry.copy);
     entry.contents = contentsFingerprintOf(node, entry.copy);
   }
-  const isLeft = isOver(entry, now) && !isClean(pods, entry);
+  const isLeft = isDeleted && !isClean(pods, entry);
   if (isLeft) letGo(node, pods, entry, out);
   noteStored(node, entry, had, isOver(entry, now), tasks, out);
   if (entry.isChanged || (isLeft && entry.wanted !== entry.copy)) save(node, entry, out);

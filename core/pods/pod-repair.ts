@@ -3,6 +3,7 @@ import type { Envelope, Outbox } from '../kernel/envelope.ts';
 import { isDeparting } from '../membership/affiliation.ts';
 import type { KeysDestroyed } from '../schema/kinds.ts';
 import type { Node } from './node.ts';
+import { hasLease } from './pod-lease.ts';
 import { isOver, letGo, save } from './pod-metadata.ts';
 import { noteAstray, notePlacement } from './pod-notes.ts';
 import { holdersFor } from './pod-placement.ts';
@@ -25,7 +26,7 @@ export function onRepairAlarm(node: Node, pods: PodHost, now: Now, out: Outbox):
   for (const entry of some) {
     forgetFormerHolders(node, pods, entry, now);
     const isHeld = entry.wanted !== null || entry.keys.length > 0;
-    if (isHeld && isOver(entry, now)) letGo(node, pods, entry, out);
+    if (isHeld && isToErase(node, pods, entry, now)) letGo(node, pods, entry, out);
     else if (
       entry.wanted === entry.copy &&
       isHeld &&
@@ -46,6 +47,17 @@ export function onRepairAlarm(node: Node, pods: PodHost, now: Now, out: Outbox):
     const isAwaited = entry.queued.length > 0 && entry.destroying === 0;
     if ((isUnsaved || isAwaited) && entry.storing === 0) save(node, entry, out);
   }
+}
+
+/**
+ * What is deleted goes at once. What has run out goes when this host has a lease, since a later policy may keep it longer
+ * (R6.1-5); a host that gets none waits `podMoveUs` for one.
+ */
+function isToErase(node: Node, pods: PodHost, entry: PodEntry, now: Now): boolean {
+  if (!isOver(entry, now)) return false;
+  if (entry.law.deletion !== null || hasLease(node, pods, now)) return true;
+  const { podMoveUs } = node.config.parameters;
+  return now.monoUs >= pods.readyUs + podMoveUs && isOver(entry, { ...now, wallUs: now.wallUs - podMoveUs });
 }
 
 /**

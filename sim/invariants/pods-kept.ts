@@ -28,7 +28,7 @@ import {
 } from './pod-knowledge.ts';
 import { findAble } from './pod-copies.ts';
 import { nameOf } from './pods-at-home.ts';
-import { DAY_US } from './retention.ts';
+import { endOf, isErasedEarly } from './retention.ts';
 
 const COPY = 'pod/';
 const POLICIES = 'pod-law/';
@@ -282,13 +282,17 @@ export class PodsKept extends Invariant {
     this.judgePast(world, machine, pod, before, writes);
     // Whoever was away for too long begins anew (R6.2-2).
     if (machine.node.pods?.isLongGone === true) return;
-    const terms = policies?.policy?.terms;
-    const { maxDays = null, legalHold = false } = terms?.policy.retention ?? {};
-    const { wallUs } = world.stepper.clockOf(machine);
-    const isOver = maxDays !== null && !legalHold && wallUs >= (terms?.sinceWallUs ?? 0) + maxDays * DAY_US;
-    if (isOver) return;
     const others = podHostsOf(world, machine.cluster).filter((other) => other !== machine);
     if (isHarmedLately(world, others)) return;
+    const policy = policies?.policy ?? null;
+    if (policy !== null && world.stepper.clockOf(machine).wallUs >= endOf(policy)) {
+      if (isErasedEarly(world, machine, pod, policy) && !isHarmedLately(world, [machine]))
+        this.violate(
+          world,
+          `${nameOf(pod)}: ${machine.spec.name} erases it, and a later policy keeps it longer`,
+        );
+      return;
+    }
     // It is being deleted, and this host has not heard of that yet.
     if (others.some((other) => (policiesOn(other, pod.id)?.deletion ?? null) !== null)) return;
     const holders = before.versions.map(

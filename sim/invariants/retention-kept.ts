@@ -9,7 +9,7 @@ import type { World } from '../world/world.ts';
 import { isWithinNode } from './access-consented.ts';
 import { easeUs } from './conditions.ts';
 import { Invariant } from './invariant.ts';
-import { copyOn, isSeenBy, policiesOn } from './pod-knowledge.ts';
+import { copyOn, isSeenBy, OLD_REQUESTS_US, policiesOn } from './pod-knowledge.ts';
 import { nameOf } from './pods-at-home.ts';
 import { endOf } from './retention.ts';
 
@@ -25,6 +25,8 @@ export class RetentionKept extends Invariant {
 
   /** By host and pod: since when it has what was written over, and no hold that it knows of keeps it. */
   private readonly oldSinceUs = new Map<string, number>();
+  /** When each host was last seen without a lease. */
+  private readonly unleasedUs = new Map<Machine, number>();
 
   override onSent(world: World, envelope: Envelope): void {
     const { from, to, body } = envelope;
@@ -40,6 +42,9 @@ export class RetentionKept extends Invariant {
   }
 
   override onTick(world: World): void {
+    if (world.podOwners.pods.length === 0) return;
+    for (const machine of world.machines)
+      if (mayLackLease(world, machine)) this.unleasedUs.set(machine, world.nowUs);
     for (const pod of world.podOwners.pods) {
       if (pod.policies.some(({ document }) => document.terms.policy.retention.legalHold))
         for (const machine of world.machines) this.judgeOld(world, machine, pod);
@@ -49,9 +54,17 @@ export class RetentionKept extends Invariant {
         if (policy === null || copyOn(machine, pod.id) === null) continue;
         this.checked++;
         const sinceUs = Math.min(overSinceUs(world, machine, endOf(policy)), easeUs(world, machine));
-        if (sinceUs >= ERASED_US) this.say(world, machine, policy, 'still has it');
+        if (sinceUs >= ERASED_US && !this.mayWait(world, machine, sinceUs))
+          this.say(world, machine, policy, 'still has it');
       }
     }
+  }
+
+  /** A host without a lease waits to hear of a later policy. */
+  private mayWait({ nowUs }: World, machine: Machine, overUs: number): boolean {
+    const { podMoveUs } = machine.node.config.parameters;
+    const isUnleased = nowUs - (this.unleasedUs.get(machine) ?? -Infinity) < ERASED_US;
+    return isUnleased && overUs < podMoveUs + OLD_REQUESTS_US + ERASED_US;
   }
 
   private judgeOld(world: World, machine: Machine, pod: OwnedPod): void {
@@ -84,4 +97,13 @@ export class RetentionKept extends Invariant {
 /** For how long it has been over by the clock of a host; below 0: it is not. */
 function overSinceUs(world: World, machine: Machine, endUs: number): number {
   return world.stepper.clockOf(machine).wallUs - endUs;
+}
+
+/** Whether no more than half of the pod hosts have lately told this one all policies. */
+function mayLackLease({ stepper }: World, machine: Machine): boolean {
+  const { pods, config } = machine.node;
+  if (pods === null) return false;
+  const sinceUs = Math.max(0, stepper.clockOf(machine).monoUs - config.parameters.podLeaseUs);
+  const granters = [...pods.peerHosts.values()].filter(({ grantedUs }) => grantedUs > sinceUs);
+  return 2 * (granters.length + 1) <= pods.circle.length;
 }

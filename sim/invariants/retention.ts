@@ -1,6 +1,7 @@
 import type { PodPolicy } from '../../core/schema/pod-terms.ts';
 import { WALL_EPOCH_US } from '../base/clocks.ts';
 import type { OwnedPod } from '../people/owned-pod.ts';
+import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
 import { CLOCKS_APART_US } from './conditions.ts';
 
@@ -20,4 +21,12 @@ export function endOf({ terms: { policy, sinceWallUs } }: PodPolicy): number {
 export function mayBeOver({ nowUs, scenario }: World, { policies }: Pick<OwnedPod, 'policies'>): boolean {
   const apartUs = scenario.faults.some(({ kind }) => kind === 'clock') ? CLOCKS_APART_US : SLACK_US;
   return policies.some(({ document }) => WALL_EPOCH_US + nowUs + apartUs >= endOf(document));
+}
+
+/** Whether a later policy in force prolongs the time that is over by the one that a host knows, and the host has not waited to hear of it. */
+export function isErasedEarly(world: World, machine: Machine, pod: OwnedPod, known: PodPolicy): boolean {
+  const { monoUs, wallUs } = world.stepper.clockOf(machine);
+  const { document } = pod.policies.findLast(({ inForceUs }) => inForceUs <= world.nowUs)!;
+  const isProlonged = document.terms.version > known.terms.version && wallUs < endOf(document);
+  return isProlonged && Math.min(wallUs - endOf(known), monoUs) < machine.node.config.parameters.podMoveUs;
 }

@@ -52,6 +52,8 @@ export class WritesSurvive extends Invariant {
     this.losses.onTick(world);
     this.noteHosts(world);
     for (const pod of world.podOwners.pods) {
+      // Whether a host was right to erase by an earlier policy is for `pods-kept` to say.
+      if (mayBeOver(world, pod)) continue;
       const isDeleted =
         this.unguarded.has(pod) &&
         world.machines.some((host) => (policiesOn(host, pod.id)?.deletion ?? null) !== null);
@@ -65,7 +67,7 @@ export class WritesSurvive extends Invariant {
           );
       }
       const last = lastSafeWrite(pod);
-      if (last === null || pod.deletedUs < Infinity || mayBeOver(world, pod)) continue;
+      if (last === null || pod.deletedUs < Infinity) continue;
       this.checked++;
       this.judge(world, pod, last);
     }

@@ -264,6 +264,36 @@ describe('§6 Data sovereignty', () => {
     expect(holdersOf(rig, ann.podId())).to.deep.equal([]);
   });
 
+  it('R6.1-5: hosts that were down while a legal hold came do not erase by the policy before', () => {
+    const { rig, ann } = stage(['eu/fr', 'eu/fr', 'eu/de', 'eu/de', 'eu/de']);
+    const policy = (version: number, legalHold: boolean) =>
+      signPolicy(rig.cast, ann.peer, 1, version, { retention: { maxDays: 1, legalHold } });
+    ann.write(policy(1, false), 'one');
+    rig.advance(20 * SECOND_US);
+    const holders = holdersOf(rig, ann.podId());
+    expect(holders).to.deep.equal(['host-1', 'host-2']);
+    for (const name of holders) rig.crash(name);
+    rig.advance(30 * SECOND_US);
+    expect(ann.rule(policy(2, true), 11 * SECOND_US)?.kind).to.equal(kinds.POD_RULED);
+    rig.wallOffsetUs += 2 * 86_400 * SECOND_US;
+    for (const name of holders) rig.boot(name);
+    rig.advance(30 * SECOND_US);
+    expect(bodyOf<PodFound>(ann.read()).copy.versions[0].content.hash).to.equal('one');
+  });
+
+  it('R6.1-5: a host that has no lease erases what is over after ten minutes', () => {
+    const { rig, ann } = stage(['eu/fr', 'eu/de', 'eu/de']);
+    ann.write(signPolicy(rig.cast, ann.peer, 1, 1, { retention: { maxDays: 1, legalHold: false } }), 'one');
+    for (const name of ['host-2', 'host-3']) rig.crash(name);
+    rig.advance(30 * SECOND_US);
+    rig.wallOffsetUs += 86_400 * SECOND_US;
+    rig.advance(480 * SECOND_US);
+    expect(holdersOf(rig, ann.podId())).to.deep.equal(['host-1']);
+    expect(bodyOf<kinds.Refused>(ann.read()).code).to.equal(NO_ELIGIBLE_NODE);
+    rig.advance(130 * SECOND_US);
+    expect(holdersOf(rig, ann.podId())).to.deep.equal([]);
+  });
+
   it('R6.1-5: under a legal hold what is written over stays, moves along, and is its owner’s to read, until it is lifted', () => {
     const { rig, ann } = stage(['eu/fr', 'eu/fr', 'eu/fr', 'eu/fr']);
     const policy = (version: number, legalHold: boolean) =>

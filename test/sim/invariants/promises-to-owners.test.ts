@@ -242,7 +242,7 @@ describe('promises to owners of pods', () => {
     const { world, pod, say } = setPods();
     const { document } = pod.policies[0];
     const DAY_US = 86_400_000_000;
-    const retain = (legalHold: boolean): RetentionKept => {
+    const retain = ({ legalHold = false, hasLease = true, seconds = 70 }): string => {
       const policy = { ...document.terms.policy, retention: { maxDays: 1, legalHold } };
       const terms = { ...document.terms, policy, sinceWallUs: WALL_EPOCH_US + world.nowUs - DAY_US };
       Object.assign(document, { terms });
@@ -252,15 +252,18 @@ describe('promises to owners of pods', () => {
       }
       const invariant = new RetentionKept(new Lineage());
       invariant.onSent(world, say(POD_FOUND, pod.owner, { policy: document }));
-      for (let i = 0; i < 70; i++, world.nowUs += 1_000_000) invariant.onTick(world);
-      return invariant;
+      for (const host of podHostsOf(world, 0))
+        for (const other of host.node.pods!.peerHosts.values()) other.grantedUs = hasLease ? Infinity : -1;
+      for (let i = 0; i < seconds; i++, world.nowUs += 1_000_000) invariant.onTick(world);
+      return invariant.breaches.map(({ what }) => what).join('\n');
     };
-    expect(retain(true).violated).to.equal(0);
-    const told = retain(false)
-      .breaches.map(({ what }) => what)
-      .join('\n');
-    expect(told).to.match(/host-1 gives it out when the time is over/);
-    expect(told).to.match(/host-1 still has it when the time is over/);
+    const kept = /host-1 still has it when the time is over/;
+    expect(retain({ legalHold: true })).to.equal('');
+    expect(retain({}))
+      .to.match(/host-1 gives it out when the time is over/)
+      .and.to.match(kept);
+    expect(retain({ hasLease: false })).not.to.match(kept);
+    expect(retain({ hasLease: false, seconds: 800 })).to.match(kept);
   });
 
   it('writes-seen sees a writer told to have seen writes of others', () => {
