@@ -74,7 +74,9 @@ export function pushEntry(node: Node, pods: PodHost, entry: PodEntry, now: Now, 
           .filter(isAway)
           .sort((left, right) => Number(isTrusted(right)) - Number(isTrusted(left)))
           .slice(0, node.config.parameters.podCopies - 1);
-  if (entry.copy !== null) pushCopy(node, pods, entry, now, out, targets, byWallUs);
+  // Those that take nothing are asked seldom, unless somebody waits: an owner, or a reader whose receipt nobody else can take.
+  const isUrgent = byWallUs > 0 || (isUsed && !targets.some(isTrusted));
+  if (entry.copy !== null) pushCopy(node, pods, entry, now, out, targets, byWallUs, isUrgent);
   pushKeys(node, pods, entry, now, out, targets, byWallUs);
 }
 
@@ -86,6 +88,7 @@ function pushCopy(
   out: Outbox,
   targets: readonly Place[],
   byWallUs: number,
+  isUrgent: boolean,
 ): void {
   for (const place of targets) {
     const { peer } = place;
@@ -93,7 +96,7 @@ function pushCopy(
     // Holders are asked again from time to time: one that left the cluster for a moment has dropped its copy without a
     // word.
     const isSure = other !== undefined && other.revision >= entry.revision;
-    const isResting = isSure || (byWallUs === 0 && isIdle(node, entry, now, peer));
+    const isResting = isSure || (!isUrgent && isIdle(node, entry, now, peer));
     const restUs = isResting ? node.config.parameters.podRepairAfterUs : AGAIN_US;
     if (other !== undefined && (now.monoUs - other.toldUs < restUs || (isSure && byWallUs > 0))) continue;
     if (!mayOffer(node, pods, entry, now, place, byWallUs)) continue;

@@ -14,6 +14,7 @@ import {
 } from '../../core/schema/consent-documents.ts';
 import { patternHash, proposedHash } from '../../core/consent/consent-hashes.ts';
 import { takenWith } from '../../core/pods/pod-receipts.ts';
+import { DISK_FULL } from '../../core/schema/disk-conditions.ts';
 import {
   KEPT,
   MAX_OPEN_RECEIPTS,
@@ -385,6 +386,21 @@ describe('§6.2 consent to uses of pods', () => {
     const isThere = (name: string): boolean => !others.includes(name);
     const witnesses = holdersOf(rig, ann.podId()).filter(isThere);
     expect(witnesses).to.have.length(2).and.to.include(giver);
+  });
+
+  it('R6.2-4: a use goes on as soon as the only other holder has room for its receipt again', () => {
+    const { rig, ann, ben } = stage(['eu/fr', 'eu/fr']);
+    const consent = signConsent(rig.cast, ann.peer, 1, ben.peer);
+    const read = () => ben.say(kinds.POD_READ, ben.reading(ann.peer, consent), 3 * SECOND_US)?.kind;
+    rig.crash('host-2');
+    rig.station('host-2').disk.clear();
+    rig.boot('host-2');
+    rig.pump();
+    rig.failsToStore = ({ from }) => (from === rig.peer('host-2') ? DISK_FULL : null);
+    rig.advance(40 * SECOND_US);
+    expect(read()).not.to.equal(kinds.POD_FOUND);
+    rig.failsToStore = () => null;
+    expect(read()).to.equal(kinds.POD_FOUND);
   });
 
   it('R6.2-4: uses in quick succession wait for no more than their own receipts', () => {
