@@ -25,7 +25,7 @@ export class RetentionKept extends Invariant {
 
   /** By host and pod: since when it has what was written over, and no hold that it knows of keeps it. */
   private readonly oldSinceUs = new Map<string, number>();
-  /** When each host was last seen without a lease. */
+  /** When each host was last seen with an expired pod and without a lease. */
   private readonly unleasedUs = new Map<Machine, number>();
 
   override onSent(world: World, envelope: Envelope): void {
@@ -42,9 +42,6 @@ export class RetentionKept extends Invariant {
   }
 
   override onTick(world: World): void {
-    if (world.podOwners.pods.length === 0) return;
-    for (const machine of world.machines)
-      if (mayLackLease(world, machine)) this.unleasedUs.set(machine, world.nowUs);
     for (const pod of world.podOwners.pods) {
       if (pod.policies.some(({ document }) => document.terms.policy.retention.legalHold))
         for (const machine of world.machines) this.judgeOld(world, machine, pod);
@@ -54,6 +51,7 @@ export class RetentionKept extends Invariant {
         if (policy === null || copyOn(machine, pod.id) === null) continue;
         this.checked++;
         const sinceUs = Math.min(overSinceUs(world, machine, endOf(policy)), easeUs(world, machine));
+        if (sinceUs >= 0 && mayLackLease(world, machine)) this.unleasedUs.set(machine, world.nowUs);
         if (sinceUs >= ERASED_US && !this.mayWait(world, machine, sinceUs))
           this.say(world, machine, policy, 'still has it');
       }
