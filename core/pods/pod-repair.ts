@@ -50,7 +50,7 @@ export function onRepairAlarm(node: Node, pods: PodHost, now: Now, out: Outbox):
 }
 
 /**
- * What is deleted goes at once. What has run out goes when this host has a lease, since a later policy may keep it longer
+ * A deleted pod goes at once. An expired one goes when this host has a lease, since a later policy may keep it longer
  * (R6.1-5); a host that gets none waits `podMoveUs` for one.
  */
 function isToErase(node: Node, pods: PodHost, entry: PodEntry, now: Now): boolean {

@@ -354,7 +354,7 @@ export const PARAMETERS = {
     10 * MINUTE_US,
     1_440 * MINUTE_US,
     'R6.1-6',
-    'a copy that may not be where it is any more is told of then, a host that leaves waits so long for its pods to have moved, and one without a lease before it erases what has run out',
+    'a pod host waits so long before it reports a copy in a forbidden place, leaves with pods that have not moved, or erases an expired pod without a lease',
   ),
   podSilenceUs: us(
     3 * SECOND_US,

@@ -23,7 +23,7 @@ export function mayBeOver({ nowUs, scenario }: World, { policies }: Pick<OwnedPo
   return policies.some(({ document }) => WALL_EPOCH_US + nowUs + apartUs >= endOf(document));
 }
 
-/** Whether a later policy in force prolongs the time that is over by the one that a host knows, and the host has not waited to hear of it. */
+/** Whether a newer policy in force keeps a pod that has expired by the one its host knows, and the host has not waited `podMoveUs`. */
 export function isErasedEarly(world: World, machine: Machine, pod: OwnedPod, known: PodPolicy): boolean {
   const { monoUs, wallUs } = world.stepper.clockOf(machine);
   const { document } = pod.policies.findLast(({ inForceUs }) => inForceUs <= world.nowUs)!;
