@@ -15,7 +15,7 @@ const DRAINING = 0;
 export class LeavingDone extends Invariant {
   readonly name = 'leaving-done';
   readonly promise =
-    'a node that is told to leave takes nothing new on, says that it leaves, and goes when it has answered all that it had taken on and has handed its pods over, or when the time for that is up';
+    'a node that is told to leave takes nothing new on, says that it leaves as often as other news is passed on, and goes when it has answered all that it had taken on and has handed its pods over, or when the time for that is up';
   readonly watches = {
     handled: [LEAVE, ASK, CROSS],
     sent: [GOSSIP, ACK, WORKING, LEFT],
@@ -24,10 +24,10 @@ export class LeavingDone extends Invariant {
   /** By node that is on its way out: since when, and in which life. */
   private readonly leaving = new Map<number, { readonly life: number; readonly atUs: number }>();
 
-  /** By member that has yet to say that it leaves: since when, and what it knows of the others. */
+  /** By member that has yet to say often enough that it leaves: since when, how often it has, and what it knows of the others. */
   private readonly unsaid = new Map<
     number,
-    { readonly life: number; readonly atUs: number; readonly membership: Membership }
+    { readonly life: number; readonly atUs: number; said: number; readonly membership: Membership }
   >();
   /** The event in which a node that leaves is brought a request that it does not hold. */
   private newEvent = -1;
@@ -41,7 +41,7 @@ export class LeavingDone extends Invariant {
       return;
     }
     if (node.membership?.isLeaving === false)
-      this.unsaid.set(index, { life, atUs: world.nowUs, membership: node.membership });
+      this.unsaid.set(index, { life, atUs: world.nowUs, said: 0, membership: node.membership });
     // Whoever has been recalled by then has nothing left to finish.
     const isMember = node.membership !== null || node.config.detector === 'heartbeat';
     if (isMember && (node.affiliation?.leaving ?? null) === null)
@@ -57,21 +57,26 @@ export class LeavingDone extends Invariant {
     }
     const unsaid = this.unsaid.size === 0 ? undefined : this.unsaid.get(from);
     if (unsaid === undefined) return;
+    const { table } = unsaid.membership;
+    const { leaveUs, retransmitMult } = machine.node.config.parameters;
     if (kind !== LEFT) {
-      if (updatesOf(kind, body).some(({ peer, state }) => peer === from && state === HAS_LEFT))
-        this.unsaid.delete(from);
+      if (!updatesOf(kind, body).some(({ peer, state }) => peer === from && state === HAS_LEFT)) return;
+      // One round may be lost. A node that takes all others for gone owes no second.
+      if (++unsaid.said >= retransmitMult || table.liveCount === 0) this.unsaid.delete(from);
       return;
     }
     this.unsaid.delete(from);
     this.checked++;
     // Others would suspect it, and wait for it meanwhile. One whose own admission has run out has nobody to tell.
-    const { table } = unsaid.membership;
     const isAdmitted = world.stepper.clockOf(machine).wallUs < table.untilWallUsAt(0);
     // One that was frozen may find that the time to say it is up.
-    const hasTime = world.nowUs - unsaid.atUs < machine.node.config.parameters.leaveUs / 2;
+    const hasTime = world.nowUs - unsaid.atUs < leaveUs / 2;
     const isSame = unsaid.life === machine.lives && !world.settlements.wasRemoved(machine, world.nowUs);
     if (isAdmitted && hasTime && machine.adversary === null && isSame && table.liveCount > 1)
-      this.violate(world, `${machine.spec.name} is gone, and has told no member that it leaves`);
+      this.violate(
+        world,
+        `${machine.spec.name} is gone, and has said so in ${unsaid.said} messages of at least ${retransmitMult}`,
+      );
   }
 
   override onTick(world: World): void {

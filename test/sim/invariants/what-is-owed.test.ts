@@ -7,6 +7,7 @@ import { unheardTestimony } from '../../../sim/checks/unmet-trust.ts';
 import { simulate } from '../../../sim/explore/simulate.ts';
 import { AdmissionsTold } from '../../../sim/invariants/admissions-told.ts';
 import { BordersTold } from '../../../sim/invariants/borders-told.ts';
+import { LEFT, updatesOf } from '../../../sim/invariants/conditions.ts';
 import { CountsTrue } from '../../../sim/invariants/counts-true.ts';
 import { CrossingsTried } from '../../../sim/invariants/crossings-tried.ts';
 import { DirectoriesCompared } from '../../../sim/invariants/directories-compared.ts';
@@ -145,6 +146,14 @@ const later = ({ items }: { items: { incarnation: number }[] }) => ({
 const refusing = (one: Envelope): Envelope =>
   one.kind === kinds.WORKING ? { ...one, kind: kinds.REFUSED, body: { code: 2 } } : one;
 
+/** Of the messages in which the newcomer says that it leaves, only so many are shown. */
+function goodbyes(left: number): Lie {
+  const isGoodbye = ({ kind, from, body }: Envelope) =>
+    (kind === kinds.GOSSIP || kind === kinds.ACK) &&
+    updatesOf(kind, body).some(({ peer, state }) => peer === from && state === LEFT);
+  return { sent: (one) => (isGoodbye(one) && left-- <= 0 ? null : one) };
+}
+
 const CASES: readonly (readonly [new (lineage: Lineage) => Invariant, Lie, RegExp])[] = [
   [NewsTaken, { handled: saying(kinds.GOSSIP, later) }, /holds on to something earlier/],
   [NewsTaken, unsaid(kinds.MEMBERS), /knows other members, and does not tell/],
@@ -166,7 +175,8 @@ const CASES: readonly (readonly [new (lineage: Lineage) => Invariant, Lie, RegEx
     holding(NEWCOMER, (node) => node.affiliation, { leaving: null }),
     /is told to leave, and stays/,
   ],
-  [LeavingDone, unsaid(kinds.GOSSIP, kinds.ACK), /has told no member that it leaves/],
+  [LeavingDone, unsaid(kinds.GOSSIP, kinds.ACK), /has said so in 0 messages/],
+  [LeavingDone, goodbyes(3), /has said so in 3 messages of at least 4/],
   [AdmissionsTold, unsaid(kinds.JOINED), /has all signatures for, and does not let in france\/new/],
   [
     DirectoriesCompared,
