@@ -15,7 +15,7 @@ const DRAINING = 0;
 export class LeavingDone extends Invariant {
   readonly name = 'leaving-done';
   readonly promise =
-    'a node that is told to leave takes nothing new on, says that it leaves as often as other news is passed on, and goes when it has answered all that it had taken on and has handed its pods over, or when the time for that is up';
+    'a node that is told to leave takes nothing new on, says that it leaves in at least retransmitMult messages, and goes when it has answered all that it had taken on and has handed its pods over, or when the time for that is up';
   readonly watches = {
     handled: [LEAVE, ASK, CROSS],
     sent: [GOSSIP, ACK, WORKING, LEFT],
@@ -61,7 +61,7 @@ export class LeavingDone extends Invariant {
     const { leaveUs, retransmitMult } = machine.node.config.parameters;
     if (kind !== LEFT) {
       if (!updatesOf(kind, body).some(({ peer, state }) => peer === from && state === HAS_LEFT)) return;
-      // One round may be lost. A node that takes all others for gone owes no second.
+      // A single message may be lost, so it owes several, unless it believes that no member is left to tell.
       if (++unsaid.said >= retransmitMult || table.liveCount === 0) this.unsaid.delete(from);
       return;
     }
@@ -75,7 +75,7 @@ export class LeavingDone extends Invariant {
     if (isAdmitted && hasTime && machine.adversary === null && isSame && table.liveCount > 1)
       this.violate(
         world,
-        `${machine.spec.name} is gone, and has said so in ${unsaid.said} messages of at least ${retransmitMult}`,
+        `${machine.spec.name} is gone after ${unsaid.said} of the ${retransmitMult} messages that are to say so`,
       );
   }
 

@@ -147,11 +147,12 @@ const refusing = (one: Envelope): Envelope =>
   one.kind === kinds.WORKING ? { ...one, kind: kinds.REFUSED, body: { code: 2 } } : one;
 
 /** Of the messages in which the newcomer says that it leaves, only so many are shown. */
-function goodbyes(left: number): Lie {
+function goodbyes(most: number): Lie {
   const isGoodbye = ({ kind, from, body }: Envelope) =>
     (kind === kinds.GOSSIP || kind === kinds.ACK) &&
     updatesOf(kind, body).some(({ peer, state }) => peer === from && state === LEFT);
-  return { sent: (one) => (isGoodbye(one) && left-- <= 0 ? null : one) };
+  let said = 0;
+  return { sent: (one) => (isGoodbye(one) && ++said > most ? null : one) };
 }
 
 const CASES: readonly (readonly [new (lineage: Lineage) => Invariant, Lie, RegExp])[] = [
@@ -175,8 +176,8 @@ const CASES: readonly (readonly [new (lineage: Lineage) => Invariant, Lie, RegEx
     holding(NEWCOMER, (node) => node.affiliation, { leaving: null }),
     /is told to leave, and stays/,
   ],
-  [LeavingDone, unsaid(kinds.GOSSIP, kinds.ACK), /has said so in 0 messages/],
-  [LeavingDone, goodbyes(3), /has said so in 3 messages of at least 4/],
+  [LeavingDone, unsaid(kinds.GOSSIP, kinds.ACK), /is gone after 0 of the 4 messages/],
+  [LeavingDone, goodbyes(3), /is gone after 3 of the 4 messages/],
   [AdmissionsTold, unsaid(kinds.JOINED), /has all signatures for, and does not let in france\/new/],
   [
     DirectoriesCompared,
