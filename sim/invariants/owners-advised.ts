@@ -148,7 +148,8 @@ export class OwnersAdvised extends Invariant {
       const dueUs = world.nowUs + (body as PodWrite).timeLeftUs + WAY_BACK_US;
       const reasons = answers.filter(isReason);
       const isVain = reasons.every((one) => one.atUs + one.retryAfterUs > dueUs);
-      if (!asking.isBlurred && reasons.length > 0 && isVain)
+      // A host that was not there in the last round may well have room.
+      if (!asking.isBlurred && reasons.length > 0 && isVain && asked.includes(to))
         this.violate(
           world,
           `${nameOf(request.pod)}: ${gateway.spec.name} asks hosts again of which none has room in time`,

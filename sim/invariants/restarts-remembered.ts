@@ -30,6 +30,7 @@ interface Kept {
 
 /** What a disk has brought since a node last began to read it. */
 interface Reading {
+  readonly life: number;
   records: DiskRecord[];
   isOver: boolean;
 }
@@ -55,12 +56,14 @@ export class RestartsRemembered extends Invariant {
     { readonly life: number; readonly keys: Map<string, number>; readonly asked: Map<string, Kept> }
   >();
 
-  override onHandled(_world: World, { to, body }: Envelope): void {
+  override onHandled(world: World, { to, body }: Envelope): void {
     const { entries, next, condition } = body as Loaded;
     const before = this.readings.get(to);
-    const isFirst = before === undefined || before.isOver || condition !== 0;
+    const { lives: life } = world.machines[to];
+    const isFirst = before?.life !== life || before.isOver || condition !== 0;
     const records = condition === 0 ? entries.map(({ record }) => record) : [];
     this.readings.set(to, {
+      life,
       records: isFirst ? records : [...before.records, ...records],
       isOver: next === '' || condition !== 0,
     });

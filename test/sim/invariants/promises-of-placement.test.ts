@@ -118,6 +118,11 @@ describe('promises to owners while hosts are down or full', () => {
     };
     expect(askTwice(SOON_US)).to.equal('');
     expect(askTwice(MINUTE_US)).to.match(/asks hosts again of which none has room in time/);
+    const later = ask();
+    later.refuse(1, [OVERLOADED, MINUTE_US]);
+    world.events++;
+    later.question(2);
+    expect(told(later.invariant), 'a host that has come since').to.equal('');
     const { invariant, question } = ask();
     question(1);
     for (let i = 0; i < 10; i++, world.nowUs += 1_000_000) invariant.onTick(world);
