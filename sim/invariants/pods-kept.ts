@@ -46,9 +46,8 @@ export class PodsKept extends Invariant {
   readonly promise =
     'a record of a pod gives way only to one that knows as much, what its host numbers has no gaps, and a copy goes only when another host has it or the pod is over';
   readonly watches = { sent: [STORE, REFUSED], handled: [POD_WRITE, POD_KEY, POD_COPY] } as const;
-  /** Writes that a host was asked for, and has refused for certain since it was last asked. */
-  private readonly asked = new Set<string>();
-  private readonly refused = new Set<string>();
+  /** Writes that a host was asked for: whether it has refused them for certain each time, or may have taken them before. */
+  private readonly asked = new Map<string, 'open' | 'refused' | 'doubtful'>();
   /** Writes that a host had made before its disk lost them, and that others have brought it back. */
   private readonly brought = new Set<string>();
   /** Numbers that hosts have given to writes and receipts, and the requests that those are of. */
@@ -65,12 +64,9 @@ export class PodsKept extends Invariant {
       return;
     }
     const key = askedKey(to, envelope);
-    // Who asks again through another gateway may be refused the key, while the write waits for the disk.
-    if (envelope.kind === POD_KEY) this.asked.delete(key);
-    else {
-      this.asked.add(key);
-      this.refused.delete(key);
-    }
+    // Who asks again through another gateway may be refused, while what was taken the first time waits for the disk.
+    if ((this.asked.get(key) ?? 'refused') !== 'refused') this.asked.set(key, 'doubtful');
+    else if (envelope.kind === POD_WRITE) this.asked.set(key, 'open');
   }
 
   override onSent(world: World, envelope: Envelope): void {
@@ -81,8 +77,8 @@ export class PodsKept extends Invariant {
     if (kind === REFUSED) {
       const key = askedKey(from, envelope);
       const isDefinite = !INDEFINITE.includes((body as Refused).code);
-      if (isDefinite && to !== from && to < world.machines.length && this.asked.has(key))
-        this.refused.add(key);
+      if (isDefinite && to !== from && to < world.machines.length && this.asked.get(key) === 'open')
+        this.asked.set(key, 'refused');
       return;
     }
     for (const { key, record } of (body as Store).writes) {
@@ -195,7 +191,8 @@ export class PodsKept extends Invariant {
       seen.every((one) => context.some((other) => isSameDot(one, other)));
     if (!isAsSaid) this.violate(world, `${nameOf(pod)}: ${name} takes a write otherwise than it was said`);
     const isBrought = this.brought.has(`${machine.peer} ${dot.epoch} ${dot.n} ${content.hash}`);
-    if (!isBrought && this.refused.has(askedKey(machine.peer, { origin: writer, originBoot: writerBoot, n })))
+    const key = askedKey(machine.peer, { origin: writer, originBoot: writerBoot, n });
+    if (!isBrought && this.asked.get(key) === 'refused')
       this.violate(world, `${nameOf(pod)}: ${name} makes a write that it has refused`);
     if (
       !isBrought &&
