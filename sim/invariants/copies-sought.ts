@@ -128,7 +128,11 @@ export class CopiesSought extends Invariant {
 
   private sinceWhen(world: World, machine: Machine, pod: OwnedPod): number {
     const key = `${machine.index} ${pod.index}`;
-    const isHeld = copyOn(machine, pod.id) !== null && pod.deletedUs === Infinity;
+    // It may have heard of the last policy long after its owner said it.
+    const isHeld =
+      copyOn(machine, pod.id) !== null &&
+      pod.deletedUs === Infinity &&
+      policiesOn(machine, pod.id)?.policy?.terms.version === pod.policies.length;
     const known = this.sameSince.get(key);
     if (isHeld && known?.policies === pod.policies.length) return known.sinceUs;
     const policies = isHeld ? pod.policies.length : -1;
@@ -139,8 +143,7 @@ export class CopiesSought extends Invariant {
   private judge(world: World, machine: Machine, pod: OwnedPod, peerHosts: readonly Heard[]): void {
     const { podCopies, podRepairAfterUs } = machine.node.config.parameters;
     const [policy, ...doubtful] = standing(world, pod);
-    const known = policiesOn(machine, pod.id)?.policy?.terms.version;
-    if (doubtful.length > 0 || known !== pod.policies.length || mayBeOver(world, pod)) return;
+    if (doubtful.length > 0 || mayBeOver(world, pod)) return;
     // A policy that cannot be read any more is not known.
     if (
       machine.node.pods!.entries.get(pod.id)?.law.policy === null &&
