@@ -13,7 +13,7 @@ import { canRead, isReadable } from './pod-remains.ts';
 import { allows, nameOf, standing } from './pods-at-home.ts';
 import { mayBeOver } from './retention.ts';
 
-/** Where a write was last seen to lie on more disks than one. */
+/** Where a write was last seen to lie on more disks than one, or on the one that it was handed over to. */
 interface Kept {
   readonly hash: string;
   readonly hosts: readonly Machine[];
@@ -93,17 +93,19 @@ export class WritesSurvive extends Invariant {
 
   private judge(world: World, pod: OwnedPod, last: PodRequest): void {
     const { hash } = last.content!;
+    // Who may not have it any more lets go of it, if need be for the one host that is there and may.
+    const mayHave = ({ spec }: Machine): boolean =>
+      standing(world, pod).every((policy) => allows(policy, spec.region));
     let kept = this.kept.get(pod);
-    if (kept?.hash === hash && kept.hosts.every((host) => hasSound(world, host, pod, hash))) {
+    const isMoving = kept?.hash === hash && !kept.hosts.some(mayHave);
+    if (kept?.hash === hash && !isMoving && kept.hosts.every((host) => hasSound(world, host, pod, hash))) {
       kept.atUs = world.nowUs;
     } else {
       const hosts = world.machines.filter((host) => hasSound(world, host, pod, hash));
-      if (hosts.length > 1) this.kept.set(pod, (kept = { hash, hosts, atUs: world.nowUs }));
+      if (hosts.length > 1 || (isMoving && hosts.some(mayHave)))
+        this.kept.set(pod, (kept = { hash, hosts, atUs: world.nowUs }));
     }
     if (!isReadable(world, hash)) {
-      // Who may not have it any more has let go of it.
-      const mayHave = ({ spec }: Machine): boolean =>
-        standing(world, pod).every((policy) => allows(policy, spec.region));
       const had =
         kept?.hash === hash
           ? { hosts: kept.hosts.filter(mayHave), atUs: kept.atUs }
