@@ -42,7 +42,7 @@ export class OrdersFollowed extends Invariant {
     null;
   private readonly applications = new Map<number, Application>();
 
-  override onHandled(world: World, { kind, from, to, n, body }: Envelope): void {
+  override onHandled(world: World, { kind, from, to, originBoot, n, body }: Envelope): void {
     const machine = world.machines[to];
     if (machine === undefined || !isHonest(machine)) return;
     if (kind === JOIN || kind === LEAVE) {
@@ -53,8 +53,9 @@ export class OrdersFollowed extends Invariant {
     const application = this.applications.get(to);
     if (application?.sponsor !== from) return;
     application.inVain = 0;
-    const isAwaited = machine.node.affiliation?.joining?.n === n && world.machines[from].adversary === null;
-    if (kind === JOINED && isAwaited) this.heard = { kind, from, shown: (body as Joined).certificate };
+    const isAwaited = machine.node.affiliation?.joining?.n === n && originBoot === machine.bootCount;
+    if (kind === JOINED && isAwaited && world.machines[from].adversary === null)
+      this.heard = { kind, from, shown: (body as Joined).certificate };
   }
 
   override onStep(world: World, machine: Machine): void {
