@@ -161,8 +161,11 @@ export class PodsConfirmed extends Invariant {
         if (version.dot.host !== peer) continue;
         const key = writeKeyOf(version);
         const known = this.versions.get(key);
+        // What a disk has lost is sealed anew when its owner asks again, and may get the same number.
+        const isIt = ({ dot, content }: Version): boolean =>
+          isSameDot(dot, version.dot) && content.hash === version.content.hash;
         if (known === undefined) this.versions.set(key, [version]);
-        else if (!known.some(({ dot }) => isSameDot(dot, version.dot))) known.push(version);
+        else if (!known.some(isIt)) known.push(version);
       }
     }
   }
