@@ -28,7 +28,7 @@ import { fault, GONE, type Fault } from './pod-faults.ts';
 import { hasLease, leaseLeftUs } from './pod-lease.ts';
 import { isOver } from './pod-metadata.ts';
 import { numberReceipt } from './pod-past.ts';
-import { rankPlaces } from './pod-placement.ts';
+import { sharersOf } from './pod-placement.ts';
 import { canCount, hasRoom, shareOf, spentAt } from './pod-receipts.ts';
 import type { PodConsented, PodCopy, PodFound, PodRead, Receipt } from '../schema/pod-records.ts';
 import { ruleOf, type PodEntry, type PodHost } from './pod-state.ts';
@@ -180,14 +180,7 @@ function findCountFault(
       OVERLOADED,
       'so many uses are counted of the pod already that one of them has to run out first',
     );
-  const rule = ruleOf(entry.law)!;
-  const regionOf = (peer: Peer): string =>
-    peer === node.self ? node.config.manifest.region : (pods.peerHosts.get(peer)?.region ?? '');
-  const places = pods.circle
-    .map((peer) => ({ peer, region: regionOf(peer), level: 0 }))
-    .filter(({ region }) => region === '' || allowsStorage(rule, region));
-  const ranked = rankPlaces(node, entry.pod, places).map(({ peer }) => peer);
-  const holders = ranked.slice(0, node.config.parameters.podCopies);
+  const holders = sharersOf(node, pods, now, entry.pod, ruleOf(entry.law)!);
   const isSpent = limits.some(
     ({ under, most }) => spentAt(copy.spent, under, node.self) >= shareOf(most, holders, node.self),
   );

@@ -89,7 +89,16 @@ export function mayLead(rule: PlaceRule, { region, level }: Place): boolean {
   return isDurablePlace(rule, region) && mayDo(level, 'hold-primary');
 }
 
-/** Where the pod may be: those first that may lead, then the durable places, in the pod's order (R6.1-6). */
+/**
+ * How far back a host that may hold a pod comes: first those that may lead, then durable places, then others (R6.1-6). Last come those
+ * that may not have its key, since their copies are lost with the last host that has it.
+ */
+function tierOf(rule: PlaceRule, place: Place): number {
+  if (mayLead(rule, place)) return 0;
+  return (isDurablePlace(rule, place.region) ? 1 : 2) + (rule.isSealed && !mayHaveKey(place) ? 2 : 0);
+}
+
+/** Where the pod may be, in its order. */
 export function eligiblePlaces(
   node: Node,
   peerHosts: PeerHosts,
@@ -98,10 +107,25 @@ export function eligiblePlaces(
   rule: PlaceRule,
 ): Place[] {
   const may = placesOf(node, peerHosts, now).filter((place) => mayHold(rule, place));
-  const [leading, durable, others]: Place[][] = [[], [], []];
-  for (const place of rankPlaces(node, pod, may))
-    (mayLead(rule, place) ? leading : isDurablePlace(rule, place.region) ? durable : others).push(place);
-  return leading.concat(durable, others);
+  return rankPlaces(node, pod, may).sort((left, right) => tierOf(rule, left) - tierOf(rule, right));
+}
+
+/**
+ * Who shares the counted uses of a pod (R6.2-4): those that are to hold it when all hosts are there, and can give it out. Hosts that are
+ * away or leaving keep their shares, and one that has not been heard is taken for the best, so that no share is handed out twice.
+ */
+export function sharersOf(node: Node, pods: PodHost, now: Now, pod: string, rule: PlaceRule): Peer[] {
+  const heard = placesOf(node, pods.peerHosts, now);
+  const able = pods.circle.flatMap((peer) => {
+    const place = heard.find((one) => one.peer === peer);
+    if (place === undefined) return [{ peer, tier: 0 }];
+    const canGive = mayHold(rule, { ...place, isLeaving: false }) && (!rule.isSealed || mayHaveKey(place));
+    return canGive ? [{ peer, tier: tierOf(rule, place) }] : [];
+  });
+  return rankPlaces(node, pod, able)
+    .sort((left, right) => left.tier - right.tier)
+    .slice(0, node.config.parameters.podCopies)
+    .map(({ peer }) => peer);
 }
 
 /** Whether a host is there as far as this node knows, and not suspected. */

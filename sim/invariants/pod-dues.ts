@@ -145,15 +145,12 @@ function isReadDue(world: World, errand: Errand, policy: OwnedPolicy, up: readon
   return proposal.terms.uses === 0 || isFirstUse(world, pod, proposal.terms.proposer, up);
 }
 
-/** Uses that are counted are shared among the hosts that come first for a pod: where each of these has it the first use finds one. */
+/** Uses that are counted are shared among the hosts that have a pod when all are there: then the first use finds one. */
 function isFirstUse(world: World, pod: OwnedPod, reader: number, up: readonly Machine[]): boolean {
   const hosts = world.machines.filter(
     ({ cluster, spec }) => cluster === up[0].cluster && spec.podStorage !== null,
   );
-  const [policy, ...later] = pod.policies;
-  const allowed = hosts.filter(({ spec }) => allows(policy, spec.region));
-  if (later.length > 0 || up.length < hosts.length || !allowed.every((host) => mayLead(policy, host)))
-    return false;
+  if (pod.policies.length > 1 || up.length < hosts.length) return false;
   if (
     world.faults.counts.some(({ fired }) => fired > 0) ||
     (world.scenario.orders ?? []).some(({ kind }) => kind === 'leave')

@@ -69,7 +69,10 @@ export class PodsServed extends Invariant {
     const key = keyOf(envelope);
     const known = this.errands.get(key);
     if (known !== undefined || attempt > 0) {
-      if (known?.gateway !== gateway) this.errands.set(key, null);
+      if (known?.gateway === gateway) return;
+      this.errands.set(key, null);
+      // The first gateway may get no answer now. What has taken too long by then is judged all the same.
+      if (known !== undefined && known !== null) this.judge(world, known, OK);
       return;
     }
     const named =
@@ -91,9 +94,13 @@ export class PodsServed extends Invariant {
     if (errand?.gateway.peer !== from) return;
     // A double of the request may come later, and is judged by nothing.
     this.errands.set(key, null);
-    this.checked++;
     const isUncertified = kind === POD_DELETED && !(body as PodDeleted).isCertified;
     const code = kind === REFUSED ? (body as Refused).code : isUncertified ? UNKNOWN_OUTCOME : OK;
+    this.judge(world, errand, code);
+  }
+
+  private judge(world: World, errand: Errand, code: number): void {
+    this.checked++;
     const tookUs = world.nowUs - errand.atUs;
     const steady = this.steady.get(errand.gateway.cluster);
     if ((code === OK && tookUs < PROMPT_US) || steady === undefined) return;

@@ -23,6 +23,7 @@ export const PINNED: Readonly<Record<string, { digest: string; verdict: string }
   'flapping-link.yaml': { digest: '2ee2d0ff3d04f2b7', verdict: 'pass' },
   'gpu-shortage.yaml': { digest: '2079a8a9284def67', verdict: 'pass' },
   'index-lost.yaml': { digest: 'eb788be562722ef6', verdict: 'pass' },
+  'mixed-trust.yaml': { digest: '70bffc06dc199cae', verdict: 'pass' },
   'model-rollout.yaml': { digest: '95a3e34ce82664a8', verdict: 'pass' },
   'neighbour-owes.yaml': { digest: '80ba64c28f6a5ec2', verdict: 'pass' },
   'newcomers.yaml': { digest: 'b8215552cc8c4b74', verdict: 'pass' },

@@ -2,8 +2,19 @@ import { expect } from 'chai';
 import { SUSPECT } from '../../../core/membership/member.ts';
 import * as kinds from '../../../core/node/kinds.ts';
 import type { PodWritten } from '../../../core/schema/pod-records.ts';
-import { podCluster, PodOwner, signPolicy } from '../../pods.ts';
+import { permit } from '../../../sim/people/signed-consent.ts';
+import { WALL_START_US } from '../../genesis.ts';
+import { holdersOf, podCluster, PodOwner, propose, signPolicy } from '../../pods.ts';
 import { Rig, SECOND_US } from '../../rig.ts';
+
+const [PEER, COMMUNITY, VERIFIED] = [2, 3, 4];
+/** Each pod has an order of hosts of its own: among so many there are all that matter. */
+const NUMBERS = [1, 2, 3, 4, 5, 6, 7, 8];
+
+function startHosts(levels: readonly number[], regions = levels.map(() => 'eu/fr')): Rig {
+  const [front, ...hosts] = podCluster(regions);
+  return new Rig([front, ...hosts.map((host, i) => ({ ...host, attestedTrust: levels[i] }))]).start();
+}
 
 function whoHas(rig: Rig, pod: string, content: string): string[] {
   return [...rig.stations.values()]
@@ -44,4 +55,59 @@ describe('where copies of a pod go', () => {
     const offers = rig.wake(name).filter(({ kind }) => kind === kinds.POD_OFFER);
     expect(offers.map(({ to }) => rig.cast.nameOf(to))).to.have.length(2);
   });
+});
+
+describe('pod hosts that are not alike', () => {
+  it('those that may not have the key come last for a sealed pod, so that every write is safe', () => {
+    const rig = startHosts([VERIFIED, COMMUNITY, PEER, PEER, PEER]);
+    const ann = new PodOwner(rig);
+    for (const number of NUMBERS) {
+      const written = ann.write(
+        signPolicy(rig.cast, ann.peer, number, 1, { encryptionRequired: true }),
+        'first',
+      );
+      expect(written?.body, `pod ${number}`).to.include({ isFragile: false });
+      expect(holdersOf(rig, ann.podId(number)))
+        .to.include.members(['host-1', 'host-2'])
+        .and.have.length(3);
+    }
+  });
+
+  it('a write is refused, and not left in doubt, where the second host of its region may not have the key', () => {
+    const rig = startHosts([VERIFIED, PEER]);
+    const ann = new PodOwner(rig);
+    const terms = {
+      encryptionRequired: true,
+      crossBorderAllowed: true,
+      allowedRegions: ['eu'],
+      requiredRegion: 'eu/fr',
+    };
+    const refused = ann.write(signPolicy(rig.cast, ann.peer, 1, 1, terms), 'first', [], 11 * SECOND_US)!;
+    expect((refused.body as kinds.Refused).detail).to.equal(
+      'its policy wants two copies in eu/fr, and one host is there that may have its key',
+    );
+    expect(holdersOf(rig, ann.podId())).to.deep.equal([]);
+  });
+
+  const required = { crossBorderAllowed: true, allowedRegions: ['eu'], requiredRegion: 'eu/fr' };
+  for (const [others, start, terms] of [
+    ['may hold nothing open', () => startHosts([VERIFIED, VERIFIED, PEER, PEER]), {}],
+    [
+      'lie outside the required region',
+      () => startHosts(Array(5).fill(VERIFIED), ['eu/fr', 'eu/fr', 'eu/fr', 'eu/de', 'eu/de']),
+      required,
+    ],
+  ] as const)
+    it(`one use that is authorised is given, once, where some hosts ${others}`, () => {
+      const rig = start();
+      const [ann, bob] = [new PodOwner(rig), new PodOwner(rig, 'bob')];
+      for (const number of NUMBERS) {
+        const pod = ann.podId(number);
+        ann.write(signPolicy(rig.cast, ann.peer, number, 1, terms), 'first');
+        const proposal = propose(rig.cast, bob.peer, [pod], { number, uses: 1 });
+        const once = permit(rig.cast, ann.peer, pod, proposal, WALL_START_US);
+        expect(bob.read(ann.peer, once, number)?.kind, `pod ${number}`).to.equal(kinds.POD_FOUND);
+        expect(bob.read(ann.peer, once, number)?.kind, `pod ${number}`).to.equal(kinds.REFUSED);
+      }
+    });
 });

@@ -155,6 +155,23 @@ describe('promises to owners where nothing is amiss', () => {
     );
   });
 
+  it('pods-served sees a read that has taken too long when its owner turns to another gateway', () => {
+    const { world, checker, pod, say } = setPod();
+    const invariant = checker.invariants.find(({ name }) => name === 'pods-served')!;
+    const { body } = pod.requests.find(({ act }) => act === 'read')!;
+    const turnAfter = (n: number, waitUs: number): string => {
+      invariant.onHandled!(world, Object.assign(say(POD_READ, pod.owner, FRONT, body as object), { n }), 0);
+      world.nowUs += waitUs;
+      invariant.onHandled!(world, Object.assign(say(POD_READ, pod.owner, 1, body as object, 2), { n }), 0);
+      // The leases of the hosts would be over.
+      world.nowUs -= waitUs;
+      invariant.onTick!(world);
+      return told(invariant);
+    };
+    expect(turnAfter(901, SOON_US)).to.equal('');
+    expect(turnAfter(902, 6_000_000)).to.match(/front takes 6000000 µs for a read/);
+  });
+
   it('pods-guarded sees a write made twice or too late, and a copy taken where it may not lie', () => {
     const { world, pod, say } = stage;
     const copy = copyOn(world.machines[1], pod.id)!;
