@@ -23,6 +23,7 @@ import {
   isAlive,
   isIdle,
   isPresent,
+  mayBeSecond,
   mayHaveKey,
   mayHold,
   ownPlace,
@@ -66,13 +67,16 @@ export function pushEntry(node: Node, pods: PodHost, entry: PodEntry, now: Now, 
     peer !== node.self && memberStateOf(node, peer) !== DEAD && isPresent(node, pods.peerHosts, now, peer);
   // Suspects get their copy too, since they are often alive, but after the others; so do those that took none before.
   const isTrusted = ({ peer }: Place): boolean => isAlive(node, peer) && !isIdle(node, entry, now, peer);
+  // An owner waits for one that counts, however little is to be expected of it.
+  const worthOf = (place: Place): number =>
+    2 * Number(mayBeSecond(rule, place, rule.needsKey === true)) + Number(isTrusted(place));
   const isUsed = pods.works.entries().some(({ pod, read }) => pod === entry.pod && read !== null);
   const targets =
     byWallUs === 0
       ? (isUsed ? witnessesFor : holdersFor)(node, pods, entry, now).filter(isAway)
       : eligiblePlaces(node, pods.peerHosts, now, entry.pod, rule)
           .filter(isAway)
-          .sort((left, right) => Number(isTrusted(right)) - Number(isTrusted(left)))
+          .sort((left, right) => worthOf(right) - worthOf(left))
           .slice(0, node.config.parameters.podCopies - 1);
   // Those that take nothing are asked seldom, unless somebody waits: an owner, or a reader whose receipt nobody else can take.
   const isUrgent = byWallUs > 0 || (isUsed && !targets.some(isTrusted));

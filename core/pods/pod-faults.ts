@@ -13,7 +13,7 @@ import {
   OVERLOADED,
   type ErrorCode,
 } from '../schema/outcomes.ts';
-import { eligiblePlaces, isAlive, mayHaveKey, mayHold, mayLead, ownPlace } from './pod-placement.ts';
+import { eligiblePlaces, isAlive, mayBeSecond, mayHold, mayLead, ownPlace } from './pod-placement.ts';
 import type { PodHost } from './pod-state.ts';
 
 /** Why a request about a pod is refused. */
@@ -76,10 +76,7 @@ export function findPlaceFault(
     return fault(NO_CAPABLE_NODE, 'another host is the primary of the pod');
   const hasSecond = places.some(
     (place) =>
-      place.peer !== node.self &&
-      isDurablePlace(rule, place.region) &&
-      (!rule.isSealed || mayHaveKey(place)) &&
-      isAlive(node, place.peer),
+      place.peer !== node.self && mayBeSecond(rule, place, rule.isSealed) && isAlive(node, place.peer),
   );
   if (rule.required === null || hasSecond) return null;
   const one = `one host is there${rule.isSealed ? ' that may have its key' : ''}`;

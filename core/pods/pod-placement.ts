@@ -89,6 +89,11 @@ export function mayLead(rule: PlaceRule, { region, level }: Place): boolean {
   return isDurablePlace(rule, region) && mayDo(level, 'hold-primary');
 }
 
+/** Whether a copy at a host that may hold the pod counts as the second one of a write (R6.1-6). */
+export function mayBeSecond(rule: PlaceRule, place: Place, isSealed: boolean): boolean {
+  return isDurablePlace(rule, place.region) && (!isSealed || mayHaveKey(place));
+}
+
 /**
  * How far back a host that may hold a pod comes: first those that may lead, then durable places, then others (R6.1-6). Last come those
  * that may not have its key, since their copies are lost with the last host that has it.

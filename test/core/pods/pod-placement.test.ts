@@ -73,6 +73,18 @@ describe('pod hosts that are not alike', () => {
     }
   });
 
+  it('the one host that can make a write safe is asked at once, though it has taken nothing for long', () => {
+    const rig = startHosts([VERIFIED, COMMUNITY, PEER, PEER]);
+    const ann = new PodOwner(rig);
+    const policy = signPolicy(rig.cast, ann.peer, 1, 1, { encryptionRequired: true });
+    const { vector } = ann.write(policy, 'first')!.body as PodWritten;
+    rig.drops = ({ kind, to }) =>
+      to === rig.peer('host-2') && (kind === kinds.POD_COPY || kind === kinds.POD_OFFER);
+    ann.write(policy, 'second', vector, 42 * SECOND_US);
+    rig.drops = () => false;
+    expect(ann.write(policy, 'third', vector, 0)?.body).to.include({ isFragile: false });
+  });
+
   it('a write is refused, and not left in doubt, where the second host of its region may not have the key', () => {
     const rig = startHosts([VERIFIED, PEER]);
     const ann = new PodOwner(rig);
