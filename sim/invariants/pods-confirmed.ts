@@ -242,7 +242,8 @@ export class PodsConfirmed extends Invariant {
     const mayHaveHad = (host: Machine): boolean =>
       holders.includes(host) || (host !== machine && (isHarmedLately(world, [host]) || isGoneUnheard(host)));
     // What its owner has written after it is to be safe, and no more what it has replaced.
-    const own = copyOn(machine, pod.id)?.versions ?? [];
+    // That may still be on its way to the disk.
+    const own = (machine.node.pods?.entries.get(pod.id)?.wanted ?? copyOn(machine, pod.id))?.versions ?? [];
     const isLast = own.some(({ dot }) => versions.some((version) => isSameDot(version.dot, dot)));
     if (
       isLast &&
