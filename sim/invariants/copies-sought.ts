@@ -41,7 +41,7 @@ export class CopiesSought extends Invariant {
   /** By host and other host: since when it hears it without a break. */
   private readonly heardSinceUs = new Map<number, number>();
   /** By host and pod: since when nothing has changed of what is to be done with it. */
-  private readonly sameSince = new Map<string, { readonly policies: number; readonly sinceUs: number }>();
+  private readonly sameSince = new Map<string, { readonly state: string; readonly sinceUs: number }>();
   /** The event in which a host last heard what another keeps. */
   private answeredIn = -1;
 
@@ -128,15 +128,15 @@ export class CopiesSought extends Invariant {
 
   private sinceWhen(world: World, machine: Machine, pod: OwnedPod): number {
     const key = `${machine.index} ${pod.index}`;
+    const copy = copyOn(machine, pod.id);
     // It may have heard of the last policy long after its owner said it.
-    const isHeld =
-      copyOn(machine, pod.id) !== null &&
-      pod.deletedUs === Infinity &&
-      policiesOn(machine, pod.id)?.policy?.terms.version === pod.policies.length;
+    const version = policiesOn(machine, pod.id)?.policy?.terms.version;
+    const isHeld = copy !== null && pod.deletedUs === Infinity && version === pod.policies.length;
+    // More hosts may have it once nothing in it is sealed.
+    const state = isHeld ? `${version} ${copy.versions.some(({ content }) => content.keyId !== 0)}` : '';
     const known = this.sameSince.get(key);
-    if (isHeld && known?.policies === pod.policies.length) return known.sinceUs;
-    const policies = isHeld ? pod.policies.length : -1;
-    this.sameSince.set(key, { policies, sinceUs: world.nowUs });
+    if (isHeld && known?.state === state) return known.sinceUs;
+    this.sameSince.set(key, { state, sinceUs: world.nowUs });
     return world.nowUs;
   }
 
