@@ -210,6 +210,13 @@ function listSeeds(
     if (isIndex) indexNodes.push(cast.nodes[i]);
     if (isIndex || isFirstGateway) seeds.push({ peer: cast.nodes[i], address: name });
   });
+  // A pod host that has lost its disk, and knows of nobody else, would take itself for the first of a new cluster.
+  for (const [name, { seeds }] of lists) {
+    const hosts = nodes.filter(({ cluster, podStorage }) => cluster === name && podStorage !== null);
+    if (seeds.length !== 1 || !hosts.some((host) => host.name === seeds[0].address)) continue;
+    const other = hosts.find((host) => host.name !== seeds[0].address && host.joinsUs === undefined);
+    if (other !== undefined) seeds.push({ peer: cast.nodes[nodes.indexOf(other)], address: other.name });
+  }
   return lists;
 }
 
