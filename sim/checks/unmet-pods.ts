@@ -23,6 +23,7 @@ export function uncertifiedDeletions(world: World, machines: readonly Machine[])
       .filter(({ deletedUs, certifiedUs }) => deletedUs < Infinity && certifiedUs === Infinity)
       // R6.1-5: a legal hold that was in force when somebody asked for the deletion blocks it, and says so.
       .filter(({ policies }) => !policies.some(({ document }) => document.terms.policy.retention.legalHold))
+      .filter((pod) => gatewaysOf(world, pod, machines).length > 0)
       .filter((pod) => hostsOf(world, pod).every((host) => isThere(world, host, machines)))
       .map((pod) => `pod ${pod.name} is deleted, and no certificate comes`)
   );
@@ -54,15 +55,20 @@ export function pendingPolicies(world: World, machines: readonly Machine[]): str
   });
 }
 
-/** Whether an owner has to read a pod in order to seal it, and every gateway lies where it may not be read. */
+/** Whether there is no gateway, or an owner has to read a pod in order to seal it and every gateway lies where it may not be read. */
 function isOutOfReach(world: World, pod: OwnedPod, core: readonly Machine[]): boolean {
-  const { policies, requests, owner } = pod;
-  if (requests.findLast(({ toward }) => toward === policies.length)?.act !== 'read') return false;
+  const { policies, requests } = pod;
+  const isToRead = requests.findLast(({ toward }) => toward === policies.length)?.act === 'read';
+  return !gatewaysOf(world, pod, core).some(
+    ({ spec }) => !isToRead || standing(world, pod).every((policy) => allows(policy, spec.region)),
+  );
+}
+
+function gatewaysOf(world: World, { owner }: OwnedPod, core: readonly Machine[]): Machine[] {
   const cluster = world.podOwners.clusterOf(owner);
-  const gateways = core.filter(
+  return core.filter(
     (one) => one.cluster === cluster && one.spec.types.includes('gateway') && isThere(world, one, core),
   );
-  return !gateways.some(({ spec }) => standing(world, pod).every((policy) => allows(policy, spec.region)));
 }
 
 /** Whether a host that does not lie may have a pod by its last policy. */
@@ -74,7 +80,7 @@ function mayHold({ spec, adversary }: Machine, { policies }: OwnedPod): boolean 
 
 /**
  * Whether what is written anew to seal a pod finds a second holder among those that are there, or none beside them that would be
- * waited for: others may live, and lie or be harmed still. Where copies are required in one region it takes two there.
+ * waited for: others may live, and be full, lie or be harmed still. Where copies are required in one region it takes two there.
  */
 function mayBeSafe(
   world: World,
@@ -84,9 +90,13 @@ function mayBeSafe(
 ): boolean {
   const policy = pod.policies[pod.policies.length - 1];
   const isAwaited = (host: Machine): boolean =>
-    isLive(host) && !there.includes(host) && allows(policy, host.spec.region);
+    isLive(host) && (!there.includes(host) || isTight(world, host)) && allows(policy, host.spec.region);
   const able = there.filter(
-    (host) => mayHold(host, pod) && isDurable(policy, host) && trustOf(world, host.peer) >= COMMUNITY,
+    (host) =>
+      mayHold(host, pod) &&
+      isDurable(policy, host) &&
+      trustOf(world, host.peer) >= COMMUNITY &&
+      !isTight(world, host),
   );
   const { crossBorderAllowed, requiredRegion } = policy.document.terms.policy;
   if (crossBorderAllowed && requiredRegion !== null) return able.length > 1;

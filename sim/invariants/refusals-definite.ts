@@ -1,5 +1,5 @@
 import type { Envelope } from '../../core/kernel/envelope.ts';
-import { POD_WRITE, REFUSED, type Refused } from '../../core/node/kinds.ts';
+import { POD_WRITE, POD_WRITTEN, REFUSED, type Refused } from '../../core/node/kinds.ts';
 import type { PodRequest } from '../people/owned-pod.ts';
 import type { World } from '../world/world.ts';
 import { keyOf } from './access-consented.ts';
@@ -17,7 +17,7 @@ const WATCHED_US = 60_000_000;
 export class RefusalsDefinite extends Invariant {
   readonly name = 'refusals-definite';
   readonly promise = 'what an owner was refused for certain is written nowhere, and never will be';
-  readonly watches = { sent: [POD_WRITE, REFUSED], handled: [REFUSED], ticks: true } as const;
+  readonly watches = { sent: [POD_WRITE, POD_WRITTEN, REFUSED], handled: [REFUSED], ticks: true } as const;
   /** By gateway and write: the hosts that were asked for it, and have not said that they have not made it. */
   private readonly doubtful = new Map<string, Set<number>>();
   private next = 0;
@@ -45,6 +45,8 @@ export class RefusalsDefinite extends Invariant {
     const hosts = this.doubtful.get(key);
     if (hosts === undefined) return;
     this.doubtful.delete(key);
+    // A retry may cross the answer, and is a new request to the gateway.
+    if (kind === POD_WRITTEN) return;
     const { code } = body as Refused;
     const request = world.podOwners.requestOf(envelope);
     if (request === null || INDEFINITE.includes(code)) return;
