@@ -312,10 +312,13 @@ export function isToLetGo(node: Node, pods: PodHost, entry: PodEntry, now: Now):
   // At least one holder must be there: those that are away may come back without their copies.
   const isThere = (place: Place): boolean => hasKeys(place) && isAlive(node, place.peer);
   // Whoever takes nothing is waited for, unless others have it in its place, or two have it and the policy forbids it here (R6.1-3).
-  const mustGo = haveIt.length > 1 && !allowsStorage(rule, node.config.manifest.region);
+  const readable = haveIt.filter(hasKeys).length;
+  const mustGo = readable > 1 && !allowsStorage(rule, node.config.manifest.region);
   const awaited = mustGo ? holders.filter(({ peer }) => !isIdle(node, entry, now, peer)) : holders;
   const { podCopies } = node.config.parameters;
   if (haveIt.length < Math.min(podCopies, awaited.length) || !haveIt.some(isThere)) return false;
+  // A copy without the key is none in the place of one with it.
+  if (readable < Math.min(podCopies, awaited.filter(mayHaveKey).length)) return false;
   const mayStay = mayHold(rule, ownPlace(node, now));
   return !mayStay || (holders.length >= podCopies && hasLease(node, pods, now));
 }

@@ -2,7 +2,8 @@ import type { Now } from '../kernel/time.ts';
 import type { Outbox } from '../kernel/envelope.ts';
 import { POD_DELETED, POD_WRITTEN } from '../schema/kinds.ts';
 import type { Node } from './node.ts';
-import { isDurablePlace } from '../schema/location-policy.ts';
+import { LEFT } from '../membership/member.ts';
+import { memberStateOf } from '../membership/members.ts';
 import { NOT_READY, UNKNOWN_OUTCOME } from '../schema/outcomes.ts';
 import { pushEntry } from './pod-copies.ts';
 import { fault } from './pod-faults.ts';
@@ -10,7 +11,7 @@ import { findUseFault } from './pod-giving.ts';
 import { giveFound } from './pod-keys.ts';
 import { isOver, queueTask, save } from './pod-metadata.ts';
 import { notePending } from './pod-notes.ts';
-import { eligiblePlaces, isAlive, mayHaveKey, witnessesFor, type Place } from './pod-placement.ts';
+import { eligiblePlaces, isAlive, mayBeSecond, witnessesFor, type Place } from './pod-placement.ts';
 import type { PodDeleted, PodRead } from '../schema/pod-records.ts';
 import { seenAfter, type Version } from '../schema/pod-version.ts';
 import {
@@ -98,7 +99,10 @@ function secondPlaces(node: Node, pods: PodHost, entry: PodEntry, now: Now, keyI
   const rule = holdersRuleOf(entry)!;
   return eligiblePlaces(node, pods.peerHosts, now, entry.pod, rule).filter(
     (place) =>
-      place.peer !== node.self && isDurablePlace(rule, place.region) && (keyId === 0 || mayHaveKey(place)),
+      place.peer !== node.self &&
+      // One that has left has erased its copy, whatever it said before.
+      memberStateOf(node, place.peer) !== LEFT &&
+      mayBeSecond(rule, place, keyId !== 0),
   );
 }
 

@@ -16,7 +16,7 @@ import { decideGiving, receiptFor, receiptOf } from './pod-giving.ts';
 import { findOpeningFault, giveFound } from './pod-keys.ts';
 import { isOver, learnMetadata, NO_CONSENT_LOG } from './pod-metadata.ts';
 import { baseOf, numberWrite } from './pod-past.ts';
-import { countUnheard, mayHold, ownPlace, placesOf, type Place } from './pod-placement.ts';
+import { countUnheard, eligiblePlaces, mayHold, ownPlace, placesOf, type Place } from './pod-placement.ts';
 import {
   EMPTY_COPY,
   MAX_KNOWN_HOSTS,
@@ -291,7 +291,12 @@ function findOpenFault(
   if (entry === undefined || entry.wanted !== null || known?.terms.policy.encryptionRequired !== false)
     return null;
   // Where nobody has written anything the first of its hosts has no copy; of others that says nothing.
-  const isFirst = findPlaceFault(node, pods, now, entry.pod, ruleOf(entry.law)!) === null;
+  const before = ruleOf(entry.law)!;
+  const [first] = eligiblePlaces(node, pods.peerHosts, now, entry.pod, before);
+  // Under a policy that the cluster cannot meet it takes no write, and is the first all the same.
+  const isFirst =
+    findPlaceFault(node, pods, now, entry.pod, before) === null ||
+    (first?.peer === node.self && countUnheard(node, pods.peerHosts) === 0);
   return isFirst
     ? null
     : fault(NO_CAPABLE_NODE, 'there is no copy of the pod here, so nobody can tell whether it is sealed');

@@ -1,11 +1,11 @@
 import { expect } from 'chai';
-import { SUSPECT } from '../../../core/membership/member.ts';
+import { LEFT, SUSPECT } from '../../../core/membership/member.ts';
 import * as kinds from '../../../core/node/kinds.ts';
 import type { PodWritten } from '../../../core/schema/pod-records.ts';
 import { permit } from '../../../sim/people/signed-consent.ts';
 import { WALL_START_US } from '../../genesis.ts';
-import { holdersOf, podCluster, PodOwner, propose, signPolicy } from '../../pods.ts';
-import { Rig, SECOND_US } from '../../rig.ts';
+import { contentOf, holdersOf, podCluster, PodOwner, propose, signPolicy } from '../../pods.ts';
+import { envelopeOf, Rig, SECOND_US } from '../../rig.ts';
 
 const [PEER, COMMUNITY, VERIFIED] = [2, 3, 4];
 /** Each pod has an order of hosts of its own: among so many there are all that matter. */
@@ -40,6 +40,29 @@ describe('where copies of a pod go', () => {
     expect(written.kind).to.equal(kinds.POD_WRITTEN);
     expect(written.body).to.include({ primary, isFragile: false });
     expect(whoHas(rig, ann.podId(), 'second')).to.have.length.greaterThan(2);
+  });
+
+  it('a host that has left does not make a write safe by what it said before', () => {
+    const rig = startHosts([VERIFIED, COMMUNITY]);
+    const ann = new PodOwner(rig);
+    const write = {
+      policy: signPolicy(rig.cast, ann.peer, 1, 1),
+      content: contentOf('first'),
+      context: [],
+      opening: null,
+    };
+    const n = ann.send(kinds.POD_WRITE, write);
+    const [asked] = rig.wire.slice(-1).map(({ body }) => body as object);
+    rig.pump();
+    rig.advance(SECOND_US);
+    expect(ann.answerTo(n)?.body).to.include({ isFragile: false });
+    const { table } = rig.node('host-1').membership!;
+    const row = table.find(rig.peer('host-2'));
+    table.setState(row, rig.cast.rank(rig.peer('host-2')), table.incarnationAt(row), LEFT);
+    rig.wire.push(envelopeOf(kinds.POD_WRITE, ann.peer, rig.peer('front'), asked, { origin: ann.peer, n }));
+    rig.pump();
+    rig.advance(1_000);
+    expect(rig.mail.at(-1)!.body).to.include({ isFragile: true });
   });
 
   it('a host that somebody speaks ill of gets its copy: a rumour at the right moment would keep pods on one disk', () => {
@@ -99,6 +122,39 @@ describe('pod hosts that are not alike', () => {
       'its policy wants two copies in eu/fr, and one host is there that may have its key',
     );
     expect(holdersOf(rig, ann.podId())).to.deep.equal([]);
+  });
+
+  it('a host that leaves keeps its copy while only peers take it in the place of one that may have the key', () => {
+    const rig = startHosts([VERIFIED, COMMUNITY, COMMUNITY, PEER, PEER]);
+    const ann = new PodOwner(rig);
+    rig.drops = ({ kind, to }) =>
+      to === rig.peer('host-3') && [kinds.POD_COPY, kinds.POD_OFFER, kinds.POD_KEY_COPY].includes(kind);
+    ann.write(
+      signPolicy(rig.cast, ann.peer, 1, 1, { encryptionRequired: true }),
+      'first',
+      [],
+      60 * SECOND_US,
+    );
+    rig.deliver(envelopeOf(kinds.LEAVE, rig.peer('operator 1 of europe'), rig.peer('host-2'), {}, { n: 77 }));
+    rig.pump();
+    rig.advance(60 * SECOND_US);
+    expect(holdersOf(rig, ann.podId())).to.include('host-2');
+    rig.drops = () => false;
+    rig.advance(60 * SECOND_US);
+    expect(holdersOf(rig, ann.podId())).to.include('host-3').and.not.include('host-2');
+  });
+
+  it('an owner whose policy the cluster cannot meet may change it to one that seals', () => {
+    const rig = startHosts([VERIFIED, VERIFIED], ['eu/fr', 'eu/de']);
+    const ann = new PodOwner(rig);
+    const terms = { crossBorderAllowed: true, allowedRegions: ['eu'], requiredRegion: 'eu/fr' };
+    const written = ann.write(signPolicy(rig.cast, ann.peer, 1, 1, terms), 'first', [], 11 * SECOND_US);
+    expect(written?.kind).to.equal(kinds.REFUSED);
+    const ruled = ann.rule(
+      signPolicy(rig.cast, ann.peer, 1, 2, { encryptionRequired: true }),
+      11 * SECOND_US,
+    );
+    expect(ruled?.kind).to.equal(kinds.POD_RULED);
   });
 
   const required = { crossBorderAllowed: true, allowedRegions: ['eu'], requiredRegion: 'eu/fr' };
