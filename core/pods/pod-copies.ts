@@ -67,8 +67,8 @@ export function pushEntry(node: Node, pods: PodHost, entry: PodEntry, now: Now, 
     peer !== node.self && memberStateOf(node, peer) !== DEAD && isPresent(node, pods.peerHosts, now, peer);
   // Suspects get their copy too, since they are often alive, but after the others; so do those that took none before.
   const isTrusted = ({ peer }: Place): boolean => isAlive(node, peer) && !isIdle(node, entry, now, peer);
-  // An owner waits for one that counts, however little is to be expected of it.
-  const worthOf = (place: Place): number =>
+  // Hosts that can make a write safe come first, even suspects: no other copy ends the owner's wait.
+  const priorityOf = (place: Place): number =>
     2 * Number(mayBeSecond(rule, place, rule.needsKey === true)) + Number(isTrusted(place));
   const isUsed = pods.works.entries().some(({ pod, read }) => pod === entry.pod && read !== null);
   const targets =
@@ -76,7 +76,7 @@ export function pushEntry(node: Node, pods: PodHost, entry: PodEntry, now: Now, 
       ? (isUsed ? witnessesFor : holdersFor)(node, pods, entry, now).filter(isAway)
       : eligiblePlaces(node, pods.peerHosts, now, entry.pod, rule)
           .filter(isAway)
-          .sort((left, right) => worthOf(right) - worthOf(left))
+          .sort((left, right) => priorityOf(right) - priorityOf(left))
           .slice(0, node.config.parameters.podCopies - 1);
   // Those that take nothing are asked seldom, unless somebody waits: an owner, or a reader whose receipt nobody else can take.
   const isUrgent = byWallUs > 0 || (isUsed && !targets.some(isTrusted));
@@ -317,7 +317,7 @@ export function isToLetGo(node: Node, pods: PodHost, entry: PodEntry, now: Now):
   const awaited = mustGo ? holders.filter(({ peer }) => !isIdle(node, entry, now, peer)) : holders;
   const { podCopies } = node.config.parameters;
   if (haveIt.length < Math.min(podCopies, awaited.length) || !haveIt.some(isThere)) return false;
-  // A copy without the key is none in the place of one with it.
+  // Copies without the key do not replace those with it.
   if (readable < Math.min(podCopies, awaited.filter(mayHaveKey).length)) return false;
   const mayStay = mayHold(rule, ownPlace(node, now));
   return !mayStay || (holders.length >= podCopies && hasLease(node, pods, now));

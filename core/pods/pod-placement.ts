@@ -95,7 +95,7 @@ export function mayBeSecond(rule: PlaceRule, place: Place, isSealed: boolean): b
 }
 
 /**
- * How far back a host that may hold a pod comes: first those that may lead, then durable places, then others (R6.1-6). Last come those
+ * The priority of a host that may hold a pod, 0 first: those that may lead, then durable places, then others (R6.1-6). Last come those
  * that may not have its key, since their copies are lost with the last host that has it.
  */
 function tierOf(rule: PlaceRule, place: Place): number {
@@ -117,7 +117,7 @@ export function eligiblePlaces(
 
 /**
  * Who shares the counted uses of a pod (R6.2-4): those that are to hold it when all hosts are there, and can give it out. Hosts that are
- * away or leaving keep their shares, and one that has not been heard is taken for the best, so that no share is handed out twice.
+ * away or leaving keep their shares, and one that has not been heard is put in the first tier, so that no share is handed out twice.
  */
 export function sharersOf(node: Node, pods: PodHost, now: Now, pod: string, rule: PlaceRule): Peer[] {
   const heard = placesOf(node, pods.peerHosts, now);

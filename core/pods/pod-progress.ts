@@ -100,7 +100,7 @@ function secondPlaces(node: Node, pods: PodHost, entry: PodEntry, now: Now, keyI
   return eligiblePlaces(node, pods.peerHosts, now, entry.pod, rule).filter(
     (place) =>
       place.peer !== node.self &&
-      // One that has left has erased its copy, whatever it said before.
+      // A host that has left may have erased the copy that it confirmed.
       memberStateOf(node, place.peer) !== LEFT &&
       mayBeSecond(rule, place, keyId !== 0),
   );
