@@ -4,6 +4,7 @@ import { NEVER_US, type Now } from '../kernel/time.ts';
 import type { Envelope, Outbox } from '../kernel/envelope.ts';
 import * as kinds from '../schema/kinds.ts';
 import type { Node } from './node.ts';
+import { onCanary, onFindCanary } from './canary.ts';
 import { idOfEntry } from './hashes.ts';
 import { checkRestored, eraseHeld, isWhole, restoreHeld } from './holding.ts';
 import { onChunkWanted, onFindHolders, onPageWanted } from './serving.ts';
@@ -18,7 +19,6 @@ import {
   createCurrent,
   loseCurrent,
   onLookAlarm,
-  onPolled,
   onVerdictSigned,
   pass,
   storeCurrent,
@@ -98,9 +98,14 @@ export function onModels(node: Node, now: Now, out: Outbox, envelope: Envelope):
       onFindHolders(node, host, now, out, envelope);
       return true;
     case kinds.HOLDER:
-      onPolled(node, host, envelope);
       onKeeper(node, host, out, envelope);
       onHolder(node, host, now, out, envelope);
+      return true;
+    case kinds.FIND_CANARY:
+      onFindCanary(node, host, out, envelope);
+      return true;
+    case kinds.CANARY:
+      onCanary(node, host, envelope);
       return true;
     case kinds.PAGE_WANTED:
       onPageWanted(node, host, now, out, envelope);
@@ -181,7 +186,7 @@ export function nextModelsUs(node: Node): number {
 /** Which version of a model a request is to run: '' one that is held for good, null none. */
 export function findVersion(node: Node, model: string, now: Now): string | null {
   if (node.config.installedModels.includes(model)) return '';
-  return node.models === null ? null : versionFor(node.models, model, now);
+  return node.models === null ? null : versionFor(node, node.models, model, now);
 }
 
 /** Whether a job of a version can start; if not, the version will be loaded when there is room. */
@@ -224,7 +229,7 @@ export function movingModels(
   const installed: string[] = [];
   const loaded: string[] = [];
   for (const name of keysInOrder(host.currents)) {
-    const id = versionFor(host, name, now);
+    const id = versionFor(node, host, name, now);
     if (id === null) continue;
     installed.push(name);
     if (isLoaded(host, id)) loaded.push(name);

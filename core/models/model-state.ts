@@ -50,6 +50,9 @@ export const heldShape = record({
 });
 export type Held = Of<typeof heldShape>;
 
+/** Others that are asked whether they go first, before a node tries something new. */
+export const MOST_POLLED = 64;
+
 export const currentShape = record({
   /** What runs here; '' nothing yet. */
   id: versionId,
@@ -65,6 +68,10 @@ export const currentShape = record({
   isOvertaken: flag,
   /** Whoever goes before this node and says nothing is passed over then. */
   waitUntilUs: integer,
+  /** All who have said that they go before it. */
+  ahead: list(peer, MOST_POLLED),
+  /** The last version of which it was noted that the accelerator is too small for it. */
+  unfit: versionId,
 });
 export type Current = Of<typeof currentShape>;
 

@@ -110,8 +110,9 @@ export function findBeyond(node: Node, host: ModelHost, now: Now, id: string): P
   const entry = entryOf(host, id);
   if (bridge === null || entry === null) return [];
   // A version for another cluster is fetched from the own cluster only. What a bridge runs itself counts as wanted
-  // here.
-  if (host.passing.get(id)?.isForOwn === false) return [];
+  // here, whoever else asks for it.
+  const isRun = host.currents.get(entry.name)?.isWanted === true;
+  if (!isRun && host.passing.get(id)?.isForOwn === false) return [];
   return bridge.sessions.sessions
     .filter((session) => isHeard(node, session, now) && isHadFrom(node, session, entry, now))
     .map(({ peer }) => peer);

@@ -1,21 +1,28 @@
 import { sign } from '../base/questions.ts';
 import { NEVER_US, type Now } from '../kernel/time.ts';
-import { liveMembersOf } from '../membership/members.ts';
-import type { Envelope, Outbox } from '../kernel/envelope.ts';
-import { FIND_HOLDERS } from '../schema/kinds.ts';
+import type { Outbox } from '../kernel/envelope.ts';
 import type { Node } from './node.ts';
 import type { Channel } from '../schema/model-documents.ts';
+import { isOwnTurn } from './canary.ts';
 import { verdictHash } from './hashes.ts';
 import { eraseHeld, isAllowedHere, isWhole } from './holding.ts';
 import { isAtWork, isLoaded, isResting, preload, unload, wantLoaded, wouldFit } from './loading.ts';
-import type { FindHolders, Holder } from '../schema/model-bodies.ts';
-import { compareTallies, nameVersion, noteBack, noteGone, noteProven, noteRuns } from './model-notes.ts';
+import {
+  compareTallies,
+  nameVersion,
+  noteBack,
+  noteGone,
+  noteProven,
+  noteRefused,
+  noteRuns,
+} from './model-notes.ts';
 import { currentKey, modelRecordOf, verdictKey } from '../schema/model-record.ts';
 import {
   createTally,
   entryOf,
   keysInOrder,
   LOADING,
+  stableOf,
   type Current,
   type ModelHost,
   type ModelTally,
@@ -24,24 +31,15 @@ import { storeModels } from './model-store.ts';
 import { choosePull, isInVain } from './next-pull.ts';
 import { learnVerdict, spreadVerdict } from './registry.ts';
 import { duePassing } from './passing.ts';
-import { send } from '../base/speech.ts';
 
 /**
  * Which version of a model runs here (R7.2-1, R7.2-2). Nodes follow the publisher's pointer, but not all at once: of those that
- * have what ran before, one tries the new version on its own requests, and says how it fared in a verdict that it signs. A good
+ * run the model, one tries the new version on its own requests, and says how it fared in a verdict that it signs. A good
  * one lets the others follow, a bad one keeps them where they are, and the one that tried goes back to what it has kept.
  */
 
 /** Between two looks at what is to run here. */
 const LOOK_US = 1_000_000;
-/** Others that are asked whether they have what runs here, before this node tries something new. */
-const MOST_POLLED = 64;
-const POLL_US = 2_000_000;
-/**
- * While a node waits for another one to try first, it asks this often whether that one is still there and still runs
- * the version.
- */
-const POLL_AGAIN_US = 30_000_000;
 
 export function createCurrent(): Current {
   return {
@@ -54,6 +52,8 @@ export function createCurrent(): Current {
     pollFor: '',
     isOvertaken: false,
     waitUntilUs: 0,
+    ahead: [],
+    unfit: '',
   };
 }
 
@@ -89,6 +89,7 @@ function look(
     return NONE;
   }
   const pointer = host.registry.channels.get(name);
+  noteUnfit(node, host, out, name, current);
   const target = targetOf(node, host, name, current, now);
   // If its publisher points at it again, who goes first is asked anew: or all would find the wait over, and try it at once.
   if (current.id !== '' && target !== current.pollFor) current.pollFor = '';
@@ -98,7 +99,7 @@ function look(
   }
   // What ran here before its publisher has thought better of the next one has been tried.
   const isFree = current.id === '' || target === current.previous || isProven(host, pointer, target);
-  if (!isFree && !isOwnTurn(node, now, out, current, target)) return NONE;
+  if (!isFree && !isOwnTurn(node, now, out, name, current, target)) return NONE;
   if (isWhole(host, target)) {
     switchTo(node, host, now, out, name, target, !isFree);
     return NONE;
@@ -113,6 +114,15 @@ function look(
 }
 
 const NONE: readonly string[] = [];
+
+/** Whoever runs the node is told once why it does not follow the publisher. */
+function noteUnfit(node: Node, host: ModelHost, out: Outbox, name: string, current: Current): void {
+  const id = stableOf(host, name);
+  if (id === null || id === current.unfit || wouldFit(node, entryOf(host, id)!.requiredMemoryBytes)) return;
+  current.unfit = id;
+  const why = `${nameVersion(host, id)} does not fit into the accelerator's memory, of which a reserve stays free`;
+  noteRefused(node, out, name, node.self, why);
+}
 
 /** What the node is to run by what it knows: what the channel points at, or before that what it pointed at before; null: nothing. */
 export function targetOf(
@@ -174,36 +184,6 @@ function isProven({ registry }: ModelHost, { id: pointed, previous }: Channel, i
   // Pointing at the same version twice is no trial of it.
   const wasBefore = id === previous && id !== pointed;
   return previous === '' || wasBefore || registry.verdicts.get(id)?.isGood === true;
-}
-
-/** Of those that have what runs here the one of the lowest rank tries first; if it says nothing for too long, another does. */
-function isOwnTurn(node: Node, now: Now, out: Outbox, current: Current, target: string): boolean {
-  const isNew = current.pollFor !== target;
-  if (!isNew && now.monoUs < current.pollUntilUs) return false;
-  if (!isNew && (!current.isOvertaken || now.monoUs >= current.waitUntilUs)) return true;
-  if (isNew || now.monoUs >= current.pollUntilUs + POLL_AGAIN_US) {
-    const others = liveMembersOf(node, 'compute').filter((peer) => peer !== node.self);
-    // Who is alone goes first, until others are there to be asked.
-    if (others.length === 0) return true;
-    current.pollFor = target;
-    current.pollUntilUs = now.monoUs + POLL_US;
-    current.isOvertaken = false;
-    if (isNew) current.waitUntilUs = current.pollUntilUs + node.config.parameters.canaryWaitUs;
-    const body: FindHolders = { id: current.id, isToKeep: false, isToPass: false };
-    for (const to of others.slice(0, MOST_POLLED)) send(node, out, FIND_HOLDERS, to, body);
-  }
-  return false;
-}
-
-/** Somebody else has what runs here, too. */
-export function onPolled(node: Node, host: ModelHost, envelope: Envelope): void {
-  const { id, isWhole: has } = envelope.body as Holder;
-  if (!has) return;
-  for (const current of host.currents.values()) {
-    // Who has been told to update since it asked waits for nobody.
-    if (current.id !== id || current.pollFor === '' || current.waitUntilUs === 0) continue;
-    if (node.pure.rank(envelope.from) < node.pure.rank(node.self)) current.isOvertaken = true;
-  }
 }
 
 /** Lets another version run. What ran before stays. */
@@ -371,7 +351,7 @@ export function onVerdictSigned(
 }
 
 /** Which version a request for a model is to run here; null: the model is not to be had here. */
-export function versionFor(host: ModelHost, model: string, now: Now): string | null {
+export function versionFor(node: Node, host: ModelHost, model: string, now: Now): string | null {
   const current = host.currents.get(model);
   if (current === undefined || current.id === '') return null;
   const isLoading = host.loads.some(({ id, state }) => id === current.id && state === LOADING);
@@ -381,6 +361,8 @@ export function versionFor(host: ModelHost, model: string, now: Now): string | n
   if (isLate && previous !== '' && isLoaded(host, previous) && !isWithdrawn(host, previous, now))
     return previous;
   if (isWithdrawn(host, current.id, now) || !isWhole(host, current.id)) return null;
+  // It may have come when there was more memory. Requests would wait for it until their deadlines.
+  if (!wouldFit(node, entryOf(host, current.id)?.requiredMemoryBytes ?? 0)) return null;
   // Others may be able to run it meanwhile.
   return isResting(host, current.id, now) ? null : current.id;
 }

@@ -48,6 +48,18 @@ export const holderBody = record({
 });
 export type Holder = Readonly<Of<typeof holderBody>>;
 
+/** Before a node tries a version it asks who else would. */
+export const findCanaryBody = record({ model: name, id: versionId });
+export type FindCanary = Readonly<Of<typeof findCanaryBody>>;
+
+export const canaryBody = record({
+  model: name,
+  id: versionId,
+  /** Whether the sender runs the model, and is to be waited for if it has the lower rank. */
+  isWilling: flag,
+});
+export type Canary = Readonly<Of<typeof canaryBody>>;
+
 export const pageWantedBody = record({ id: versionId, page: upTo(MAX_PAGES - 1) });
 export const chunkWantedBody = record({
   id: versionId,

@@ -6,7 +6,9 @@ import * as bodies from './model-bodies.ts';
 
 export const MODEL_ROUND = DISCOVER * 32 + 24;
 export const FIND_HOLDERS = DISCOVER * 32 + 25;
+export const FIND_CANARY = DISCOVER * 32 + 26;
 export const MODEL_NEWS = ANNOUNCE * 32 + 24;
+export const CANARY = ANNOUNCE * 32 + 25;
 export const MODEL = REQUEST * 32 + 24;
 export const PAGE_WANTED = REQUEST * 32 + 25;
 export const CHUNK_WANTED = REQUEST * 32 + 26;
@@ -24,7 +26,7 @@ export const CONTENT_FALSE = DEVICE * 32 + 31;
 /** Asked by members of a cluster of one another, and over a border by bridges, whose peerings say what of (R5.2-4). */
 export const COPIES_ASKED = [FIND_HOLDERS, PAGE_WANTED, CHUNK_WANTED];
 /** Only members of a cluster, and bridges of its peerings, ask one another for copies (R5.1-2). */
-export const MODELS_FOR_MEMBERS = [MODEL_ROUND, ...COPIES_ASKED];
+export const MODELS_FOR_MEMBERS = [MODEL_ROUND, FIND_CANARY, CANARY, ...COPIES_ASKED];
 
 /** Whether an operation may be one of models: those of devices are shared out with the keys of pods, which are looked at first. */
 export function isOfModels(kind: number): boolean {
@@ -38,7 +40,9 @@ const ASK_US = CHECK_US + 10;
 export const MODEL_ROWS: readonly KindRow[] = [
   [MODEL_ROUND, 'models', 'member → member', bodies.roundBody, REPLICATION, ASK_US, 'R7.1-1'],
   [FIND_HOLDERS, 'holders', 'member → member', bodies.findHoldersBody, REPLICATION, ASK_US, 'R7.2-1'],
+  [FIND_CANARY, 'canary', 'member → member', bodies.findCanaryBody, REPLICATION, ASK_US, 'R7.2-1'],
   [MODEL_NEWS, 'models', 'any → node', bodies.modelNewsBody, REPLICATION, 3 * CHECK_US, 'R7.1-1'],
+  [CANARY, 'canary', 'member → member', bodies.canaryBody, REPLICATION, ASK_US, 'R7.2-1'],
   [MODEL, 'model', 'operator → own node', bodies.modelOrderBody, CONTROL, ASK_US, 'R7.2-1'],
   [PAGE_WANTED, 'model-page', 'member → holder', bodies.pageWantedBody, REPLICATION, ASK_US, 'R7.2-1'],
   [CHUNK_WANTED, 'chunk', 'member → holder', bodies.chunkWantedBody, REPLICATION, ASK_US, 'R7.2-1'],

@@ -156,9 +156,13 @@ function listModelWork(world: World, machine: Machine, monoUs: number, add: Add)
     isWithinReach(world, cluster, id);
   const isInVain = pull !== null && !canPull(pull.id);
   if (pull !== null && !isInVain) {
-    // A bridge looks for one version after the other.
-    const bridges = world.machines.filter((one) => one.cluster === cluster && one.node.bridge !== null);
-    const turns = Math.max(1, ...bridges.map((one) => one.node.models?.passing.size ?? 0));
+    // A bridge looks for one version after the other, on either side of a border.
+    const turnsOf = (isHere: boolean): number[] =>
+      world.machines.map((one) =>
+        (one.cluster === cluster) === isHere ? (one.node.models?.passing.size ?? 0) : 0,
+      );
+    const isAbroad = !isHeldWhole(world, pull.id, cluster);
+    const turns = Math.max(1, ...turnsOf(true)) + (isAbroad ? Math.max(1, ...turnsOf(false)) - 1 : 0);
     add(`pulls ${pull.id}, ${describePull(world, machine, pull.id)}`, turns * pullWaitMostUs + 2 * chunkUs);
   }
   for (const { id, page, n } of stocking) add(`stores page ${page} of ${id}, ${n}`, DEVICE_US);

@@ -1,5 +1,5 @@
 import type { Machine } from '../world/machine.ts';
-import { isLive, isMember, isWithinReach } from './unmet.ts';
+import { hasFirstPeerings, isLive, isMember } from './unmet.ts';
 import type { World } from '../world/world.ts';
 
 /** R7.2-2: that whoever may have a version knows when it is withdrawn, in whichever cluster that was said. */
@@ -16,7 +16,7 @@ export function untoldWithdrawals(world: World, machines: readonly Machine[]): s
     return hosts
       .filter(({ cluster, node }) => {
         const { entries, withdrawals } = node.models!.registry;
-        const isNear = told.some((one) => one.cluster === cluster || isWithinReach(world, cluster, id));
+        const isNear = told.some((one) => one.cluster === cluster || hasFirstPeerings(world, cluster));
         return entries.has(id) && !withdrawals.has(id) && isNear;
       })
       .map(({ spec }) => `${spec.name} does not know that ${model} is withdrawn in version ${version}`);

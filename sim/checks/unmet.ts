@@ -1,5 +1,5 @@
 import { isCovered, mayRegress } from '../invariants/invariant.ts';
-import { findDue } from '../invariants/known-models.ts';
+import { countAhead, findDue, maySeed, memoryFor } from '../invariants/known-models.ts';
 import { hasRoomFor } from '../invariants/model-room.ts';
 import { countCopies, lastSafeWrite } from '../invariants/pod-copies.ts';
 import { mayLackPolicies } from '../invariants/pod-knowledge.ts';
@@ -206,12 +206,12 @@ function unmetByModels(world: World, machines: readonly Machine[]): string[] {
     const isInReach = (cluster: number): boolean => isWithinReach(world, cluster, pointed.id);
     return membersOf(world, machines).flatMap((machine) => {
       const { node, spec, cluster } = machine;
-      const { wantedModels = [], compute, region } = spec;
+      const { wantedModels = [], region } = spec;
       const mayHave =
         wantedModels.includes(name) &&
         !rollouts.isRemoved(spec.name, name) &&
         isCovered(region, moves.regions) &&
-        (compute?.gpuMemoryBytes ?? 0) * MOST_OF_MEMORY >= requiredMemoryBytes &&
+        memoryFor(world, machine) >= requiredMemoryBytes &&
         [pointed.id, rollouts.previousOf(name)].every(
           (id) => node.models === null || hasRoomFor(machine, id),
         );
@@ -237,7 +237,7 @@ function unmetByModels(world: World, machines: readonly Machine[]): string[] {
           `${spec.name} runs no version of ${name} for good, ${describePull(world, machine, pointed.id)}`,
         ];
       if (runs === undefined) return [];
-      if (isDue && id !== pointed.id && waitsForOthers(world, machine, machines, id)) return [];
+      if (isDue && id !== pointed.id && waitsForOthers(world, machine, machines, name)) return [];
       const label = `${spec.name} runs ${name} in version ${runs.version}`;
       const isKnownGone = isWithdrawn(id) && node.models!.registry.withdrawals.has(id);
       if (isDue ? id !== pointed.id && isInReach(cluster) : isKnownGone) {
@@ -260,16 +260,17 @@ function unmetByModels(world: World, machines: readonly Machine[]): string[] {
   });
 }
 
-/** Whether another that has the same version is to try the next one first, and may be out of its reach still: it is given long for that. */
-function waitsForOthers(world: World, machine: Machine, core: readonly Machine[], id: string): boolean {
+/** Whether others that run the model are to try the next version first, and may be out of its reach still: each is given long for that. */
+function waitsForOthers(world: World, machine: Machine, core: readonly Machine[], model: string): boolean {
   const { scenario, identities, machines, nowUs } = world;
-  if (nowUs >= (scenario.calm?.fromUs ?? 0) + scenario.parameters.canaryWaitUs) return false;
+  const waitUs = countAhead(world, machine) * scenario.parameters.canaryWaitUs;
+  if (nowUs >= (scenario.calm?.fromUs ?? 0) + waitUs) return false;
   return machines.some(
     (other) =>
       other.cluster === machine.cluster &&
       isLive(other) &&
       !core.includes(other) &&
-      other.node.models?.held.get(id)?.isWhole === true &&
+      (other.node.models?.currents.get(model)?.id ?? '') !== '' &&
       identities.rank(other.peer) < identities.rank(machine.peer),
   );
 }
@@ -297,21 +298,39 @@ export function describePull({ machines }: World, machine: Machine, id: string):
   return `${countAt(machine)} chunks so far, ${bridges.reduce((sum, one) => sum + passedAt(one), 0)} at bridges`;
 }
 
-/** Whether a version can come to a cluster: somebody there has it, or its peerings are as they were from the start. */
-export function isWithinReach(world: World, cluster: number, id: string): boolean {
-  const { scenario, machines, peerings, nowUs } = world;
+/** Whether the peerings of a cluster are as they were from the start. */
+export function hasFirstPeerings(world: World, cluster: number): boolean {
+  const { scenario, peerings, nowUs } = world;
   const { name } = scenario.clusters[cluster];
   const isCut = (other: string): boolean =>
     peerings.inForce(name, other, nowUs) !== undefined && !arePeered(world, name, other);
-  const isChanged =
-    scenario.orders?.some((order) => 'between' in order && order.between.includes(name)) === true ||
-    scenario.clusters.some((other) => isCut(other.name));
+  return (
+    scenario.orders?.some((order) => 'between' in order && order.between.includes(name)) !== true &&
+    !scenario.clusters.some((other) => isCut(other.name))
+  );
+}
+
+/** Whether a version can come to a cluster: somebody there may hand it out, or a neighbour that has always exported it. */
+export function isWithinReach(world: World, cluster: number, id: string): boolean {
+  const { scenario, machines, peerings, nowUs } = world;
+  const { name } = scenario.clusters[cluster];
+  const { model, entry } = world.library!.find(id)!;
+  const mayHand = (one: Machine): boolean =>
+    isLive(one) && maySeed(world, one) && isCovered(one.spec.region, entry.regions);
   const hasIt = ({ node }: Machine): boolean =>
     node.models?.held
       .get(id)
       ?.pages.every((page) => page !== null && page.count === page.hashes.hashes.length) === true;
-  return (
-    !isChanged || machines.some((machine) => machine.cluster === cluster && isLive(machine) && hasIt(machine))
+  const hasBridge = (of: number): boolean =>
+    machines.some((one) => one.cluster === of && one.node.bridge !== null && mayHand(one));
+  const isExported = (holder: Machine): boolean => {
+    const peering = peerings.inForce(name, holder.spec.cluster, nowUs);
+    const exports = peering?.exports[peering.between.indexOf(holder.spec.cluster)] ?? [];
+    return (exports.includes('*') || exports.includes(model)) && hasBridge(holder.cluster);
+  };
+  const isOpen = hasFirstPeerings(world, cluster) && hasBridge(cluster);
+  return machines.some(
+    (one) => hasIt(one) && mayHand(one) && (one.cluster === cluster || (isOpen && isExported(one))),
   );
 }
 
@@ -346,6 +365,3 @@ export function isHeldWhole(world: World, id: string, within: number | null = nu
       machine.node.models?.held.get(id)?.isWhole === true,
   );
 }
-
-/** A node whose memory is nearly filled by a model may not be able to have it: what stays free is a parameter. */
-const MOST_OF_MEMORY = 0.9;

@@ -91,7 +91,8 @@ export class CopiesHanded extends Invariant {
         isCovered(session.region, entry.regions) &&
         !liars.includes(session.peer);
       const sinceUs = world.nowUs - (this.wishes.of(machine).get(id)?.ownUs ?? -Infinity);
-      const isWanted = sinceUs < rangesOf(world)[0].passModelUs - LOOKED_US;
+      const isWanted =
+        currents.get(entry.name)?.isWanted === true || sinceUs < rangesOf(world)[0].passModelUs - LOOKED_US;
       if (isWanted && bordersOf(world, machine).some(hasIt)) this.homebound = { machine, id };
     }
     if (isAtHome) return;

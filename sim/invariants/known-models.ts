@@ -107,6 +107,15 @@ export function fellowsOf(world: World, machine: Machine, type: string): Machine
   });
 }
 
+/** For how many at most a node waits before it tries a version itself; one at the least. */
+export function countAhead({ machines, identities }: World, { cluster, peer }: Machine): number {
+  const goesBefore = (other: Machine): boolean =>
+    other.cluster === cluster &&
+    other.spec.compute !== null &&
+    identities.rank(other.peer) < identities.rank(peer);
+  return Math.max(1, machines.filter(goesBefore).length);
+}
+
 /** A version in words. */
 export function labelOfVersion({ library }: World, id: string): string {
   const published = library?.find(id);

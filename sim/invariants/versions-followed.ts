@@ -7,6 +7,7 @@ import type { World } from '../world/world.ts';
 import { easeUs, rangesOf, SECOND_US } from './conditions.ts';
 import { Invariant } from './invariant.ts';
 import {
+  countAhead,
   fellowsOf,
   findDue,
   isAtWorkAt,
@@ -73,14 +74,20 @@ export class VersionsFollowed extends Invariant {
     for (const [model, { id }] of models.currents) {
       if (installedModels.includes(model)) continue;
       const isOffered = load.installedModels.includes(model);
-      if (isOffered === (id !== '')) continue;
+      const fits =
+        id !== '' && world.library.find(id)!.entry.requiredMemoryBytes <= memoryFor(world, machine);
+      if (isOffered === fits) continue;
       if (!isOffered && (isWithdrawnAt(world, machine, id) || this.isResting(world, machine, id))) continue;
       // In one step it may beat, and then take a version up or give one up: the next heartbeat tells.
       const { outdated } = this.following.of(machine);
       const isAgain = outdated.get(model) === n - 1;
       outdated.set(model, n);
       if (!isAgain) continue;
-      if (isOffered) this.violate(world, `${name} offers ${model}, and runs no version of it`);
+      if (isOffered)
+        this.violate(
+          world,
+          `${name} offers ${model}, and runs no version of it${id === '' ? '' : ' that fits'}`,
+        );
       else this.violate(world, `${name} runs ${labelOfVersion(world, id)}, and does not offer it`);
     }
   }
@@ -168,7 +175,8 @@ export class VersionsFollowed extends Invariant {
     const waitedUs = spells.lastUs(world, `${model} due`, wish);
     const isFree = id === '' || due === previous || isProvenAt(machine, model, due);
     const isPolling = world.stepper.clockOf(machine).monoUs < pollUntilUs;
-    const isPassedOver = waitedUs > rangesOf(world)[1].canaryWaitUs + 2 * POLL_US;
+    const isPassedOver =
+      waitedUs > countAhead(world, machine) * rangesOf(world)[1].canaryWaitUs + 2 * POLL_US;
     const isTurn = wish !== '' && (isFree || isPassedOver || !(isOvertaken || isPolling));
     const isIdle = isTurn && (isWholeAt(machine, due) || (pull === null && hasRoomFor(machine, due)));
     const { name } = machine.spec;

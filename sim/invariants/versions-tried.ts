@@ -1,5 +1,7 @@
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import {
+  CANARY,
+  FIND_CANARY,
   FIND_HOLDERS,
   HOLDER,
   INFER,
@@ -12,12 +14,19 @@ import {
   type Inferred,
   type Store,
 } from '../../core/node/kinds.ts';
-import type { FindHolders, Holder, ModelLoaded, ModelOrder } from '../../core/schema/model-bodies.ts';
+import type {
+  Canary,
+  FindCanary,
+  FindHolders,
+  Holder,
+  ModelLoaded,
+  ModelOrder,
+} from '../../core/schema/model-bodies.ts';
 import type { CurrentRecord } from '../../core/schema/model-record.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
-import { easeUs, SECOND_US } from './conditions.ts';
-import { Invariant } from './invariant.ts';
+import { easeUs, rangesOf, SECOND_US } from './conditions.ts';
+import { Invariant, isCovered } from './invariant.ts';
 import {
   fellowsOf,
   findDue,
@@ -29,28 +38,32 @@ import {
   labelOfVersion,
   LOOKED_US,
   mayRun,
+  memoryFor,
   modelsOf,
   UPDATE,
 } from './known-models.ts';
 import { Lives, Spells } from './lives.ts';
+import { hasRoomFor } from './model-room.ts';
 import { Trials } from './trials.ts';
 
 /** Who waits for another asks again within so long, and waits so long for answers. */
 const AGAIN_US = 40 * SECOND_US;
 const ANSWERS_US = 1.9 * SECOND_US;
 
-/** A node has asked who else runs what it runs, before it tries something new. */
+/** A node has asked who else would try a version, before it does. */
 interface Poll {
   /** When it has asked first and last: it asks again while it waits. */
   readonly atUs: number;
   readonly lastUs: number;
   /** Whether somebody has answered who goes before it. */
   isOvertaken: boolean;
+  /** All who have, since it first asked. */
+  readonly ahead: Set<number>;
 }
 
 /** What a node has done about versions since it was started. */
 class Trying {
-  /** By the version that it ran then. */
+  /** By the version that is to be tried. */
   readonly polls = new Map<string, Poll>();
   /** By version: until when others count on its copy. */
   readonly promised = new Map<string, number>();
@@ -72,8 +85,8 @@ export class VersionsTried extends Invariant {
   readonly promise =
     'of those that run a model one tries what is new first, and soon makes known how it fared; nobody takes up what is not due, or gives up what is good, and a copy that others count on stays';
   readonly watches = {
-    handled: [HOLDER, INFERRED, MODEL, MODEL_LOADED],
-    sent: [FIND_HOLDERS, HOLDER, INFER, SIGN, STORE],
+    handled: [CANARY, INFERRED, MODEL, MODEL_LOADED],
+    sent: [CANARY, FIND_CANARY, FIND_HOLDERS, HOLDER, INFER, SIGN, STORE],
     ticks: true,
   } as const;
   private readonly trying = new Lives(() => new Trying());
@@ -85,11 +98,12 @@ export class VersionsTried extends Invariant {
     if (kind === MODEL) {
       const { order, model } = body as ModelOrder;
       if (order === UPDATE) ordered.add(model);
-    } else if (kind === HOLDER) {
-      const { id, isWhole } = body as Holder;
+    } else if (kind === CANARY) {
+      const { id, isWilling } = body as Canary;
       const poll = polls.get(id);
-      if (poll !== undefined && isWhole && world.identities.rank(from) < world.identities.rank(to))
-        poll.isOvertaken = true;
+      if (poll === undefined || !isWilling || world.identities.rank(from) > world.identities.rank(to)) return;
+      poll.isOvertaken = true;
+      poll.ahead.add(from);
     } else if (from < 0 && originBoot === machine.node.bootCount) {
       // Devices are below zero: of others nobody would believe it, nor what an earlier life has asked for.
       const { id, error, isUnread } = body as ModelLoaded;
@@ -111,14 +125,38 @@ export class VersionsTried extends Invariant {
     } else if (kind === HOLDER) {
       const { id, keeps } = body as Holder;
       if (keeps) trying.promised.set(id, nowUs + machine.node.config.parameters.keepCopyUs * 0.99);
-    } else {
-      const { id, isToKeep, isToPass } = body as FindHolders;
+    } else if (kind === CANARY) this.judgeWill(world, machine, body as Canary);
+    else if (kind === FIND_HOLDERS) {
+      const { id, isToPass } = body as FindHolders;
       if (isToPass) trying.sought.add(id);
+    } else {
+      const { id } = body as FindCanary;
       const before = trying.polls.get(id);
-      if (isToKeep || isToPass || before?.lastUs === nowUs) return;
+      if (before?.lastUs === nowUs) return;
       const isAgain = before !== undefined && nowUs - before.lastUs < AGAIN_US;
-      trying.polls.set(id, { atUs: isAgain ? before.atUs : nowUs, lastUs: nowUs, isOvertaken: false });
+      const { atUs, ahead } = isAgain ? before : { atUs: nowUs, ahead: new Set<number>() };
+      trying.polls.set(id, { atUs, ahead, lastUs: nowUs, isOvertaken: false });
     }
+  }
+
+  /** Others wait in vain for one that will never try a version, and try it beside one that denies it will. */
+  private judgeWill(world: World, machine: Machine, { model, id, isWilling }: Canary): void {
+    const { currents, registry, signing } = machine.node.models!;
+    const { id: running = '', isTrial = false } = currents.get(model) ?? {};
+    const entry = registry.entries.get(id);
+    const isJudged = isGoodAt(machine, id) !== undefined || signing?.terms.id === id;
+    const isUnfit =
+      entry !== undefined &&
+      (entry.requiredMemoryBytes > memoryFor(world, machine) ||
+        !isCovered(machine.spec.region, entry.regions));
+    const willNever = running === '' || (!isJudged && (running === id ? !isTrial : isUnfit));
+    const isFalse = isWilling ? willNever : !willNever && (entry === undefined || hasRoomFor(machine, id));
+    this.checked++;
+    if (isFalse)
+      this.violate(
+        world,
+        `${machine.spec.name} says falsely that it would ${isWilling ? '' : 'not '}try ${labelOfVersion(world, id)}`,
+      );
   }
 
   /** While a version is on its way into memory the one before serves. */
@@ -226,10 +264,11 @@ function findUndue(
   if (isTrial && isProven) return `tries ${label}, which needs no trial`;
   if (!isTrial) return isProven || id === kept ? null : `takes up ${label} for good, and nobody has tried it`;
   if (isAlone || ordered.has(name)) return null;
-  const poll = polls.get(previous);
+  const poll = polls.get(id);
   if (poll === undefined || world.nowUs - poll.atUs < ANSWERS_US)
     return `tries ${label}, and has not asked who goes first`;
-  const isEarly = poll.isOvertaken && world.nowUs - poll.atUs < machine.node.config.parameters.canaryWaitUs;
+  const isEarly =
+    poll.isOvertaken && world.nowUs - poll.atUs < poll.ahead.size * rangesOf(world)[0].canaryWaitUs;
   return isEarly ? `tries ${label}, and another was to do so first` : null;
 }
 
@@ -270,7 +309,7 @@ function findDelay(world: World, machine: Machine, { trials, polls, spells }: Tr
     return `does not say how ${labelOfVersion(world, id)} has fared`;
   const isWaiting =
     !isTrial && isOvertaken && pollFor !== id && pollFor === findDue(world, machine, name, id);
-  return isWaiting && polls.get(id)?.isOvertaken === false
+  return isWaiting && polls.get(pollFor)?.isOvertaken === false
     ? `waits for another to try ${name}, and none goes before it`
     : '';
 }

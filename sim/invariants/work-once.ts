@@ -47,7 +47,9 @@ export class WorkOnce extends Invariant {
     let work = this.works.get(key);
     if (work === undefined || work.life !== life)
       this.works.set(key, (work = { life, askings: new Set(), runs: 0, untilUs: 0 }));
-    work.askings.add(`${from} ${attempt}`);
+    // An adversary that repeats what it has told itself has asked once more.
+    const isRepeated = from === to && world.machines[to].adversary !== null;
+    work.askings.add(`${from} ${attempt} ${isRepeated ? world.events : ''}`);
     const { timeLeftUs } = envelope.body as RequestSpec;
     const driftUs = 2 + Math.ceil((timeLeftUs * (MAX_DRIFT_PPM + 1)) / 1_000_000);
     work.untilUs = Math.max(work.untilUs, world.nowUs + timeLeftUs + driftUs);
