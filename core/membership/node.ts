@@ -29,4 +29,6 @@ export interface MembershipHooks {
   ): void;
   /** A member lets the node in, or is one itself, by the word of operators that the node does not know. */
   onUnknownOperators(node: Node, now: Now, out: Outbox, sponsor: Peer): void;
+  /** Others remember a member that is dead or has left, and this node has never known it. */
+  onAbsent(node: Node, peer: Peer, types: number): void;
 }

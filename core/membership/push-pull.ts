@@ -212,7 +212,9 @@ function hearTable(
   }
   // Accusations come last: by then those who make them are known.
   if (!isAnyAccused) return;
-  for (const told of rows) if (told.state !== ALIVE) hearOf(node, membership, now, out, told, from);
+  for (const told of rows)
+    if (told.state !== ALIVE && hearOf(node, membership, now, out, told, from) < 0)
+      node.hooks.onAbsent(node, told.peer, told.types);
 }
 
 /** Sends all rows, the departed too: whoever is wrongly among those can deny it. */

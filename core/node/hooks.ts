@@ -10,11 +10,12 @@ import {
   onUnknownOperators,
   rank,
 } from './feature-steps.ts';
-import { onMemberChanged } from './member-changes.ts';
+import { onAbsent, onMemberChanged } from './member-changes.ts';
 
 /** What rooms below ask of those above them. A node has them from its birth: see `createNode`. */
 export const HOOKS: FeatureHooks = {
   onMemberChanged,
+  onAbsent,
   onUnknownOperators,
   rank,
   holdsAnswer,

@@ -6,6 +6,7 @@ import { startExchange } from '../directory/exchange.ts';
 import { bitOfType, isLiveState } from '../membership/member.ts';
 import { announceTo } from '../membership/announcing.ts';
 import { dropMember } from '../directory/registry.ts';
+import { missHost } from '../pods/pod-lease.ts';
 import { witnessPodHost } from '../pods/pod-witness.ts';
 import { indexNodesOf } from '../membership/members.ts';
 
@@ -27,6 +28,10 @@ export function onMemberChanged(
   if (isNew && isLiveState(state) && (types & bitOfType('index')) !== 0) meetIndexNode(node, now, out, peer);
   if (isLiveState(state) && (types & bitOfType('pod-host')) !== 0) witnessPodHost(node, peer, out);
   if (node.index !== null && !isLiveState(state)) dropMember(node, node.index, peer, out);
+}
+
+export function onAbsent(node: Node, peer: Peer, types: number): void {
+  if (node.pods !== null && (types & bitOfType('pod-host')) !== 0) missHost(node.pods, peer);
 }
 
 /** The first index nodes that it meets hear of it, and pass it on (R5.2-3); of whoever misses it they will ask it. */

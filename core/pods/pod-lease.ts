@@ -74,13 +74,18 @@ export function lacksMetadata(node: Node, { readyUs }: PodHost, now: Now): boole
   return readyUs - now.monoUs > node.config.parameters.podWarmUs;
 }
 
+/** There has been a pod host that this one does not know: without a past, it is not to take itself for the first. */
+export function missHost({ circle, absent }: PodHost, peer: Peer): void {
+  if (!circle.includes(peer) && !absent.includes(peer) && absent.length < MAX_KNOWN_HOSTS) absent.push(peer);
+}
+
 /** A host without a past has been told all metadata: by a majority, or by everybody who could tell it any. */
 function noteMetadata(node: Node, pods: PodHost, now: Now): void {
   if (!lacksMetadata(node, pods, now)) return;
-  const { circle, peerHosts, unheard } = pods;
+  const { circle, peerHosts, unheard, absent } = pods;
   const haveAllTold =
     unheard.length === 0 &&
-    circle.every((peer) => peer === node.self || peerHosts.get(peer)?.hasTold === true);
+    [...circle, ...absent].every((peer) => peer === node.self || peerHosts.get(peer)?.hasTold === true);
   // Its own vote counts only once some host that knows the metadata has answered.
   const isTaught = [...peerHosts.values()].some(({ grantedUs }) => grantedUs >= 0);
   if (!haveAllTold && !(isTaught && hasLease(node, pods, now))) return;

@@ -224,6 +224,8 @@ export const podHostShape = record({
   circle: list(peer, MAX_KNOWN_HOSTS),
   /** Of a host without a past: configured seeds of which nobody has told it yet what they are. Each may be a pod host that it has forgotten. */
   unheard: list(peer, MAX_SEEDS),
+  /** Pod hosts that were dead or had left when this one first heard of them. */
+  absent: list(peer, MAX_KNOWN_HOSTS),
   isCircleStored: flag,
   /** Pods of which the disk had something that nobody can read. */
   rotten: list(podId, MAX_ROTTEN),
@@ -257,6 +259,7 @@ export function createPodHost(node: Pick<Node, 'self'>): PodHost {
     peerHosts: new Map(),
     circle: [node.self],
     unheard: [],
+    absent: [],
     isCircleStored: false,
     rotten: [],
     circleStoring: 0,

@@ -49,7 +49,7 @@ export class TablesBounded extends Invariant {
       this.compare(world, name, parameters.maxPodRequests, pods.works.size, 'requests about pods');
     }
     if (podClient !== null)
-      this.compare(world, name, parameters.maxPodRequests, podClient.pending.size, 'requests about pods');
+      this.compare(world, name, parameters.maxPodRequests, podClient.pending.size, 'requests for pod hosts');
     if (index !== null) {
       const { maxDirectory, maxEvidence } = node.config.parameters;
       this.compare(world, name, maxDirectory, index.directory.size, 'nodes in its directory');

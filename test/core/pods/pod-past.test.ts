@@ -53,6 +53,27 @@ function contentsOf({ ann }: Cluster): string[] {
   return copy.versions.map(({ content }) => content.hash);
 }
 
+describe('a pod host that has lost its disk while all others are given up', () => {
+  it('R6.2-2: does not take itself for the first, and takes writes once they have told it what they know', () => {
+    const rig = new Rig(podCluster(['eu/fr', 'eu/fr'], { seeds: ['front'] })).start();
+    const ann = new PodOwner(rig);
+    const write = () => ann.write(signPolicy(rig.cast, ann.peer, 1, 1), 'first', [], 5 * SECOND_US)?.kind;
+    rig.crash('host-2');
+    rig.advance(40 * SECOND_US);
+    rig.crash('host-1');
+    rig.station('host-1').disk.clear();
+    rig.boot('host-1');
+    rig.pump();
+    rig.advance(15 * SECOND_US);
+    write();
+    expect(holdersOf(rig, ann.podId())).to.deep.equal([]);
+    rig.boot('host-2');
+    rig.pump();
+    rig.advance(15 * SECOND_US);
+    expect(write()).to.equal(kinds.POD_WRITTEN);
+  });
+});
+
 describe('a pod host that takes a pod again', () => {
   it('R6.1-6: does not give a write the number of one that it had before it let go', () => {
     const cluster = withSubstitute();
