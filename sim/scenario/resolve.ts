@@ -183,7 +183,7 @@ function readLibrary(reader: SectionReader) {
   return {
     insideUs: inside?.value ?? null,
     regions: reader.named('regions', regionSchema, REGION, 'a region, as eu/fr'),
-    roundTrips: reader.named('roundTrips', roundTripsSchema, REGION, 'a region, as eu/fr'),
+    roundTrips: reader.gathered('roundTrips', roundTripsSchema, REGION, 'a region, as eu/fr'),
     models: reader.named('models', modelSchema, MODEL, 'a name as lifeos/sense-maker-v1'),
     demands: reader.named('demands', demandSchema, NAME, 'small letters, digits and hyphens'),
     templates: reader.named('templates', templateSchema, NAME, 'small letters, digits and hyphens'),

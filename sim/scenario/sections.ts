@@ -29,8 +29,30 @@ export class SectionReader {
   }
 
   named<T extends z.ZodType>(section: string, schema: T, name: RegExp, expected: string): Items<z.output<T>> {
+    return this.namedIn(this.sources, section, schema, name, expected);
+  }
+
+  /** The same of a section in which several files may add to one name. */
+  gathered<T extends z.ZodType>(
+    section: string,
+    schema: T,
+    name: RegExp,
+    expected: string,
+  ): Item<z.output<T>>[] {
+    return this.sources.flatMap((source) => [
+      ...this.namedIn([source], section, schema, name, expected).values(),
+    ]);
+  }
+
+  private namedIn<T extends z.ZodType>(
+    sources: readonly Source[],
+    section: string,
+    schema: T,
+    name: RegExp,
+    expected: string,
+  ): Items<z.output<T>> {
     const items = new Map<string, Item<z.output<T>>>();
-    for (const source of this.sources) {
+    for (const source of sources) {
       const whole = new Place(source, [section]);
       const data = source.data[section];
       if (data === undefined) continue;

@@ -777,6 +777,24 @@ describe('files on disk', () => {
     expect(problem.expected).to.equal(`each name once: see ${library}:3`);
   });
 
+  it('a round trip that included files lack can be added, and one that they have cannot be given again', () => {
+    const text = (roundTrips: string): string => `
+      scenario: far
+      duration: 1min
+      include: [regions.yaml, europe.yaml, machines.yaml, models.yaml]
+      roundTrips: { eu: { ${roundTrips} } }
+      clusters:
+        europe: { region: eu, nodes: { index: 1 } }
+        japan: { region: asia-pac/japan, nodes: { index: 1 } }`;
+    const found = (roundTrips: string): string[] =>
+      told(text(roundTrips), join(folder, 'elsewhere', 'far.yaml')).map((line) => line.replace(/^.*: /, ''));
+    expect(found('')).to.deep.equal(['no round trip is given between asia-pac/japan and eu']);
+    expect(found('asia-pac/japan: 240ms')).to.deep.equal([]);
+    expect(found('asia-pac/japan: 240ms, eu/fr: 9ms')).to.deep.equal([
+      'the round trip from eu to eu/fr is given a second time',
+    ]);
+  });
+
   it('more files than a scenario may include', () => {
     const files = Array.from({ length: 33 }, (_, i) => `f${i}.yaml`);
     for (const file of files) write(file, 'models: {}\n');

@@ -56,22 +56,31 @@ export function prefixesOf(path: string): string[] {
 export function resolveNetwork(
   network: Item<z.output<typeof networkSchema>> | null,
   insideUs: number | null,
-  roundTrips: Items<Record<string, number>>,
+  roundTrips: readonly Item<Record<string, number>>[],
   regions: readonly ResolvedRegion[],
   known: Items<Region>,
   problems: Problems,
 ): ResolvedNetwork {
-  for (const { name, place, value } of roundTrips.values()) {
+  const given = new Map<string, { readonly us: number; readonly place: Place }>();
+  for (const { name, place, value } of roundTrips) {
     if (!known.has(name)) problems.addUnknown(place, 'region', name, known.keys(), true);
-    for (const other of Object.keys(value ?? {})) {
+    for (const [other, us] of Object.entries(value ?? {})) {
       if (!known.has(other)) problems.addUnknown(place.at(other), 'region', other, known.keys(), true);
+      const before = given.get(`${name} ${other}`);
+      if (before === undefined) given.set(`${name} ${other}`, { us, place: place.at(other) });
+      else
+        problems.addOfKey(
+          place.at(other),
+          `the round trip from ${name} to ${other} is given a second time`,
+          `each once: see ${before.place.toString()}`,
+        );
     }
   }
   const roundTripUs = (from: string, to: string): number => {
-    if (from === to) return roundTrips.get(from)?.value?.[to] ?? insideUs ?? INSIDE_US;
-    const found = roundTrips.get(from)?.value?.[to] ?? roundTrips.get(to)?.value?.[from];
-    if (found !== undefined) return found;
-    const isTold = [from, to].some((end) => roundTrips.get(end)?.value === null);
+    const found = given.get(`${from} ${to}`) ?? given.get(`${to} ${from}`);
+    if (found !== undefined) return found.us;
+    if (from === to) return insideUs ?? INSIDE_US;
+    const isTold = roundTrips.some(({ name, value }) => value === null && (name === from || name === to));
     const isFirst =
       regions.findIndex(({ path }) => path === from) < regions.findIndex(({ path }) => path === to);
     if (!isTold && isFirst && problems.areNamesKnown) {
