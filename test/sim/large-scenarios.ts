@@ -40,6 +40,7 @@ export const LARGE: readonly string[] = [
   'small-world.yaml',
   'sovereign-pod.yaml',
   'tariffs-and-incomes.yaml',
+  'unlike-machines.yaml',
   'untrusted-newcomer.yaml',
 ];
 

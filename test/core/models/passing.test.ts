@@ -104,6 +104,28 @@ describe('a model that comes over a border', () => {
     expect(chunks(rig, 'brazil-front', 'brazil-gate')).to.equal(20);
   });
 
+  it('R7.2-2: a bridge that runs the model fetches it over a border, though a neighbour has asked it first', () => {
+    const [front] = nodesOf('brazil', 'americas/br', ['france-front', 'chile-front'], 0);
+    const specs = [
+      ...nodesOf('france', 'eu/fr', ['brazil-front'], 1),
+      { ...front, types: [...front.types, 'compute'], wants: ['m'] },
+      ...nodesOf('chile', 'americas/cl', ['brazil-front'], 0),
+    ];
+    const rig = new Rig(specs, [...namesOf(specs), PUBLISHER]);
+    const first = release(rig, 1, 2, { regions: ['eu', 'americas'] });
+    putOnDisk(rig, 'france-1', first, false);
+    rig.start();
+    tellNode(rig, 'brazil-front', { entries: [first.entry] });
+    const body = { id: first.id, isToKeep: false, isToPass: true };
+    rig.wire.push(envelopeOf(kinds.FIND_HOLDERS, rig.peer('chile-front'), rig.peer('brazil-front'), body));
+    rig.pump();
+    expect(rig.node('brazil-front').models!.passing.get(first.id)!.isForOwn).to.equal(false);
+    for (const name of ['france-front', 'brazil-front'])
+      tellNode(rig, name, { entries: [first.entry], channels: [pointTo(rig, first, 1)] });
+    rig.advance(60 * SECOND_US);
+    expect(versionAt(rig, 'brazil-front')).to.equal(1);
+  });
+
   it('R7.2-1: does not go where a copy may not be, nor over a peering that does not export it', () => {
     const kept = start({ regions: ['eu'] });
     kept.rig.advance(180 * SECOND_US);

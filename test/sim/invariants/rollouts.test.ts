@@ -134,18 +134,31 @@ describe('versions-tried', () => {
     const { machine, models, other, one, two, say, hear, wait, store, change, takeUp } = setTrial();
     expect(takeUp(false)).to.match(/for good, and nobody has tried it$/);
     expect(takeUp(true)).to.match(/has not asked who goes first$/);
-    say(kinds.FIND_HOLDERS, { id: one, isToKeep: false, isToPass: false });
-    expect(wait(2) + takeUp(true), 'nobody else has it').to.equal('');
-    const has = { id: one, isWhole: true, keeps: true };
-    hear(kinds.HOLDER, has);
+    say(kinds.FIND_CANARY, { model: 'm', id: two });
+    expect(wait(2) + takeUp(true), 'nobody else would try it').to.equal('');
+    hear(kinds.CANARY, { model: 'm', id: two, isWilling: true });
     expect(takeUp(true)).to.match(/another was to do so first$/);
-    say(kinds.HOLDER, has);
+    say(kinds.HOLDER, { id: one, isWhole: true, keeps: true });
     expect(wait(1) + change({ id: '', isWanted: false })).to.match(/a copy of m on which another counts$/);
     const verdict = { id: two, judge: other, isGood: false, signature: '' };
     models.registry.verdicts.set(two, verdict);
     machine.platter.records.set(`model/verdict/${two}`, recordWith({ verdict }));
     expect(takeUp(false)).to.equal('takes up version 2 of m, which is not due');
     expect(store({ verdict: { ...verdict, isGood: true } })).to.match(/for good that was found bad$/);
+  });
+
+  it('sees who has others wait for it and runs nothing, and who denies that it would try', () => {
+    const { models, two, say } = setTrial();
+    const answer = (isWilling: boolean): string => say(kinds.CANARY, { model: 'm', id: two, isWilling });
+    expect([answer(true), answer(false)]).to.deep.equal([
+      '',
+      'says falsely that it would not try version 2 of m',
+    ]);
+    models.currents.clear();
+    expect([answer(true), answer(false)]).to.deep.equal([
+      'says falsely that it would try version 2 of m',
+      '',
+    ]);
   });
 
   it('sees a version found good that fails more often than the one before, or too early, and a sound one found bad', () => {
