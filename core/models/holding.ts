@@ -112,6 +112,8 @@ export function eraseHeld(node: Node, host: ModelHost, out: Outbox, id: string):
     record: null,
   }));
   host.held.delete(id);
+  // A bridge that computes may be fetching for others what it has left behind itself: it begins anew.
+  if (host.pull?.id === id) host.pull = null;
   storeModels(node, out, records);
 }
 

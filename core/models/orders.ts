@@ -32,7 +32,6 @@ import { entryOf, MAX_WAITING, stableOf, type Current, type ModelHost } from './
 import { noteGone, noteRefused } from './model-notes.ts';
 import { createCurrent, isUsable, storeCurrent, targetOf } from './rollout.ts';
 import { isCrowdedOut } from './next-pull.ts';
-import { stopPull } from './pull.ts';
 
 /** What whoever runs a node tells it to do with a model: the four verbs of §7.2, each answered when it has been done. */
 
@@ -242,10 +241,8 @@ function drop(node: Node, host: ModelHost, out: Outbox, model: string, current: 
   // If it is installed again, who goes first is asked anew.
   current.pollFor = '';
   storeCurrent(node, out, model, current);
-  if (host.pull !== null && entryOf(host, host.pull.id)?.name === model) {
+  if (host.pull !== null && entryOf(host, host.pull.id)?.name === model)
     eraseHeld(node, host, out, host.pull.id);
-    stopPull(host);
-  }
   for (const one of [id, previous]) {
     if (one === '') continue;
     noteGone(node, host, out, model, one, 'whoever runs this node has it removed');
