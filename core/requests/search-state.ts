@@ -74,6 +74,8 @@ export const searchShape = record({
   hasLeft: flag,
   isRetrying: flag,
   tried: list(peer, 64),
+  /** Bridges of the own cluster that were asked to take it abroad. One that computes, too, may be asked once for each. */
+  crossed: list(peer, 64),
   candidates: optional(shared(list(candidateShape, MAX_CANDIDATES))),
   bridges: shared(list(peer, MAX_BRIDGES)),
   struck: list(rejectedCandidateShape, MAX_REJECTED),

@@ -110,6 +110,7 @@ export function openSearch(
     hasLeft: false,
     isRetrying: false,
     tried: [],
+    crossed: [],
     candidates: null,
     bridges: [],
     struck: [],
@@ -246,6 +247,8 @@ export function onSearchDue(
       return refusal(UNKNOWN_OUTCOME, 'who was to take the agent on is silent', search.struck);
     if (isFinding) noteSilence(node, searcher.recall, now, silent);
     else {
+      // Who is silent in one role is so in the other.
+      for (const asked of [search.tried, search.crossed]) if (!asked.includes(silent)) asked.push(silent);
       reject(search, [{ peer: silent, cluster, reason }]);
       noteRejected(node, out, search, silent, 0);
       comeHome(search);

@@ -60,8 +60,8 @@ export function advance(
   if (search.stage === STAGE_CLUSTER) {
     if (search.candidates === null && askIndex(node, searcher, search, now, out)) return null;
     if (search.candidates === null) useCachedAnswer(node, searcher, search, now);
-    const candidates = (search.candidates ?? []).filter(({ peer }) =>
-      isThere(node, search, peer, REJECTED_SILENT),
+    const candidates = (search.candidates ?? []).filter(
+      ({ peer }) => search.tried.includes(peer) || isThere(node, search, peer, REJECTED_SILENT),
     );
     if (askOneOf(node, searcher, search, now, out, candidates)) return null;
     search.stage = STAGE_FEDERATION;
@@ -119,7 +119,7 @@ function askOneOf(
 /** Whether one that index nodes have named may still be asked: others were asked first, and it may have died or left meanwhile. */
 function isThere(node: Node, search: Search, peer: Peer, reason: RejectionReason): boolean {
   // The index node has just named them: that is newer than what this node knows.
-  if (search.tried.length === 0 || search.tried.includes(peer)) return true;
+  if (search.tried.length + search.crossed.length === 0) return true;
   return memberStateOf(node, peer) !== LEFT && isAlive(node, search, peer, reason);
 }
 
@@ -165,9 +165,9 @@ function lostBridges(node: Node): RejectedCandidate[] {
 
 /** Asks a bridge of the own cluster to get the request answered elsewhere. */
 function askBridge(node: Node, searcher: Searcher, search: Search, now: Now, out: Outbox): boolean {
-  const { cluster, tried, targets, monoUs, parameters } = askerOf(node, searcher, search, now);
+  const { cluster, targets, monoUs, parameters } = askerOf(node, searcher, search, now);
   const pool = search.bridges
-    .filter((peer) => !tried.includes(peer) && isThere(node, search, peer, REJECTED_UNREACHABLE))
+    .filter((peer) => !search.crossed.includes(peer) && isThere(node, search, peer, REJECTED_UNREACHABLE))
     .map((peer) => ({ peer }));
   if (pool.length === 0) return false;
   const ejected = findEjected(pool, targets, monoUs, parameters);
@@ -222,7 +222,7 @@ function ask(
   // To ask whether others have it sooner uses up no try.
   if (!isAway(search)) search.tries++;
   search.attempt++;
-  search.tried.push(asked);
+  (kind === CROSS && search.scope === SCOPE_ALL ? search.crossed : search.tried).push(asked);
   noteAsked(searcher.targets, asked, now.monoUs, parameters);
   out.send(kind, node.self, asked, search.origin, search.originBoot, search.n, search.attempt, body);
   awaitPeer(searcher, search, now, asked, parameters.silenceUs);

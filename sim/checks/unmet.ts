@@ -322,7 +322,14 @@ export function isWithinReach(world: World, cluster: number, id: string): boolea
       .get(id)
       ?.pages.every((page) => page !== null && page.count === page.hashes.hashes.length) === true;
   const hasBridge = (of: number): boolean =>
-    machines.some((one) => one.cluster === of && one.node.bridge !== null && mayHand(one));
+    machines.some(
+      (one) =>
+        one.cluster === of &&
+        one.node.bridge !== null &&
+        mayHand(one) &&
+        one.node.models !== null &&
+        hasRoomFor(one, id),
+    );
   const isExported = (holder: Machine): boolean => {
     const peering = peerings.inForce(name, holder.spec.cluster, nowUs);
     const exports = peering?.exports[peering.between.indexOf(holder.spec.cluster)] ?? [];

@@ -71,7 +71,7 @@ export class DiscoveryTrue extends Invariant {
       this.asked = body as Find;
       return;
     }
-    if (!listensTo(world, machine, from)) return;
+    if (from !== to && !listensTo(world, machine, from)) return;
     const { of, announced } = this.heardBy(machine);
     const before = of.get(from);
     if (kind === MANIFEST) {

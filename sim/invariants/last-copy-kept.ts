@@ -1,7 +1,7 @@
 import type { ModelCatalogue } from '../base/model-catalogue.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
-import { Invariant, isCovered } from './invariant.ts';
+import { Invariant, isCovered, mayForget } from './invariant.ts';
 
 /** R7.2-1: where a region is promised a copy, the last one is not removed. Disks that are wiped or rot are nobody's doing. */
 export class LastCopyKept extends Invariant {
@@ -46,7 +46,7 @@ export class LastCopyKept extends Invariant {
     if (before.size > 0) this.checked++;
     if (isThere || removed.length === 0) return;
     const isWithdrawn = [...world.rollouts.withdrawn.keys()].some((id) => library.find(id)?.model === model);
-    const isRotten = removed.some(([index]) => world.machines[index].platter.rotten.size > 0);
+    const isRotten = removed.some(([index]) => mayForget(world, world.machines[index].spec.name));
     // Who says that it lies elsewhere keeps nothing for the region.
     const isLiar = removed.some(
       ([index]) => world.machines[index].node.config.manifest.region !== world.machines[index].spec.region,

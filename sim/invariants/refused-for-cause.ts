@@ -44,6 +44,10 @@ interface Hearing {
   foundUs: number;
   /** Whom it has asked to answer it, and under which number the last of these. */
   readonly tried: number[];
+  /** Those of them that have refused to compute it: they may still be asked as bridges. */
+  readonly declined: number[];
+  /** Bridges among them that have not answered: who is silent in one role is not asked in the other. */
+  readonly silent: Set<number>;
   triedAs: number;
   /** Whether that one is a bridge, and has said what others would say, too. */
   isAbroad: boolean;
@@ -139,6 +143,8 @@ export class RefusedForCause extends Invariant {
     if (envelope.kind === REFUSED) {
       const isOfLast = hearing.tried.at(-1) === envelope.from && hearing.triedAs === envelope.attempt;
       const { code } = envelope.body as Refused;
+      if (isOfLast) hearing.silent.delete(envelope.from);
+      if (isOfLast && !hearing.isAbroad) hearing.declined.push(envelope.from);
       if (isOfLast) hearing.isFinal = hearing.isAbroad && !OF_ONE_BRIDGE.includes(code);
       return;
     }
@@ -188,7 +194,7 @@ export class RefusedForCause extends Invariant {
 
   /** R5.3-3: who is refused by one is brought to another, as long as tries are left. */
   private judgeTries(world: World, request: UserRequest, { from, to }: Envelope, hearing: Hearing): void {
-    const { found, tried, isFinal } = hearing;
+    const { found, tried, declined, isFinal } = hearing;
     const { retries, retryBudgetLeast } = world.machines[from].node.config.parameters;
     if (found === null || isFinal || tried.length > retries) return;
     // That no node was asked at all is neglect, and judged as that.
@@ -200,17 +206,20 @@ export class RefusedForCause extends Invariant {
     this.checked++;
     const isNew = (peer: number): boolean =>
       !tried.includes(peer) && this.mayAsk(world, world.machines[from], hearing, peer);
+    const isNewBridge = (peer: number): boolean =>
+      tried.filter((one) => one === peer).length === Number(declined.includes(peer)) &&
+      this.mayAsk(world, world.machines[from], hearing, peer);
     const node = found.candidates.find((one) => isNew(one.peer) && isEligible(world, request, one))?.peer;
-    const other = node ?? (to === request.user ? found.bridges.find(isNew) : undefined);
+    const other = node ?? (to === request.user ? found.bridges.find(isNewBridge) : undefined);
     if (other === undefined) return;
     const names = [from, other].map((peer) => world.identities.names[peer]);
     this.violate(world, `${labelOf(request)}: ${names[0]} gives up, and could ask ${names[1]}`);
   }
 
-  /** Whether a node has not taken another for dead since it was told of it, nor knows by now that it has died or left. */
-  private mayAsk(world: World, machine: Machine, { foundUs }: Hearing, peer: number): boolean {
+  /** Whether a node has not found another silent, or taken it for dead, since it was told of it, nor knows by now that it has died or left. */
+  private mayAsk(world: World, machine: Machine, { foundUs, silent }: Hearing, peer: number): boolean {
     const deathUs = this.deathsUs.get(peer * world.machines.length + machine.peer) ?? -1;
-    return deathUs < foundUs && !isGone(world, machine, peer);
+    return deathUs < foundUs && !silent.has(peer) && !isGone(world, machine, peer);
   }
 
   private judgeNeglect(
@@ -244,6 +253,8 @@ function createHearing(life: number): Hearing {
     found: null,
     foundUs: 0,
     tried: [],
+    declined: [],
+    silent: new Set(),
     triedAs: 0,
     isAbroad: false,
     isFinal: false,
@@ -252,6 +263,7 @@ function createHearing(life: number): Hearing {
 
 function noteTried(hearing: Hearing, { to, attempt }: Envelope, isAbroad: boolean): void {
   hearing.tried.push(to);
+  if (isAbroad) hearing.silent.add(to);
   hearing.attempt = hearing.triedAs = attempt;
   hearing.isAbroad = isAbroad;
   hearing.isFinal = false;

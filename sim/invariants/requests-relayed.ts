@@ -28,8 +28,8 @@ interface Holding {
   /** Under which attempts it was asked, and by whom: the answer goes to one of them. */
   readonly askers: number[];
   readonly attempts: number[];
-  /** Whom it has asked. */
-  readonly asked: number[];
+  /** Whom it has asked, and for what: a bridge that computes may be asked once to do either. */
+  readonly asked: string[];
   saidUs: number;
 }
 
@@ -137,7 +137,7 @@ export class RequestsRelayed extends Invariant {
 
   private judge(
     world: World,
-    { from, to, body }: Envelope,
+    { kind, from, to, body }: Envelope,
     request: UserRequest,
     holding: Holding | undefined,
     passed: RequestSpec,
@@ -158,7 +158,7 @@ export class RequestsRelayed extends Invariant {
     const { retries } = world.machines[from].node.config.parameters;
     const priority = (body as Cross).priority ?? null;
     if (holding.priority === undefined) holding.priority = priority;
-    if (asked.includes(to)) complain(' a second time');
+    if (asked.includes(`${to} ${kind}`)) complain(' a second time');
     else if (asked.length > retries)
       complain(`, after ${asked.length} others, at most ${retries + 1} are allowed`);
     else if (Math.abs(passed.timeLeftUs - leftUs) > driftUs)
@@ -168,7 +168,7 @@ export class RequestsRelayed extends Invariant {
     else if (holding.role === CROSSING && holding.isOffered !== ((body as Cross).waitUs !== null))
       complain(', and not for what it was asked: whether somebody has it sooner, or at all');
     // To ask whether others have it sooner uses up no try.
-    if (!isOffer) asked.push(to);
+    if (!isOffer) asked.push(`${to} ${kind}`);
   }
 }
 

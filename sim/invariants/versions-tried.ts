@@ -55,9 +55,7 @@ interface Poll {
   /** When it has asked first and last: it asks again while it waits. */
   readonly atUs: number;
   readonly lastUs: number;
-  /** Whether somebody has answered who goes before it. */
-  isOvertaken: boolean;
-  /** All who have, since it first asked. */
+  /** Who has answered the last time, and goes before it. */
   readonly ahead: Set<number>;
 }
 
@@ -100,10 +98,8 @@ export class VersionsTried extends Invariant {
       if (order === UPDATE) ordered.add(model);
     } else if (kind === CANARY) {
       const { id, isWilling } = body as Canary;
-      const poll = polls.get(id);
-      if (poll === undefined || !isWilling || world.identities.rank(from) > world.identities.rank(to)) return;
-      poll.isOvertaken = true;
-      poll.ahead.add(from);
+      if (isWilling && world.identities.rank(from) < world.identities.rank(to))
+        polls.get(id)?.ahead.add(from);
     } else if (from < 0 && originBoot === machine.node.bootCount) {
       // Devices are below zero: of others nobody would believe it, nor what an earlier life has asked for.
       const { id, error, isUnread } = body as ModelLoaded;
@@ -134,8 +130,7 @@ export class VersionsTried extends Invariant {
       const before = trying.polls.get(id);
       if (before?.lastUs === nowUs) return;
       const isAgain = before !== undefined && nowUs - before.lastUs < AGAIN_US;
-      const { atUs, ahead } = isAgain ? before : { atUs: nowUs, ahead: new Set<number>() };
-      trying.polls.set(id, { atUs, ahead, lastUs: nowUs, isOvertaken: false });
+      trying.polls.set(id, { atUs: isAgain ? before.atUs : nowUs, lastUs: nowUs, ahead: new Set() });
     }
   }
 
@@ -267,8 +262,7 @@ function findUndue(
   const poll = polls.get(id);
   if (poll === undefined || world.nowUs - poll.atUs < ANSWERS_US)
     return `tries ${label}, and has not asked who goes first`;
-  const isEarly =
-    poll.isOvertaken && world.nowUs - poll.atUs < poll.ahead.size * rangesOf(world)[0].canaryWaitUs;
+  const isEarly = world.nowUs - poll.atUs < poll.ahead.size * rangesOf(world)[0].canaryWaitUs;
   return isEarly ? `tries ${label}, and another was to do so first` : null;
 }
 
@@ -309,7 +303,7 @@ function findDelay(world: World, machine: Machine, { trials, polls, spells }: Tr
     return `does not say how ${labelOfVersion(world, id)} has fared`;
   const isWaiting =
     !isTrial && isOvertaken && pollFor !== id && pollFor === findDue(world, machine, name, id);
-  return isWaiting && polls.get(pollFor)?.isOvertaken === false
+  return isWaiting && polls.get(pollFor)?.ahead.size === 0
     ? `waits for another to try ${name}, and none goes before it`
     : '';
 }

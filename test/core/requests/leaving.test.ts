@@ -56,6 +56,33 @@ describe('when a request leaves home', () => {
     expect(new Set(askTimes(rig, 4, 'front', 1, { model: 'b' }))).to.deep.equal(new Set(['brazil-compute']));
   });
 
+  describe('where the one machine of a cluster is its bridge as well', () => {
+    function start(): Rig {
+      const parameters = { leaveAfterUs: 0 };
+      const home = { cluster: 'france', region: 'eu/fr', slots: 1, parameters };
+      const rig = new Rig([
+        { ...home, name: 'front', types: ['gateway', 'index'] },
+        { ...home, name: 'both', types: ['compute', 'bridge'], models: ['a'], peered: ['brazil-front'] },
+        { ...FEDERATION[3], parameters, peered: ['both'] },
+        { ...FEDERATION[4], slots: 1, parameters },
+      ]).start();
+      rig.isInferring = false;
+      return rig;
+    }
+
+    it('it computes what it has found no place for abroad', () => {
+      expect(askTimes(start(), 2, 'front', 1, { allowedRegions: ['eu'] })).to.deep.equal(['both', 'both']);
+    });
+
+    it('it takes abroad what it has failed to compute', () => {
+      const rig = start();
+      askTimes(rig, 1);
+      rig.infer('both', 'broken');
+      rig.pump();
+      expect(runsOf(rig, 1)).to.deep.equal(['both', 'brazil-compute']);
+    });
+  });
+
   it('whoever is a bridge as well as a machine that has failed is one try, not two', () => {
     const parameters = { leaveAfterUs: 0, retries: 1 };
     const home = { cluster: 'france', region: 'eu/fr', slots: 1, parameters };
