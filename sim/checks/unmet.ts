@@ -1,5 +1,5 @@
 import { isCovered, mayRegress } from '../invariants/invariant.ts';
-import { countAhead, findDue, maySeed, memoryFor } from '../invariants/known-models.ts';
+import { countAhead, findDue, isLoadedAt, maySeed, memoryFor } from '../invariants/known-models.ts';
 import { hasRoomFor } from '../invariants/model-room.ts';
 import { countCopies, lastSafeWrite } from '../invariants/pod-copies.ts';
 import { mayLackPolicies } from '../invariants/pod-knowledge.ts';
@@ -232,6 +232,9 @@ function unmetByModels(world: World, machines: readonly Machine[]): string[] {
       // Whether whoever found it bad was right is another promise, `versions-tried`: its accelerator may have failed, or the one before was faster.
       const isDue = isSound && mayRun && verdictOn(pointed.id) !== false;
       const isToBeHad = isDue && (isInReach(cluster) || isRunBeside(world, machine, name));
+      // A trial waits for the memory of a model that people are asking for.
+      const isBusy = node.compute?.jobs.some(({ want }) => want.model !== name) === true;
+      if (current?.isTrial === true && isBusy && !isLoadedAt(machine, id)) return [];
       if (runs === undefined ? isToBeHad : current?.isTrial === true)
         return [
           `${spec.name} runs no version of ${name} for good, ${describePull(world, machine, pointed.id)}`,
