@@ -175,8 +175,8 @@ export class VersionsFollowed extends Invariant {
     const waitedUs = spells.lastUs(world, `${model} due`, wish);
     const isFree = id === '' || due === previous || isProvenAt(machine, model, due);
     const isPolling = world.stepper.clockOf(machine).monoUs < pollUntilUs;
-    const isPassedOver =
-      waitedUs > countAhead(world, machine) * rangesOf(world)[1].canaryWaitUs + 2 * POLL_US;
+    const waits = Math.min(countAhead(world, machine), Math.max(1, current.ahead.length));
+    const isPassedOver = waitedUs > waits * rangesOf(world)[1].canaryWaitUs + 2 * POLL_US;
     const isTurn = wish !== '' && (isFree || isPassedOver || !(isOvertaken || isPolling));
     const isIdle = isTurn && (isWholeAt(machine, due) || (pull === null && hasRoomFor(machine, due)));
     const { name } = machine.spec;
