@@ -174,9 +174,12 @@ export class VersionsFollowed extends Invariant {
       due === id ? '' : `${id} ${due} ${registry.channels.get(model)!.sequence} ${isAlone} ${tries}`;
     const waitedUs = spells.lastUs(world, `${model} due`, wish);
     const isFree = id === '' || due === previous || isProvenAt(machine, model, due);
-    const isPolling = world.stepper.clockOf(machine).monoUs < pollUntilUs;
+    const { monoUs } = world.stepper.clockOf(machine);
+    const isPolling = monoUs < pollUntilUs;
     const waits = Math.min(countAhead(world, machine), Math.max(1, current.ahead.length));
-    const isPassedOver = waitedUs > waits * rangesOf(world)[1].canaryWaitUs + 2 * POLL_US;
+    // That it does not stop waiting too soon is judged by `versions-tried`.
+    const hasWaited = current.pollFor === due && monoUs >= current.waitUntilUs;
+    const isPassedOver = hasWaited || waitedUs > waits * rangesOf(world)[1].canaryWaitUs + 2 * POLL_US;
     const isTurn = wish !== '' && (isFree || isPassedOver || !(isOvertaken || isPolling));
     const isIdle = isTurn && (isWholeAt(machine, due) || (pull === null && hasRoomFor(machine, due)));
     const { name } = machine.spec;
