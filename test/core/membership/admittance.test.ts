@@ -21,6 +21,8 @@ const MEMBERS_ONLY = [
   'DISCOVER/lease',
   'DISCOVER/models',
   'DISCOVER/holders',
+  'DISCOVER/canary',
+  'ANNOUNCE/canary',
   'ANNOUNCE/manifest',
   'ANNOUNCE/wanted',
   'ANNOUNCE/evidence',
