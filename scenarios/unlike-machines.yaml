@@ -1,9 +1,8 @@
 # yaml-language-server: $schema=./scenario.schema.json
 #
-# No two machines of a small federation are alike. The publisher's machine keeps a model and does not run it, one has too
-# small an accelerator for it, and two are trusted too little to hand out copies. In Germany the bridge computes as well, and
-# a third cluster asks it for what it has yet to fetch. A new version is released: in each cluster one machine tries it, and
-# all that can follow within minutes.
+# The machines of a small federation differ. The publisher's machine keeps a model and does not run it, one has too
+# small an accelerator for it, and two are trusted too little to hand out copies. In Germany the bridge computes as well.
+# A new version is released: in each cluster one machine tries it, and the others that have room for it follow.
 
 scenario: unlike-machines
 about: A new version of a model reaches machines that differ in memory, trust and roles.

@@ -59,7 +59,7 @@ export function onFindCanary(node: Node, host: ModelHost, out: Outbox, envelope:
 function isWilling(node: Node, host: ModelHost, model: string, id: string): boolean {
   const current = host.currents.get(model);
   if (current === undefined || current.id === '') return false;
-  // How it has fared is on its way to whoever asks.
+  // The version has been tried, and the verdict will reach whoever asks.
   if (host.registry.verdicts.has(id) || host.signing?.terms.id === id) return true;
   if (current.id === id) return current.isTrial;
   const entry = entryOf(host, id);

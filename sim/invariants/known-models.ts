@@ -107,7 +107,7 @@ export function fellowsOf(world: World, machine: Machine, type: string): Machine
   });
 }
 
-/** For how many at most a node waits before it tries a version itself; one at the least. */
+/** How many compute nodes of its cluster may try a version before this one does; at least 1. */
 export function countAhead({ machines, identities }: World, { cluster, peer }: Machine): number {
   const goesBefore = (other: Machine): boolean =>
     other.cluster === cluster &&
