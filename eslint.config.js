@@ -135,13 +135,14 @@ const AT_THE_EDGE = [
 
 export default tseslint.config(
   { ignores: ['dist/', '.cache/', 'runs/', 'coverage/', 'node_modules/', 'test/tidy/bad/'] },
-  ...tseslint.configs.recommended,
+  tseslint.configs.base,
   {
     files: ['**/*.ts'],
+    // No rule here asks what the standard library declares, and the parser would declare it anew for each file.
+    languageOptions: { parserOptions: { lib: [] } },
+    // Comments that turn off a rule of oxlint are not for ESLint to judge.
+    linterOptions: { reportUnusedDisableDirectives: 'off' },
     rules: {
-      '@typescript-eslint/no-unused-vars': ['error', { argsIgnorePattern: '^_' }],
-      '@typescript-eslint/no-non-null-assertion': 'off',
-      '@typescript-eslint/no-unused-expressions': 'off',
       eqeqeq: 'error',
       'max-lines': ['error', { max: 450, skipBlankLines: true, skipComments: true }],
     },
