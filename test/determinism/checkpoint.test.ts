@@ -91,7 +91,7 @@ describe('a checkpoint', function () {
     expect(finish(restored).digest()).to.equal(finish(world).digest());
   });
 
-  it('can be taken of a run that goes on from one', () => {
+  itLong('can be taken of a run that goes on from one', () => {
     const world = begin(stormyScenario());
     world.run(13 * SECOND_US);
     const second = World.restore(world.checkpoint());

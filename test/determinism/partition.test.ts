@@ -5,7 +5,7 @@ import { World } from '../../sim/world/world.ts';
 import { briefQuickstart } from './brief-quickstart.ts';
 import { outcomesOf } from './outcomes.ts';
 import { stormyScenario } from './stormy-scenario.ts';
-import { itLong } from '../long.ts';
+import { itLong, shareOf } from '../long.ts';
 
 function runWhole(scenario: ResolvedScenario): World {
   const world = new World(scenario);
@@ -40,7 +40,7 @@ describe('a world in parts', function () {
 
   for (const [title, partOf, lookaheadUs] of splits) {
     it(`comes to what it comes to in one piece: ${title}`, () => {
-      for (const seed of [1, 2]) {
+      for (let seed = 1; seed <= shareOf(2); seed++) {
         const scenario = stormyScenario({ seed });
         const [whole, parts] = [runWhole(scenario), runParts(scenario, partOf)];
         expect(parts.lookaheadUs).to.equal(lookaheadUs);

@@ -1,13 +1,11 @@
 import fc from 'fast-check';
+import { shareOf } from '../long.ts';
 
 export interface LawOptions {
   /** Fixed, so that a failure today is the same failure tomorrow. */
   readonly seed: number;
   readonly runs: number;
 }
-
-/** Of the cases of a law, each change is tried with the first half; laws.long.ts tries them all. */
-const SHARE = process.env['ALL_CASES'] === undefined ? 0.5 : 1;
 
 /**
  * Runs a property over many cases. `check` returns false where the law says nothing because its premise does not hold;
@@ -25,7 +23,7 @@ export function checkLaw<T>(
       ran++;
       if (check(value)) said++;
     }),
-    { seed, numRuns: Math.ceil(SHARE * runs) },
+    { seed, numRuns: shareOf(runs) },
   );
   if (said * 2 < ran)
     throw new Error(`the premise held in ${said} of ${ran} cases: this law has hardly been tested`);

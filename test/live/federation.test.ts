@@ -106,7 +106,7 @@ describe('a live federation: a process a node, on this machine', function () {
     }
   });
 
-  it('does not start without the provider that was asked for, and says which node lacks it', async () => {
+  itLong('does not start without the provider that was asked for, and says which node lacks it', async () => {
     const pids: number[] = [];
     const reason = await startFederation(pairOfNodes(), { folder, provider: 'cuda' }).then(
       async (federation) => {
@@ -119,7 +119,7 @@ describe('a live federation: a process a node, on this machine', function () {
     expect(reason).to.match(/^france\/compute did not start: .*cuda/i);
   });
 
-  it('does not start on a port that is taken, nor with a model file that is not there', async () => {
+  itLong('does not start on a port that is taken, nor with a model file that is not there', async () => {
     const taken = createServer();
     await new Promise<void>((resolve) => taken.listen(0, '127.0.0.1', resolve));
     const { port } = taken.address() as { port: number };

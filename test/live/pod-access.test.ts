@@ -14,6 +14,7 @@ import { PodOwner, GatewayRefused } from '../../live/client/pod-owner.ts';
 import { authorize, MAX_CLOCK_ERROR_MS, MAX_GOOD_FOR_MS } from '../../live/base/signed-request.ts';
 import { makeFolder, metricsWhen, pilotNode, pilotOf, removeFolder, until } from './pilot.ts';
 import { AT_HOME } from '../pods.ts';
+import { itLong } from '../long.ts';
 
 const LETTERS = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_';
 const HOST = 'france/paris';
@@ -189,7 +190,7 @@ describe('who has access to a pod over HTTP', function () {
     expect(detail).to.match(/where the policy of the pod allows nothing/);
   });
 
-  it('R6.2-1: many pods are told in pages, and all at once to who asks for no page', async () => {
+  itLong('R6.2-1: many pods are told in pages, and all at once to who asks for no page', async () => {
     const many = personCalled('many');
     const numbers = Array.from({ length: 260 }, (_, i) => i + 1);
     for (let i = 0; i < numbers.length; i += 20)

@@ -1,9 +1,10 @@
 import { expect } from 'chai';
 import { rankOfId } from '../../core/kernel/peers.ts';
 import { Identities } from '../../sim/base/identities.ts';
+import { itLong } from '../long.ts';
 
 describe('identities of a simulated world', () => {
-  it('are told apart among two hundred thousand names, many of which share a key of 32 bits', () => {
+  itLong('are told apart among two hundred thousand names, many of which share a key of 32 bits', () => {
     const identities = new Identities(1);
     for (let i = 0; i < 200_000; i++) expect(identities.add(`cluster/node-${i}`)).to.equal(i);
     expect(identities.find('cluster/node-199999')).to.equal(199_999);

@@ -120,7 +120,7 @@ describe('runs on many machines', function () {
     await until(() => server.ask('xrange', server.ask('keys', '*:events')[0], '-', '+').includes('stalled'));
   });
 
-  it('come to the same under storms, in the order of seeds', async () => {
+  itLong('come to the same under storms, in the order of seeds', async () => {
     const seeds = { from: 3, to: 5 };
     const here: SeedResult[] = [];
     const there: SeedResult[] = [];

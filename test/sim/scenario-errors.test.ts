@@ -12,6 +12,7 @@ import { DECISION_WITNESSES, MONEY_WITNESSES, TRUTHS } from '../../sim/scenario/
 import { formatProblems, ScenarioError } from '../../sim/scenario/scenario-error.ts';
 import { wrapResolved } from '../../sim/scenario/resolved-file.ts';
 import { changed, load, problemsOf, SMALL, told } from './scenario-text.ts';
+import { shareOf } from '../long.ts';
 
 /** One mistake: what is put for what, where it is told, and what is said. */
 type Case = [title: string, from: string, to: string, told: string, expected: string, hint?: string];
@@ -667,7 +668,7 @@ describe('problems, all of them', () => {
           if (problem.line > 0) expect(problem.column).to.be.at.least(1);
         }
       }),
-      { seed: 53, numRuns: 300 },
+      { seed: 53, numRuns: shareOf(300) },
     );
   });
 });

@@ -13,8 +13,9 @@ import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
 import { readWritten, resolveWritten, type Written } from '../../sim/scenario/written.ts';
 import { parseSource } from '../../sim/scenario/source.ts';
 import { FILE, SMALL } from './scenario-text.ts';
+import { shareOf } from '../long.ts';
 
-const SEEDS = Array.from({ length: 25 }, (_, i) => i + 1);
+const SEEDS = Array.from({ length: shareOf(25) }, (_, i) => i + 1);
 
 /** What a run depends on, in one order. People who would ask after the end may as well stop then. */
 function essence(scenario: ResolvedScenario): object {

@@ -10,6 +10,7 @@ import {
 } from '../../../core/governance/closing.ts';
 import { contradictionsIn, NONE } from '../../../core/governance/vote-groups.ts';
 import { playsOf, runPlay } from './closing-model.ts';
+import { shareOf } from '../../long.ts';
 
 const QUIET: Sight = {
   chain: 'chain',
@@ -31,7 +32,10 @@ function hearAll(before: Closing, round: number): Closing {
 
 describe('tellers agree on one entry (R8.2-5)', () => {
   it('whatever is late, lost or forgotten, and whoever lies', () => {
-    fc.assert(fc.property(playsOf([1, 2, 3, 4, 4, 5, 6, 7], 100), runPlay), { seed: 1, numRuns: 600 });
+    fc.assert(fc.property(playsOf([1, 2, 3, 4, 4, 5, 6, 7], 100), runPlay), {
+      seed: 1,
+      numRuns: shareOf(600),
+    });
   });
 
   it('and do nothing while there is nothing to decide', () => {

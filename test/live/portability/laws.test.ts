@@ -11,7 +11,7 @@ import { contentOfTree, treeOfContent } from '../../../live/portability/pod-cont
 import { iriOfPath } from '../../../live/portability/resource-path.ts';
 import { hashOf, hashOfTree, type ResourceTree } from '../../../live/portability/tree.ts';
 import { drawnTrees, Owners, podOfAnn, treeOf, type DrawnTree } from './some-pods.ts';
-import { itLong } from '../../long.ts';
+import { itLong, shareOf } from '../../long.ts';
 
 /** The hash of a pod as one data set, a graph a resource, told apart from hashOfTree: blank nodes of all resources at once. */
 async function hashOfDataset({ resources }: ResourceTree): Promise<string> {
@@ -59,7 +59,7 @@ describe('laws of archives', function () {
             'the same bytes',
           ).to.equal(true);
         }),
-        { seed: 601, numRuns: 60 },
+        { seed: 601, numRuns: shareOf(60) },
       );
     });
 
@@ -77,7 +77,7 @@ describe('laws of archives', function () {
         expect(Buffer.from(await contentOfTree(at)).equals(content), 'one content').to.equal(true);
         expect(await treeOfContent(content)).to.deep.equal(tree);
       }),
-      { seed: 602, numRuns: 30 },
+      { seed: 602, numRuns: shareOf(30) },
     );
   });
 

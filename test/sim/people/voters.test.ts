@@ -4,6 +4,7 @@ import type { Scopes } from '../../../core/governance/governance-state.ts';
 import { simulate } from '../../../sim/explore/simulate.ts';
 import { World } from '../../../sim/world/world.ts';
 import { load } from '../scenario-text.ts';
+import { itLong } from '../../long.ts';
 
 const story = (governance: string, more = '', operators = 3): string => `
 scenario: decisions
@@ -96,7 +97,7 @@ describe('operators who decide', () => {
     expect(people('{ operators: 3, are: captured }', 'against: 1')).to.deep.equal(['rejected']);
   });
 
-  it('may collude, be bribed, or be one person', () => {
+  itLong('may collude, be bribed, or be one person', () => {
     const against = 'for: 1, against: 2';
     expect(people('{ operators: [2, 3], are: colluding }', against)).to.deep.equal(['rejected']);
     expect(people('{ operators: 3, are: bribed, by: 2, pays: 3 }', against)).to.deep.equal(['rejected']);
@@ -110,7 +111,7 @@ describe('operators who decide', () => {
     expect(people(late, 'against: [3, 4], for: [1, 2, 5]', 5)).to.deep.equal(['passed']);
   });
 
-  it('tire of whoever proposes too much', () => {
+  itLong('tire of whoever proposes too much', () => {
     const spamming = 'tires: 60%, people: [{ operators: 3, are: spamming, every: 8s }]';
     const outcomes = outcomesOf(run(story(`${spamming}, ${RETRIES.replace('20s', '90s')}`)));
     expect(outcomes.length).to.be.above(5);
