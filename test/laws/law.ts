@@ -7,6 +7,9 @@ export interface LawOptions {
   readonly runs: number;
 }
 
+/** Fewer cases say too little of how often a premise holds. */
+const FEWEST = 20;
+
 /**
  * Runs a property over many cases. `check` returns false where the law says nothing because its premise does not hold;
  * a law that says nothing in more than half of its cases has not been tested, and fails.
@@ -23,7 +26,7 @@ export function checkLaw<T>(
       ran++;
       if (check(value)) said++;
     }),
-    { seed, numRuns: shareOf(runs) },
+    { seed, numRuns: Math.max(shareOf(runs), Math.min(runs, FEWEST)) },
   );
   if (said * 2 < ran)
     throw new Error(`the premise held in ${said} of ${ran} cases: this law has hardly been tested`);

@@ -25,7 +25,6 @@ import { simulate } from '../../sim/explore/simulate.ts';
 import { World } from '../../sim/world/world.ts';
 import { tinyNode, tinyScenario } from './tiny-scenario.ts';
 import { countRefusals } from '../rig.ts';
-import { shareOf } from '../long.ts';
 
 const SECOND_US = 1_000_000;
 const FRONT = ['gateway', 'index', 'bridge'];
@@ -178,7 +177,7 @@ describe('an equivocating index node', () => {
       [[], false],
     ] as const) {
       let brought = 0;
-      for (let seed = 1; seed <= shareOf(4); seed++) {
+      for (const seed of [1, 2, 3, 4]) {
         const world = finish(
           { ...base, malice, seed },
           (_world, { kind }) => (brought += kind === RUN ? 1 : 0),
