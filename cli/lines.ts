@@ -6,10 +6,12 @@ export const COLUMNS = 80;
 /** Lines of at most `width` characters, broken at spaces; a word that is longer has a line of its own. */
 export function wrap(text: string, width: number): string[] {
   const lines = [''];
-  for (const word of text.trim().split(/\s+/)) {
+  for (const [, before, word] of text.matchAll(/(\s*)(\S+)/g)) {
     const last = lines[lines.length - 1];
-    if (last !== '' && last.length + 1 + word.length > width) lines.push(word);
-    else lines[lines.length - 1] = last === '' ? word : `${last} ${word}`;
+    // Two spaces set a column apart.
+    const gap = before === '  ' ? before : ' ';
+    if (last !== '' && last.length + gap.length + word.length > width) lines.push(word);
+    else lines[lines.length - 1] = last === '' ? word : `${last}${gap}${word}`;
   }
   return lines;
 }
