@@ -106,6 +106,16 @@ describe('why things are as they are', function () {
     expect(node).to.include('france/compute-3 was handed something by it that no publisher has signed');
   });
 
+  it('a model does not run where it does not fit', async () => {
+    const unlike = join(folder, 'unlike');
+    recordRun(unlike, { ...loadScenario('scenarios/unlike-machines.yaml'), durationUs: 2 * SECOND_US });
+    const told = await why(unlike, 'model', 'town/librarian-v1');
+    expect(told).to.include("version 1 does not fit into the accelerator's memory");
+    expect(/Version 1 runs on .*/.exec(told)![0])
+      .to.include('france/compute-1')
+      .and.not.include('tiny');
+  });
+
   it('where facts.jsonl breaks off the answer ends, too, and says so', async () => {
     const cut = join(folder, 'cut');
     cpSync(pods, cut, { recursive: true });

@@ -108,7 +108,9 @@ export class Histories {
     model.facts.push(fact);
     if (fact.what === 'model-runs') model.version = versionIn(fact.why);
     if (fact.what === 'model-back') model.version = versionIn(fact.why.replace(/^from .* to /, ''));
-    if (fact.what === 'model-gone' && versionIn(fact.why) === model.version) model.version = null;
+    const isUnfit = fact.what === 'model-refused' && /^version \w+ does not fit /.test(fact.why);
+    if ((isUnfit || fact.what === 'model-gone') && versionIn(fact.why) === model.version)
+      model.version = null;
   }
 
   private takeNode(fact: Fact): void {
