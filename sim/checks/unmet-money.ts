@@ -66,7 +66,7 @@ export function unsignedMonths(world: World, machines: readonly Machine[]): stri
   return accountsThere(world, machines).flatMap((account) => {
     const { between, held, monthUs } = account;
     const signedWallUs = Math.max(0, ...held.map((one) => one?.statements.at(-1)?.wallUs ?? 0));
-    if (signedWallUs >= monthUs - 1 || !isOpen(account)) return [];
+    if (signedWallUs >= monthUs - 1 || !isOpen(account) || isOfferedInVain(account)) return [];
     const endedUs = monthUs - WALL_EPOCH_US;
     return [`${between.join(' and ')} make no statement of the month that ended at ${endedUs} µs`];
   });
@@ -105,6 +105,16 @@ function isOpen({ between, all, held, monthUs }: AccountThere): boolean {
     ),
   );
   return [...left].some((id) => right.has(id));
+}
+
+/** Whether a signer has lost an entry after telling of it. It does not sign then, and the offer has to run out. */
+function isOfferedInVain({ held }: AccountThere): boolean {
+  const offered = held.flatMap((one) => one?.offer?.pages.flat() ?? []);
+  return held.some((one) => {
+    if (one === undefined || one.refused === '') return false;
+    const entered = new Set([...one.batches.values()].flat().map(({ id }) => id));
+    return offered.some(({ id }) => !entered.has(id));
+  });
 }
 
 /** Clusters that a bridge serves less since they have not paid. */

@@ -180,7 +180,7 @@ function hasSums(table: MemberTable, { liveHigh, liveLow }: Pick<Members, 'liveH
   return table.liveHigh === liveHigh && table.liveLow === liveLow;
 }
 
-/** Whether two tables have the same live members, in the same incarnations and admitted for as long. */
+/** Whether two tables have the same live members, in the same incarnations, roles and places, and admitted for as long. */
 function areAlike(one: MemberTable, other: MemberTable): boolean {
   if (one.liveCount !== other.liveCount) return false;
   for (let row = 0; row < one.count; row++) {
@@ -189,6 +189,9 @@ function areAlike(one: MemberTable, other: MemberTable): boolean {
     if (there < 0 || !other.isLiveAt(there) || one.incarnationAt(row) !== other.incarnationAt(there))
       return false;
     if (one.untilWallUsAt(row) !== other.untilWallUsAt(there)) return false;
+    // A suspicion raises the incarnation of whatever was heard before, until the suspect denies it.
+    if (one.typesAt(row) !== other.typesAt(there) || one.addressAt(row) !== other.addressAt(there))
+      return false;
   }
   return true;
 }
