@@ -114,6 +114,7 @@ describe('why things are as they are', function () {
     expect(/Version 1 runs on .*/.exec(told)![0])
       .to.include('france/compute-1')
       .and.not.include('tiny');
+    expect(told).to.match(/tiny-1:\s+0:00\.0 +It does not do/);
   });
 
   it('where facts.jsonl breaks off the answer ends, too, and says so', async () => {

@@ -105,12 +105,14 @@ export class Histories {
     if (byNode === undefined) this.models.set(fact.subject, (byNode = new Map()));
     let model = byNode.get(fact.node);
     if (model === undefined) byNode.set(fact.node, (model = { version: null, facts: [] }));
+    const isUnfit = fact.what === 'model-refused' && /^version \w+ does not fit /.test(fact.why);
+    const isOver = (isUnfit || fact.what === 'model-gone') && versionIn(fact.why) === model.version;
+    // A node that starts takes up what is on its disk before it looks whether that fits.
+    if (isOver && isUnfit && model.facts.at(-1)?.what === 'model-runs') model.facts.pop();
     model.facts.push(fact);
     if (fact.what === 'model-runs') model.version = versionIn(fact.why);
     if (fact.what === 'model-back') model.version = versionIn(fact.why.replace(/^from .* to /, ''));
-    const isUnfit = fact.what === 'model-refused' && /^version \w+ does not fit /.test(fact.why);
-    if ((isUnfit || fact.what === 'model-gone') && versionIn(fact.why) === model.version)
-      model.version = null;
+    if (isOver) model.version = null;
   }
 
   private takeNode(fact: Fact): void {
