@@ -118,6 +118,7 @@ import { SettlementsWhole } from './settlements-whole.ts';
 import { MoneyCopied } from './money-copied.ts';
 import { MoneyEntered } from './money-entered.ts';
 import { LedgerShown } from './ledger-shown.ts';
+import { LedgersCompared } from './ledgers-compared.ts';
 import { MoneyStored } from './money-stored.ts';
 import { PrioritiesTrue } from './priorities-true.ts';
 
@@ -241,6 +242,7 @@ export function createInvariants(lineage: Lineage, isChecking: boolean): Invaria
     new MoneyCopied(lineage),
     new MoneyStored(lineage),
     new LedgerShown(lineage),
+    new LedgersCompared(lineage),
     new PrioritiesTrue(lineage),
     new ProtocolAgreed(lineage),
   ];

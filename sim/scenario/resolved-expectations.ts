@@ -121,6 +121,7 @@ export const INVARIANTS = [
   'money-copied',
   'money-stored',
   'ledger-shown',
+  'ledgers-compared',
   'priorities-true',
   'protocol-agreed',
   'contents-declared',

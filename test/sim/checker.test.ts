@@ -108,6 +108,7 @@ const IDLE = [
   'money-copied',
   'money-stored',
   'ledger-shown',
+  'ledgers-compared',
   'priorities-true',
   'protocol-agreed',
 ];

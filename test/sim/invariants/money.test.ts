@@ -1,6 +1,7 @@
 import { expect } from 'chai';
 import type { LedgerDocument, Spending, Tariff, Use } from '../../../core/economy/documents.ts';
 import { LEDGER_ASKED, LEDGER_BROUGHT, LEDGER_PAGE, LEDGER_TAKEN } from '../../../core/economy/ledger.ts';
+import { LEDGER_HELD } from '../../../core/economy/ledger-spreading.ts';
 import type { Ledger } from '../../../core/economy/ledger-state.ts';
 import { RECEIPT } from '../../../core/economy/metering.ts';
 import type { Usage } from '../../../core/economy/usage-state.ts';
@@ -13,6 +14,7 @@ import { unspreadMoney } from '../../../sim/checks/unmet-money.ts';
 import { simulate } from '../../../sim/explore/simulate.ts';
 import type { Invariant } from '../../../sim/invariants/invariant.ts';
 import { LedgerShown } from '../../../sim/invariants/ledger-shown.ts';
+import { LedgersCompared } from '../../../sim/invariants/ledgers-compared.ts';
 import { MoneyCopied } from '../../../sim/invariants/money-copied.ts';
 import { MoneyEntered } from '../../../sim/invariants/money-entered.ts';
 import { MoneyStored } from '../../../sim/invariants/money-stored.ts';
@@ -41,7 +43,7 @@ function run(): World {
   };
   const simulation = simulate(load(STORY), { watchers: [{ onSent }] });
   expect(simulation.verdict()).to.deep.equal({ verdict: 'pass', reasons: [] });
-  for (const name of ['ledger-shown', 'money-entered', 'money-stored', 'priorities-true'])
+  for (const name of ['ledger-shown', 'ledgers-compared', 'money-entered', 'money-stored', 'priorities-true'])
     expect(simulation.checker.counts()[name]!.checked, name).to.be.above(3);
   return simulation.world;
 }
@@ -122,6 +124,30 @@ describe('what is promised about money', () => {
     expectToSee(show(user, all), /shows a subscriber what is about others$/);
     expectToSee(show(user, own.slice(1)), /leaves 1 documents out/);
     expectToSee(show(speaker, own), /leaves \d+ documents out/);
+  });
+
+  it('ledgers-compared sees a member that is silent though another has more, or names what it lacks', () => {
+    const compare = (held: object, isAnswered: boolean): Invariant => {
+      const invariant = new LedgersCompared(new Lineage());
+      const say = (from: Machine, to: Machine, body: object): Envelope =>
+        Object.assign(new Envelope(), { kind: LEDGER_HELD, from: from.peer, to: to.peer, body });
+      const told = say(first, second, held);
+      invariant.onSent(world, told);
+      invariant.onHandled(world, told);
+      if (isAnswered) invariant.onSent(world, say(second, first, { step: 3 }));
+      invariant.onTick({ ...world, events: world.events + 1 } as World);
+      return invariant;
+    };
+    const ledger = ledgerOf(second);
+    const all = [{ step: 0 }, { step: 1 }, { step: 2, names: [...ledger.documents.keys()] }];
+    for (const held of all) expect(compare(held, false).violated, 'they have the same').to.equal(0);
+    second.node.features['ledger'] = null;
+    const [silent, answering] = [false, true].map((isAnswered) =>
+      all.map((held) => compare(held, isAnswered)),
+    );
+    second.node.features['ledger'] = ledger;
+    for (const invariant of silent!) expectToSee(invariant, /has another ledger, and does not tell france/);
+    expect(answering!.map(({ violated }) => violated)).to.deep.equal([0, 0, 0]);
   });
 
   it('money-stored sees what a node knows and has on no disk, and a disk that has something else', () => {
