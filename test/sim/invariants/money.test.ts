@@ -141,11 +141,11 @@ describe('what is promised about money', () => {
     const ledger = ledgerOf(second);
     const all = [{ step: 0 }, { step: 1 }, { step: 2, names: [...ledger.documents.keys()] }];
     for (const held of all) expect(compare(held, false).violated, 'they have the same').to.equal(0);
-    second.node.features['ledger'] = null;
+    Object.assign(second.node.features, { ledger: null });
     const [silent, answering] = [false, true].map((isAnswered) =>
       all.map((held) => compare(held, isAnswered)),
     );
-    second.node.features['ledger'] = ledger;
+    Object.assign(second.node.features, { ledger });
     for (const invariant of silent!) expectToSee(invariant, /has another ledger, and does not tell france/);
     expect(answering!.map(({ violated }) => violated)).to.deep.equal([0, 0, 0]);
   });
