@@ -234,7 +234,8 @@ class Sorted {
     if (own === null || (own.about !== '' && !this.open.has(own.about))) return true;
     const others = this.like(own);
     if (others.some(({ version, words }) => version > own.version || words === own.words)) return true;
-    return others.length >= (own.what === 'proposal' ? MOST_PROPOSALS : MOST_SAID);
+    const rivals = others.filter(({ version }) => version === own.version);
+    return rivals.length >= (own.what === 'proposal' ? MOST_PROPOSALS : MOST_SAID);
   }
 
   countBy(author: Peer): number {

@@ -271,6 +271,25 @@ describe('promises of decisions', () => {
     expect(look()).to.deep.equal(['had']);
   });
 
+  it('documents-kept sees a delegation that is lost to older ones, however many', () => {
+    const { world, held } = setDecided();
+    const { chain, open } = held[0]!.archive;
+    const { operator } = chain.electorate[0]!;
+    const delegationOf = (version: number, signature: string) =>
+      documentOf({ delegation: { chain: chain.id, operator, version, signature } as never });
+    const invariant = new DocumentsKept(new Lineage());
+    invariant.onTick(world);
+    const isMissedBeside = (...versions: number[]): boolean => {
+      versions.forEach((version, i) => open.set(`delegation ${i}`, delegationOf(version, `kept ${i}`)));
+      invariant.onHandled(world, { from: 1, to: 0, body: { documents: [delegationOf(3, 'told')] } } as never);
+      invariant.onTick(world);
+      return invariant.breaches.splice(0).length > 0;
+    };
+    expect(isMissedBeside(1, 2)).to.equal(true);
+    expect(isMissedBeside(3, 3)).to.equal(false);
+    expect(isMissedBeside(4, 4)).to.equal(false);
+  });
+
   it('seats-filled sees a seat that is left empty, and somebody left out whom most want', () => {
     const { world, held } = setDecided();
     Object.assign(world.scopes[0]!, { name: 'region eu' });
