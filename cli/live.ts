@@ -6,7 +6,7 @@ import type { Provider } from '../live/devices/accelerator.ts';
 import { JOURNAL_ROOM } from '../live/devices/journal-ring.ts';
 import type { ResolvedScenario } from '../sim/scenario/resolved.ts';
 import { findSinglePoints } from '../sim/base/topology.ts';
-import { serveView, type ServedView } from '../viz/server.ts';
+import { PortTaken, serveView, type ServedView } from '../viz/server.ts';
 import { ViewError } from '../viz/data/view.ts';
 import { loadForCli } from './errors.ts';
 import { complain, counted, say } from './lines.ts';
@@ -14,7 +14,7 @@ import { findFileFault } from './model-file.ts';
 import { USAGE } from './usage.ts';
 
 export interface RunLiveOptions {
-  /** Of the page. */
+  /** Of the page. Absent: the usual one, or any if that is taken. */
   readonly port?: number;
   readonly provider?: string;
   readonly dir?: string;
@@ -77,7 +77,7 @@ export async function runLive(file: string, options: RunLiveOptions): Promise<nu
     complain((error as Error).message);
     return UNAVAILABLE;
   }
-  const page = options.page === false ? null : await openPage(federation, options.port ?? DEFAULT_PORT);
+  const page = options.page === false ? null : await openPage(federation, options.port);
   report(scenario, federation, folder, page);
   const endWatch = watch(federation);
   if (!stopped.signal.aborted)
@@ -121,10 +121,12 @@ async function findModelFault(files: Readonly<Record<string, string>>): Promise<
 }
 
 /** The nodes run without a page too: why there is none is told. */
-async function openPage(federation: Federation, port: number): Promise<ServedView | null> {
+async function openPage(federation: Federation, port?: number): Promise<ServedView | null> {
   try {
-    return await serveView({ source: federation.source, port });
+    return await serveView({ source: federation.source, port: port ?? DEFAULT_PORT });
   } catch (error) {
+    // To get a page later, all nodes would have to be stopped.
+    if (error instanceof PortTaken && port === undefined) return openPage(federation, 0);
     if (!(error instanceof ViewError)) throw error;
     complain(`no page: ${error.message}`);
     return null;

@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process';
 import { existsSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { serveView, type ServedView } from '../viz/server.ts';
+import { PortTaken, serveView, type ServedView } from '../viz/server.ts';
 import { ViewError } from '../viz/data/view.ts';
 import { complain } from './lines.ts';
 import { USAGE } from './usage.ts';
@@ -26,7 +26,7 @@ export async function viewRun(run: string | undefined, options: ViewRunOptions):
     served = await serveView({ source: folder, port: options.port });
   } catch (error) {
     if (!(error instanceof ViewError)) throw error;
-    complain(error.message);
+    complain(error.message + (error instanceof PortTaken ? '; --port 0 takes any that is free' : ''));
     return USAGE;
   }
   console.log(`${folder} is shown at ${served.url}   (Ctrl-C ends)`);

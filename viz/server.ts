@@ -34,6 +34,9 @@ export interface ServedView {
   close(): Promise<void>;
 }
 
+/** Another port may do. */
+export class PortTaken extends ViewError {}
+
 /** At most so many requests in one answer. */
 const MAX_REQUESTS = 1_000;
 /** A screen is no wider. */
@@ -100,8 +103,8 @@ function findPageFolder(): string {
 function listen(server: Server, port: number, host: string): Promise<void> {
   return new Promise((resolve, reject) => {
     server.once('error', (error: NodeJS.ErrnoException) => {
-      const reason = error.code === 'EADDRINUSE' ? 'something else listens there' : error.message;
-      reject(new ViewError(`${host}:${port}: ${reason}`));
+      if (error.code === 'EADDRINUSE') reject(new PortTaken(`${host}:${port}: something else listens there`));
+      else reject(new ViewError(`${host}:${port}: ${error.message}`));
     });
     server.listen(port, host, () => resolve());
   });

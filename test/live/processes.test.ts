@@ -1,6 +1,7 @@
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
@@ -73,6 +74,32 @@ describe('the processes of a live federation', function () {
     expect(code).to.equal(0);
     expect(performance.now() - startMs).to.be.lessThan(5_000);
     expect(pids.filter(isAlive)).to.deep.equal([]);
+  });
+
+  itLong('`watershed live` has a page although a run is shown at the usual port', async () => {
+    const holder = createServer().listen(4173, '127.0.0.1');
+    // Whoever has the port already does as well.
+    await once(holder, 'listening').catch(() => undefined);
+    try {
+      const command = start(
+        'cli/watershed.js',
+        'live',
+        'scenarios/pilot-three-clusters.yaml',
+        '--dir',
+        folder,
+      );
+      let url: string | undefined;
+      for await (const line of createInterface(command.stdout!)) {
+        url ??= /^ {2}Page +(\S+)/.exec(line)?.[1];
+        if (line.includes('Ctrl-C')) break;
+      }
+      const header = url === undefined ? null : await (await fetch(`${url}api/header`)).json();
+      command.kill('SIGINT');
+      await once(command, 'exit');
+      expect(header).to.include({ source: 'live' });
+    } finally {
+      holder.close();
+    }
   });
 
   it('`watershed live` says that a model is none before it starts anything', async () => {

@@ -45,7 +45,7 @@ describe('watershed view', function () {
     expect(errors()).to.equal('nowhere: there is no such folder\n');
   });
 
-  it('shows the newest run until it is interrupted', async () => {
+  it('shows the newest run until it is interrupted, and a second one says how to get a port', async () => {
     const scenario = tinyScenario({ durationUs: 10 * SECOND_US });
     mkdirSync(join(folder, 'runs'));
     for (const name of ['older', 'newer', 'oldest'])
@@ -61,6 +61,13 @@ describe('watershed view', function () {
     const header = (await (await fetch(`${url}api/header`)).json()) as { name: string };
     expect(header.name).to.equal('newer');
     expect(await (await fetch(url)).text()).to.contain('<title>Watershed</title>');
+    const { port } = new URL(url);
+    const second = view('--port', port);
+    running = child;
+    expect(await exitCode(second.child)).to.equal(64);
+    expect(second.errors()).to.equal(
+      `127.0.0.1:${port}: something else listens there; --port 0 takes any that is free\n`,
+    );
     child.kill('SIGINT');
     expect(await exitCode(child), errors()).to.equal(0);
   });
