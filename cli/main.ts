@@ -231,7 +231,7 @@ program
   .command('live')
   .description("start a scenario's nodes as processes on this machine")
   .argument('<file>', 'scenario, YAML')
-  .option('--port <n>', 'port of the page; else 4173, or any if that is taken', portNumber)
+  .option('--port <n>', 'port of the page (default: 4173, or a free one)', portNumber)
   .option('--provider <name>', 'what runs the models: cpu, webgpu or cuda', 'cpu')
   .option('--dir <dir>', 'instead of runs/live-<scenario>')
   .option('--model <name=path...>', 'a model of your own, ONNX, for a name in the scenario')

@@ -34,7 +34,7 @@ export interface ServedView {
   close(): Promise<void>;
 }
 
-/** Another port may do. */
+/** Something else listens on the port that was asked for. */
 export class PortTaken extends ViewError {}
 
 /** At most so many requests in one answer. */

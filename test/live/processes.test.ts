@@ -78,7 +78,7 @@ describe('the processes of a live federation', function () {
 
   itLong('`watershed live` has a page although a run is shown at the usual port', async () => {
     const holder = createServer().listen(4173, '127.0.0.1');
-    // Whoever has the port already does as well.
+    // If this fails the port is taken already, which is all that the test needs.
     await once(holder, 'listening').catch(() => undefined);
     try {
       const command = start(
