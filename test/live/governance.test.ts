@@ -3,6 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { program } from '../../cli/main.ts';
+import { openOf } from '../../core/governance/archive.ts';
 import { NO, YES, type Proposal, type Vote } from '../../core/governance/documents.ts';
 import { makeRoster } from '../../core/governance/entries.ts';
 import { nameOf } from '../../core/governance/names.ts';
@@ -64,9 +65,12 @@ describe('operators of a live cluster', function () {
   }
 
   it('R8.2-3: three admit a fourth and change a parameter while one is cut off, and the fourth votes', async () => {
-    const rules =
-      '--ballot 3s --rule policy.swing=0s --rule membership.swing=0s --rule membership.probation=0s';
-    for (const line of [`~/charter ${rules}`, '~/charter --sign --key 1', '~/charter --sign --key 2'])
+    // Ballots end when they cannot fail any more: on a busy machine votes would come too late for a short one.
+    const rules = [
+      ...['policy.endsEarly=yes', 'policy.swing=0s', 'policy.passes=50%', 'emergency.ballot=1s'],
+      ...['membership.endsEarly=yes', 'membership.swing=0s', 'membership.probation=0s'],
+    ].join(' --rule ');
+    for (const line of [`~/charter --rule ${rules}`, '~/charter --sign --key 1', '~/charter --sign --key 2'])
       expect(await type(`charter ${line}`), said).to.equal(0);
     expect(said).to.contain('operator 3 has yet to sign');
     expect(await type('charter ~/charter --rule policy.quorum=1%'), 'others have signed it').to.equal(64);
@@ -168,11 +172,18 @@ describe('operators of a live cluster', function () {
       // Operator 1 says one thing here and another there.
       for (const choice of [[YES], [NO]])
         expect(await faultOf('ballot', ballot(operators[0]!, choice), operators[0]!)).to.equal('');
+      for (const { url } of federation.nodes) {
+        const hasBoth = async (): Promise<boolean> => {
+          const { archive } = new DecisionLog(await readFrom(url, '/v1/decisions'), ids, 'answer');
+          return openOf(archive!, 'ballot').length === 2;
+        };
+        expect(await until(hasBoth, 30_000), url).to.equal(true);
+      }
       for (const n of [1, 2])
-        expect(await faultOf('ballot', ballot(operators[n]!, [NO]), operators[n]!)).to.equal('');
+        expect(await faultOf('ballot', ballot(operators[n]!, [YES]), operators[n]!)).to.equal('');
       await decide(4);
       expect(said)
-        .to.match(/rejected .*0 yes, 2 no/)
+        .to.match(/passed .*2 yes, 0 no/)
         .and.to.match(/twice, differently: it counts for nobody: operator 1/);
       expect(await faultOf('ballot', ballot(operators[0]!, [YES]), operators[0]!)).to.contain(
         'has been decided',
@@ -194,6 +205,12 @@ describe('operators of a live cluster', function () {
     ).to.equal(0);
   });
 
+  it('a ballot in which nobody votes ends by the clocks of the tellers, though they differ', async () => {
+    expect(await type('propose "No tries" --set retries=0 --track emergency'), said).to.equal(0);
+    await decide(5);
+    expect(said).to.match(/no quorum .*0 yes, 0 no/);
+  });
+
   it('R5.1-2: nodes are admitted again by those who are operators by then', async () => {
     const [one] = federation.nodes;
     const leftOf = async (): Promise<number> =>
@@ -201,7 +218,7 @@ describe('operators of a live cluster', function () {
     expect(await type('propose "Two leaves" --remove 2'), said).to.equal(0);
     for (const key of ['1', '3', '~/lena'])
       expect(await type(`vote "Two leaves" yes --key ${key}`), said).to.equal(0);
-    await decide(5);
+    await decide(6);
     const before = await leftOf();
     await federation.renew(366 * 24 * 3_600_000);
     expect(await leftOf()).to.be.above(before);
@@ -243,10 +260,10 @@ describe('operators of a live cluster', function () {
       expect(said).to.contain('These contradict each other');
       const [chosen] = /[0-9a-f]{8}(?= {2}france.one counts)/.exec(said)!;
       for (const key of ['3', '~/lena']) {
-        expect(await type('decisions 6'), 'it does not stand yet').to.equal(64);
+        expect(await type('decisions 7'), 'it does not stand yet').to.equal(64);
         expect(await type(`settle ${chosen} --key ${key}`), said).to.equal(0);
       }
-      await decide(6);
+      await decide(7);
     } finally {
       caller.close();
     }
