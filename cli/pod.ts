@@ -9,7 +9,13 @@ import { PodRecords, type RecordedPod } from '../live/client/pod-records.ts';
 import { counted, quoted } from './lines.ts';
 import { MANY_USES, PodLog } from '../live/client/pod-log.ts';
 import { PodAgents } from '../live/client/pod-agents.ts';
-import { PodOwner, GatewayRefused, type PodContents, type PodPlace } from '../live/client/pod-owner.ts';
+import {
+  PodOwner,
+  GatewayRefused,
+  versionsBeginning,
+  type PodContents,
+  type PodPlace,
+} from '../live/client/pod-owner.ts';
 import { sealContents } from '../live/client/pod-resealing.ts';
 import type { FormName } from '../live/portability/forms.ts';
 import { beginAgent, showAgents, stopAgent } from './pod-agents.ts';
@@ -147,9 +153,11 @@ class PodCommands {
   ): Promise<number> {
     if (options.out !== undefined) checkOutput(options.out, options.force);
     const found = await this.contentsOf(name, options.version === undefined ? 'last' : 'all');
-    const chosen = found.versions.filter(({ content }) => content.hash.startsWith(options.version ?? ''));
+    const chosen = versionsBeginning(found, options.version ?? '');
     if (chosen.length !== 1) {
-      const which = found.versions.map(({ content }) => content.hash.slice(0, HASH_DIGITS)).join(', ');
+      const which = versionsBeginning(found, '')
+        .map(({ content }) => content.hash.slice(0, HASH_DIGITS))
+        .join(', ');
       console.error(`${chosen.length} versions are meant; choose with --version: ${which}`);
       return REFUSED;
     }

@@ -8,7 +8,7 @@ import { AGENT_USE, COMPUTE_USE } from '../schema/consent-documents.ts';
 import { MAX_PODS_OF_REQUEST, type RequestSpec } from '../schema/request-spec.ts';
 import { isStep } from '../schema/agent-plan.ts';
 import type { PodFound, PodRead } from '../schema/pod-records.ts';
-import { MAX_SIBLINGS } from '../schema/pod-version.ts';
+import { MAX_SIBLINGS, onePerWrite } from '../schema/pod-version.ts';
 import { send } from '../base/speech.ts';
 
 /**
@@ -98,6 +98,6 @@ export function takePod<J extends Job>(
   const fetch = job.fetches.find((one) => one.n === n)!;
   fetch.isHere = true;
   fetch.freshUntilUs = fetch.askedUs + leftUs;
-  fetch.contents = copy.versions.map(({ content }) => content);
+  fetch.contents = onePerWrite(copy.versions).map(({ content }) => content);
   return { job, refused: null };
 }

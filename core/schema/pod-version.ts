@@ -117,3 +117,19 @@ export function lastOf<V extends Version>(versions: readonly V[]): V[] {
     (version) => !versions.some(({ context }) => countOf(context, version.dot) >= version.dot.n),
   );
 }
+
+/**
+ * One version for each write (R5.3-2). Two hosts that do not hear each other may both take a write that is asked for again. Copies keep both,
+ * since the numbers of a host must have no gaps; whoever uses the contents takes one, and the vector of all.
+ */
+export function onePerWrite<V extends Version>(versions: readonly V[]): V[] {
+  // Under a legal hold one of the two may have been written over.
+  const preferred = [...lastOf(versions), ...versions];
+  return versions.filter((version) => preferred.find((one) => isSameWrite(one, version)) === version);
+}
+
+function isSameWrite(one: Version, { writer, writerBoot, n, content }: Version): boolean {
+  return (
+    one.writer === writer && one.writerBoot === writerBoot && one.n === n && one.content.hash === content.hash
+  );
+}

@@ -83,3 +83,9 @@ export interface PodTold {
   readonly policy: unknown;
   readonly deletion: string | null;
 }
+
+/** The versions whose hash begins so, one for each content: between equal ones nobody could choose. */
+export function versionsBeginning({ versions }: PodContents, beginning: string): PodContents['versions'] {
+  const meant = versions.filter(({ content }) => content.hash.startsWith(beginning));
+  return [...new Map(meant.map((version) => [version.content.hash, version])).values()];
+}

@@ -38,7 +38,7 @@ import {
 import { podPolicyShape, type PodPolicy, type PolicyTerms } from '../../core/schema/pod-terms.ts';
 import { takenWith } from '../../core/pods/pod-receipts.ts';
 import * as records from '../../core/schema/pod-records.ts';
-import { vectorOf, vectorShape, type Vector } from '../../core/schema/pod-version.ts';
+import { onePerWrite, vectorOf, vectorShape, type Vector } from '../../core/schema/pod-version.ts';
 import { isContentOf } from '../devices/contents.ts';
 import { LiveIds, signHash, type Identity } from '../base/identity.ts';
 import { fieldsOf, fromJson, toJson } from '../base/json-shape.ts';
@@ -56,6 +56,7 @@ import { PodPlaces } from './pod-places.ts';
 import { MAX_CLOCK_ERROR_MS } from '../base/signed-request.ts';
 
 export { GatewayRefused };
+export { versionsBeginning } from './pod-answers.ts';
 export type { KnownPod, PodContents, PodDeletionState, PodDescription, PodPlace } from './pod-answers.ts';
 
 export interface PodOwnerOptions {
@@ -190,7 +191,7 @@ export class PodOwner {
       return { ...version, bytes };
     });
     const { receipts: count } = fieldsOf(head, 'answer');
-    return { policy, versions: read, vector, receiptCount: Number(count ?? receipts.length) };
+    return { policy, versions: onePerWrite(read), vector, receiptCount: Number(count ?? receipts.length) };
   }
 
   /** Which versions a pod has, under which policy, and who else has read it. */
@@ -207,7 +208,8 @@ export class PodOwner {
       headersFor: (gateway) => (owner === this.id ? this.openingHeader(number, gateway) : {}),
       patienceMs: this.patienceMs,
     });
-    return this.describe(JSON.parse(Buffer.from(answer).toString('utf8')));
+    const described = this.describe(JSON.parse(Buffer.from(answer).toString('utf8')));
+    return { ...described, versions: onePerWrite(described.versions) };
   }
 
   /** Deletes a pod for good; asked again it tells how far that has come. Waits for a certificate at most `waitMs`. */

@@ -6,7 +6,7 @@ import { withHome } from '../../core/schema/location-policy.ts';
 import { deletionHash } from '../../core/schema/pod-documents.ts';
 import type { Receipt } from '../../core/schema/pod-records.ts';
 import { signHash } from '../base/identity.ts';
-import { GatewayRefused, type PodContents, type PodOwner } from '../client/pod-owner.ts';
+import { GatewayRefused, versionsBeginning, type PodContents, type PodOwner } from '../client/pod-owner.ts';
 import type { PodArchive } from './archive.ts';
 import type { FormName } from './forms.ts';
 import { MAX_RECEIPTS } from './owner-documents.ts';
@@ -126,10 +126,12 @@ function policyThere(
   return owner.signPolicy(terms.number, version, home, { ...policy, allowedRegions }, terms.sinceWallUs);
 }
 
-function chooseVersion({ versions }: PodContents, beginning: string): PodContents['versions'][number] {
-  const chosen = versions.filter(({ content }) => content.hash.startsWith(beginning));
+function chooseVersion(found: PodContents, beginning: string): PodContents['versions'][number] {
+  const chosen = versionsBeginning(found, beginning);
   if (chosen.length === 1) return chosen[0]!;
-  const hashes = versions.map(({ content }) => content.hash.slice(0, 12)).join(', ');
+  const hashes = versionsBeginning(found, '')
+    .map(({ content }) => content.hash.slice(0, 12))
+    .join(', ');
   throw GatewayRefused.definitely(
     'SEVERAL_VERSIONS',
     `${chosen.length} versions are meant; choose with --version: ${hashes}`,

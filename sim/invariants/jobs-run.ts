@@ -105,7 +105,13 @@ export class JobsRun extends Invariant {
     const given = want.pods.map(({ owner, number: of }, i) => {
       const { policy, copy } = found.get(fetches[i]?.n) ?? {};
       const isIt = policy?.terms.owner === worldPeerOf(world, machine, owner) && policy.terms.number === of;
-      return isIt ? copy!.versions.map(({ content }) => content.hash) : ['nothing'];
+      if (!isIt) return ['nothing'];
+      // R5.3-2: two hosts may have taken one write.
+      const writes = copy!.versions.map(
+        ({ writer, writerBoot, n, content: { hash } }) =>
+          [`${writer} ${writerBoot} ${n} ${hash}`, hash] as const,
+      );
+      return [...new Map(writes).values()];
     });
     if (
       given.flat().join() !== infer.contexts.map(({ hash }) => hash).join() ||

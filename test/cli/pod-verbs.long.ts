@@ -95,6 +95,19 @@ describe('watershed pod, at the terminal', function () {
     );
   });
 
+  it('concurrent versions with the same bytes are read and taken along without a choice', () => {
+    run(['create', 'alike', '--home', 'eu/fr', ...at]);
+    const records = join(folder, 'owner', 'pods.json');
+    const old = readFileSync(records);
+    for (const key of ['here', 'there']) {
+      writeFileSync(records, old);
+      run(['write', 'alike', '--key', key, ...at], 'the same');
+    }
+    expect(run(['history', 'alike', ...at]).out).to.include('without knowledge of each other');
+    expect(run(['read', 'alike', ...at])).to.deep.equal({ status: 0, out: 'the same', err: '' });
+    expect(run(['export', 'alike', 'alike.zip', ...at])).to.include({ status: 0, err: '' });
+  });
+
   it('R6.1-4: what lies open is sealed when its owner asks for it, and then on every disk', async () => {
     const nodes = join(folder, 'federation', 'nodes');
     const filesWith = (words: string): string[] =>

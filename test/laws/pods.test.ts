@@ -10,7 +10,14 @@ import { desiredHolders } from '../../core/pods/pod-placement.ts';
 import type { PeerHosts } from '../../core/pods/pod-state.ts';
 import { COMMUNITY, PEER } from '../../core/trust/attestation.ts';
 import type { PodDeleted, PodMetadata } from '../../core/schema/pod-records.ts';
-import { joinVersions, nextDot, seenAfter, vectorOf, type Version } from '../../core/schema/pod-version.ts';
+import {
+  joinVersions,
+  nextDot,
+  onePerWrite,
+  seenAfter,
+  vectorOf,
+  type Version,
+} from '../../core/schema/pod-version.ts';
 import { AT_HOME, holdersOf, podCluster, PodOwner, signDeletion, signPolicy } from '../pods.ts';
 import { Rig, SECOND_US } from '../rig.ts';
 import { law } from './law.ts';
@@ -67,6 +74,21 @@ describe('laws of pods', () => {
     },
     { seed: 61, runs: 400 },
   );
+
+  it('a write that two hosts have taken counts once, unless it brought each other bytes', () => {
+    const [first] = play([{ host: 0, other: 0, seen: 'nothing' }])[0];
+    const twin = { ...first, dot: { ...first.dot, host: HOSTS[1] } };
+    expect(onePerWrite([first, twin])).to.deep.equal([first]);
+    const changes = [
+      { n: 1 },
+      { writerBoot: 1 },
+      { writer: 8 },
+      { content: { ...first.content, hash: 'x' } },
+    ];
+    for (const change of changes) expect(onePerWrite([first, { ...twin, ...change }])).to.have.length(2);
+    const next = { ...first, n: 1, dot: { ...first.dot, n: 2 }, context: [first.dot] };
+    expect(onePerWrite([first, next, twin]), 'under a legal hold').to.deep.equal([next, twin]);
+  });
 
   it('a write that a host has taken twice under one number is joined alike in either order', () => {
     const [first] = play([{ host: 0, other: 0, seen: 'nothing' }])[0];

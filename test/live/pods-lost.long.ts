@@ -169,6 +169,27 @@ describe('live pods whose hosts are lost', function () {
     await allThere();
   });
 
+  it('R5.3-2: a write that two hosts have taken without hearing each other is read as one', async () => {
+    const text = 'Said once, and heard twice.';
+    const policy = ann.signPolicy(20, 1, 'eu/fr', AT_HOME);
+    await ann.setPolicy(policy);
+    for (const name of FRENCH) await federation.kill(name);
+    for (const name of FRENCH.slice(0, 2)) {
+      await federation.restart(name);
+      const alone = new PodOwner(ann.identity, [nodeOf(name).url], { patienceMs: 30_000 });
+      expect((await alone.write(policy, Buffer.from(text), [], 'once')).primary).to.equal(name);
+      await federation.kill(name);
+    }
+    for (const name of FRENCH) await federation.restart(name);
+    await allThere();
+    await placesWhen(20, (_, places) => places.filter(({ sizes }) => sizes.length === 2).length === 3);
+    expect(await readTexts(20)).to.deep.equal([text]);
+    const { versions, vector } = await ann.look(20);
+    expect([versions.length, vector.length]).to.deep.equal([1, 2]);
+    await ann.write(policy, Buffer.from('What follows both.'), vector);
+    expect(await readTexts(20)).to.deep.equal(['What follows both.']);
+  });
+
   it('R6.2-2: a backup of a host that is put back after a deletion brings nothing back for good', async () => {
     const text = 'What was backed up and then forgotten: 4c1e.';
     const policy = ann.signPolicy(17, 1, 'eu/fr', AT_HOME);
