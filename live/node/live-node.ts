@@ -1,7 +1,7 @@
 /** One live node in this process: its core, its driver, its devices and its sockets. */
 import { randomBytes } from 'node:crypto';
 import { createServer, type RequestListener, type Server as HttpServer } from 'node:http';
-import type { AddressInfo } from 'node:net';
+import type { AddressInfo, Socket } from 'node:net';
 import { join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { addressOf } from '../../core/membership/members.ts';
@@ -102,7 +102,7 @@ export class LiveNode {
     // The models are tried before the boot is counted: a node without its accelerator does not start.
     const isUsed = models.length > 0 || hasMovingModels(config);
     const accelerator = isUsed ? await Accelerator.create({ provider, models }) : null;
-    const http = createServer();
+    const http = createServer().on('timeout', closeIfIdle);
     try {
       // What the node says of itself, its address, must be known before it says anything.
       await listen(http, config);
@@ -299,6 +299,17 @@ function hasMovingModels({ node }: LiveConfig): boolean {
 
 /** A node without models has no accelerator, and its manifest offers none: nothing is asked of it. */
 const NO_ACCELERATOR: Device = { handle: () => undefined };
+
+/**
+ * Timers run before sockets are read. After a long turn, a connection whose time to be idle is over may hold a request
+ * that came in time, and closing it at once would reset it.
+ */
+function closeIfIdle(socket: Socket): void {
+  const { bytesRead } = socket;
+  setImmediate(() => {
+    if (socket.bytesRead === bytesRead) socket.destroy();
+  });
+}
 
 function listen(http: HttpServer, { host, port }: LiveConfig): Promise<void> {
   return new Promise((resolve, reject) => {
