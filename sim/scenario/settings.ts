@@ -57,10 +57,12 @@ export function applySettings(
 ): Source[] {
   const changed = [...sources];
   for (const { path, value } of chosen) {
-    const walks = changed.map(({ data }) => follow(data, path.split('.')));
+    const walks = changed.map(({ data }) => follow(data, path.replace(/\[(\d+)\]/g, '.$1').split('.')));
     const depth = Math.min(...walks.map(({ rest }) => rest.length));
     const i = walks.findIndex(({ rest }) => rest.length === depth);
-    const { steps, rest, end } = walks[i];
+    const { steps, rest, end: written } = walks[i];
+    // `helper: 3` is short for `helper: { count: 3 }`.
+    const end = typeof written === 'number' && steps.at(-2) === 'nodes' ? { count: written } : written;
     if (!canHold(end, rest, steps.length === 0)) {
       const hint = didYouMean(nearestSpelling(rest[0], keysOf(end)));
       problems.push(problemOfFile(`--set ${path}`, `there is no "${rest[0]}" here`, keysTold(end), hint));
@@ -71,7 +73,7 @@ export function applySettings(
     const { data, settings = [] } = changed[i];
     changed[i] = {
       ...changed[i],
-      data: withValue(data, whole, inner) as Source['data'],
+      data: withValue(withValue(data, steps, end), whole, inner) as Source['data'],
       settings: [...settings, { at: whole, typed: path }],
     };
   }

@@ -41,6 +41,20 @@ describe('values that are set by their place', () => {
     expect(loadWith('clusters.france.label=Nord').clusters[0].label).to.equal('Nord');
   });
 
+  it('may say more of a group of nodes of which the file says only how many', () => {
+    const helper = 'clusters.france.nodes.helper';
+    expect(loadWith(`${helper}.count=4`)).to.deep.equal(loadWith(`${helper}=4`));
+    expect(loadWith(`${helper}.slots=7`))
+      .to.deep.equal(loadWith(`${helper}={ count: 2, slots: 7 }`))
+      .and.not.to.deep.equal(loadWith());
+    expect(problemOf(`${helper}.slost=7`)).to.match(/^--set \S+slost: unknown key "slost"/);
+    expect(problemOf('users.0.people.count=1')).to.contain('there is no "count" here');
+  });
+
+  it('may have their place in a list in brackets', () => {
+    expect(loadWith('users[0].people=3')).to.deep.equal(loadWith('users.0.people=3'));
+  });
+
   it('leave what they are not about as it is, and are judged like what is in the file', () => {
     expect(loadWith('seed=1')).to.deep.equal(loadWith());
     expect(problemOf('users.0.people=-3')).to.match(/^--set users\.0\.people: people is -3/);
