@@ -53,6 +53,11 @@ export class ClusterAt {
       );
   }
 
+  /** Those of the federation on this machine; none if there is no such. */
+  get clusters(): string[] {
+    return [...new Set(this.nodes.map(clusterOf))];
+  }
+
   /** What the first node says that answers, and where that is. */
   async read(ids: LiveIds): Promise<{ url: string; log: DecisionLog; told: Record<string, unknown> }> {
     let last: unknown;

@@ -12,6 +12,7 @@ import {
   describeRivals,
   sayTime,
 } from './decision-words.ts';
+import { findDecision, findProposal } from './find-proposal.ts';
 import { complain, counted, quoted, say } from './lines.ts';
 import { readJsonInput, writeOutput } from './pod-files.ts';
 import { Misused } from './usage.ts';
@@ -61,7 +62,7 @@ function ofCluster(told: Record<string, unknown>): unknown {
 }
 
 function showOne(log: DecisionLog, which: string): number {
-  const step = log.steps.find(({ height }) => String(height) === which);
+  const step = findDecision(log, which);
   if (step !== undefined) {
     tell([describeDecision(log, step), ...describeEntry(log, step)]);
     return 0;
@@ -71,24 +72,6 @@ function showOne(log: DecisionLog, which: string): number {
   const [name, proposal] = findProposal(log, which);
   tell(describeProposal(log, name, proposal));
   return 0;
-}
-
-/** An open proposal by its title, or the first letters of its name. Throws Misused. */
-export function findProposal(log: DecisionLog, word: string): DecisionLog['proposals'][number] {
-  const called = log.proposals.filter(([, { title }]) => title === word);
-  const found =
-    called.length > 0 ? called : log.proposals.filter(([name]) => name.startsWith(word.toLowerCase()));
-  if (found.length === 1) return found[0]!;
-  const isCounted = [...(log.archive?.chain.outcomes.keys() ?? [])].some((name) =>
-    name.startsWith(word.toLowerCase()),
-  );
-  if (found.length === 0 && isCounted) throw new Misused(`${word} has been decided: watershed decisions`);
-  const names = log.proposals.map(([name, { title }]) => `${log.shortNameOf(name)} (${quoted(title)})`);
-  throw new Misused(
-    names.length === 0
-      ? 'nothing is to be decided'
-      : `${word} is none of what is to be decided: ${names.join(', ')}`,
-  );
 }
 
 function tell([head = '', ...more]: readonly string[]): void {

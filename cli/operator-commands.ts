@@ -66,7 +66,7 @@ export function addOperatorCommands(program: Command): void {
     .argument('<choice>', 'yes, no or abstain')
     .action(run('vote'));
   signed('discuss', 'comment on a proposal, for all operators to read')
-    .argument('<proposal>', 'its title, or its first letters; or the number of what was decided lately')
+    .argument('<proposal>', 'its title, or its first letters; what was decided lately also by its number')
     .argument('<text>', `what you have to say, in ${MAX_COMMENT_BYTES} bytes at most`)
     .action(run('discuss'));
   signed('delegate', 'let another operator vote for you where you do not')

@@ -21,11 +21,13 @@ import { signCharter } from './charter.ts';
 import { ClusterAt, keyFolder, type ClusterWhere } from './cluster-at.ts';
 import { settleDebts } from './debts.ts';
 import { sayTime } from './decision-words.ts';
-import { findProposal, showDecisions } from './decisions.ts';
+import { showDecisions } from './decisions.ts';
+import { findDecision, findProposal } from './find-proposal.ts';
 import { showSettings } from './in-force.ts';
 import { enterPayment, enterSpending, enterSubscription, enterTariff, signDocument } from './ledger.ts';
 import { complain, quoted, say } from './lines.ts';
 import { describeFileFault, readJsonInput, writeOutput } from './pod-files.ts';
+import { findUnknownNames } from './unknown-names.ts';
 import { Misused, USAGE } from './usage.ts';
 
 export interface ProposeOptions extends ClusterWhere, Omit<WantedChanges, 'admit'> {
@@ -92,7 +94,7 @@ async function speak(where: ClusterWhere, act: (session: OperatorSession) => Pro
 
 function propose(title: string, options: ProposeOptions): Promise<number> {
   const admit = options.admit?.map(readCandidate);
-  return speak(options, async ({ url, log, operator }) => {
+  return speak(options, async ({ at, url, log, operator }) => {
     const { chain } = operator;
     const model = await Promise.all((options.model ?? []).map((one) => withHash(one, url)));
     const changes = readChanges({ ...options, model, admit: admit ?? [] }, log);
@@ -102,6 +104,7 @@ function propose(title: string, options: ProposeOptions): Promise<number> {
     const short = log.shortNameOf(name);
     say(`${short}  ${quoted(title)}`);
     say(`Operators vote until ${sayTime(closesWallUs, log.wallUs)}: watershed vote ${short} yes`);
+    for (const doubt of await findUnknownNames(changes, at, log.genesis.cluster)) complain(quoted(doubt));
   });
 }
 
@@ -166,7 +169,7 @@ function discuss(word: string, text: string, where: ClusterWhere): Promise<numbe
   if (bytes > MAX_COMMENT_BYTES)
     throw new Misused(`a comment has at most ${MAX_COMMENT_BYTES} bytes, and this one ${bytes}: make it two`);
   return speak(where, async ({ log, operator }) => {
-    const decided = log.steps.find(({ height }) => String(height) === word)?.decision.entry.proposal;
+    const decided = findDecision(log, word)?.decision.entry.proposal;
     const [name, { title }] = decided
       ? [nameOf(log.ids, 'proposal', decided), decided]
       : findProposal(log, word);

@@ -27,6 +27,8 @@ export interface NodeCard {
   readonly types: readonly string[];
   /** Of its boot, as the core knows it; 0: an earlier release does not say. */
   readonly bootNumber: number;
+  /** Those that it has now. */
+  readonly models: readonly string[];
 }
 
 export class Caller {
@@ -155,7 +157,16 @@ export async function readCard(address: string): Promise<NodeCard> {
   if (typeof answer['name'] !== 'string' || typeof manifest?.id !== 'string')
     throw new CallFailed(`${address}: what answers there is no node of Watershed`);
   const { id, cluster, region, types } = manifest;
-  return { name: answer['name'], id, cluster, region, types, bootNumber };
+  const { load } = answer as { load?: { installedModels?: string[] } };
+  return {
+    name: answer['name'],
+    id,
+    cluster,
+    region,
+    types,
+    bootNumber,
+    models: load?.installedModels ?? [],
+  };
 }
 
 /** What a node answers to whoever asks over HTTP. Rejects if none answers, or with something else than JSON. */

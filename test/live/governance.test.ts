@@ -211,6 +211,14 @@ describe('operators of a live cluster', function () {
     expect(said).to.match(/no quorum .*0 yes, 0 no/);
   });
 
+  it('finds what was decided by its title, and lets nobody vote on it', async () => {
+    expect(await type('discuss "Five tries" "It helped."'), said).to.equal(0);
+    expect(await type('decisions "Five tries"'), said).to.equal(0);
+    expect(said).to.match(/passed {2}Five tries.*“Three were too few.”/);
+    expect(await type('vote "Five tries" yes')).to.equal(64);
+    expect(said).to.contain('Five tries has been decided');
+  });
+
   it('R5.1-2: nodes are admitted again by those who are operators by then', async () => {
     const [one] = federation.nodes;
     const leftOf = async (): Promise<number> =>
@@ -267,5 +275,26 @@ describe('operators of a live cluster', function () {
     } finally {
       caller.close();
     }
+  });
+
+  it('casts no vote where it is not sure which proposal is meant', async () => {
+    expect(await type('propose Again --set retries=3'), said).to.equal(0);
+    expect(await type('vote "" yes')).to.equal(64);
+    // Until a name begins with a digit, as the number of a decision does.
+    let name = '';
+    for (let n = 0; !/^\d/.test(name); n++) {
+      expect(await type(`propose Again --set retries=${n} --key ${n % 2 === 0 ? 3 : 1}`), said).to.equal(0);
+      name = said.slice(0, 4);
+    }
+    expect(await type(`vote ${name[0]} yes`)).to.equal(64);
+    expect(await type('vote Again yes')).to.equal(64);
+    expect(said).to.contain('could be any of these').and.to.contain(name);
+  });
+
+  it('warns of a proposal about a model or a cluster that nobody here knows', async () => {
+    expect(await type('propose Close --export my/modle=off --peering spian=off --key ~/lena'), said).to.equal(
+      0,
+    );
+    expect(said).to.contain('has a model my/modle').and.to.contain('is called spian');
   });
 });

@@ -1,0 +1,32 @@
+/**
+ * A proposal to export a model no more, or to suspend a peering, passes with a mistyped name as well, and stops nothing.
+ * It is not refused: what it names may be yet to come, or lie on another machine.
+ */
+import { CHANGES, type Change } from '../core/governance/changes.ts';
+import { hintOf } from '../live/client/change-words.ts';
+import type { ClusterAt } from './cluster-at.ts';
+
+/** A sentence for each. None where no federation lies on this machine: a single node knows too little. */
+export async function findUnknownNames(
+  changes: readonly Change[],
+  at: ClusterAt,
+  cluster: string,
+): Promise<string[]> {
+  if (at.clusters.length === 0) return [];
+  const namesOf = (sort: string): string[] =>
+    changes.filter(({ what }) => CHANGES[what] === sort).map(({ name }) => name);
+  const exported = namesOf('export');
+  const cards = exported.length === 0 ? [] : await at.cards(cluster);
+  const models = [...new Set(cards.flatMap((card) => card.models))];
+  const others = at.clusters.filter((one) => one !== cluster);
+  return [
+    ...doubt(exported, models, `no node of ${cluster} that answers has a model`),
+    ...doubt(namesOf('peering'), others, 'no other cluster on this machine is called'),
+  ];
+}
+
+function doubt(names: readonly string[], known: readonly string[], lack: string): string[] {
+  return names
+    .filter((name) => !known.includes(name))
+    .map((name) => `Before anybody votes: ${lack} ${name}${known.length > 0 ? hintOf(name, known) : ''}`);
+}
