@@ -1,18 +1,41 @@
 /** What is looked into before a model is signed: nobody takes a signature back. */
-import { mkdtempSync, rmSync, statSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
-import { coversRegion } from '../core/schema/regions.ts';
+import type { ModelEntry } from '../core/schema/model-documents.ts';
+import { coversRegion, isRegionAllowed } from '../core/schema/regions.ts';
 import { Accelerator, AcceleratorError } from '../live/devices/accelerator.ts';
 import { ModelFault, writeWhole } from '../live/devices/whole-model.ts';
+import type { ListedVersion } from '../live/http/models-http.ts';
 import { complain } from './lines.ts';
 import { MODEL, REGION } from '../sim/scenario/fields.ts';
+
+/** What Git LFS leaves in place of a file is smaller. */
+const LFS_POINTER_BYTES = 1_024;
 
 /** What is wrong with how a model is to be called, or where it may be; or null. */
 export function findNameFault(name: string, regions: readonly string[]): string | null {
   if (!MODEL.test(name)) return `--name ${name}: a name as lifeos/sense-maker-v1 is expected`;
   const odd = regions.find((region) => !REGION.test(region));
   return odd === undefined ? null : `${odd}: a region is expected, as eu or eu/fr`;
+}
+
+/** What may be meant of a version, but seldom is. `earlier`: the other versions of its model, the newest first. */
+export function findDoubts(
+  { version, regions, keptIn }: Pick<ModelEntry, 'version' | 'regions' | 'keptIn'>,
+  earlier: readonly ListedVersion[],
+  areRegionsSaid: boolean,
+): string[] {
+  const where = `it may be in ${regions.join(', ')} only`;
+  const doubts = keptIn
+    .filter((one) => !isRegionAllowed(regions, one) && !regions.some((part) => coversRegion(one, part)))
+    .map((one) => `${where}, so no copy can be kept in ${one}`);
+  const [newest] = earlier;
+  if (!areRegionsSaid && newest?.regions.some((one) => !isRegionAllowed(regions, one)))
+    doubts.push(`without --regions ${where}, and version ${newest.version} in ${newest.regions.join(', ')}`);
+  if (earlier.some((one) => one.version === version))
+    doubts.push(`there is another version ${version}: revoke withdraws both`);
+  return doubts;
 }
 
 /** Regions in which no node is that is known. */
@@ -28,7 +51,11 @@ export async function withWholeFile(
   path: string,
   act: (whole: string) => Promise<void>,
 ): Promise<string | null> {
-  if (!statSync(path).isFile()) return `${path}: no file`;
+  const stats = statSync(path);
+  if (!stats.isFile()) return `${path}: no file`;
+  if (stats.size === 0) return `${path} is empty`;
+  if (stats.size < LFS_POINTER_BYTES && readFileSync(path, 'utf8').startsWith('version https://git-lfs.'))
+    return `${path} only points at a model that Git LFS keeps: git lfs pull fetches it`;
   const folder = mkdtempSync(join(tmpdir(), 'watershed-model-'));
   try {
     const made = join(folder, basename(path));

@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { MODEL, MODEL_STATE } from '../core/node/kinds.ts';
+import { isRegionAllowed } from '../core/schema/regions.ts';
 import { MODEL_ORDERS, type ModelOrder, type ModelState } from '../core/schema/model-bodies.ts';
 import { Caller, CallFailed, readCard } from '../live/client/caller.ts';
 import { findRunningFederation, readNodes, type ListedNode } from '../live/pilot/federation-file.ts';
@@ -11,7 +12,7 @@ import type { ListedModel, ListedVersion } from '../live/http/models-http.ts';
 import { listModelsAt, Publisher } from '../live/client/publisher.ts';
 import { addressOf } from '../sim/conform/model-sync.ts';
 import { complain, counted, quoted, say } from './lines.ts';
-import { findEmptyRegions, findNameFault, withWholeFile } from './model-file.ts';
+import { findDoubts, findEmptyRegions, findNameFault, withWholeFile } from './model-file.ts';
 import { awaitedOf, awaitOrder, describeWait, type Wait } from './model-wait.ts';
 import { USAGE } from './usage.ts';
 
@@ -97,8 +98,15 @@ class ModelCommands {
     const { size } = await stat(file);
     await this.warnOfRegions([...(options.regions ?? []), ...keptIn]);
     await this.speak('publisher', async (caller) => {
+      const { name, region } = caller.card;
+      const regions = options.regions ?? [region];
+      // The node would refuse the file but keep the signed entry, and the number would be spent.
+      if (!isRegionAllowed(regions, region))
+        throw new CallFailed(
+          `NO_ELIGIBLE_NODE: ${options.name} may not be in ${region}, where ${name} is: name another with --node`,
+        );
       const publisher = new Publisher(caller);
-      const known = (await publisher.list()).find(({ name }) => name === options.name);
+      const known = (await publisher.list()).find((model) => model.name === options.name);
       const newest = known?.versions[0]?.version ?? 0;
       const release = await publisher.release(file, {
         name: options.name,
@@ -107,15 +115,16 @@ class ModelCommands {
         purpose: options.purpose,
         approvals: options.approvedBy ?? [],
         requiredMemoryBytes: options.memory === undefined ? 2 * size : options.memory * MB,
-        regions: options.regions ?? [caller.card.region],
+        regions,
         keptIn,
       });
+      const earlier = known?.versions.filter(({ id }) => id !== release.id) ?? [];
+      for (const doubt of findDoubts(release.entry, earlier, options.regions !== undefined))
+        complain(`warning: ${doubt}`);
       await publisher.bring(release, (done, all) => this.progress(`chunk ${done} of ${all}`, done === all));
       if (options.point) publisher.point(options.name, release.id, known?.stable ?? null);
       await publisher.listed(options.name, release.id, options.point);
-      say(
-        `${addressOf(options.name, release.id)} is version ${release.entry.version}, at ${caller.card.name}`,
-      );
+      say(`${addressOf(options.name, release.id)} is version ${release.entry.version}, at ${name}`);
       if (!options.point)
         say(`Nobody runs it yet: watershed model point ${options.name} ${release.entry.version}`);
     });
@@ -166,26 +175,35 @@ class ModelCommands {
 
   async point(name: string, version: number): Promise<void> {
     const model = await this.find(name);
-    const { id } = versionOf(model, version);
+    const [{ id, withdrawnFrom }] = versionsOf(model, version);
     await this.speak('publisher', async (caller) => {
       const publisher = new Publisher(caller);
       publisher.point(name, id, model.stable);
       await publisher.listed(name, id, true);
     });
-    say(`${name} points at version ${version}: one node of each cluster tries it, then the others follow`);
+    const effect =
+      withdrawnFrom === null
+        ? 'one node of each cluster tries it, then the others follow'
+        : `it is withdrawn, and nobody runs it from ${withdrawnFrom}`;
+    say(`${name} points at version ${version}: ${effect}`);
   }
 
   async revoke(name: string, version: number, inSeconds: number): Promise<void> {
-    const { id } = versionOf(await this.find(name), version);
+    const model = await this.find(name);
+    const ids = versionsOf(model, version).map(({ id }) => id);
     const untilMs = Date.now() + inSeconds * 1_000;
     await this.speak('publisher', async (caller) => {
       const publisher = new Publisher(caller);
-      publisher.withdraw(id, untilMs * 1_000);
-      await publisher.withdrawn(name, id);
+      for (const id of ids) publisher.withdraw(id, untilMs * 1_000);
+      for (const id of ids) await publisher.withdrawn(name, id);
     });
     say(
       `Nobody who has heard of it runs version ${version} of ${name} from ${new Date(untilMs).toISOString()}`,
     );
+    if (ids.some((id) => id === model.stable?.id))
+      say(
+        `${name} still points at it, and nodes may be left with none: point at another version, or publish one`,
+      );
   }
 
   async order(verb: string, name: string): Promise<void> {
@@ -301,9 +319,10 @@ class ModelCommands {
 /** Nodes that keep a registry. */
 const KEEPERS: readonly string[] = ['compute', 'bridge', 'gateway'];
 
-function versionOf(model: ListedModel, version: number): ListedVersion {
-  const found = model.versions.find((one) => one.version === version);
-  if (found !== undefined) return found;
+/** Several, if the number was given twice: by `--version`, or at nodes that had not heard of each other's. */
+function versionsOf(model: ListedModel, version: number): [ListedVersion, ...ListedVersion[]] {
+  const [first, ...more] = model.versions.filter((one) => one.version === version);
+  if (first !== undefined) return [first, ...more];
   throw new Misused(
     `${model.name} has no version ${version}; it has ${model.versions.map((one) => one.version).join(', ')}`,
   );

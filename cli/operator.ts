@@ -96,7 +96,7 @@ function propose(title: string, options: ProposeOptions): Promise<number> {
   const admit = options.admit?.map(readCandidate);
   return speak(options, async ({ at, url, log, operator }) => {
     const { chain } = operator;
-    const model = await Promise.all((options.model ?? []).map((one) => withHash(one, url)));
+    const model = (await Promise.all((options.model ?? []).map((one) => withHashes(one, url)))).flat();
     const changes = readChanges({ ...options, model, admit: admit ?? [] }, log);
     if (changes.length === 0) throw new Misused('what is to change? watershed propose --help lists what can');
     const { name, proposal } = await operator.propose(title, changes, options.track);
@@ -108,14 +108,14 @@ function propose(title: string, options: ProposeOptions): Promise<number> {
   });
 }
 
-/** `my/model-v1@2=off`, with the hash of that version in place of its number. */
-async function withHash(text: string, url: string): Promise<string> {
+/** `my/model-v1@2=off`, once for each version of that number, with its hash in place of it. */
+async function withHashes(text: string, url: string): Promise<string[]> {
   const [, name, version, value] = /^(.+)@(\d+)(=.*)$/.exec(text) ?? [];
-  if (name === undefined) return text;
+  if (name === undefined) return [text];
   const model = (await listModelsAt(url)).find((one) => one.name === name);
-  const found = model?.versions.find((one) => String(one.version) === version);
-  if (found === undefined) throw new Misused(`no version ${version} of ${name} is known here`);
-  return `${name}@sha256:${found.id}${value}`;
+  const found = model?.versions.filter((one) => String(one.version) === version) ?? [];
+  if (found.length === 0) throw new Misused(`no version ${version} of ${name} is known here`);
+  return found.map(({ id }) => `${name}@sha256:${id}${value}`);
 }
 
 function readCandidate(file: string): Candidate {

@@ -119,9 +119,41 @@ describe('watershed model', function () {
     expect(said.join(' ')).to.equal('--name bad name!: a name as lifeos/sense-maker-v1 is expected');
     expect(await publish(town.path('own.onnx'), { regions: ['eu', 'Mars!'] })).to.equal(64);
     expect(said.join(' ')).to.equal('Mars!: a region is expected, as eu or eu/fr');
+    writeFileSync(
+      town.path('lfs.onnx'),
+      'version https://git-lfs.github.com/spec/v1\noid sha256:0\nsize 9\n',
+    );
+    expect(await publish(town.path('lfs.onnx'), {})).to.equal(64);
+    expect(said.join(' ')).to.contain('git lfs pull');
+    expect(await publish(town.path('own.onnx'), { regions: ['americas'], keptIn: [] })).to.equal(1);
+    expect(said.join(' ')).to.contain('may not be in eu/fr, where france/one is');
     expect(findEmptyRegions(['eu', 'nowhere/x', 'e'], ['eu/fr', 'us'])).to.deep.equal(['nowhere/x', 'e']);
     await type('versions', 'one', PUBLISHER_FOLDER, MODEL);
     expect(said.join(' ')).not.to.match(/^9/);
+  });
+
+  it('warns of fewer places than before, of a copy that cannot be kept, and of a number given twice', async () => {
+    const wide = { ...published, name: 'my/wide-v1', point: false };
+    writeModel(town.path('wide.onnx'), 1e6, 4);
+    const publish = (changes: object): Promise<number> =>
+      type('publish', 'one', PUBLISHER_FOLDER, town.path('wide.onnx'), { ...wide, ...changes });
+    expect(await publish({})).to.equal(0);
+    expect(await publish({ regions: undefined, keptIn: ['eu'] })).to.equal(0);
+    expect(said.join(' ')).to.contain('it may be in eu/fr only, and version 1 in eu');
+    expect(await publish({ regions: undefined })).to.equal(0);
+    expect(said.join(' ')).not.to.contain('warning');
+    expect(await publish({ version: 1, keptIn: ['asia-pac'], point: true })).to.equal(0);
+    expect(said.join(' ')).to.contain('no copy can be kept in asia-pac').and.to.contain('another version 1');
+  });
+
+  it('R7.2-2: revoke withdraws all that have the number, and says if the model points at it', async () => {
+    expect(await type('revoke', 'one', PUBLISHER_FOLDER, 'my/wide-v1', 1, 0)).to.equal(0);
+    expect(said.join(' ')).to.contain('still points at it');
+    const model = (await listModelsAt(town.node('one').url)).find(({ name }) => name === 'my/wide-v1')!;
+    const withdrawn = model.versions.filter(({ withdrawnFrom }) => withdrawnFrom !== null);
+    expect(withdrawn.map(({ version }) => version)).to.deep.equal([1, 1]);
+    expect(await type('point', 'one', PUBLISHER_FOLDER, 'my/wide-v1', 1)).to.equal(0);
+    expect(said.join(' ')).to.contain('it is withdrawn');
   });
 
   it('makes no key for a path that was mistyped, and says in words that nobody answers', async () => {
