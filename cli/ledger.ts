@@ -2,7 +2,7 @@
 import { parse } from 'yaml';
 import { monthOf, startOfMonth } from '../core/economy/calendar.ts';
 import { ledgerDocumentShape, PURPOSES, type LedgerDocument } from '../core/economy/documents.ts';
-import { nameOfDocument } from '../core/economy/records.ts';
+import { nameOfDocument, subscriptionAt } from '../core/economy/records.ts';
 import { numberOfChange } from '../core/governance/changes.ts';
 import type { Peer } from '../core/kernel/peers.ts';
 import { NEVER_US } from '../core/kernel/time.ts';
@@ -88,7 +88,7 @@ function describe({ ledger, caller, log }: Session, document: LedgerDocument): s
   if (subscription !== null) {
     const { subscriber, fromWallUs, untilWallUs, prepaidTokens } = subscription;
     if (untilWallUs <= fromWallUs + 1)
-      return [`The account of ${whom(subscriber)} ends ${when(fromWallUs)}.`];
+      return [`The account of ${whom(subscriber)} ends ${when(untilWallUs)}.`];
     const until = untilWallUs === NEVER_US ? '' : ` until ${when(untilWallUs)}`;
     return [
       `${whom(subscriber)} has an account from ${when(fromWallUs)} on${until}, with ${counted(prepaidTokens, 'token')} a month.`,
@@ -161,14 +161,35 @@ export function enterSubscription(who: string, options: SubscribeOptions): Promi
   const { prepaid, from, until, end } = options;
   if (prepaid !== undefined && !/^\d{1,12}$/.test(prepaid))
     throw new Misused(`--prepaid ${prepaid}: a number of tokens a month is expected`);
+  if (end === true) return speak(options, (session) => endSubscription(session, who, until ?? from));
   return speak(options, async (session) => {
     const subscriber = findSubscriber(session, who, true);
     const fromWallUs = from === undefined ? session.log.wallUs : readDate(from);
-    const untilWallUs = end === true ? fromWallUs + 1 : until === undefined ? NEVER_US : readDate(until);
-    const prepaidTokens = end === true ? 0 : Number(prepaid ?? PREPAID_TOKENS);
+    const untilWallUs = until === undefined ? NEVER_US : readDate(until);
+    const prepaidTokens = Number(prepaid ?? PREPAID_TOKENS);
     const terms = { subscriber, fromWallUs, untilWallUs, prepaidTokens };
     await enter(session, session.treasurer.draft('subscription', terms));
   });
+}
+
+/**
+ * A subscription takes the place of those before it, so an end is one that lasts a microsecond. That is the last one
+ * of the account: any other would be time in a month, and cost its fixed charge.
+ */
+async function endSubscription(session: Session, who: string, date: string | undefined): Promise<void> {
+  const { ledger, log, treasurer } = session;
+  const subscriber = findSubscriber(session, who);
+  const untilWallUs = date === undefined ? log.wallUs : readDate(date);
+  const when = (wallUs: number): string => sayTime(wallUs, log.wallUs);
+  const last = subscriptionAt(ledger.records!, subscriber, untilWallUs - 1);
+  if (last === null) throw new Misused(`${who} has no account that could end ${when(untilWallUs)}`);
+  const terms = { subscriber, fromWallUs: untilWallUs - 1, untilWallUs, prepaidTokens: last.prepaidTokens };
+  await enter(session, treasurer.draft('subscription', terms));
+  const next = ledger
+    .records!.subscriptions.get(subscriber)!
+    .find(({ fromWallUs }) => fromWallUs >= untilWallUs);
+  if (next !== undefined)
+    say(`It has an account again from ${when(next.fromWallUs)} on, as was entered before.`);
 }
 
 export interface PayOptions extends ClusterWhere {

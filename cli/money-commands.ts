@@ -42,7 +42,7 @@ function addLedgerCommands(program: Command): void {
     .option('--prepaid <tokens>', 'so many a month are paid for with it; 20000 by default')
     .option('--from <date>', 'now by default')
     .option('--until <date>', 'for good by default')
-    .option('--end', 'it ends')
+    .option('--end', 'it ends: now, or on the date that is given')
     .action(run('subscribe'));
   add('pay <id> <amount>', 'money came in from somebody, by the first letters of the id')
     .option('--reference <text>', 'as the bank has it')

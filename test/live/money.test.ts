@@ -3,10 +3,14 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { program } from '../../cli/main.ts';
+import { balanceOf } from '../../core/economy/bill.ts';
 import { LEDGER_ASKED, LEDGER_PAGE } from '../../core/economy/ledger.ts';
-import { openIdentity, readIdentity, type Identity } from '../../live/base/identity.ts';
+import type { Records } from '../../core/economy/records.ts';
+import { DEFAULT_PARAMETERS } from '../../core/schema/parameters.ts';
+import { LiveIds, openIdentity, readIdentity, type Identity } from '../../live/base/identity.ts';
 import { Caller } from '../../live/client/caller.ts';
 import { GatewayCalls, GatewayRefused } from '../../live/client/gateway-calls.ts';
+import { readLedger } from '../../live/client/told-ledger.ts';
 import { startFederation, type Federation } from '../../live/pilot/federation.ts';
 import {
   expectReplays,
@@ -187,5 +191,31 @@ describe('money in a live cluster', function () {
     expect(text)
       .to.match(/^watershed_income \d/m)
       .and.not.contain(ann.id.slice(0, 8));
+  });
+
+  it('an account that ends with a month costs nothing in the next, and none is ended that is not there', async () => {
+    const cem = openIdentity(join(folder, 'cem'));
+    const year = new Date().getUTCFullYear() + 2;
+    expect(await type(`ledger subscribe ${cem.id} --end`), 'a mistyped id').to.equal(64);
+    await done(`ledger subscribe ${cem.id} --from ${year}-01-01`);
+    await done(`ledger subscribe ${cem.id} --from ${year}-06-01 --until ${year}-07-01`);
+    const operator = readIdentity(join(folder, 'operators', 'france', '1'));
+    const ids = new LiveIds([]);
+    const recordsOf = async (count: number): Promise<Records> => {
+      let records: Records;
+      const hasAll = async (): Promise<boolean> => {
+        records = (await readLedger(federation.gatewayUrls, operator, ids)).records!;
+        return records.subscriptions.get(ids.peerOf(cem.id))?.length === count;
+      };
+      expect(await until(hasAll, 30_000)).to.equal(true);
+      return records!;
+    };
+    await recordsOf(2);
+    await done(`ledger subscribe ${cem.id} --end --from ${year}-03-01`);
+    const ofYear = Date.UTC(year + 1, 0) * 1_000;
+    const balance = balanceOf(await recordsOf(3), DEFAULT_PARAMETERS, ids.peerOf(cem.id), ofYear);
+    expect(balance, 'January, February and June').to.equal(-3 * 3_500_000);
+    expect(said).to.contain('has an account again');
+    expect(await type(`ledger subscribe ${cem.id} --end --from ${year}-04-15`), 'ended before').to.equal(64);
   });
 });
