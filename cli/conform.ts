@@ -82,7 +82,10 @@ async function openWire(subject: string, options: ConformOptions): Promise<Wire 
   }
   const { host, operator = [], publisher = null } = options;
   try {
-    return await openLiveWire({ address: subject, host, operators: operator, publisher });
+    const wire = await openLiveWire({ address: subject, host, operators: operator, publisher });
+    for (const folder of wire.strangers)
+      complain(`warning: ${folder} is the key of no operator of that cluster, and takes no part`);
+    return wire;
   } catch (error) {
     if (!(error instanceof ConformError || error instanceof KeyFault)) throw error;
     refuse(error.message);

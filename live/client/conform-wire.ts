@@ -14,6 +14,9 @@ import { LiveIds, openIdentity, readIdentity, signHash, type Identity } from '..
 import { dial } from '../net/link.ts';
 import { encodeModel } from '../devices/onnx-writer.ts';
 import { Transport } from '../net/transport.ts';
+import { JsonFault } from '../base/json-shape.ts';
+import { CallFailed, readFrom } from './caller.ts';
+import { DecisionLog } from './decision-log.ts';
 
 export interface ConformTarget {
   /** Where the node under test listens: `host:port`, or a URL. */
@@ -36,6 +39,8 @@ export class ConformError extends Error {
 }
 
 export interface LiveWire extends Wire {
+  /** Folders whose keys are of no operator of the node's cluster. They take no part: it is right not to heed them. */
+  readonly strangers: readonly string[];
   close(): Promise<void>;
 }
 
@@ -49,6 +54,10 @@ export async function openLiveWire(target: ConformTarget): Promise<LiveWire> {
   const found = await dial(address, null, ids);
   if (found.url === null) throw new ConformError(found.detail);
   const { id, url } = found;
+  const known = await readOperators(url);
+  const isOperator = (key: Identity): boolean => known?.includes(key.id) ?? true;
+  // A key that is named twice signs once.
+  const hands = new Map(operatorKeys.filter(isOperator).map((key) => [key.id, key]));
   const folder = mkdtempSync(join(tmpdir(), 'watershed-tester-'));
   const contents = new Contents();
   const open = async (identity: Identity, listensAt: string | null): Promise<LiveMouth> => {
@@ -59,10 +68,11 @@ export async function openLiveWire(target: ConformTarget): Promise<LiveWire> {
   const mouths = {
     node: await open(openIdentity(join(folder, 'node')), host),
     person: await open(openIdentity(join(folder, 'person')), null),
-    operators: await Promise.all(operatorKeys.map((key) => open(key, null))),
+    operators: await Promise.all([...hands.values()].map((key) => open(key, null))),
   };
   const peer = ids.peerOf(id);
   return {
+    strangers: target.operators.filter((_, i) => !isOperator(operatorKeys[i]!)),
     driver: 'live',
     pure: ids,
     target: peer,
@@ -91,6 +101,17 @@ export async function openLiveWire(target: ConformTarget): Promise<LiveWire> {
       rmSync(folder, { recursive: true });
     },
   };
+}
+
+/** Ids of those who admit nodes there; null if the node does not say, which the protocol does not ask of it. */
+async function readOperators(url: string): Promise<string[] | null> {
+  try {
+    const { authority, ids } = new DecisionLog(await readFrom(url, '/v1/decisions'), new LiveIds([]), url);
+    return authority.operators.map((peer) => ids.idOf(peer));
+  } catch (error) {
+    if (error instanceof CallFailed || error instanceof JsonFault) return null;
+    throw error;
+  }
 }
 
 /** Readable, and other for each seed. */

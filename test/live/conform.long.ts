@@ -147,6 +147,7 @@ describe('R9-1: five suites run against any node, live', function () {
       ['france/one'],
       null,
     );
+    await begin('unknown operator', { ...ALL, operators: [PUBLISHER_FOLDER] }, ['france/one'], null);
     await begin('no operator', { ...ALL, operators: [] }, ['france/one'], null);
   });
 
@@ -182,6 +183,12 @@ describe('R9-1: five suites run against any node, live', function () {
     expect(ended(report, 'failed'), told).to.deep.equal([]);
     expect(told).to.include('1 of its operators would have to sign, and 0 of them take part');
     expect(told).to.include('not tested, because the test node has not been admitted');
+  });
+
+  it('R9-1: a key that is none of an operator there admits nobody, and accuses nobody', async () => {
+    const report = await exams.get('unknown operator')!;
+    expect(ended(report, 'failed'), tellReport(report).join('\n')).to.deep.equal([]);
+    expect(report.verdict).to.equal('not fully tested');
   });
 
   for (const [suite, what] of ADVERSARIES)
