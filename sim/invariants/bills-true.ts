@@ -79,7 +79,7 @@ export class BillsTrue extends Invariant {
   private judge(
     world: World,
     { cluster }: Treasurer,
-    { payer, payments, rebates, uses, subscription }: Account,
+    { payer, payments, rebates, uses, subscriptions }: Account,
     { wallUs: billedWallUs, micros, ...known }: NonNullable<Account['bill']>,
   ): void {
     const { parameters } = world.scenario;
@@ -97,7 +97,7 @@ export class BillsTrue extends Invariant {
     const before = [...(this.views.get(cluster) ?? []), ...(this.shown.get(cluster) ?? [])];
     const views = [...now, ...before.flatMap((old) => now.flatMap((all) => viewsBetween(old, all)))];
     const due = views.map((tariffs) => {
-      const charges = chargesOf(parameters, tariffs, [subscription], uses, billedWallUs);
+      const charges = chargesOf(parameters, tariffs, subscriptions, uses, billedWallUs);
       return Math.max(0, charges.reduce((sum, one) => sum + microsOf(one), 0) - paid);
     });
     // A gateway that has lost its disk goes by some tariffs only, or by some on which operators have yet to decide, until others tell it all.

@@ -139,7 +139,7 @@ export class StorageCounted extends Invariant {
     size.mostBytes = Math.max(size.mostBytes, most);
   }
 
-  private judge(world: World, { cluster }: Treasurer, { payer, subscription }: Account, day: number): void {
+  private judge(world: World, { cluster }: Treasurer, { payer, subscriptions }: Account, day: number): void {
     const { billingDayUs } = world.scenario.parameters;
     const pods = podsOf(world, cluster).filter(({ owner }) => owner === payer.user);
     const members = world.machines.filter((one) => one.cluster === cluster);
@@ -166,7 +166,7 @@ export class StorageCounted extends Invariant {
       members.every(
         (one) => (this.accounts.termsOf(world, one, payer.user)?.tariff.storageMicros ?? null) !== null,
       );
-    if (!isQuiet || subscription.untilWallUs <= WALL_EPOCH_US + endUs) return;
+    if (!isQuiet || subscriptions.at(-1)!.untilWallUs <= WALL_EPOCH_US + endUs) return;
     const due = sizes.reduce((all, { bytes }) => all + hoursOf(bytes), 0);
     if (sum !== due)
       this.violate(world, `${who} is told of ${sum} MiB-hours of a day, and its pods took ${due}`);

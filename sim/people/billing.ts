@@ -24,7 +24,8 @@ const READ_US = 5 * SECOND_US;
 /** What operators know of a subscriber. */
 export interface Account {
   readonly payer: Payer;
-  readonly subscription: Subscription;
+  /** In the order of their dates: the first opens it, and a later one takes its place. */
+  readonly subscriptions: readonly Subscription[];
   readonly payments: Payment[];
   readonly rebates: Spending[];
   /** Its last bill, and how many rebates operators knew of; null: there was none yet. */
@@ -41,12 +42,12 @@ export interface Account {
 export function readAccount(
   { payers }: World,
   cluster: number,
-  { payer: { user }, subscription, payments, rebates }: Account,
+  { payer: { user }, subscriptions, payments, rebates }: Account,
   uses: readonly Use[],
 ): Records {
   return {
     tariffs: payers.tariffsOf(cluster, user),
-    subscriptions: new Map([[user, [subscription]]]),
+    subscriptions: new Map([[user, subscriptions]]),
     payments,
     spendings: rebates,
     uses: new Map([[user, uses]]),

@@ -16,6 +16,7 @@ const INCOME = 2;
 const HABIT = 3;
 const CLOSES = 5;
 const WHEN = 6;
+const SAYS_SO = 7;
 
 const MILLION = 1_000_000;
 
@@ -78,6 +79,11 @@ export class Payers {
   closesUs(user: Peer, { closesPpm }: ResolvedPayers): number | null {
     if (this.draw(user, CLOSES) >= closesPpm) return null;
     return 1 + Math.floor((this.draw(user, WHEN) * this.world.scenario.durationUs) / MILLION);
+  }
+
+  /** Whether somebody who closes its account says so when it opens it. */
+  namesEndAhead(user: Peer): boolean {
+    return this.draw(user, SAYS_SO) < MILLION / 2;
   }
 
   /** Whether somebody is asked for an account where it has none, or has closed it by the end. */

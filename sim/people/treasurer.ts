@@ -62,10 +62,9 @@ export class Treasurer {
     this.founders = genesis.operators;
     this.genesis = genesisHash(world.identities, genesis);
     const accounts = world.payers.in(cluster).map((payer) => {
-      const subscription = this.subscriptionOf(payer.user);
       return {
         payer,
-        subscription,
+        subscriptions: this.subscriptionsOf(payer.user),
         payments: [],
         rebates: [],
         bill: null,
@@ -78,17 +77,18 @@ export class Treasurer {
     this.outlays = new Outlays(world, this, economy.spending);
   }
 
-  private subscriptionOf(subscriber: Peer): Subscription {
+  private subscriptionsOf(subscriber: Peer): Subscription[] {
     const { world, genesis, economy, founders } = this;
-    const closesUs = world.payers.closesUs(subscriber, economy.people);
-    const terms = {
-      genesis,
-      subscriber,
-      fromWallUs: WALL_EPOCH_US,
-      untilWallUs: closesUs === null ? NEVER_US : WALL_EPOCH_US + closesUs,
-      prepaidTokens: economy.prepaidTokens,
+    const sign = (fromWallUs: number, untilWallUs: number): Subscription => {
+      const terms = { genesis, subscriber, fromWallUs, untilWallUs, prepaidTokens: economy.prepaidTokens };
+      return signMoney(world.identities, 'subscription', terms, [founders[0]]);
     };
-    return signMoney(world.identities, 'subscription', terms, [founders[0]]);
+    const closesUs = world.payers.closesUs(subscriber, economy.people);
+    if (closesUs === null) return [sign(WALL_EPOCH_US, NEVER_US)];
+    const endWallUs = WALL_EPOCH_US + closesUs;
+    if (closesUs === 1 || world.payers.namesEndAhead(subscriber)) return [sign(WALL_EPOCH_US, endWallUs)];
+    // As `ledger subscribe --end` does it.
+    return [sign(WALL_EPOCH_US, NEVER_US), sign(endWallUs - 1, endWallUs)];
   }
 
   /** Who are operators now, as one of their gateways knows it. */
@@ -113,7 +113,8 @@ export class Treasurer {
     const { world, economy, billing, outlays } = this;
     for (const tariff of economy.tariffs)
       this.bring({ tariff: this.signTariff(tariff) }, Math.max(tariff.announcedUs, world.nowUs));
-    for (const { subscription } of billing.accounts) this.bring({ subscription }, world.nowUs);
+    for (const subscription of billing.accounts.flatMap(({ subscriptions }) => subscriptions))
+      this.bring({ subscription }, Math.max(subscription.fromWallUs - WALL_EPOCH_US, world.nowUs));
     billing.start();
     outlays.start();
   }
@@ -128,7 +129,7 @@ export class Treasurer {
     const { world, billing, outlays, cluster, speaker } = this;
     const records = {
       tariffs: world.payers.tariffsOf(cluster, speaker),
-      subscriptions: new Map(billing.accounts.map(({ payer, subscription }) => [payer.user, [subscription]])),
+      subscriptions: new Map(billing.accounts.map(({ payer, subscriptions }) => [payer.user, subscriptions])),
       payments: billing.accounts.flatMap(({ payments }) => payments),
       spendings: [...outlays.taken],
       uses: new Map(billing.accounts.map(({ payer, uses }) => [payer.user, uses])),
