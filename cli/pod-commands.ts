@@ -55,7 +55,7 @@ export function addPodCommands(program: Command): void {
     .action((name: string, file: string | undefined, options: Where & { key?: string }) =>
       run('write', options, name, file, options.key),
     );
-  add('read <name>', "print what is in it; of somebody else's pod with --grant in place of a name")
+  add('read <name>', "print what is in it; of somebody else's pod with a grant in place of a name")
     .option('--out <file>', 'write it there instead')
     .option('--force', 'replace the file if there is one')
     .option('--version <hash>', 'one of several versions, by the beginning of its hash')

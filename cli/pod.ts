@@ -28,6 +28,7 @@ import {
   policyOf,
   type PolicyOptions,
 } from './pod-policies.ts';
+import { explainUnwritten, warnOfGrant } from './pod-unwritten.ts';
 import { checkOutput, describeFileFault, readInput, writeOutput } from './pod-files.ts';
 import { dateOf, showLog } from './pod-log.ts';
 import { checkName, gatewaysAt, identityFor } from './pod-who.ts';
@@ -61,16 +62,15 @@ export async function runPodVerb(
     const gateways = ALONE.includes(verb) ? [] : gatewaysAt(where.at);
     const owner = new PodOwner(identityFor(verb, where.owner), gateways);
     const agents = new PodAgents(owner, gateways);
-    const commands = new PodCommands(
-      owner,
-      new PodRecords(where.owner, owner),
-      new PodLog(where.owner, owner),
-      agents,
-    );
+    const records = new PodRecords(where.owner, owner);
+    const commands = new PodCommands(owner, records, new PodLog(where.owner, owner), agents);
     const act = commands[verb as keyof PodCommands] as (
       ...words: readonly unknown[]
     ) => Promise<number> | number;
-    return await act.call(commands, ...words);
+    return await Promise.resolve(act.call(commands, ...words)).catch(async (error: unknown) => {
+      await explainUnwritten(error, owner, records, verb, words[0]);
+      throw error;
+    });
   } catch (error) {
     if (error instanceof GatewayRefused) {
       console.error(quoted(`${error.code}: ${error.message}`));
@@ -246,9 +246,9 @@ class PodCommands {
     const { homeRegion, policy: places } = policy.terms;
     const regions = compilePolicy(homeRegion, places).selectors;
     const untilWallUs = Date.now() * 1_000 + days * DAY_US;
-    const known = await this.owner.consentOf(number, () =>
-      console.error(`no pod host has answered: if you have ever withdrawn ${name}, this grant does not hold`),
-    );
+    let isTold = true;
+    const known = await this.owner.consentOf(number, () => (isTold = false));
+    if (!isTold) await warnOfGrant(this.owner, number, name);
     const pattern = this.owner.consentTo(number, reader, purpose, untilWallUs, known);
     const consent = this.owner.toJson(patternShape, pattern);
     const json = { owner: this.owner.id, number, regions, consent };

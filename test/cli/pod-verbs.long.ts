@@ -54,6 +54,21 @@ describe('watershed pod, at the terminal', function () {
     return { status, out: stdout, err: stderr.replace(/^watershed: building once …\n/, '') };
   }
 
+  it('says why a grant of a pod without contents cannot be withdrawn yet, and how it can', () => {
+    run(['create', 'blank', '--home', 'eu/fr', ...at], '', 'early');
+    const reader = run(['key'], '', 'early-reader').out.trim();
+    const granted = run(['grant', 'blank', reader, ...at], '', 'early');
+    expect(granted.err).to.contain('blank has no contents yet');
+    const refused = run(['withdraw', 'blank', ...at], '', 'early');
+    expect(refused.status).to.equal(75);
+    expect(refused.err).to.contain('write something harmless');
+    run(['write', 'blank', ...at], 'harmless', 'early');
+    const read = (): Said => run(['read', granted.out.trim(), ...at], '', 'early-reader');
+    expect(read().out).to.equal('harmless');
+    expect(run(['withdraw', 'blank', ...at], '', 'early').status).to.equal(0);
+    expect(read().status).to.equal(1);
+  });
+
   it('a policy keeps the terms that are not named, and what holds is shown', () => {
     const begun = run(['create', 'kept', '--home', 'eu/fr', '--hold', '--encrypt', '--days', '30', ...at]);
     expect(begun.out).to.equal(
