@@ -55,9 +55,9 @@ export class DebtorsWarned extends Invariant {
     } else if (kind === CROSS) {
       // An adversary may bring the same request as no lifeline, too.
       if ((body as Cross).priority === LIFELINE && speaker.adversary === null)
-        this.lifelines.set(keyOf(to, envelope), world.nowUs);
+        this.lifelines.set(keyOf(to, from, envelope), world.nowUs);
     } else if ((body as Refused).detail.includes(UNPAID) && speaker.adversary === null)
-      this.judge(world, speaker, other, this.lifelines.get(keyOf(from, envelope)));
+      this.judge(world, speaker, other, this.lifelines.get(keyOf(from, to, envelope)));
   }
 
   private judge(world: World, { spec, node }: Machine, other: string, lifelineUs = -Infinity): void {
@@ -79,6 +79,7 @@ function requestAt(bridge: number, { origin, originBoot, n }: Envelope): string 
   return `${bridge} ${origin} ${originBoot} ${n}`;
 }
 
-function keyOf(bridge: number, { origin, originBoot, n, attempt }: Envelope): string {
-  return `${bridge} ${origin} ${originBoot} ${n} ${attempt}`;
+/** Each bridge that brings a request counts its attempts by itself. */
+function keyOf(bridge: number, bringer: number, { origin, originBoot, n, attempt }: Envelope): string {
+  return `${bridge} ${bringer} ${origin} ${originBoot} ${n} ${attempt}`;
 }

@@ -212,8 +212,21 @@ export class RefusedForCause extends Invariant {
     const node = found.candidates.find((one) => isNew(one.peer) && isEligible(world, request, one))?.peer;
     const other = node ?? (to === request.user ? found.bridges.find(isNewBridge) : undefined);
     if (other === undefined) return;
+    if (tried.length > 0 && this.countRetried(world, from, hearing) >= retryBudgetLeast) return;
     const names = [from, other].map((peer) => world.identities.names[peer]);
     this.violate(world, `${labelOf(request)}: ${names[0]} gives up, and could ask ${names[1]}`);
+  }
+
+  /** How many other requests a node tries anew, by what it has said so far: those that it ends later in this step are among them. */
+  private countRetried({ machines, users }: World, node: number, but: Hearing): number {
+    return [...this.hearings].filter(
+      ([key, one]) =>
+        key % machines.length === node &&
+        one !== but &&
+        one.life === but.life &&
+        one.tried.length > 1 &&
+        users.requests[Math.floor(key / machines.length)].endedUs === 0,
+    ).length;
   }
 
   /** Whether a node has not found another silent, or taken it for dead, since it was told of it, nor knows by now that it has died or left. */

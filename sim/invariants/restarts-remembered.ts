@@ -13,8 +13,11 @@ import { Invariant, mayForget } from './invariant.ts';
 /** A disk that works has taken by then what it was asked to. */
 const LATE_US = 5_000_000;
 
-/** By then a disk that was stalled has said that it refuses something, and has been asked again. */
-const AGAIN_US = 15_000_000;
+/**
+ * By then a disk that was stalled has said that it refuses something (10 s), has been asked again (5 s), and has done it. Ease is
+ * counted from the last tick of the harm, up to a second before its end.
+ */
+const AGAIN_US = 17_000_000;
 
 /** A time that never comes, as the core writes it. */
 const NEVER_US = Number.MAX_SAFE_INTEGER;
