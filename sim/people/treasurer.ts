@@ -113,8 +113,9 @@ export class Treasurer {
     const { world, economy, billing, outlays } = this;
     for (const tariff of economy.tariffs)
       this.bring({ tariff: this.signTariff(tariff) }, Math.max(tariff.announcedUs, world.nowUs));
-    for (const subscription of billing.accounts.flatMap(({ subscriptions }) => subscriptions))
-      this.bring({ subscription }, Math.max(subscription.fromWallUs - WALL_EPOCH_US, world.nowUs));
+    for (const { subscriptions } of billing.accounts)
+      for (const [i, subscription] of subscriptions.entries())
+        this.bring({ subscription }, i === 0 ? world.nowUs : subscription.fromWallUs - WALL_EPOCH_US);
     billing.start();
     outlays.start();
   }
