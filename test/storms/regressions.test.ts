@@ -59,3 +59,11 @@ describe('chains that have parted on two sides of a split', () => {
     expect(new Set(heads).size).to.equal(1);
   });
 });
+
+describe('stories in which the judge has erred', () => {
+  for (const name of ['crossed-twice', 'refused-late'])
+    itLong(`pass: ${name}`, () => {
+      const simulation = simulate(loadScenario(fileURLToPath(new URL(`./${name}.yaml`, import.meta.url))));
+      expect(simulation.verdict()).to.deep.equal({ verdict: 'pass', reasons: [] });
+    });
+});
