@@ -61,7 +61,7 @@ describe('chains that have parted on two sides of a split', () => {
 });
 
 describe('stories in which the judge has erred', () => {
-  for (const name of ['crossed-twice', 'refused-late'])
+  for (const name of ['crossed-twice', 'drawn-twice', 'refused-late'])
     itLong(`pass: ${name}`, () => {
       const simulation = simulate(loadScenario(fileURLToPath(new URL(`./${name}.yaml`, import.meta.url))));
       expect(simulation.verdict()).to.deep.equal({ verdict: 'pass', reasons: [] });
