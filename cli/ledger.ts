@@ -2,7 +2,7 @@
 import { parse } from 'yaml';
 import { monthOf, startOfMonth } from '../core/economy/calendar.ts';
 import { ledgerDocumentShape, PURPOSES, type LedgerDocument } from '../core/economy/documents.ts';
-import { nameOfDocument, subscriptionAt } from '../core/economy/records.ts';
+import { isEnding, nameOfDocument, subscriptionAt } from '../core/economy/records.ts';
 import { numberOfChange } from '../core/governance/changes.ts';
 import type { Peer } from '../core/kernel/peers.ts';
 import { NEVER_US } from '../core/kernel/time.ts';
@@ -87,8 +87,7 @@ function describe({ ledger, caller, log }: Session, document: LedgerDocument): s
     ];
   if (subscription !== null) {
     const { subscriber, fromWallUs, untilWallUs, prepaidTokens } = subscription;
-    if (untilWallUs <= fromWallUs + 1)
-      return [`The account of ${whom(subscriber)} ends ${when(untilWallUs)}.`];
+    if (isEnding(subscription)) return [`The account of ${whom(subscriber)} ends ${when(untilWallUs)}.`];
     const until = untilWallUs === NEVER_US ? '' : ` until ${when(untilWallUs)}`;
     return [
       `${whom(subscriber)} has an account from ${when(fromWallUs)} on${until}, with ${counted(prepaidTokens, 'token')} a month.`,
@@ -172,10 +171,7 @@ export function enterSubscription(who: string, options: SubscribeOptions): Promi
   });
 }
 
-/**
- * A subscription takes the place of those before it, so an end is one that lasts a microsecond. That is the last one
- * of the account: any other would be time in a month, and cost its fixed charge.
- */
+/** A subscription takes the place of those before it, so an end is one for the last microsecond of the account. */
 async function endSubscription(session: Session, who: string, date: string | undefined): Promise<void> {
   const { ledger, log, treasurer } = session;
   const subscriber = findSubscriber(session, who);
@@ -187,7 +183,7 @@ async function endSubscription(session: Session, who: string, date: string | und
   await enter(session, treasurer.draft('subscription', terms));
   const next = ledger
     .records!.subscriptions.get(subscriber)!
-    .find(({ fromWallUs }) => fromWallUs >= untilWallUs);
+    .find((one) => one.fromWallUs >= untilWallUs && !isEnding(one));
   if (next !== undefined)
     say(`It has an account again from ${when(next.fromWallUs)} on, as was entered before.`);
 }

@@ -2,7 +2,7 @@ import type { Peer } from '../kernel/peers.ts';
 import { addCost, isExact, NO_COST, roundUp } from './amounts.ts';
 import { dayOf, monthOf, startOfMonth, type Billing } from './calendar.ts';
 import { PURPOSES, type Tariff, type Use } from './documents.ts';
-import { subscriptionAt, tokensOf, type Records } from './records.ts';
+import { isEnding, subscriptionAt, tokensOf, type Records } from './records.ts';
 import { chargeTokens, findTariff } from './tariffs.ts';
 
 /** What one use has cost. What was stored has no tokens. Its tokens are free, prepaid or metered. */
@@ -91,7 +91,7 @@ function findFirstTariff(
   for (const [i, { fromWallUs, untilWallUs }] of all.entries()) {
     const firstUs = Math.max(startUs, fromWallUs, tariffs[0]?.fromWallUs ?? endUs);
     const lastUs = Math.min(endUs, untilWallUs, all[i + 1]?.fromWallUs ?? endUs);
-    if (firstUs < lastUs) return findTariff(tariffs, firstUs);
+    if (firstUs < lastUs && !isEnding(all[i])) return findTariff(tariffs, firstUs);
   }
   return null;
 }

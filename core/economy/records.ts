@@ -162,6 +162,11 @@ export function tokensOf({ contextTokens, generatedTokens }: Use): number {
   return contextTokens + generatedTokens;
 }
 
+/** One that lasts a microsecond only ends the account, and is no time that is paid for. */
+export function isEnding({ fromWallUs, untilWallUs }: Subscription): boolean {
+  return untilWallUs <= fromWallUs + 1;
+}
+
 /** The one that began last takes the place of those before it, also once it has ended: so an account is closed. */
 export function subscriptionAt(
   { subscriptions }: Pick<Records, 'subscriptions'>,

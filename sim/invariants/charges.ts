@@ -26,7 +26,7 @@ export function chargesOf(
     const startUs = month * billingMonthUs;
     const changes = begins.filter((wallUs) => wallUs > startUs && wallUs < startUs + billingMonthUs);
     const firstUs = [startUs, ...changes.sort((left, right) => left - right)].find(
-      (wallUs) => lastOf(tariffs, wallUs) !== undefined && termsAt(subscriptions, wallUs) !== undefined,
+      (wallUs) => lastOf(tariffs, wallUs) !== undefined && isCharged(termsAt(subscriptions, wallUs)),
     );
     if (firstUs === undefined) continue;
     const ofMonth = uses.filter(({ wallUs }) => monthOf(wallUs) === month);
@@ -50,6 +50,11 @@ function lastOf<T extends { readonly fromWallUs: number }>(all: readonly T[], wa
 function termsAt(subscriptions: readonly Subscription[], wallUs: number): Subscription | undefined {
   const last = lastOf(subscriptions, wallUs);
   return last !== undefined && wallUs < last.untilWallUs ? last : undefined;
+}
+
+/** What lasts a microsecond only ends an account. */
+function isCharged(terms: Subscription | undefined): boolean {
+  return terms !== undefined && terms.untilWallUs - terms.fromWallUs > 1;
 }
 
 function chargeTokens(

@@ -61,18 +61,16 @@ export class Treasurer {
     const genesis = world.operators.genesisOf(world.machines.find((one) => one.cluster === cluster)!);
     this.founders = genesis.operators;
     this.genesis = genesisHash(world.identities, genesis);
-    const accounts = world.payers.in(cluster).map((payer) => {
-      return {
-        payer,
-        subscriptions: this.subscriptionsOf(payer.user),
-        payments: [],
-        rebates: [],
-        bill: null,
-        owesMicros: 0,
-        uses: [],
-        heard: null,
-      };
-    });
+    const accounts = world.payers.in(cluster).map((payer) => ({
+      payer,
+      subscriptions: this.subscriptionsOf(payer.user),
+      payments: [],
+      rebates: [],
+      bill: null,
+      owesMicros: 0,
+      uses: [],
+      heard: null,
+    }));
     this.billing = new Billing(world, this, accounts);
     this.outlays = new Outlays(world, this, economy.spending);
   }
