@@ -53,7 +53,7 @@ export class ClusterAt {
       );
   }
 
-  /** Those of the federation on this machine; none if there is no such. */
+  /** Names of the clusters in the federation on this machine; empty if none runs here. */
   get clusters(): string[] {
     return [...new Set(this.nodes.map(clusterOf))];
   }

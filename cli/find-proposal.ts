@@ -6,10 +6,10 @@ import { Misused } from './usage.ts';
 
 type Named = DecisionLog['proposals'][number];
 
-/** Names are shown with more letters than these have, and may begin with any digit. A vote cannot be taken back. */
-const NO_NAME = /^\d{0,3}$/;
+/** An empty word or a short number is never taken for the start of a name: a vote cast by mistake is final. */
+const NO_PREFIX = /^\d{0,3}$/;
 
-/** One that is open. Throws Misused. */
+/** The open proposal that the word names. Throws Misused if there is none, or several. */
 export function findProposal(log: DecisionLog, word: string): Named {
   const meant = meantBy(log, word);
   if (meant.open.length === 1) return meant.open[0]!;
@@ -25,7 +25,7 @@ export function findProposal(log: DecisionLog, word: string): Named {
   );
 }
 
-/** Undefined: an open proposal is meant, or nothing. Throws Misused if it could be several. */
+/** The decision that the word names; undefined if it names none, or an open proposal. Throws Misused if several. */
 export function findDecision(log: DecisionLog, word: string): DecidedStep | undefined {
   const numbered = log.steps.find(({ height }) => String(height) === word);
   if (numbered !== undefined) return numbered;
@@ -46,6 +46,6 @@ function meantBy(log: DecisionLog, word: string): { open: Named[]; decided: Deci
     }),
   });
   const titled = select(([, { title }]) => title === word);
-  if (titled.open.length + titled.decided.length > 0 || NO_NAME.test(word)) return titled;
+  if (titled.open.length + titled.decided.length > 0 || NO_PREFIX.test(word)) return titled;
   return select(([name]) => name.startsWith(word.toLowerCase()));
 }

@@ -171,7 +171,7 @@ export function enterSubscription(who: string, options: SubscribeOptions): Promi
   });
 }
 
-/** A subscription takes the place of those before it, so an end is one for the last microsecond of the account. */
+/** Ends an account by a subscription that covers only its last microsecond, and so replaces the one in force. */
 async function endSubscription(session: Session, who: string, date: string | undefined): Promise<void> {
   const { ledger, log, treasurer } = session;
   const subscriber = findSubscriber(session, who);

@@ -10,7 +10,7 @@ import type { ListedVersion } from '../live/http/models-http.ts';
 import { complain } from './lines.ts';
 import { MODEL, REGION } from '../sim/scenario/fields.ts';
 
-/** What Git LFS leaves in place of a file is smaller. */
+/** A Git LFS pointer file is smaller than this. */
 const LFS_POINTER_BYTES = 1_024;
 
 /** What is wrong with how a model is to be called, or where it may be; or null. */
@@ -20,22 +20,24 @@ export function findNameFault(name: string, regions: readonly string[]): string 
   return odd === undefined ? null : `${odd}: a region is expected, as eu or eu/fr`;
 }
 
-/** What may be meant of a version, but seldom is. `earlier`: the other versions of its model, the newest first. */
-export function findDoubts(
+/** Settings of a release that are allowed, but likely mistakes. `earlier`: the other versions of its model, the newest first. */
+export function findWarnings(
   { version, regions, keptIn }: Pick<ModelEntry, 'version' | 'regions' | 'keptIn'>,
   earlier: readonly ListedVersion[],
   areRegionsSaid: boolean,
 ): string[] {
   const where = `it may be in ${regions.join(', ')} only`;
-  const doubts = keptIn
+  const warnings = keptIn
     .filter((one) => !isRegionAllowed(regions, one) && !regions.some((part) => coversRegion(one, part)))
     .map((one) => `${where}, so no copy can be kept in ${one}`);
   const [newest] = earlier;
   if (!areRegionsSaid && newest?.regions.some((one) => !isRegionAllowed(regions, one)))
-    doubts.push(`without --regions ${where}, and version ${newest.version} in ${newest.regions.join(', ')}`);
+    warnings.push(
+      `without --regions ${where}, and version ${newest.version} in ${newest.regions.join(', ')}`,
+    );
   if (earlier.some((one) => one.version === version))
-    doubts.push(`there is another version ${version}: revoke withdraws both`);
-  return doubts;
+    warnings.push(`there is another version ${version}: revoke withdraws both`);
+  return warnings;
 }
 
 /** Regions in which no node is that is known. */

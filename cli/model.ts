@@ -12,7 +12,7 @@ import type { ListedModel, ListedVersion } from '../live/http/models-http.ts';
 import { listModelsAt, Publisher } from '../live/client/publisher.ts';
 import { addressOf } from '../sim/conform/model-sync.ts';
 import { complain, counted, quoted, say } from './lines.ts';
-import { findDoubts, findEmptyRegions, findNameFault, withWholeFile } from './model-file.ts';
+import { findWarnings, findEmptyRegions, findNameFault, withWholeFile } from './model-file.ts';
 import { awaitedOf, awaitOrder, describeWait, type Wait } from './model-wait.ts';
 import { USAGE } from './usage.ts';
 
@@ -119,8 +119,8 @@ class ModelCommands {
         keptIn,
       });
       const earlier = known?.versions.filter(({ id }) => id !== release.id) ?? [];
-      for (const doubt of findDoubts(release.entry, earlier, options.regions !== undefined))
-        complain(`warning: ${doubt}`);
+      for (const warning of findWarnings(release.entry, earlier, options.regions !== undefined))
+        complain(`warning: ${warning}`);
       await publisher.bring(release, (done, all) => this.progress(`chunk ${done} of ${all}`, done === all));
       if (options.point) publisher.point(options.name, release.id, known?.stable ?? null);
       await publisher.listed(options.name, release.id, options.point);

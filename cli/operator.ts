@@ -104,7 +104,7 @@ function propose(title: string, options: ProposeOptions): Promise<number> {
     const short = log.shortNameOf(name);
     say(`${short}  ${quoted(title)}`);
     say(`Operators vote until ${sayTime(closesWallUs, log.wallUs)}: watershed vote ${short} yes`);
-    for (const doubt of await findUnknownNames(changes, at, log.genesis.cluster)) complain(quoted(doubt));
+    for (const warning of await findUnknownNames(changes, at, log.genesis.cluster)) complain(quoted(warning));
   });
 }
 

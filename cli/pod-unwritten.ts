@@ -8,7 +8,7 @@ async function isUnwritten(owner: PodOwner, number: number): Promise<boolean> {
   return places.length > 0 && places.every(({ isSilent, sizes }) => !isSilent && sizes.length === 0);
 }
 
-/** Adds the cause to the refusal of a verb, if it is that nothing has been written to the pod. */
+/** Rewrites the message of a refusal if its cause is that no host has contents of the pod. */
 export async function explainUnwritten(
   error: unknown,
   owner: PodOwner,
@@ -18,13 +18,13 @@ export async function explainUnwritten(
 ): Promise<void> {
   if (!(error instanceof GatewayRefused) || error.code !== 'NO_CAPABLE_NODE') return;
   if (!['read', 'history', 'log', 'export', 'withdraw'].includes(verb)) return;
-  const pod = records.pods.findLast((one) => one.name === name && one.goneWallUs === 0);
+  const pod = records.living(String(name));
   if (pod === undefined || !(await isUnwritten(owner, pod.number))) return;
   const way = verb === 'withdraw' ? '. Grants still hold: write something harmless, and withdraw then' : '';
   error.message = `no pod host has contents of ${pod.name}${way}`;
 }
 
-/** For a grant that is made though no host has told what was withdrawn before. */
+/** Warns that a grant was signed without the consent log, and says why that could not be read. */
 export async function warnOfGrant(owner: PodOwner, number: number, name: string): Promise<void> {
   console.error(
     (await isUnwritten(owner, number))

@@ -6,7 +6,7 @@ import { CHANGES, type Change } from '../core/governance/changes.ts';
 import { hintOf } from '../live/client/change-words.ts';
 import type { ClusterAt } from './cluster-at.ts';
 
-/** A sentence for each. None where no federation lies on this machine: a single node knows too little. */
+/** A warning for each unknown name. None without a federation on this machine: a single node knows too little. */
 export async function findUnknownNames(
   changes: readonly Change[],
   at: ClusterAt,
@@ -20,12 +20,12 @@ export async function findUnknownNames(
   const models = [...new Set(cards.flatMap((card) => card.models))];
   const others = at.clusters.filter((one) => one !== cluster);
   return [
-    ...doubt(exported, models, `no node of ${cluster} that answers has a model`),
-    ...doubt(namesOf('peering'), others, 'no other cluster on this machine is called'),
+    ...warningsFor(exported, models, `no node of ${cluster} that answers has a model`),
+    ...warningsFor(namesOf('peering'), others, 'no other cluster on this machine is called'),
   ];
 }
 
-function doubt(names: readonly string[], known: readonly string[], lack: string): string[] {
+function warningsFor(names: readonly string[], known: readonly string[], lack: string): string[] {
   return names
     .filter((name) => !known.includes(name))
     .map((name) => `Before anybody votes: ${lack} ${name}${known.length > 0 ? hintOf(name, known) : ''}`);

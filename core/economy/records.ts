@@ -162,7 +162,7 @@ export function tokensOf({ contextTokens, generatedTokens }: Use): number {
   return contextTokens + generatedTokens;
 }
 
-/** One that lasts a microsecond only ends the account, and is no time that is paid for. */
+/** A subscription of one microsecond marks the end of an account. It causes no fixed charge. */
 export function isEnding({ fromWallUs, untilWallUs }: Subscription): boolean {
   return untilWallUs <= fromWallUs + 1;
 }

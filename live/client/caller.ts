@@ -27,7 +27,7 @@ export interface NodeCard {
   readonly types: readonly string[];
   /** Of its boot, as the core knows it; 0: an earlier release does not say. */
   readonly bootNumber: number;
-  /** Those that it has now. */
+  /** Names of the models that are installed on it. */
   readonly models: readonly string[];
 }
 

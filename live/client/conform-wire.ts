@@ -39,7 +39,7 @@ export class ConformError extends Error {
 }
 
 export interface LiveWire extends Wire {
-  /** Folders whose keys are of no operator of the node's cluster. They take no part: it is right not to heed them. */
+  /** Key folders that were left out because the node does not list them as operators. It is right to ignore such keys. */
   readonly strangers: readonly string[];
   close(): Promise<void>;
 }

@@ -101,7 +101,7 @@ export class PodRecords {
     this.change(() => (this.noted = this.noted.filter((pod) => pod.number !== number)));
   }
 
-  private living(name: string): RecordedPod | undefined {
+  living(name: string): RecordedPod | undefined {
     return this.noted.find((pod) => pod.name === name && pod.goneWallUs === 0);
   }
 

@@ -116,7 +116,7 @@ export class CalmWatch {
     // If all queues are full, or too long, others are being answered.
     const isBusy = asked.length > 0 && asked.every(({ code }) => BUSY.includes(code));
     if (isBusy && isServed(world, asked[0])) return [];
-    // Both draws of R3-4 may fall on a computer that stays slow. That they do for all probes is too rare, but not for one or two.
+    // R3-4 may draw a slow computer twice. If only some probes count, chance alone can make all of those late.
     const isLate = asked.every(({ code, endedUs }) => endedUs === 0 || code === DEADLINE_EXCEEDED);
     const isUnfit = (one: Machine): boolean =>
       one.isUp && one.spec.installedModels.includes(model) && !core.includes(one);

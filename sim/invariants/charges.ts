@@ -52,7 +52,7 @@ function termsAt(subscriptions: readonly Subscription[], wallUs: number): Subscr
   return last !== undefined && wallUs < last.untilWallUs ? last : undefined;
 }
 
-/** What lasts a microsecond only ends an account. */
+/** A subscription of one microsecond marks the end of an account, and costs nothing. */
 function isCharged(terms: Subscription | undefined): boolean {
   return terms !== undefined && terms.untilWallUs - terms.fromWallUs > 1;
 }

@@ -217,7 +217,7 @@ export class RefusedForCause extends Invariant {
     this.violate(world, `${labelOf(request)}: ${names[0]} gives up, and could ask ${names[1]}`);
   }
 
-  /** How many other requests a node tries anew, by what it has said so far: those that it ends later in this step are among them. */
+  /** Counts the other retries of a node from its messages. Its own counter is read after the step, when some may have ended. */
   private countRetried({ machines, users }: World, node: number, but: Hearing): number {
     return [...this.hearings].filter(
       ([key, one]) =>
