@@ -90,7 +90,7 @@ export function addPodCommands(program: Command): void {
     run('delete', where, name),
   );
   add('certificate <name>', 'whether it is gone everywhere, or who has not confirmed').action(
-    (name: string, where: Where) => run('delete', where, name),
+    (name: string, where: Where) => run('certificate', where, name),
   );
   addAgentCommands(add, run);
   addCarryingCommands(add, alone, run);

@@ -68,11 +68,25 @@ export function otherTermsOf({ encryptionRequired, retention }: DataLocationPoli
   return terms.length === 0 ? [] : [`  ${terms.join('; ')}`];
 }
 
+/** When its days are over; null: it has no limit. */
+function endOf({ policy, sinceWallUs }: PolicyTerms): Date | null {
+  const { maxDays } = policy.retention;
+  return maxDays === null ? null : new Date((sinceWallUs + maxDays * DAY_US) / 1_000);
+}
+
+/** The day on which its days were over, so that hosts have deleted it; null if they are not, or a legal hold keeps it. */
+export function expiryOf(terms: PolicyTerms): string | null {
+  const end = endOf(terms);
+  const isOver = end !== null && end.getTime() <= Date.now() && !terms.policy.retention.legalHold;
+  return isOver ? end.toISOString().slice(0, 10) : null;
+}
+
 /** All that a policy says, and what it does not. */
-export function describeTerms({ homeRegion, policy, sinceWallUs }: PolicyTerms): string[] {
+export function describeTerms(terms: PolicyTerms): string[] {
+  const { homeRegion, policy } = terms;
   const { allowedRegions, crossBorderAllowed, encryptionRequired, requiredRegion, retention } = policy;
-  const { maxDays, legalHold } = retention;
-  const end = maxDays === null ? null : new Date((sinceWallUs + maxDays * DAY_US) / 1_000);
+  const { legalHold } = retention;
+  const end = endOf(terms);
   return [
     `  home      ${homeRegion}`,
     `  crossing  ${crossBorderAllowed ? `into ${allowedRegions.join(', ')}` : 'no border'}`,

@@ -23,11 +23,13 @@ import type { SolidOptions } from './pod-archives.ts';
 import {
   asksForChange,
   describeTerms,
+  expiryOf,
   otherTermsOf,
   placesOf,
   policyOf,
   type PolicyOptions,
 } from './pod-policies.ts';
+import { confirmEnd, deletePod, showCertificate } from './pod-deletion.ts';
 import { explainUnwritten, warnOfGrant } from './pod-unwritten.ts';
 import { checkOutput, describeFileFault, readInput, writeOutput } from './pod-files.ts';
 import { dateOf, showLog } from './pod-log.ts';
@@ -174,7 +176,9 @@ class PodCommands {
     const living = this.records.pods.filter(({ goneWallUs }) => goneWallUs === 0);
     for (const { name, number, policy, isBegun } of living) {
       const { homeRegion, policy: places, version } = policy.terms;
+      const expiry = expiryOf(policy.terms);
       if (deleted.has(number)) console.log(`${name}  deleted`);
+      else if (expiry !== null) console.log(`${name}  its days ended on ${expiry}`);
       else tell(`${name}  ${placesOf(homeRegion, places)} (policy ${version})`, otherTermsOf(places));
       if (!isBegun) console.log('  whether it has begun is not known: create it again');
       console.log(`  ${this.owner.id}/${number}`);
@@ -268,6 +272,7 @@ class PodCommands {
     const home = options.home ?? terms.homeRegion;
     const places = policyOf(home, options, terms.policy);
     const next = this.owner.signPolicy(pod.number, terms.version + 1, home, places, terms.sinceWallUs);
+    if (!(await confirmEnd(name, next.terms))) return REFUSED;
     if (places.encryptionRequired && placed.some(({ isOpen }) => isOpen))
       this.records.update(pod.number, { vector: [...(await sealContents(this.owner, next))] });
     const missing = await this.rule(next);
@@ -313,18 +318,12 @@ class PodCommands {
     return stopAgent(this.agentsOfOwner, agent, isRevoked);
   }
 
-  /** Asked again it is the question how far it has come. */
-  async delete(name: string): Promise<number> {
-    const pod = this.records.find(name);
-    const { isCertified, missing, by, atWallUs } = await this.owner.remove(pod.number);
-    if (isCertified) {
-      this.records.update(pod.number, { goneWallUs: atWallUs });
-      console.log(`${name} is gone from every pod host`);
-      console.log(`certified by ${by}, ${dateOf(atWallUs)}`);
-      return 0;
-    }
-    console.log(`${name} is deleted; not certified yet: ${missing.join(', ')} has not confirmed`);
-    return AGAIN;
+  delete(name: string): Promise<number> {
+    return deletePod(this.owner, this.records, name);
+  }
+
+  certificate(name: string): Promise<number> {
+    return showCertificate(this.owner, this.records, name);
   }
 
   async export(name: string, file: string | undefined, options: ExportOptions): Promise<number> {
