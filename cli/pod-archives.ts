@@ -19,7 +19,7 @@ import { readFromSolidServer } from '../live/portability/solid-server.ts';
 import type { ResourceTree } from '../live/portability/tree.ts';
 import { complain, counted } from './lines.ts';
 import { checkOutput, readInput, writeOutput } from './pod-files.ts';
-import { USAGE } from './usage.ts';
+import { Misused, USAGE } from './usage.ts';
 
 export interface SolidOptions {
   readonly webId?: string;
@@ -40,6 +40,7 @@ const HASH_DIGITS = 12;
 const REFUSED = 1;
 /** So many names are told. */
 const MOST_NAMES = 10;
+const PRIVATE_KEY = /^-----BEGIN [A-Z ]*PRIVATE KEY-----/;
 
 /** Says what is wrong with what is carried; throws on what is wrong otherwise. */
 export async function refusing(act: () => Promise<number>): Promise<number> {
@@ -133,8 +134,10 @@ export async function packFolder(
   isForced?: boolean,
 ): Promise<number> {
   if (file !== undefined) checkOutput(file, isForced);
-  const tree = await readFolder(folder);
+  else if (process.stdout.isTTY) throw new Misused('a tree is no text: name a file, or pipe it to pod write');
+  const tree = await readFolder(folder, file);
   const bytes = await contentOfTree(tree);
+  tellKeys(tree);
   if (file === undefined) {
     process.stdout.write(bytes);
     return 0;
@@ -227,9 +230,20 @@ function showTree({ resources }: ResourceTree): void {
 
 /** Whoever unpacks an archive elsewhere would miss them, and not know it. */
 function tellLostNames({ resources }: ResourceTree, form: FormName): void {
-  const lost = findLostNames(resources, FORMS[form]);
-  for (const line of lost.slice(0, MOST_NAMES)) complain(line);
-  if (lost.length > MOST_NAMES) complain(`and so with ${lost.length - MOST_NAMES} more`);
+  complainOfSome(findLostNames(resources, FORMS[form]));
+}
+
+/** The owner's key lies in runs/ of the working folder, so `pack .` takes it along. */
+function tellKeys({ resources }: ResourceTree): void {
+  const keys = resources.filter(
+    (one) => one.kind === 'bytes' && PRIVATE_KEY.test(Buffer.from(one.bytes.subarray(0, 64)).toString()),
+  );
+  complainOfSome(keys.map(({ path }) => `${path} is a private key: whoever reads the pod will have it`));
+}
+
+function complainOfSome(lines: readonly string[]): void {
+  for (const line of lines.slice(0, MOST_NAMES)) complain(line);
+  if (lines.length > MOST_NAMES) complain(`and so with ${lines.length - MOST_NAMES} more`);
 }
 
 function contentsOf({ contents, form }: PodArchive): string {

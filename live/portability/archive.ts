@@ -13,7 +13,7 @@ import { FORM_NAMES, FORMS, type FormName } from './forms.ts';
 import { MAX_MANIFEST_BYTES } from './limits.ts';
 import { documentsFromJson, documentsToJson, type OwnerDocuments } from './owner-documents.ts';
 import { packFiles, unpackFiles, WHOLE, type Files } from './packing.ts';
-import { bytesOfJson, listedSchema, readJson } from './pod-content.ts';
+import { bytesOfJson, isTree, listedSchema, readJson } from './pod-content.ts';
 import { POD_ROOT } from './resource-path.ts';
 import { readTreeFiles, writeTreeFiles, type Listed } from './tree-files.ts';
 import { createTree, hashOfTree, type ResourceTree } from './tree.ts';
@@ -108,8 +108,9 @@ export async function filesAsIn(manifest: Uint8Array, tree: ResourceTree): Promi
 export async function readArchive(bytes: Uint8Array, ids: LiveIds): Promise<PodArchive> {
   const files = unpackFiles(bytes);
   const names = [...files.keys()];
+  if (isTree(bytes)) throw new ArchiveFault(WHOLE, 'is a tree without a signature: pod write takes that');
   if (names[0] !== MANIFEST || names[1] !== SIGNATURE)
-    throw new ArchiveFault(WHOLE, `begins with ${MANIFEST} and ${SIGNATURE}`);
+    throw new ArchiveFault(WHOLE, `does not begin with ${MANIFEST} and ${SIGNATURE}`);
   const signed = files.get(MANIFEST)!;
   if (signed.length > MAX_MANIFEST_BYTES)
     throw new ArchiveFault(MANIFEST, `has more than ${MAX_MANIFEST_BYTES} bytes`);

@@ -1,6 +1,6 @@
 /** A folder of files as the tree of a pod: how people make one who have no program for it. */
 import { readdirSync, readFileSync, statSync } from 'node:fs';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import { ArchiveFault } from './fault.ts';
 import { checkMediaType, FORMS, textOf } from './forms.ts';
 import { MAX_RESOURCE_BYTES, MAX_RESOURCES } from './limits.ts';
@@ -38,9 +38,9 @@ const OF_DESKTOPS = ['.ds_store', 'thumbs.db', 'desktop.ini'];
 
 /**
  * Reads a folder: files whose names end as those of the three forms do are graphs, IRIs relative to them, `card$.ttl` being the resource `card`.
- * Throws ArchiveFault, naming the file.
+ * `output` is where the tree will be written, and is no part of it. Throws ArchiveFault, naming the file.
  */
-export async function readFolder(folder: string): Promise<ResourceTree> {
+export async function readFolder(folder: string, output?: string): Promise<ResourceTree> {
   const resources: Resource[] = [];
   const containers: string[] = [];
   const walk = async (below: string, path: string): Promise<void> => {
@@ -50,11 +50,14 @@ export async function readFolder(folder: string): Promise<ResourceTree> {
     for (const entry of entries.sort((left, right) => (left.name < right.name ? -1 : 1))) {
       if (OF_DESKTOPS.includes(entry.name.toLowerCase())) continue;
       const file = join(below, entry.name);
+      if (output !== undefined && resolve(folder, file) === resolve(output)) continue;
       const at = path + segmentOf(entry.name);
       if (entry.isDirectory()) {
         containers.push(`${at}/`);
         await walk(file, `${at}/`);
       } else if (entry.isFile()) resources.push(await readFile(join(folder, file), path, entry.name));
+      else if (entry.isSymbolicLink())
+        throw new ArchiveFault(join(folder, file), 'is a link, and links are not followed');
       else throw new ArchiveFault(join(folder, file), 'is neither a file nor a folder');
     }
   };

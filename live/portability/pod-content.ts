@@ -47,7 +47,7 @@ export async function treeOfContent(content: Uint8Array): Promise<ResourceTree |
 }
 
 /** By the name of the first file in it, as it stands in its header: 30 bytes after the beginning (APPNOTE.TXT 4.3.7). */
-function isTree(content: Uint8Array): boolean {
+export function isTree(content: Uint8Array): boolean {
   const start = Buffer.from(content.subarray(0, 30 + LIST.length));
   return start.subarray(0, 4).equals(BEGINNING) && start.subarray(30).toString('latin1') === LIST;
 }

@@ -88,7 +88,14 @@ describe('watershed pod, where pods come and go', function () {
     ]);
     const none = run('show', 'nothing.pod.zip');
     expect([none.status, none.err]).to.deep.equal([64, 'nothing.pod.zip: there is no such file or folder\n']);
-    expect(run('show', 'tree').err).to.equal('archive: begins with manifest.json and manifest.sig\n');
+    expect(run('show', 'tree').err).to.equal(
+      'archive: is a tree without a signature: pod write takes that\n',
+    );
+    run('key');
+    expect(run('pack', 'owner', 'keys.tree')).to.deep.include({
+      status: 0,
+      err: 'key.pem is a private key: whoever reads the pod will have it\n',
+    });
     expect(run('carry', 'tree', 'http://localhost/pod', '--web-id', 'https://a/').status).to.equal(64);
     const server = createServer((_, response) => response.writeHead(403).end()).listen(0, '127.0.0.1');
     const url = `http://127.0.0.1:${await new Promise((resolve) => server.once('listening', () => resolve((server.address() as AddressInfo).port)))}/ann/`;

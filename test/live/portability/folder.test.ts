@@ -1,4 +1,4 @@
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { expect } from 'chai';
@@ -42,6 +42,19 @@ describe('a folder as the tree of a pod', () => {
   it('has one name for the same accents, and nothing that desktops have put there', async () => {
     const files = { 'cafe\u0301/e\u0301te\u0301.txt': '', '.DS_Store': '', 'cafe\u0301/Thumbs.db': '' };
     expect(await packed('accents', files)).to.deep.equal({ 'caf%C3%A9/%C3%A9t%C3%A9.txt': 'text/plain' });
+  });
+
+  it('leaves out the file that the tree is written to', async () => {
+    await packed('again', { 'a.txt': '', 'again.tree': '' });
+    const { resources } = await readFolder(join(folder, 'again'), join(folder, 'again', 'again.tree'));
+    expect(resources.map(({ path }) => path)).to.deep.equal(['a.txt']);
+  });
+
+  it('is refused with a link in it', async () => {
+    await packed('linked', { 'a.txt': '' });
+    symlinkSync('a.txt', join(folder, 'linked', 'b.txt'));
+    const fault = await readFolder(join(folder, 'linked')).catch((error: Error) => error.message);
+    expect(fault).to.match(/b\.txt: is a link/);
   });
 
   it('is refused with RDF in a form that is not read, and with text in another encoding', async () => {
