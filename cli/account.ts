@@ -110,8 +110,12 @@ async function ask(text: string, options: AskOptions): Promise<number> {
   const { answer, receipt, cluster } = await subscriber.ask(question, home);
   // For programs, and whole: whoever wants to know more reads the other lines.
   console.log(JSON.stringify(answer));
-  if (home === null) complain('There is no receipt: you have no account in that cluster.');
-  if (home === null || receipt === undefined) return 0;
+  if (home === null || receipt === undefined) {
+    const why =
+      home === null ? 'you have no account in that cluster' : 'no tariff or account of yours is in force';
+    complain(`There is no receipt: ${why}.`);
+    return 0;
+  }
   const use = readReceipt(receipt, subscriber.ids, 'receipt');
   new Receipts(options.owner, home.genesis, subscriber.ids).keep([use]);
   complain(

@@ -4,14 +4,16 @@ import { keepBooks, type Books, type Transaction } from '../core/economy/books.t
 import { PURPOSES } from '../core/economy/documents.ts';
 import { nameOf } from '../core/economy/names.ts';
 import type { Records } from '../core/economy/records.ts';
-import { LiveIds } from '../live/base/identity.ts';
+import { LiveIds, type Identity } from '../live/base/identity.ts';
 import { sayMonth } from '../live/base/months.ts';
 import { decimalOf, sayAmount } from '../live/client/amount-words.ts';
+import { CallFailed } from '../live/client/caller.ts';
 import { currencyOf, readLedger, type ToldLedger } from '../live/client/told-ledger.ts';
+import { readTransfers, type Transfer } from '../live/client/told-settlements.ts';
 import { lineOf } from '../sim/tables/table.ts';
 import { ClusterAt, readerOf, type ClusterWhere } from './cluster-at.ts';
 import { sayTime } from './decision-words.ts';
-import { alignColumns, COLUMNS, counted, quoted, say } from './lines.ts';
+import { alignColumns, COLUMNS, complain, counted, quoted, say } from './lines.ts';
 import { checkOutput, writeOutput } from './pod-files.ts';
 import { describePrices } from './prices.ts';
 import { Misused } from './usage.ts';
@@ -29,21 +31,26 @@ export async function showBooks(options: BooksOptions): Promise<number> {
   const ids = new LiveIds([]);
   const at = new ClusterAt(options);
   const { log } = await at.read(ids);
-  const ledger = await readLedger(at.nodesOf('gateway'), readerOf(options, log.genesis.cluster), ids);
+  const reader = readerOf(options, log.genesis.cluster);
+  const ledger = await readLedger(at.nodesOf('gateway'), reader, ids);
   const { records, bills, billing, wallUs } = ledger;
   if (priceFile !== undefined) {
     writeOutput(priceFile, Buffer.from(`${JSON.stringify(ledger.prices, null, 1)}\n`), force);
     say(`What use costs in ${ledger.cluster} is in ${priceFile}.`);
-    return 0;
+    if (csv === undefined) return 0;
   }
   if (csv !== undefined && records === null)
     throw new Misused(`the journal of ${ledger.cluster} is told to its operators: --key says who you are`);
-  const books = records && keepBooks(ids, { ...records, subscriptions: new Map() }, billing, wallUs, bills);
+  const transfers = records === null ? [] : await findTransfers(at, reader, ledger);
+  const others = [...bills, ...transfers.map(transactionOf)];
+  const books = records && keepBooks(ids, { ...records, subscriptions: new Map() }, billing, wallUs, others);
+  if (ledger.silent.length > 0)
+    complain(`Not all is known: ${quoted(ledger.silent.join(', '))} did not answer.`);
   if (books === null && records !== null)
     throw new Misused('the sums are beyond what can be counted exactly');
   if (csv !== undefined) {
     const [journal = '', accounts = ''] = files;
-    const texts = textsOf(ledger, records!, ids);
+    const texts = textsOf(ledger, records!, transfers, ids);
     writeOutput(journal, toCsv(journalOf(ledger, books!, texts)), force);
     writeOutput(accounts, toCsv(accountsOf(ledger, books!)), force);
     say(
@@ -59,8 +66,26 @@ export async function showBooks(options: BooksOptions): Promise<number> {
   describePrices(ledger);
   if (books === null) describeSums(ledger);
   else describeBooks(ledger, books, records!, ids);
-  if (ledger.silent.length > 0) say(`Not all is known: ${quoted(ledger.silent.join(', '))} did not answer.`);
   return 0;
+}
+
+/** Bridges know what clusters have paid one another, and gateways do not. */
+async function findTransfers(at: ClusterAt, reader: Identity, ledger: ToldLedger): Promise<Transfer[]> {
+  try {
+    return await readTransfers(at.findNodes('bridge'), reader, currencyOf(ledger));
+  } catch (error) {
+    if (!(error instanceof CallFailed)) throw error;
+    complain(`What was settled with other clusters is left out: ${quoted(error.message)}`);
+    return [];
+  }
+}
+
+function transactionOf({ cluster, statement, micros, wallUs }: Transfer): Transaction {
+  const entries = [
+    { account: 'cash', micros },
+    { account: `settlement ${cluster}`, micros: -micros },
+  ];
+  return { wallUs, about: `statement ${cluster} ${statement}`, entries };
 }
 
 /** What strangers are told. */
@@ -98,7 +123,7 @@ function describeBooks(ledger: ToldLedger, books: Books, records: Records, ids: 
     { debit: 0, credit: 0 },
   );
   const rowOf = ([name, { debit, credit }]: readonly [string, Sums]): string[] => [
-    ...[name, sayAmount(debit, ''), sayAmount(credit, '')],
+    ...[quoted(name), sayAmount(debit, ''), sayAmount(credit, '')],
     sayAmount(debit - credit, ''),
   ];
   const rows = [...others, ['subscribers', all] as const].map(rowOf);
@@ -126,6 +151,7 @@ function describeBooks(ledger: ToldLedger, books: Books, records: Records, ids: 
 function textsOf(
   { billing }: ToldLedger,
   { payments, spendings }: Records,
+  transfers: readonly Transfer[],
   ids: LiveIds,
 ): (about: string) => string {
   const texts = new Map<string, string>();
@@ -135,6 +161,7 @@ function textsOf(
     const text = [PURPOSES[purpose]!, payee, reference].filter((one) => one !== '').join(': ');
     texts.set(nameOf(ids, 'spending', spending), text);
   }
+  for (const transfer of transfers) texts.set(transactionOf(transfer).about, transfer.reference);
   return (about) => {
     const [, month] = /^bill \S+ (\d+)$/.exec(about) ?? [];
     return month === undefined ? (texts.get(about) ?? about) : `bill ${sayMonth(billing, Number(month))}`;

@@ -74,14 +74,19 @@ export class ClusterAt {
   }
 
   /** Where nodes of a type listen in the cluster, the named one first; whoever is named by its URL is taken for one. */
+  findNodes(type: 'gateway' | 'bridge'): readonly string[] {
+    const others = this.nodes.filter((one) => clusterOf(one) === clusterOf(this.asked[0]!));
+    return [...new Set([...this.asked, ...others])]
+      .filter(({ types, url, name }) => types.includes(type) || name === url)
+      .map(({ url }) => url);
+  }
+
+  /** The same; throws Misused if there is none. */
   nodesOf(type: 'gateway' | 'bridge'): readonly string[] {
-    const [first] = this.asked;
-    const others = this.nodes.filter((one) => clusterOf(one) === clusterOf(first!));
-    const found = [...new Set([...this.asked, ...others])].filter(
-      ({ types, url, name }) => types.includes(type) || name === url,
-    );
-    if (found.length === 0) throw new Misused(`${clusterOf(first!)} has no ${type}, which would know`);
-    return found.map(({ url }) => url);
+    const found = this.findNodes(type);
+    if (found.length === 0)
+      throw new Misused(`${clusterOf(this.asked[0]!)} has no ${type}, which would know`);
+    return found;
   }
 
   /** Nodes of a cluster that answer, as they describe themselves, in the order in which they are listed. */

@@ -2,44 +2,33 @@
 import { REMITTANCE, REMITTANCE_TAKEN, type RemittanceTaken } from '../core/economy/debts.ts';
 import { nameOf } from '../core/economy/names.ts';
 import type { Remittance } from '../core/economy/settlement-documents.ts';
-import { LiveIds, readIdentity, signHash } from '../live/base/identity.ts';
+import { HOUR_US } from '../core/kernel/time.ts';
+import { LiveIds, readIdentity, signHash, type Identity } from '../live/base/identity.ts';
 import { readAmount, sayAmount } from '../live/client/amount-words.ts';
 import { Caller, CallFailed } from '../live/client/caller.ts';
-import { GatewayCalls, GatewayRefused } from '../live/client/gateway-calls.ts';
-import { readDate } from '../live/client/tariff-words.ts';
+import { readSettlements, transfersOf } from '../live/client/told-settlements.ts';
 import type { ToldSettlement, ToldStatement } from '../live/http/settlements-http.ts';
 import { ClusterAt, keyFolder, type ClusterWhere } from './cluster-at.ts';
+import { readBankLine, type BankLine, type BankOptions } from './bank-line.ts';
 import { sayTime } from './decision-words.ts';
 import { quoted, say } from './lines.ts';
 import { Misused } from './usage.ts';
-
-export interface SettleOptions extends ClusterWhere {
-  readonly reference?: string;
-  readonly on?: string;
-}
-
-const PATIENCE_MS = 5_000;
 
 /** With an amount: so much came in from another cluster. */
 export async function settleDebts(
   cluster: string | undefined,
   amount: string | undefined,
-  options: SettleOptions,
+  options: ClusterWhere & BankOptions,
 ): Promise<number> {
+  if (amount === undefined && (options.reference ?? options.on) !== undefined)
+    throw new Misused('how much came in? as watershed ledger settle CLUSTER 12.50EUR');
   const at = new ClusterAt(options);
   const ids = new LiveIds([]);
   const { log } = await at.read(ids);
   const own = log.genesis.cluster;
   const identity = readIdentity(keyFolder(options, own));
   const bridges = at.nodesOf('bridge');
-  const call = { method: 'GET', path: '/v1/settlements', patienceMs: PATIENCE_MS } as const;
-  const answer = await new GatewayCalls(identity, bridges).ask(call).catch((error: unknown) => {
-    throw error instanceof GatewayRefused ? new CallFailed(error.message) : error;
-  });
-  const told = JSON.parse(Buffer.from(answer).toString('utf8')) as {
-    readonly wallMs: number;
-    readonly settlements: readonly ToldSettlement[];
-  };
+  const told = await readSettlements(bridges, identity);
   const wallUs = told.wallMs * 1_000;
   const settlements = told.settlements.filter((one) => cluster === undefined || one.cluster === cluster);
   if (cluster !== undefined && settlements.length === 0)
@@ -50,15 +39,15 @@ export async function settleDebts(
     for (const one of settlements) describeSettlement(one, wallUs);
     return 0;
   }
-  const [settlement] = settlements;
-  const { left, right, currency } = settlement!;
-  const came = {
-    wallUs: options.on === undefined ? wallUs : readDate(options.on),
-    reference: options.reference ?? '',
-  };
-  const caller = await Caller.open(bridges[0]!, identity, ids);
+  // There is an account for each currency that peerings with the cluster have named.
+  const settlement =
+    settlements.find((one) => amount.toUpperCase().includes(one.currency)) ?? settlements[0]!;
+  const { left, right, currency } = settlement;
+  const came = readBankLine(options, wallUs);
+  checkIsNew(settlement, came, options.on !== undefined);
+  const caller = await openFirst(bridges, identity, ids);
   try {
-    for (const [number, micros] of spreadPayment(settlement!, readAmount(amount, currency))) {
+    for (const [number, micros] of spreadPayment(settlement, readAmount(amount, currency))) {
       const terms = { left, right, currency, number, micros, ...came };
       const signature = signHash(identity, nameOf(ids, 'remittance', terms));
       const remittance: Remittance = { ...terms, operator: ids.peerOf(identity.id), signature };
@@ -68,8 +57,38 @@ export async function settleDebts(
   } finally {
     caller.close();
   }
-  say(`${sayAmount(readAmount(amount, currency), currency)} came in from ${quoted(settlement!.cluster)}.`);
+  say(
+    `${sayAmount(readAmount(amount, currency), currency)} came in from ${quoted(settlement.cluster)}: entered in ${quoted(own)}.`,
+  );
   return 0;
+}
+
+async function openFirst(
+  [first, ...others]: readonly string[],
+  identity: Identity,
+  ids: LiveIds,
+): Promise<Caller> {
+  try {
+    return await Caller.open(first!, identity, ids);
+  } catch (error) {
+    if (!(error instanceof CallFailed) || others.length === 0) throw error;
+    return openFirst(others, identity, ids);
+  }
+}
+
+/** A sum that has come in cannot be lowered, so a command that is repeated must not add to it. Throws Misused. */
+export function checkIsNew(settlement: ToldSettlement, came: BankLine, isDated: boolean): void {
+  const dayOf = ({ wallUs }: BankLine): number => Math.floor(wallUs / (24 * HOUR_US));
+  const known = transfersOf(settlement).find(
+    (one) =>
+      one.micros > 0 &&
+      one.reference === came.reference &&
+      (dayOf(one) === dayOf(came) || (came.reference !== '' && !isDated)),
+  );
+  if (known !== undefined)
+    throw new Misused(
+      `a payment with the same reference was entered for ${sayTime(known.wallUs)}: if more has come, say so with another --reference`,
+    );
 }
 
 /** What the other cluster has yet to pay; less than 0: the other way round. */
@@ -106,6 +125,10 @@ function describeSettlement(told: ToldSettlement, nowUs: number): void {
     say(`  ${who} ${amountOf(Math.abs(owed))} for the time until ${sayTime(one.wallUs, nowUs)}`);
   }
   if (open.length === 0) say('  owes nothing, and is owed nothing');
+  for (const { micros, wallUs, reference } of transfersOf(told).slice(-1)) {
+    const note = reference === '' ? '' : ` (${quoted(reference)})`;
+    say(`  ${micros > 0 ? 'paid' : 'was paid'} last at ${sayTime(wallUs, nowUs)}${note}`);
+  }
   const { givenMicros, takenMicros } = disputed;
   if (givenMicros > 0) say(`  does not know of ${amountOf(givenMicros)} that it was served`);
   if (takenMicros > 0) say(`  does not ask for ${amountOf(takenMicros)} that it has served`);

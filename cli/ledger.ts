@@ -1,118 +1,42 @@
 /** `watershed ledger VERB`: what operators enter about the money of their cluster. */
 import { parse } from 'yaml';
 import { monthOf, startOfMonth } from '../core/economy/calendar.ts';
-import { ledgerDocumentShape, PURPOSES, type LedgerDocument } from '../core/economy/documents.ts';
-import { isEnding, nameOfDocument, subscriptionAt } from '../core/economy/records.ts';
-import { numberOfChange } from '../core/governance/changes.ts';
+import { PURPOSES, type Subscription } from '../core/economy/documents.ts';
+import { isEnding, subscriptionAt } from '../core/economy/records.ts';
 import type { Peer } from '../core/kernel/peers.ts';
 import { NEVER_US } from '../core/kernel/time.ts';
-import type { Parameters } from '../core/schema/parameters.ts';
-import { LiveIds, readIdentity } from '../live/base/identity.ts';
-import { fieldsOf, toJson } from '../live/base/json-shape.ts';
-import { readAmount, sayAmount } from '../live/client/amount-words.ts';
-import { Caller } from '../live/client/caller.ts';
+import { fieldsOf } from '../live/base/json-shape.ts';
+import { readAmount } from '../live/client/amount-words.ts';
 import { hintOf, sayDuration } from '../live/client/change-words.ts';
-import type { DecisionLog } from '../live/client/decision-log.ts';
-import { Operator } from '../live/client/operator.ts';
 import {
-  describeTariff,
   readDate,
   readPrices,
   readTariffFile,
+  TERMS,
   type WantedTariff,
 } from '../live/client/tariff-words.ts';
-import { currencyOf, readLedger, readLedgerDocument, type ToldLedger } from '../live/client/told-ledger.ts';
-import { statedIn, Treasurer } from '../live/client/treasurer.ts';
+import { currencyOf, readLedgerDocument, type ToldLedger } from '../live/client/told-ledger.ts';
+import { statedIn } from '../live/client/treasurer.ts';
 import { CURRENCY, FIRST, PREPAID_TOKENS } from '../sim/scenario/resolve-economy.ts';
 import { decodeText, SAVE_AS_UTF8 } from '../sim/scenario/text-encoding.ts';
-import { ClusterAt, keyFolder, type ClusterWhere } from './cluster-at.ts';
+import { checkLength, readBankLine, type BankLine, type BankOptions } from './bank-line.ts';
+import type { ClusterWhere } from './cluster-at.ts';
 import { sayTime } from './decision-words.ts';
-import { counted, quoted, say } from './lines.ts';
-import { readInput, readJsonInput, writeOutput } from './pod-files.ts';
+import { enter, speak, type OutOptions, type Session } from './ledger-entry.ts';
+import { counted, say } from './lines.ts';
+import { readInput, readJsonInput } from './pod-files.ts';
 import { Misused } from './usage.ts';
 
-interface Session {
-  readonly log: DecisionLog;
-  readonly caller: Caller;
-  readonly ledger: ToldLedger;
-  readonly parameters: Parameters;
-  readonly treasurer: Treasurer;
-}
-
-async function speak(where: ClusterWhere, act: (session: Session) => Promise<void>): Promise<number> {
-  const at = new ClusterAt(where);
-  const ids = new LiveIds([]);
-  const { url, log, told } = await at.read(ids);
-  const identity = readIdentity(keyFolder(where, log.genesis.cluster));
-  const ledger = await readLedger(at.nodesOf('gateway'), identity, ids);
-  const caller = await Caller.open(url, identity, ids);
-  const treasurer = new Treasurer(caller, log, ledger.genesis);
-  try {
-    // Who is no operator hears that first.
-    void treasurer.operator;
-    await act({ log, caller, ledger, treasurer, parameters: told['inForce'] as Parameters });
-    return 0;
-  } finally {
-    caller.close();
-  }
-}
-
-/** Signs it, and brings it once as many have signed as it takes; else writes it to a file for the others. Returns whether it is there. */
-async function enter(session: Session, drafted: LedgerDocument, file?: string): Promise<boolean> {
-  const { treasurer, caller } = session;
-  const document = treasurer.sign(drafted);
-  const lacking = treasurer.lacking(document);
-  for (const line of describe(session, document)) say(line);
-  if (lacking === 0) {
-    await treasurer.bring(document);
-    return true;
-  }
-  const name = nameOfDocument(caller.ids, document);
-  const path = file ?? `${statedIn(document)[0]}-${name.slice(0, 8)}.json`;
-  const json = toJson(ledgerDocumentShape, document, (peer) => caller.ids.idOf(peer));
-  writeOutput(path, Buffer.from(`${JSON.stringify({ format: 1, document: json }, null, 1)}\n`), true);
-  say(`It takes ${counted(lacking, 'more operator')} to sign it: watershed ledger sign ${path} --key KEY`);
-  return false;
-}
-
-/** What somebody signs, before it is signed. */
-function describe({ ledger, caller, log }: Session, document: LedgerDocument): string[] {
-  const { tariff, subscription, payment, spending } = document;
-  const whom = (peer: Peer): string => caller.ids.idOf(peer).slice(0, 8);
-  const when = (wallUs: number): string => sayTime(wallUs, log.wallUs);
-  if (tariff !== null)
-    return [
-      `A tariff from ${when(tariff.fromWallUs)} on:`,
-      ...describeTariff(tariff).map((one) => `  ${one}`),
-    ];
-  if (subscription !== null) {
-    const { subscriber, fromWallUs, untilWallUs, prepaidTokens } = subscription;
-    if (isEnding(subscription)) return [`The account of ${whom(subscriber)} ends ${when(untilWallUs)}.`];
-    const until = untilWallUs === NEVER_US ? '' : ` until ${when(untilWallUs)}`;
-    return [
-      `${whom(subscriber)} has an account from ${when(fromWallUs)} on${until}, with ${counted(prepaidTokens, 'token')} a month.`,
-    ];
-  }
-  const { micros, reference } = (payment ?? spending)!;
-  const amount = sayAmount(micros, currencyOf(ledger));
-  const note = reference === '' ? '' : ` (${quoted(reference)})`;
-  if (payment !== null) return [`${amount} came in from ${whom(payment.subscriber)}${note}.`];
-  const { purpose, payee, subscriber, isImport } = spending!;
-  const to = subscriber === null ? quoted(payee) : whom(subscriber);
-  const away = isImport ? ', which leaves the region' : '';
-  return [`${amount} went to ${to} for ${PURPOSES[purpose]}${note}${away}.`];
-}
-
-export interface TariffOptions extends ClusterWhere, WantedTariff {
-  readonly out?: string;
-}
+export type TariffOptions = ClusterWhere & WantedTariff & OutOptions;
 
 /** Prices that nobody names stay; a first tariff has those of scenarios. */
 export function enterTariff(file: string | undefined, options: TariffOptions): Promise<number> {
   const written = file === undefined ? {} : readTariffFile(readYaml(file), file);
   const wanted: WantedTariff = { ...written, ...options };
+  if (TERMS.every((term) => wanted[term] === undefined))
+    throw new Misused('what is use to cost? as --fixed 3.50EUR; watershed ledger shows what it costs now');
   return speak(options, async (session) => {
-    const { ledger, log, treasurer, parameters, caller } = session;
+    const { ledger, log, treasurer, parameters } = session;
     const last = ledger.tariffs.at(-1)?.tariff ?? { ...FIRST, storageMicros: null, currency: CURRENCY };
     const prices = readPrices(wanted, last);
     const noticeUs = ledger.tariffs.length === 0 ? 0 : parameters.tariffNoticeUs;
@@ -124,18 +48,7 @@ export function enterTariff(file: string | undefined, options: TariffOptions): P
       throw new Misused(
         `from ${wanted.from}: people are told ${sayDuration(noticeUs)} before, so ${sayTime(earliestUs, log.wallUs)} is the earliest`,
       );
-    const tariff = treasurer.draft('tariff', { ...prices, fromWallUs, noticeUs });
-    if (!(await enter(session, tariff, options.out))) return;
-    if (log.archive === null) {
-      say(`Everybody can read it: watershed ledger`);
-      return;
-    }
-    const name = nameOfDocument(caller.ids, tariff);
-    const change = { what: numberOfChange('tariff'), name, value: 1, subject: null, teller: null };
-    const title = `Tariff from ${new Date(fromWallUs / 1_000).toISOString().slice(0, 10)}`;
-    const proposed = await new Operator(caller, log).propose(title, [change]);
-    const short = log.shortNameOf(proposed.name);
-    say(`Operators decide on it: watershed vote ${short} yes`);
+    await enter(session, treasurer.draft('tariff', { ...prices, fromWallUs, noticeUs }), options);
   });
 }
 
@@ -162,13 +75,34 @@ export function enterSubscription(who: string, options: SubscribeOptions): Promi
     throw new Misused(`--prepaid ${prepaid}: a number of tokens a month is expected`);
   if (end === true) return speak(options, (session) => endSubscription(session, who, until ?? from));
   return speak(options, async (session) => {
+    const { ledger, log, treasurer } = session;
     const subscriber = findSubscriber(session, who, true);
-    const fromWallUs = from === undefined ? session.log.wallUs : readDate(from);
+    const fromWallUs = from === undefined ? log.wallUs : readDate(from);
     const untilWallUs = until === undefined ? NEVER_US : readDate(until);
-    const prepaidTokens = Number(prepaid ?? PREPAID_TOKENS);
-    const terms = { subscriber, fromWallUs, untilWallUs, prepaidTokens };
-    await enter(session, session.treasurer.draft('subscription', terms));
+    const before = subscriptionAt(ledger.records!, subscriber, fromWallUs);
+    const prepaidTokens = Number(prepaid ?? before?.prepaidTokens ?? PREPAID_TOKENS);
+    const known = ledger.records!.subscriptions.get(subscriber) ?? [];
+    const isRival = (one: Subscription): boolean =>
+      one.fromWallUs === fromWallUs &&
+      (one.untilWallUs !== untilWallUs || one.prepaidTokens !== prepaidTokens);
+    // Which of two with one date counts is decided by their hashes.
+    if (known.some(isRival))
+      throw new Misused(`other terms were entered from ${from} on: to replace them, begin a minute later`);
+    await enter(
+      session,
+      treasurer.draft('subscription', { subscriber, fromWallUs, untilWallUs, prepaidTokens }),
+    );
+    const next = known.find((one) => one.fromWallUs > fromWallUs && one.fromWallUs < untilWallUs);
+    if (next !== undefined) say(describeSuccessor(next, log.wallUs));
   });
+}
+
+/** The subscription that begins last counts, whichever was entered last. */
+function describeSuccessor(next: Subscription, nowUs: number): string {
+  const what = isEnding(next)
+    ? `the account ends ${sayTime(next.untilWallUs, nowUs)}`
+    : `it has ${counted(next.prepaidTokens, 'token')} a month from ${sayTime(next.fromWallUs, nowUs)} on`;
+  return `But ${what}, as was entered before. To change that, subscribe with a --from after it.`;
 }
 
 /** Ends an account by a subscription that covers only its last microsecond, and so replaces the one in force. */
@@ -188,50 +122,57 @@ async function endSubscription(session: Session, who: string, date: string | und
     say(`It has an account again from ${when(next.fromWallUs)} on, as was entered before.`);
 }
 
-export interface PayOptions extends ClusterWhere {
-  readonly reference?: string;
-  readonly on?: string;
-}
-
-export function enterPayment(who: string, amount: string, options: PayOptions): Promise<number> {
+export function enterPayment(
+  who: string,
+  amount: string,
+  options: ClusterWhere & BankOptions,
+): Promise<number> {
   return speak(options, async (session) => {
     const { ledger, log, treasurer } = session;
-    const subscriber = findSubscriber(session, who);
-    const micros = readPositive(amount, ledger);
-    const { reference = '' } = options;
-    const known = ledger.records?.payments.find(
-      (one) => one.subscriber === subscriber && one.micros === micros && one.reference === reference,
-    );
-    if (known !== undefined && options.on === undefined)
-      throw new Misused(
-        `the same came in on ${sayTime(known.wallUs, log.wallUs)}: if it has come again, say so with another --reference, or --on DATE`,
-      );
-    const wallUs = options.on === undefined ? log.wallUs : readDate(options.on);
-    await enter(session, treasurer.draft('payment', { subscriber, micros, wallUs, reference }));
+    const terms = {
+      ...{ subscriber: findSubscriber(session, who), micros: readPositive(amount, ledger) },
+      ...readBankLine(options, log.wallUs),
+    };
+    checkIsNew(ledger.records!.payments, terms, options);
+    await enter(session, treasurer.draft('payment', terms));
   });
 }
 
-export interface SpendOptions extends PayOptions {
+export interface SpendOptions extends ClusterWhere, BankOptions, OutOptions {
   readonly to?: string;
-  readonly out?: string;
   readonly import?: boolean;
 }
 
 export function enterSpending(amount: string, purpose: string, options: SpendOptions): Promise<number> {
   const place = (PURPOSES as readonly string[]).indexOf(purpose);
   if (place < 0) throw new Misused(`money is not spent on ${purpose}${hintOf(purpose, PURPOSES)}`);
-  const { to, reference = '' } = options;
+  const { to } = options;
   if (to === undefined) throw new Misused('--to: who is paid?');
+  checkLength('--to', to);
   return speak(options, async (session) => {
     const { ledger, log, treasurer } = session;
     const subscriber = purpose === 'rebate' ? findSubscriber(session, to) : null;
     const terms = {
-      ...{ purpose: place, micros: readPositive(amount, ledger), subscriber, reference },
+      ...{ purpose: place, micros: readPositive(amount, ledger), subscriber },
       ...{ payee: subscriber === null ? to : '', isImport: options.import === true },
-      wallUs: options.on === undefined ? log.wallUs : readDate(options.on),
+      ...readBankLine(options, log.wallUs),
     };
-    await enter(session, treasurer.draft('spending', terms), options.out);
+    checkIsNew(ledger.records!.spendings, terms, options);
+    await enter(session, treasurer.draft('spending', terms), options);
   });
+}
+
+/**
+ * A command that is repeated must not book twice. With --on its terms are equal, and so one document; without, its date is that of the
+ * moment. Throws Misused.
+ */
+function checkIsNew<T extends BankLine>(entered: readonly T[], terms: T, { on }: BankOptions): void {
+  const keys = (Object.keys(terms) as (keyof T)[]).filter((key) => key !== 'wallUs');
+  const known = entered.find((one) => keys.every((key) => one[key] === terms[key]));
+  if (known !== undefined && on === undefined)
+    throw new Misused(
+      `the same was entered for ${sayTime(known.wallUs)}: if it was paid again, say so with another --reference, or --on DATE`,
+    );
 }
 
 /** Another operator signs what lies in a file. */
@@ -240,7 +181,7 @@ export function signDocument(file: string, options: ClusterWhere): Promise<numbe
   return speak(options, async (session) => {
     const read = readLedgerDocument(document, session.caller.ids, `${file}: document`);
     if (statedIn(read) === undefined) throw new Misused(`${file}: nothing is to be signed in it`);
-    await enter(session, read, file);
+    await enter(session, read, { out: file, force: true });
   });
 }
 

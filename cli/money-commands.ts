@@ -10,6 +10,16 @@ export function addMoneyCommands(program: Command): void {
 
 const OUT = 'where to write it for other operators to sign, if it takes several';
 
+/** In `ledger --node germany pay …` the option is that of `ledger`; dropped, it would send the money to the first cluster. */
+function passOn(ledger: Command, verb: Command): void {
+  for (const [name, value] of Object.entries(ledger.opts())) {
+    if (ledger.getOptionValueSource(name) !== 'cli') continue;
+    if (!verb.options.some((option) => option.attributeName() === name))
+      ledger.error(`error: option '--${name}' does not go with '${verb.name()}'`);
+    verb.setOptionValueWithSource(name, value, 'cli');
+  }
+}
+
 function addLedgerCommands(program: Command): void {
   const ledger = keyed(
     program
@@ -19,6 +29,7 @@ function addLedgerCommands(program: Command): void {
     .option('--csv <file>', 'write the journal, and beside it the accounts, as tables for a spreadsheet')
     .option('--export <file>', 'write down what use costs, for `bill --tariff`')
     .option('--force', 'replace files that are there')
+    .hook('preSubcommand', passOn)
     .action(run('books'));
   const add = (usage: string, description: string): Command =>
     keyed(ledger.command(usage).description(description));
@@ -37,9 +48,10 @@ function addLedgerCommands(program: Command): void {
     .option('--levy <share>', 'of the income for other regions')
     .option('--from <date>', 'as 2027-02-01, in UTC; the first month that can be told of in time by default')
     .option('--out <file>', OUT)
+    .option('--force', 'replace that file if there is one')
     .action(run('tariff'));
   add('subscribe <id>', 'open an account for somebody, by the id of a key, or change it')
-    .option('--prepaid <tokens>', 'so many a month are paid for with it; 20000 by default')
+    .option('--prepaid <tokens>', 'so many a month are paid for with it; as before by default, or 20000')
     .option('--from <date>', 'now by default')
     .option('--until <date>', 'for good by default')
     .option('--end', 'it ends: now, or on the date that is given')
@@ -54,6 +66,7 @@ function addLedgerCommands(program: Command): void {
     .option('--reference <text>', 'as the bank has it')
     .option('--on <date>', 'now by default')
     .option('--out <file>', OUT)
+    .option('--force', 'replace that file if there is one')
     .action(run('spend'));
   add(
     'settle [cluster] [amount]',

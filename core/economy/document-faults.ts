@@ -41,7 +41,7 @@ export function findDocumentFault(
 }
 
 /** R2-3, R2-4. */
-function findSpendingFault({ purpose, subscriber, isImport }: Spending): string | null {
+export function findSpendingFault({ purpose, subscriber, isImport }: Spending): string | null {
   const name = PURPOSES[purpose];
   if ((name === 'rebate') !== (subscriber !== null))
     return 'a rebate goes to a subscriber, and nothing else does';

@@ -21,7 +21,19 @@ export interface WantedTariff {
 
 export type Prices = Omit<Tariff, 'genesis' | 'signatures' | 'fromWallUs' | 'noticeUs'>;
 
-const WORDS = ['currency', 'fixed', 'lifeline', 'blocks', 'storage', 'renewal', 'jobs', 'levy', 'from'];
+export const TERMS = [
+  'currency',
+  'fixed',
+  'lifeline',
+  'block',
+  'storage',
+  'renewal',
+  'jobs',
+  'levy',
+  'from',
+] as const;
+/** The same in a file. */
+const WORDS = TERMS.map((term): string => (term === 'block' ? 'blocks' : term));
 
 /** What a file says, as if it had been typed. Throws RangeError. */
 export function readTariffFile(fields: Readonly<Record<string, unknown>>, file: string): WantedTariff {
@@ -130,5 +142,8 @@ export function readDate(text: string): number {
   // February has no 30th, whatever a program makes of it.
   if (Number.isNaN(ms) || !new Date(ms).toISOString().startsWith(text.slice(0, 10)))
     throw new RangeError(`${text}: a date is expected, as 2027-02-01 or 2027-02-01T10:00, in UTC`);
+  // Later ones cannot be counted in microseconds.
+  if (ms < 0 || ms >= Date.UTC(2200, 0))
+    throw new RangeError(`${text}: a year from 1970 to 2199 is expected`);
   return ms * 1_000;
 }

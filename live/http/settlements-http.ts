@@ -20,6 +20,8 @@ export interface ToldStatement extends Served {
   readonly wallUs: number;
   /** What has been paid of the difference so far. */
   readonly paidMicros: number;
+  /** The last part of that; null: nothing has been paid. */
+  readonly lastPaid: { readonly wallUs: number; readonly reference: string } | null;
 }
 
 export interface ToldSettlement {
@@ -73,10 +75,14 @@ function describe(held: Held, isLeft: boolean, cluster: string): ToldSettlement 
     givenMicros: sum(isOver, true),
     takenMicros: sum(isOver, false),
   });
-  const tell = ({ number, wallUs, leftMicros, rightMicros }: Statement): ToldStatement => ({
-    ...{ number, wallUs, paidMicros: remittances.get(number)?.micros ?? 0 },
-    ...{ givenMicros: isLeft ? leftMicros : rightMicros, takenMicros: isLeft ? rightMicros : leftMicros },
-  });
+  const tell = ({ number, wallUs, leftMicros, rightMicros }: Statement): ToldStatement => {
+    const paid = remittances.get(number);
+    return {
+      ...{ number, wallUs, paidMicros: paid?.micros ?? 0 },
+      ...{ givenMicros: isLeft ? leftMicros : rightMicros, takenMicros: isLeft ? rightMicros : leftMicros },
+      lastPaid: paid === undefined ? null : { wallUs: paid.wallUs, reference: paid.reference },
+    };
+  };
   return {
     ...{ cluster, ...account, statements: statements.map(tell) },
     ...{ disputed: served(true), running: served(false), arrears, notice },

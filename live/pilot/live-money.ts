@@ -7,10 +7,11 @@ import { monthOf, startOfMonth, type Billing } from '../../core/economy/calendar
 import { PURPOSES, type Purpose } from '../../core/economy/documents.ts';
 import type { Records } from '../../core/economy/records.ts';
 import type { Money, MonthOfMoney } from '../../viz/data/money.ts';
-import { LiveIds, readIdentity } from '../base/identity.ts';
+import { LiveIds, readIdentity, type Identity } from '../base/identity.ts';
 import { sayMonth } from '../base/months.ts';
 import { CallFailed } from '../client/caller.ts';
 import { currencyOf, readLedger, type ToldLedger } from '../client/told-ledger.ts';
+import { readTransfers, type Transfer } from '../client/told-settlements.ts';
 import type { RunningNode } from './federation.ts';
 import { LiveLifelines } from './live-lifelines.ts';
 
@@ -28,6 +29,8 @@ export class LiveMoney {
   private readonly nodes: () => readonly RunningNode[];
   /** What each cluster answered last, if it has a tariff. */
   private readonly known = new Map<string, ToldOfOne>();
+  /** What its bridges answered last. */
+  private readonly transfers = new Map<string, readonly Transfer[]>();
   private last: Promise<Money> | null = null;
   private againMs = 0;
 
@@ -75,7 +78,8 @@ export class LiveMoney {
     try {
       // Who was an operator may be none by now.
       for (const name of readdirSync(folder).sort()) {
-        const ledger = await readLedger(urls, readIdentity(join(folder, name)), ids);
+        const identity = readIdentity(join(folder, name));
+        const ledger = await readLedger(urls, identity, ids);
         if (ledger.tariffs.length === 0) return null;
         if (ledger.records === null) continue;
         const { startedWallUs } = this;
@@ -84,12 +88,29 @@ export class LiveMoney {
           const prices = { fixedMicros, lifelineRequests, blocks, storageMicros };
           return { cluster, fromUs: fromWallUs - startedWallUs, ...prices };
         });
-        return { tariffs, money: tellMonths(ids, ledger, ledger.records, startedWallUs) };
+        const transfers = await this.readTransfers(cluster, identity, currencyOf(ledger));
+        return { tariffs, money: tellMonths(ids, ledger, ledger.records, startedWallUs, transfers) };
       }
     } catch (error) {
       if (!(error instanceof CallFailed)) throw error;
     }
     return null;
+  }
+
+  private async readTransfers(
+    cluster: string,
+    identity: Identity,
+    currency: string,
+  ): Promise<readonly Transfer[]> {
+    const urls = this.nodes()
+      .filter((one) => one.isRunning && one.cluster === cluster && one.types.includes('bridge'))
+      .map(({ url }) => url);
+    try {
+      if (urls.length > 0) this.transfers.set(cluster, await readTransfers(urls, identity, currency));
+    } catch (error) {
+      if (!(error instanceof CallFailed)) throw error;
+    }
+    return this.transfers.get(cluster) ?? [];
   }
 }
 
@@ -97,6 +118,8 @@ interface Sums {
   chargedMicros: number;
   fixedMicros: number;
   incomeMicros: number;
+  fromOthersMicros: number;
+  toOthersMicros: number;
   /** Put aside for new machines. */
   putMicros: number;
   readonly spentMicros: Record<Purpose, number>;
@@ -109,6 +132,7 @@ export function tellMonths(
   ledger: Pick<ToldLedger, 'cluster' | 'billing' | 'wallUs' | 'tariffs' | 'bills'>,
   records: Records,
   startedWallUs: number,
+  transfers: readonly Transfer[] = [],
 ): MonthOfMoney[] {
   const { cluster, billing, wallUs } = ledger;
   const months = new Map<number, Sums>();
@@ -141,15 +165,17 @@ export function tellMonths(
     spentMicros[PURPOSES[purpose]!] += micros;
     if (isImport) leakedMicros[PURPOSES[purpose]!] += micros;
   }
+  for (const { micros, ...one } of transfers.filter(isOver))
+    sumsOf(one.wallUs)[micros > 0 ? 'fromOthersMicros' : 'toOthersMicros'] += Math.abs(micros);
   let [reserveMicros, cashMicros] = [0, 0];
   return [...months]
     .sort(([left], [right]) => left - right)
     .map(([month, { putMicros, ...sums }]) => {
-      const { incomeMicros, spentMicros } = sums;
+      const { incomeMicros, fromOthersMicros, toOthersMicros, spentMicros } = sums;
       const spent = Object.values(spentMicros).reduce((all, micros) => all + micros, 0);
       reserveMicros += putMicros - spentMicros.infrastructure;
       // What is given back lowers what people owe.
-      cashMicros += incomeMicros - (spent - spentMicros.rebate);
+      cashMicros += incomeMicros + fromOthersMicros - toOthersMicros - (spent - spentMicros.rebate);
       const name = billing.billingMonthUs === 0 ? { name: sayMonth(billing, month) } : {};
       const fromUs = startOfMonth(billing, month) - startedWallUs;
       return { cluster, currency: currencyOf(ledger), fromUs, ...name, ...sums, reserveMicros, cashMicros };
@@ -161,6 +187,7 @@ function nothing(): Sums {
   const none = { operations: 0, infrastructure: 0, jobs: 0, levy: 0, rebate: 0 };
   return {
     ...{ chargedMicros: 0, fixedMicros: 0, incomeMicros: 0, putMicros: 0 },
+    ...{ fromOthersMicros: 0, toOthersMicros: 0 },
     ...{ spentMicros: { ...none }, leakedMicros: { ...none } },
   };
 }

@@ -87,6 +87,7 @@ describe('money in a live cluster', function () {
   }
 
   it('R2-8: two operators sign a tariff, people ask and pay, and a bill is worked out from receipts alone', async () => {
+    expect(await type('ledger tariff'), 'no price is named').to.equal(64);
     await done('ledger tariff --fixed 3,50EUR --lifeline 20 --block 0.004EUR --out ~/tariff.json');
     expect(said).to.contain('1 more operator to sign');
     await done('ledger sign ~/tariff.json --key 2');
@@ -103,7 +104,8 @@ describe('money in a live cluster', function () {
       64,
     );
     await done('ledger spend 1 jobs --to Berthe --out ~/spending.json');
-    await done('ledger sign ~/spending.json --key 2');
+    await done('ledger --key 2 sign ~/spending.json');
+    expect(said, 'an option before the verb counts').to.contain('Entered in france');
     const isCounted = async (): Promise<boolean> =>
       (await type('ledger --csv ~/books.csv --force')) === 0 &&
       readFileSync(join(folder, 'books.csv'), 'utf8').includes('Berthe');
@@ -221,5 +223,41 @@ describe('money in a live cluster', function () {
     expect(said, 'the end in February is no new beginning').to.match(/again from \d+ (May|Jun)/);
     const less = balanceOf(await recordsOf(4), DEFAULT_PARAMETERS, ids.peerOf(cem.id), ofYear);
     expect(less, 'an end that is brought forward').to.equal(-2 * 3_500_000);
+  });
+
+  it('refuses what would be booked twice, unseen, or in vain, and what would replace a file', async () => {
+    const pay = `ledger pay ${ann.id.slice(0, 6)} 2EUR`;
+    const refused: [string, RegExp][] = [
+      ['ledger spend 1 jobs --to Berthe --out ~/again.json', /the same was entered/],
+      ['ledger spend 2 jobs --to Berthe --out ~/books.csv', /there is such a file/],
+      ['ledger spend 2 jobs --to Carl --import --out ~/away.json', /stays in the region/],
+      ['ledger tariff --fixed 8EUR --out ~/dear.json', /can be 4\.0250 EUR at most/],
+      [`${pay} --on ${new Date().getUTCFullYear() + 2}-01-01`, /yet to come/],
+      [`${pay} --on 1969-01-01`, /a year from 1970/],
+      [`${pay} --reference ${'é'.repeat(65)}`, /128 bytes at most/],
+      ['ledger settle germany --reference 31', /how much came in/],
+    ];
+    for (const [line, why] of refused) {
+      expect(await type(line), line).not.to.equal(0);
+      expect(said, line)
+        .to.match(why)
+        .and.not.match(/came in from|went to/);
+    }
+    await done('ledger --csv ~/both.csv --export ~/both.json');
+    expect(readFileSync(join(folder, 'both.csv'), 'utf8')).to.contain('Berthe');
+  });
+
+  it('changes of an account keep its tokens, and say what was entered for later', async () => {
+    const { id } = openIdentity(join(folder, 'dana'));
+    const from = `ledger subscribe ${id} --from ${new Date().getUTCFullYear() + 2}`;
+    await done(`${from}-03-01 --prepaid 500`);
+    const isKnown = async (): Promise<boolean> =>
+      (await type('ledger')) === 0 && said.includes(id.slice(0, 8));
+    expect(await until(isKnown, 30_000)).to.equal(true);
+    expect(await type(`${from}-03-01 --prepaid 600`), 'neither would be sure to count').to.equal(64);
+    await done(`${from}-04-01`);
+    expect(said).to.contain('with 500 tokens');
+    await done(`${from}-02-01 --prepaid 900`);
+    expect(said).to.contain('But it has 500 tokens a month from');
   });
 });

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { json } from 'node:stream/consumers';
 import { expect } from 'chai';
 import express from 'express';
-import { spreadPayment } from '../../cli/debts.ts';
+import { checkIsNew, spreadPayment } from '../../cli/debts.ts';
 import { routeSettlements, type ToldSettlement } from '../../live/http/settlements-http.ts';
 import { BorderTrade, MONTH_US, REQUEST_MICROS } from '../core/economy/border-trade.ts';
 import { SECOND_US } from '../rig.ts';
@@ -72,5 +72,29 @@ describe('what a bridge tells of debts between clusters (R2-9)', () => {
       [2, 5],
       [3, 2],
     ]);
+  });
+
+  it('takes no payment again that has the reference of the last', () => {
+    const DAY_US = 86_400_000_000;
+    const isTaken = (last: string, reference: string, day: number, isDated: boolean): boolean => {
+      const paid = {
+        givenMicros: 5,
+        takenMicros: 0,
+        paidMicros: 1,
+        lastPaid: { wallUs: 1, reference: last },
+      };
+      try {
+        checkIsNew({ statements: [paid] } as never, { wallUs: day * DAY_US, reference }, isDated);
+        return true;
+      } catch {
+        return false;
+      }
+    };
+    expect(isTaken('bank 31', 'bank 31', 3, false), 'repeated days later').to.equal(false);
+    expect(isTaken('bank 31', 'bank 31', 0, true), 'with the same date').to.equal(false);
+    expect(isTaken('', '', 0, false), 'without a reference, on the same day').to.equal(false);
+    expect(isTaken('', '', 3, false), 'without a reference, on another').to.equal(true);
+    expect(isTaken('rent', 'rent', 30, true), 'with another date').to.equal(true);
+    expect(isTaken('bank 31', 'bank 32', 0, false)).to.equal(true);
   });
 });
