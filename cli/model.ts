@@ -131,7 +131,7 @@ class ModelCommands {
   }
 
   async list(): Promise<void> {
-    const [lists, silent] = await this.listAll();
+    const [lists, silent] = await this.listAll(this.where.node === undefined ? this.nodes : [this.target()]);
     const names = [...new Set(lists.flatMap(({ models }) => models.map(({ name }) => name)))].sort();
     if (names.length === 0) say('Nothing has been published yet.');
     for (const name of names) {
@@ -195,11 +195,9 @@ class ModelCommands {
     await this.speak('publisher', async (caller) => {
       const publisher = new Publisher(caller);
       for (const id of ids) publisher.withdraw(id, untilMs * 1_000);
-      for (const id of ids) await publisher.withdrawn(name, id);
+      const dates = await Promise.all(ids.map((id) => publisher.withdrawn(name, id, untilMs)));
+      say(`Nobody who has heard of it runs version ${version} of ${name} from ${dates.sort().at(-1)}`);
     });
-    say(
-      `Nobody who has heard of it runs version ${version} of ${name} from ${new Date(untilMs).toISOString()}`,
-    );
     if (ids.some((id) => id === model.stable?.id))
       say(
         `${name} still points at it, and nodes may be left with none: point at another version, or publish one`,
@@ -230,6 +228,8 @@ class ModelCommands {
           ? 'none has been released'
           : `version ${latest.version} is what its publisher points at`;
       say(`${caller.card.name} ${what} of ${name}; ${newest}`);
+      if (installed === null && latest === null)
+        complain('That is about published versions: a model that the scenario installs runs all the same.');
     });
   }
 
@@ -267,8 +267,10 @@ class ModelCommands {
   }
 
   /** What nodes list, and the names of those that do not answer. Rejects if none does. */
-  private async listAll(): Promise<[{ node: ListedNode; models: readonly ListedModel[] }[], string[]]> {
-    const keepers = this.nodes.filter(({ types }) => types.some((type) => KEEPERS.includes(type)));
+  private async listAll(
+    nodes = this.nodes,
+  ): Promise<[{ node: ListedNode; models: readonly ListedModel[] }[], string[]]> {
+    const keepers = nodes.filter(({ types }) => types.some((type) => KEEPERS.includes(type)));
     const answers = await Promise.allSettled(keepers.map(({ url }) => listModelsAt(url)));
     const lists: { node: ListedNode; models: readonly ListedModel[] }[] = [];
     const silent: string[] = [];

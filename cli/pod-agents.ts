@@ -5,6 +5,7 @@ import type { PodRecords } from '../live/client/pod-records.ts';
 import { quoted } from './lines.ts';
 import type { PodLog } from '../live/client/pod-log.ts';
 import { readJsonInput } from './pod-files.ts';
+import { AGAIN, Misused } from './usage.ts';
 
 /** Has an agent begun that does what a file says, in which pods are called as their owner calls them. */
 export async function beginAgent(
@@ -29,19 +30,25 @@ export async function showAgents(
   agent: string | undefined,
 ): Promise<number> {
   if (agent !== undefined) {
-    showAgent(records, await agents.look(agent));
+    showAgent(records, await agents.look(checked(agent)));
     return 0;
   }
   const { agents: found, silent } = await agents.list();
   for (const told of found) console.log(lineOf(told));
-  if (found.length === 0) console.log('no agent acts for you');
   if (silent.length > 0) console.log(`no answer from ${silent.join(', ')}`);
-  return 0;
+  else if (found.length === 0) console.log('no agent acts for you');
+  return silent.length > 0 ? AGAIN : 0;
 }
 
 export async function stopAgent(agents: PodAgents, agent: string, isRevoked: boolean): Promise<number> {
-  console.log(lineOf(await agents.stop(agent, isRevoked)));
+  console.log(lineOf(await agents.stop(checked(agent), isRevoked)));
   return 0;
+}
+
+/** It becomes part of a path. */
+function checked(agent: string): string {
+  if (/^\w[\w.:-]*$/.test(agent)) return agent;
+  throw new Misused(`${JSON.stringify(agent)} is no id of an agent: pod agents lists them`);
 }
 
 function showAgent(records: PodRecords, look: AgentLook): void {

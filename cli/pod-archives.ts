@@ -19,6 +19,7 @@ import { readFromSolidServer } from '../live/portability/solid-server.ts';
 import type { ResourceTree } from '../live/portability/tree.ts';
 import { complain, counted } from './lines.ts';
 import { checkOutput, readInput, writeOutput } from './pod-files.ts';
+import { otherTermsOf } from './pod-policies.ts';
 import { Misused, USAGE } from './usage.ts';
 
 export interface SolidOptions {
@@ -96,20 +97,32 @@ export async function importArchive(
 ): Promise<number> {
   const archive = await readArchive(readInput(file), owner.ids);
   const known = records.pods.find(({ number }) => number === archive.number);
-  if (known !== undefined && known.name !== name)
+  if (known?.goneWallUs === 0 && known.name !== name)
     throw GatewayRefused.definitely('NAME_TAKEN', `your book calls this pod ${known.name}`);
-  if (known === undefined && records.pods.some((pod) => pod.name === name && pod.goneWallUs === 0))
+  const namesake = records.living(name);
+  const isTaken = namesake !== undefined && namesake !== known;
+  // A deletion needs no name.
+  if (isTaken && archive.contents.kind !== 'none')
     throw GatewayRefused.definitely('NAME_TAKEN', `another pod is called ${name} already`);
-  const imported = await importPod(owner, archive, { nowMs: Date.now(), homeRegion: home ?? null });
+  const imported = await importPod(owner, archive, {
+    ...{ nowMs: Date.now(), homeRegion: home ?? null },
+    noted: known?.policy ?? null,
+  });
   if (imported === 'deleted') {
-    console.log(`${name} is deleted there, too: the archive has its deletion`);
+    console.log(
+      `${isTaken ? `an earlier ${name}` : name} is deleted there, too: the archive has its deletion`,
+    );
     return 0;
   }
   const { policy, vector, wasThere, isFragile } = imported;
   const pod = known ?? records.add(name, policy);
-  records.update(pod.number, { policy: policy as RecordedPod['policy'], vector: [...vector], isBegun: true });
+  records.update(pod.number, {
+    ...{ name, policy: policy as RecordedPod['policy'], vector: [...vector] },
+    ...{ isBegun: true, goneWallUs: 0 },
+  });
   console.log(`${name}: ${contentsOf(archive)}, ${wasThere ? 'was there already' : 'written'}`);
   console.log(`policy ${policy.terms.version}: at home in ${policy.terms.homeRegion}`);
+  for (const line of otherTermsOf(policy.terms.policy)) console.log(line);
   if (isFragile) console.log('Fragile: one host has it, and its policy lets no second one have it now.');
   return 0;
 }
@@ -210,7 +223,7 @@ export async function fetchArchive(
 
 function placeOf(url: string, { header = [] }: SolidOptions): SolidPlace | null {
   const headers = header.map((line) => /^([\w-]+):\s*(.*)$/.exec(line));
-  if (!/^https?:\/\/.*\/$/.test(url) || headers.includes(null)) return null;
+  if (!/^https?:\/\/.*\/$/.test(url) || !URL.canParse(url) || headers.includes(null)) return null;
   return {
     url: new URL(url).href,
     headers: Object.fromEntries(headers.map((parts) => [parts![1]!, parts![2]!])),

@@ -86,9 +86,11 @@ export function addPodCommands(program: Command): void {
     .option('--no-hold', 'the legal hold ends')
     .action((name: string, options: Where) => run('policy', options, name, options));
   add('log <name>', 'who else has read it').action((name: string, where: Where) => run('log', where, name));
-  add('delete <name>', 'delete it everywhere, for good').action((name: string, where: Where) =>
-    run('delete', where, name),
-  );
+  add('delete <name>', 'delete it everywhere, for good')
+    .option('--force', 'also where no pod host has heard of it')
+    .action((name: string, options: Where & { force?: boolean }) =>
+      run('delete', options, name, options.force === true),
+    );
   add('certificate <name>', 'whether it is gone everywhere, or who has not confirmed').action(
     (name: string, where: Where) => run('certificate', where, name),
   );
@@ -105,7 +107,7 @@ function addAgentCommands(add: Add, run: Run): void {
     'agent <file>',
     'have an agent begun that is given your pods: JSON as for POST /v1/agents, steps with "pods": [NAME…]',
   )
-    .option('--key <key>', 'the same key begins one agent, however often it is asked')
+    .option('--key <key>', 'the same key begins one agent, however often the same gateway is asked')
     .action((file: string, options: Where & { key?: string }) => run('agent', options, file, options.key));
   add('agents [agent]', 'those that act for you; or how one does, and what it was given').action(
     (agent: string | undefined, where: Where) => run('agents', where, agent),

@@ -2,19 +2,34 @@
 import { createInterface } from 'node:readline';
 import type { PolicyTerms } from '../core/schema/pod-terms.ts';
 import type { PodOwner } from '../live/client/pod-owner.ts';
-import type { PodRecords } from '../live/client/pod-records.ts';
+import type { PodRecords, RecordedPod } from '../live/client/pod-records.ts';
 import { dateOf } from './pod-log.ts';
 import { expiryOf } from './pod-policies.ts';
+import { checkIsHere } from './pod-who.ts';
+import { AGAIN } from './usage.ts';
 
 const REFUSED = 1;
-const AGAIN = 75;
 
 /** Repeated, it tells how far the deletion has come. */
-export async function deletePod(owner: PodOwner, records: PodRecords, name: string): Promise<number> {
+export async function deletePod(
+  owner: PodOwner,
+  records: PodRecords,
+  name: string,
+  isForced: boolean,
+): Promise<number> {
   const pod = records.find(name);
-  const { isCertified, missing, by, atWallUs } = await owner.remove(pod.number);
+  if (!isForced) checkIsHere(pod, await owner.where(pod.number), ', or say --force if that is no more');
+  return sendDeletion(owner, records, pod);
+}
+
+async function sendDeletion(
+  owner: PodOwner,
+  records: PodRecords,
+  { name, number }: RecordedPod,
+): Promise<number> {
+  const { isCertified, missing, by, atWallUs } = await owner.remove(number);
   if (isCertified) {
-    records.update(pod.number, { goneWallUs: atWallUs });
+    records.update(number, { goneWallUs: atWallUs });
     console.log(`${name} is gone from every pod host`);
     console.log(`certified by ${by}, ${dateOf(atWallUs)}`);
     return 0;
@@ -25,16 +40,17 @@ export async function deletePod(owner: PodOwner, records: PodRecords, name: stri
 
 /** Hosts certify only in answer to a deletion, so it is sent again, but only if a host shows that the owner has signed it before. */
 export async function showCertificate(owner: PodOwner, records: PodRecords, name: string): Promise<number> {
-  const { number } = records.find(name);
+  const pod = records.find(name);
   // Asked first: a host that comes back between the two questions must not make "not deleted" certain.
-  const places = await owner.where(number);
-  if (records.heed(await owner.pods()).has(number)) return deletePod(owner, records, name);
+  const places = await owner.where(pod.number);
+  if (records.heed(await owner.pods()).has(pod.number)) return sendDeletion(owner, records, pod);
+  checkIsHere(pod, places);
   const silent = places.filter(({ isSilent }) => isSilent).map(({ host }) => host);
   if (silent.length > 0) {
     console.error(`no pod host that answers knows of a deletion of ${name}; silent: ${silent.join(', ')}`);
     return AGAIN;
   }
-  const expiry = expiryOf(records.find(name).policy.terms);
+  const expiry = expiryOf(records.pods.find(({ number }) => number === pod.number)!.policy.terms);
   console.error(
     expiry === null
       ? `no pod host knows of a deletion of ${name}; pod delete would delete it`

@@ -1,10 +1,14 @@
 /** A host without a copy of a pod sends its owner on to another. Where no host has one, asking again is in vain. */
-import { GatewayRefused, type PodOwner } from '../live/client/pod-owner.ts';
+import { GatewayRefused, type PodOwner, type PodPlace } from '../live/client/pod-owner.ts';
 import type { PodRecords } from '../live/client/pod-records.ts';
+import { checkIsHere } from './pod-who.ts';
+
+function placesOf(owner: PodOwner, number: number): Promise<PodPlace[]> {
+  return owner.where(number).catch(() => []);
+}
 
 /** Whether every pod host has answered, and none has a version of it. */
-async function isUnwritten(owner: PodOwner, number: number): Promise<boolean> {
-  const places = await owner.where(number).catch(() => []);
+function isUnwritten(places: readonly PodPlace[]): boolean {
   return places.length > 0 && places.every(({ isSilent, sizes }) => !isSilent && sizes.length === 0);
 }
 
@@ -19,16 +23,28 @@ export async function explainUnwritten(
   if (!(error instanceof GatewayRefused) || error.code !== 'NO_CAPABLE_NODE') return;
   if (!['read', 'history', 'log', 'export', 'withdraw'].includes(verb)) return;
   const pod = records.living(String(name));
-  if (pod === undefined || !(await isUnwritten(owner, pod.number))) return;
+  if (pod === undefined) return;
+  const places = await placesOf(owner, pod.number);
+  checkIsHere(pod, places);
+  if (!isUnwritten(places)) return;
   const way = verb === 'withdraw' ? '. Grants still hold: write something harmless, and withdraw then' : '';
   error.message = `no pod host has contents of ${pod.name}${way}`;
 }
 
-/** Warns that a grant was signed without the consent log, and says why that could not be read. */
-export async function warnOfGrant(owner: PodOwner, number: number, name: string): Promise<void> {
-  console.error(
-    (await isUnwritten(owner, number))
-      ? `${name} has no contents yet: until it has, this grant cannot be withdrawn`
-      : `no pod host has answered: if you have ever withdrawn ${name}, this grant does not hold`,
-  );
+/** Warns of a grant that is worth nothing, or was signed without the consent log (`isTold` false), and says why. */
+export async function warnOfGrant(
+  owner: PodOwner,
+  number: number,
+  name: string,
+  isTold: boolean,
+): Promise<void> {
+  const places = await placesOf(owner, number);
+  if (places.some(({ isDeleted }) => isDeleted))
+    console.error(`${name} has been deleted: there is nothing to read`);
+  else if (!isTold)
+    console.error(
+      isUnwritten(places)
+        ? `${name} has no contents yet: until it has, this grant cannot be withdrawn`
+        : `no pod host has answered: if you have ever withdrawn ${name}, this grant does not hold`,
+    );
 }

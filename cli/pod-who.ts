@@ -3,8 +3,8 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { findRunningFederation, readGatewayUrls } from '../live/pilot/federation-file.ts';
 import { hasIdentity, openIdentity, passingIdentity, type Identity } from '../live/base/identity.ts';
-import { RECORDS_FILE } from '../live/client/pod-records.ts';
-import { GatewayRefused } from '../live/client/pod-owner.ts';
+import { RECORDS_FILE, type RecordedPod } from '../live/client/pod-records.ts';
+import { GatewayRefused, type PodPlace } from '../live/client/pod-owner.ts';
 import { Misused } from './usage.ts';
 
 const RUNS = 'runs';
@@ -31,8 +31,11 @@ export function identityFor(verb: string, folder: string): Identity {
 }
 
 export function gatewaysAt(at: string | undefined): string[] {
-  if (at !== undefined && AN_ADDRESS.test(at))
-    return at.split(',').map((one) => (/^https?:/.test(one) ? one : `http://${one}`));
+  if (at !== undefined && AN_ADDRESS.test(at)) {
+    const named = at.split(',').map((one) => (/^https?:/.test(one) ? one : `http://${one}`));
+    if (named.every((url) => URL.canParse(url))) return named;
+    throw new Misused(`--at ${at}: addresses are expected, as http://10.0.0.1:4000`);
+  }
   const folder = at ?? findRunningFederation(RUNS);
   const urls = folder === null ? null : readGatewayUrls(folder);
   if (urls !== null && urls.length > 0) return urls;
@@ -41,6 +44,21 @@ export function gatewaysAt(at: string | undefined): string[] {
     'NO_GATEWAY',
     `${place}; watershed live <file> starts one, or name one with --at`,
   );
+}
+
+/** Hosts of any cluster confirm a deletion or a policy, also of a pod that lies at another. Throws GatewayRefused if that is so here. */
+export function checkIsHere(
+  { name, isBegun }: RecordedPod,
+  places: readonly PodPlace[],
+  otherwise = '',
+): void {
+  const isStranger = (place: PodPlace): boolean =>
+    !place.isSilent && !place.isDeleted && place.policyVersion === 0;
+  if (isBegun && places.length > 0 && places.every(isStranger))
+    throw GatewayRefused.definitely(
+      'UNKNOWN_POD',
+      `no pod host of ${places[0]!.host.split('/')[0]} has heard of ${name}; name a gateway of its cluster with --at${otherwise}`,
+    );
 }
 
 export function checkName(name: string): void {

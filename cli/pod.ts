@@ -33,8 +33,8 @@ import { confirmEnd, deletePod, showCertificate } from './pod-deletion.ts';
 import { explainUnwritten, warnOfGrant } from './pod-unwritten.ts';
 import { checkOutput, describeFileFault, readInput, writeOutput } from './pod-files.ts';
 import { dateOf, showLog } from './pod-log.ts';
-import { checkName, gatewaysAt, identityFor } from './pod-who.ts';
-import { Misused, USAGE } from './usage.ts';
+import { checkIsHere, checkName, gatewaysAt, identityFor } from './pod-who.ts';
+import { AGAIN, Misused, USAGE } from './usage.ts';
 
 interface ExportOptions {
   readonly form: FormName;
@@ -44,9 +44,7 @@ interface ExportOptions {
 }
 
 const DAY_US = 86_400_000_000;
-/** What was asked was refused; or may be tried again (EX_TEMPFAIL). */
 const REFUSED = 1;
-const AGAIN = 75;
 const HASH_DIGITS = 12;
 /** A machine that starts again has confirmed a policy by then. */
 const CONFIRM_MS = 8_000;
@@ -165,6 +163,10 @@ class PodCommands {
     }
     if (options.out === undefined) process.stdout.write(chosen[0]!.bytes);
     else writeOutput(options.out, chosen[0]!.bytes, options.force);
+    // The next write replaces what its writer has seen, so nothing counts as seen before it is shown.
+    const isOwn = this.records.pods.some((one) => one.name === name);
+    if (isOwn && lastOf(found.versions).some(({ content }) => content.hash === chosen[0]!.content.hash))
+      this.records.update(this.records.find(name).number, { vector: [...found.vector] });
     // Others read on while the owner does, and need not wait until somebody looks at the log.
     if (found.receiptCount >= MANY_USES) await this.usesOfPods.makeRoom(this.records.find(name).number);
     return 0;
@@ -252,7 +254,7 @@ class PodCommands {
     const untilWallUs = Date.now() * 1_000 + days * DAY_US;
     let isTold = true;
     const known = await this.owner.consentOf(number, () => (isTold = false));
-    if (!isTold) await warnOfGrant(this.owner, number, name);
+    await warnOfGrant(this.owner, number, name, isTold);
     const pattern = this.owner.consentTo(number, reader, purpose, untilWallUs, known);
     const consent = this.owner.toJson(patternShape, pattern);
     const json = { owner: this.owner.id, number, regions, consent };
@@ -263,6 +265,9 @@ class PodCommands {
   async policy(name: string, options: PolicyOptions): Promise<number> {
     const pod = this.records.find(name);
     const placed = await this.owner.where(pod.number);
+    if (placed.some(({ isDeleted }) => isDeleted))
+      throw GatewayRefused.definitely('DELETED', `${name} has been deleted`);
+    if (asksForChange(options)) checkIsHere(pod, placed);
     const { terms } = await this.inForce(pod, placed);
     if (!asksForChange(options)) {
       const { homeRegion, policy, version } = terms;
@@ -318,8 +323,8 @@ class PodCommands {
     return stopAgent(this.agentsOfOwner, agent, isRevoked);
   }
 
-  delete(name: string): Promise<number> {
-    return deletePod(this.owner, this.records, name);
+  delete(name: string, isForced: boolean): Promise<number> {
+    return deletePod(this.owner, this.records, name, isForced);
   }
 
   certificate(name: string): Promise<number> {
@@ -379,12 +384,8 @@ class PodCommands {
   }
 
   private async contentsOf(name: string, which: 'last' | 'all'): Promise<PodContents> {
-    if (this.records.pods.some((one) => one.name === name)) {
-      const pod = this.records.find(name);
-      const found = await this.owner.read(pod.number, this.owner.id, null, which);
-      this.records.update(pod.number, { vector: [...found.vector] });
-      return found;
-    }
+    if (this.records.pods.some((one) => one.name === name))
+      return this.owner.read(this.records.find(name).number, this.owner.id, null, which);
     // A grant is long, and no name of a pod is like one.
     const grant = name.length > 256 ? readGrant(name) : null;
     if (grant === null) return this.owner.read(this.records.find(name).number);

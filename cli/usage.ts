@@ -10,3 +10,6 @@ export function isOutside(error: unknown): error is Error {
 export class Misused extends Error {
   override readonly name = 'Misused';
 }
+
+/** The exit code of what may succeed another time (EX_TEMPFAIL). */
+export const AGAIN = 75;

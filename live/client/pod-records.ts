@@ -114,19 +114,23 @@ export class PodRecords {
 
   /**
    * Takes over what pod hosts know: pods that have begun at another device, which have no name here and get one, and policies that were
-   * set there. Returns the numbers of those that are deleted.
+   * set there, and pods that live here though they are gone from another cluster. Returns the numbers of those that are deleted.
    */
   heed(known: readonly KnownPod[]): ReadonlySet<number> {
     const isNews = ({ number, policy }: KnownPod): boolean => {
       const booked = this.noted.find((pod) => pod.number === number);
-      return policy !== null && !(booked?.isBegun && booked.policy.terms.version >= policy.terms.version);
+      if (policy === null) return false;
+      return !booked?.isBegun || booked.goneWallUs > 0 || booked.policy.terms.version < policy.terms.version;
     };
     if (known.some(isNews))
       this.change(() => {
         for (const { number, policy } of known.filter(isNews)) {
           const booked = this.noted.find((pod) => pod.number === number);
-          if (booked !== undefined) Object.assign(booked, { policy, isBegun: true });
-          else if (this.noted.length < MAX_PODS) this.note(`pod-${number}`, policy!, true);
+          if (booked !== undefined) {
+            const isTaken = booked.goneWallUs > 0 && this.living(booked.name) !== undefined;
+            const name = isTaken ? `pod-${number}` : booked.name;
+            Object.assign(booked, { name, policy, isBegun: true, goneWallUs: 0 });
+          } else if (this.noted.length < MAX_PODS) this.note(`pod-${number}`, policy!, true);
         }
       });
     return new Set(known.flatMap(({ number, policy }) => (policy === null ? [number] : [])));

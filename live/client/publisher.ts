@@ -135,13 +135,14 @@ export class Publisher {
     }
   }
 
-  /** Waits until the node lists the version as withdrawn. */
-  async withdrawn(name: string, id: string): Promise<void> {
+  /** Waits until the node lists the version as withdrawn, by `untilMs` at the latest. Resolves to that date: of several the earliest counts. */
+  async withdrawn(name: string, id: string, untilMs = Infinity): Promise<string> {
     const endMs = performance.now() + LISTED_MS;
     for (;;) {
       const found = (await this.list()).find((model) => model.name === name);
       const version = found?.versions.find((one) => one.id === id);
-      if (version !== undefined && version.withdrawnFrom !== null) return;
+      const from = version?.withdrawnFrom ?? null;
+      if (from !== null && Date.parse(from) <= untilMs) return from;
       if (performance.now() > endMs)
         throw new CallFailed(
           `${this.caller.card.name} does not withdraw ${name}@sha256:${id}: is this its publisher?`,

@@ -36,7 +36,10 @@ export async function exportPod(
     madeAt: new Date(options.nowMs).toISOString(),
     form: options.form,
   };
-  if ((await owner.where(number)).some(({ isDeleted }) => isDeleted)) {
+  if (
+    (await owner.where(number)).some(({ isDeleted }) => isDeleted) &&
+    (await hasSignedDeletion(owner, number))
+  ) {
     const signature = signHash(owner.identity, deletionHash(owner.ids, owner.peer, number));
     const deletion = { owner: owner.peer, number, signature };
     return {
@@ -45,7 +48,7 @@ export async function exportPod(
       documents: { policy: null, deletion, consent: EMPTY_CONSENT_LOG, receipts: [] },
     } as PodArchive;
   }
-  const found = await owner.read(number);
+  const found = await owner.read(number, owner.id, null, options.version ? 'all' : 'last');
   const { book, receipts } = await owner.say(number, {});
   const given = { ...EMPTY_CONSENT_LOG, patterns: [...(options.patterns ?? [])] };
   const consent = joinLogs(owner.ids, owner.peer, book, given);
@@ -60,6 +63,18 @@ export async function exportPod(
   return { ...common, contents, documents };
 }
 
+/** A host's word that a pod is deleted must not get the owner to sign that. */
+async function hasSignedDeletion(owner: PodOwner, number: number): Promise<boolean> {
+  return (await owner.pods()).some((pod) => pod.number === number && pod.policy === null);
+}
+
+export interface ImportOptions {
+  readonly nowMs: number;
+  readonly homeRegion?: string | null;
+  /** The last policy of the pod that its owner knows of. */
+  readonly noted?: PodPolicy | null;
+}
+
 export interface Imported {
   /** Under which it lies there. */
   readonly policy: PodPolicy;
@@ -70,14 +85,14 @@ export interface Imported {
 }
 
 /**
- * Brings what an archive holds to the hosts that `owner` speaks with. There, the policy is the archive's, or, with another home, one that
- * the owner signs to follow it; consent is what it was, and what was taken back stays so. Throws GatewayRefused if the pod was deleted
+ * Brings what an archive holds to the hosts that `owner` speaks with. There, the policy is the last that the owner has signed, or, with another
+ * home, one that follows it; consent is what it was, and what was taken back stays so. Throws GatewayRefused if the pod was deleted
  * there, or holds something else that this would replace.
  */
 export async function importPod(
   owner: PodOwner,
   { ownerId, number, contents, documents }: PodArchive,
-  { nowMs, homeRegion = null }: { readonly nowMs: number; readonly homeRegion?: string | null },
+  { nowMs, homeRegion = null, noted = null }: ImportOptions,
 ): Promise<Imported | 'deleted'> {
   if (ownerId !== owner.id)
     throw GatewayRefused.definitely('NOT_YOURS', `the archive is of the pod of ${ownerId}`);
@@ -97,7 +112,11 @@ export async function importPod(
     const detail = `the pod holds something else there: ${others.map(({ content }) => content.hash.slice(0, 12)).join(', ')}`;
     throw GatewayRefused.definitely('NOT_EMPTY', detail);
   }
-  const policy = policyThere(owner, documents.policy!, there?.policy ?? null, known, homeRegion);
+  const held =
+    there?.policy ??
+    (known === 0 ? null : (await owner.pods()).find((pod) => pod.number === number)?.policy) ??
+    null;
+  const policy = policyThere(owner, documents.policy!, held, noted, known, homeRegion);
   if (policy !== there?.policy) await owner.setPolicy(policy);
   const written =
     there === null ? await owner.write(policy, bytes) : { vector: there.vector, isFragile: false };
@@ -106,18 +125,20 @@ export async function importPod(
   return { policy, vector: written.vector, wasThere: there !== null, isFragile: written.isFragile };
 }
 
-/** The archive's own, unless the pod is to have another home, or hosts there know of a later one. */
+/** An old archive must not lift a hold, sealing or a border that was set since: the terms are those of the latest policy. */
 function policyThere(
   owner: PodOwner,
   carried: PodPolicy,
   there: PodPolicy | null,
+  noted: PodPolicy | null,
   known: number,
   homeRegion: string | null,
 ): PodPolicy {
-  const { terms } = carried;
-  const home = homeRegion ?? terms.homeRegion;
-  if (there !== null && there.terms.version >= terms.version && home === there.terms.homeRegion) return there;
-  if (home === terms.homeRegion && known < terms.version) return carried;
+  const local = there !== null && there.terms.version >= carried.terms.version ? there : carried;
+  const latest = noted !== null && noted.terms.version > local.terms.version ? noted : local;
+  const { terms } = latest;
+  const home = homeRegion ?? local.terms.homeRegion;
+  if (home === terms.homeRegion && (latest === there || known < terms.version)) return latest;
   const version = Math.max(known, terms.version) + 1;
   const { policy } = terms;
   const allowedRegions = policy.crossBorderAllowed

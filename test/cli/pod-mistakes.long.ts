@@ -1,0 +1,115 @@
+/** Slips of an owner with two devices and two clusters: none may cost data, lift a protection, or be told as done. */
+import { spawnSync } from 'node:child_process';
+import { cpSync } from 'node:fs';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { expect } from 'chai';
+import { startFederation, type Federation } from '../../live/pilot/federation.ts';
+import { freePort } from '../free-port.ts';
+import { makeFolder, metricsWhen, pilotNode, pilotOf, removeFolder } from '../live/pilot.ts';
+
+const CLI = fileURLToPath(new URL('../../cli/watershed.js', import.meta.url));
+
+describe('watershed pod, with slips', function () {
+  this.timeout(240_000);
+  const folder = makeFolder();
+  let federation: Federation;
+  let [here, there] = ['', ''];
+
+  before(async () => {
+    const host = (name: string, region: string) => pilotNode(name, region, ['gateway', 'pod-host', 'index']);
+    const nodes = [
+      host('europe/paris', 'eu/fr'),
+      host('europe/berlin', 'eu/de'),
+      host('other/lyon', 'eu/fr'),
+    ];
+    federation = await startFederation(pilotOf(nodes), { folder: join(folder, 'federation') });
+    const [paris, berlin, lyon] = federation.nodes;
+    await metricsWhen([paris!, berlin!], 'members', ({ alive }) => alive === 2, 30_000);
+    [here, there] = [`--at ${paris!.url},${berlin!.url}`, `--at ${lyon!.url}`];
+  });
+  after(async () => {
+    await federation?.stop();
+    removeFolder(folder);
+  });
+
+  /** The exit code, and all that is printed. */
+  function run(line: string, input = ''): string {
+    const args = [CLI, 'pod', ...line.split(' ')];
+    const { status, stdout, stderr } = spawnSync(process.execPath, args, {
+      cwd: folder,
+      encoding: 'utf8',
+      input,
+    });
+    return `${status} ${stdout}${stderr}`;
+  }
+
+  function begin(name: string, terms = ''): void {
+    expect(run(`create ${name} --home eu/fr ${here}${terms}`)).to.match(/^0/);
+    expect(run(`write ${name} ${here}`, name)).to.match(/^0/);
+  }
+
+  it('a read that shows nothing does not let the next write replace what another device wrote', () => {
+    begin('shared');
+    cpSync(join(folder, 'runs', 'owner'), join(folder, 'phone'), { recursive: true });
+    run(`write shared ${here} --owner phone`, 'from the phone');
+    run(`write shared ${here}`, 'two');
+    expect(run(`read shared ${here}`)).to.match(/^1 2 versions are meant/);
+    run(`write shared ${here}`, 'three');
+    const [, hash] = /(\w{12}) {2}14 bytes/.exec(run(`history shared ${here}`))!;
+    expect(run(`read shared --version ${hash} ${here}`)).to.equal('0 from the phone');
+    run(`write shared ${here}`, 'both');
+    expect(run(`read shared ${here}`)).to.equal('0 both');
+  });
+
+  it('an old archive lifts no hold, sealing or border, at home or elsewhere', () => {
+    begin('held', ' --allow eu');
+    run(`export held ${here}`);
+    run(`policy held --no-allow --encrypt ${here}`);
+    run(`policy held --hold ${here}`);
+    for (const [at, home] of [
+      [there, 'eu/fr'],
+      [here, 'eu/de'],
+    ]) {
+      expect(run(`import held held.pod.zip --home ${home} ${at}`)).to.match(/^0/);
+      expect(run(`policy held ${at}`))
+        .to.contain(`in ${home} and nowhere else`)
+        .and.to.match(/sealed[^]*legal hold/);
+    }
+  });
+
+  it('another cluster neither certifies a living pod as gone nor confirms what is said of it', () => {
+    begin('only');
+    for (const verb of ['delete only', 'certificate only', 'policy only --hold', 'withdraw only'])
+      expect(run(`${verb} ${there}`), verb).to.match(/^1 .*no pod host of other has heard of only/);
+    expect(run(`delete only --force ${there}`)).to.match(/^0 only is gone/);
+    run(`create only --home eu/fr ${there}`);
+    const names = [...run(`list ${here}`).matchAll(/^(?:0 )?(pod-\d+) /gm)].map(([, name]) => name);
+    expect(names, 'it is found again, beside the one that has taken its name').to.have.length(1);
+    expect(run(`read ${names[0]} ${here}`)).to.equal('0 only');
+  });
+
+  it('a pod that has moved lives on, and is told as deleted where it was', () => {
+    begin('moved');
+    run(`export moved ${here}`);
+    run(`delete moved ${here}`);
+    expect(run(`policy moved ${here}`)).to.match(/^1 .*moved has been deleted/);
+    expect(run(`grant moved ${'0'.repeat(64)} ${here}`)).to.contain('moved has been deleted');
+    expect(run(`import again moved.pod.zip ${there}`)).to.match(/^0 again: .* written/);
+    expect(run(`create again --home eu/fr ${there}`)).to.match(/^1 NAME_TAKEN/);
+    expect(run(`read again ${there}`)).to.equal('0 moved');
+  });
+
+  it('exports a version that a hold keeps', () => {
+    begin('versions', ' --hold');
+    run(`write versions ${here}`, 'later');
+    const [, hash] = /(\w{12}) {2}8 bytes/.exec(run(`history versions ${here}`))!;
+    expect(run(`export versions --version ${hash} ${here}`)).to.match(/^0 versions: 8 bytes/);
+  });
+
+  it('claims nothing of agents when nobody answers, and names words that are no address or id', async () => {
+    expect(run(`agents --at 127.0.0.1:${await freePort()}`)).to.match(/^75 no answer from/);
+    for (const line of [`agents .. ${here}`, 'list --at http://', 'fetch http://127.0.0.1:port/ o.zip'])
+      expect(run(line), line).to.match(/^64 [^\n]+\n$/);
+  });
+});
