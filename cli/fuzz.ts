@@ -4,6 +4,7 @@ import { Campaign, UNUSUAL, type Finding, type SeedResult } from '../sim/explore
 import { EXIT_CODES } from '../sim/checks/checker.ts';
 import { swarmOf } from '../sim/scenario/nemesis/nemesis.ts';
 import { runSeeds } from '../sim/explore/pool.ts';
+import { LEAST_RUNS, type Usual } from '../sim/explore/usual.ts';
 import { seedsByWorkers } from '../sim/queue/runs.ts';
 import type { ResolvedScenario } from '../sim/scenario/resolved.ts';
 import { loadToRun } from './errors.ts';
@@ -12,7 +13,7 @@ import { complain, counted, say } from './lines.ts';
 import { exchangeOf, tellFault } from './redis.ts';
 import { parseSeeds } from './seed-range.ts';
 import { USAGE } from './usage.ts';
-import { readUsual, stormFingerprint, writeUsual } from './usual-file.ts';
+import { readUsual, stormFingerprint, usualPath, writeUsual } from './usual-file.ts';
 
 export interface FuzzOptions {
   /** `1..1000`. */
@@ -25,7 +26,7 @@ export interface FuzzOptions {
   readonly keep?: boolean;
 }
 
-/** `watershed fuzz`: storms over scenarios, a seed each. Exit 0 if nothing was found, else 1. */
+/** `watershed fuzz`: storms over scenarios, a seed each. Exit 1 if something was found; else 0, or 2 if one has not run at all. */
 export async function fuzzScenarios(files: readonly string[], options: FuzzOptions): Promise<number> {
   const seeds = parseSeeds(options.seeds ?? '1..200');
   if (seeds === null) {
@@ -41,8 +42,10 @@ export async function fuzzScenarios(files: readonly string[], options: FuzzOptio
   let exit: number | null = null;
   const findings: Finding[] = [];
   const campaigns: object[] = [];
-  for (const { file, scenario } of scenarios) {
+  let isAnyUnrun = false;
+  for (const [i, { file, scenario }] of scenarios.entries()) {
     if (exit !== null) break;
+    stop.share(scenarios.length - i);
     const campaign = new Campaign(file);
     const startMs = performance.now();
     const add = (result: SeedResult): void => {
@@ -62,15 +65,16 @@ export async function fuzzScenarios(files: readonly string[], options: FuzzOptio
     }
     if (process.stderr.isTTY) process.stderr.write('\r\x1b[K');
     const completed = done === 0 ? null : `${seeds.from}..${seeds.from + done - 1}`;
+    isAnyUnrun ||= done === 0;
     const told = compareWithUsual(file, scenario!, campaign, options.keep === true);
     findings.push(...campaign.findings);
-    campaigns.push(describe(campaign, completed));
+    campaigns.push({ ...describe(campaign, completed), usual: told });
     const { kinds } = swarmOf(scenario!);
     if (options.json !== true) report(campaign, kinds.length, completed, performance.now() - startMs, told);
   }
   stop.close();
   if (options.json === true) console.log(JSON.stringify({ campaigns }));
-  return exit ?? (findings.length === 0 ? 0 : EXIT_CODES.violated);
+  return exit ?? (findings.length > 0 ? EXIT_CODES.violated : isAnyUnrun ? EXIT_CODES.unknown : 0);
 }
 
 /** Compares a campaign with what is kept beside the scenario, or keeps it there. Returns what is to be said of that. */
@@ -81,10 +85,17 @@ function compareWithUsual(
   isToKeep: boolean,
 ): string {
   const print = stormFingerprint(scenario);
+  if (isToKeep && campaign.seeds === 0) return 'nothing has run, so what is kept as usual stays';
   if (isToKeep) return `what is usual is kept in ${writeUsual(file, campaign.figures.keep(print))}`;
-  const usual = readUsual(file);
-  if (usual === null) return 'nothing is kept of what is usual here: see --keep';
+  let usual: Usual | null;
+  try {
+    usual = readUsual(file);
+  } catch {
+    return `${usualPath(file)} is no JSON: keep it anew with --keep`;
+  }
+  if (usual === null || usual.seeds === 0) return 'nothing is kept of what is usual here: see --keep';
   if (usual.print !== print) return 'what is kept as usual is of other storms: keep it anew with --keep';
+  if (campaign.seeds < LEAST_RUNS) return `not compared with what is usual: that takes ${LEAST_RUNS} seeds`;
   campaign.compare(usual);
   return `compared with what is usual in ${usual.seeds} runs`;
 }
@@ -93,13 +104,19 @@ function compareWithUsual(
 class Stop {
   private readonly interrupt = new Interrupt();
   private readonly endMs: number;
+  private dueMs = Infinity;
 
   constructor(minutes = Infinity) {
     this.endMs = performance.now() + minutes * 60_000;
   }
 
+  /** The next campaign gets its share of the time that is left. */
+  share(campaigns: number): void {
+    this.dueMs = performance.now() + (this.endMs - performance.now()) / campaigns;
+  }
+
   get isDue(): boolean {
-    return this.interrupt.isAsked || performance.now() >= this.endMs;
+    return this.interrupt.isAsked || performance.now() >= this.dueMs;
   }
 
   close(): void {
@@ -145,9 +162,9 @@ function report(
   compared: string,
 ): void {
   const { file, seeds, findings, witnesses, faultKinds, faultPairs, maliciousRoles } = campaign;
-  const range = completed === null ? 'no seeds' : `seeds ${completed}`;
+  if (completed === null) return say(`${file}: not run`);
   const found = findings.length === 0 ? 'nothing found' : counted(findings.length, 'distinct failure');
-  say(`${file}: ${range}, ${(wallMs / 1000).toFixed(1)} s, ${found}`);
+  say(`${file}: seeds ${completed}, ${(wallMs / 1000).toFixed(1)} s, ${found}`);
   for (const finding of findings) tellFinding(finding, seeds);
   if (findings.length > 0) console.log();
   console.log('covered:');

@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { ClusterWatch } from '../live/pilot/cluster-watch.ts';
 import { startFederation, type Federation } from '../live/pilot/federation.ts';
+import { findLeftBehind } from '../live/pilot/left-behind.ts';
 import type { Provider } from '../live/devices/accelerator.ts';
 import { JOURNAL_ROOM } from '../live/devices/journal-ring.ts';
 import type { ResolvedScenario } from '../sim/scenario/resolved.ts';
@@ -57,6 +58,7 @@ export async function runLive(file: string, options: RunLiveOptions): Promise<nu
   for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, stop);
   // The terminal may go: the nodes run on.
   process.on('SIGHUP', () => undefined);
+  for (const line of findLeftBehind(scenario, folder)) complain(`warning: ${line}`);
   say(`starting ${counted(scenario.nodes.length, 'node')} of ${scenario.name} …`);
   let federation: Federation;
   try {

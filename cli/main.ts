@@ -42,6 +42,13 @@ program
   .option('--redis <url>', 'with --seeds: have `watershed worker` run them, wherever it was started')
   .action(async (file: string, options: StudyOptions) => {
     if (options.seeds !== undefined) {
+      const single = ['seed', 'until', 'storm', 'trace', 'quiet'].find((name) => name in options);
+      if (single !== undefined) {
+        const hint = single === 'storm' ? ': fuzz runs many seeds under storms' : '';
+        complain(`--${single} is for one run, and does not go with --seeds${hint}`);
+        process.exitCode = USAGE;
+        return;
+      }
       const { studySeeds } = await import('./study.ts');
       process.exitCode = await studySeeds(file, options);
       return;
@@ -114,7 +121,7 @@ program
   .option('--seeds <range>', 'as 1..10000', '1..200')
   .option('--jobs <n>', 'worker threads; one for each core by default', oneOrMore)
   .option('--redis <url>', 'have `watershed worker` run them, wherever it was started')
-  .option('--minutes <n>', 'stop after so long', oneOrMore)
+  .option('--minutes <n>', 'stop after so long; several scenarios share the time', oneOrMore)
   .option('--json', 'print findings and coverage as one JSON object')
   .option('--keep', 'keep how the runs went as what is usual, for later campaigns to be compared with')
   .action(async (files: string[], options: object) => {

@@ -96,3 +96,8 @@ export function describeTerms(terms: PolicyTerms): string[] {
     `  hold      ${legalHold ? 'legal hold: nothing is deleted' : 'none'}`,
   ];
 }
+
+/** Prints a line, and terms under it. */
+export function tell(first: string, more: readonly string[]): void {
+  console.log([first, ...more].join('\n'));
+}

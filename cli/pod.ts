@@ -1,5 +1,4 @@
 import { buffer } from 'node:stream/consumers';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { patternShape, type Pattern } from '../core/schema/consent-documents.ts';
 import { compilePolicy } from '../core/schema/location-policy.ts';
 import { lastOf } from '../core/schema/pod-version.ts';
@@ -9,31 +8,17 @@ import { PodRecords, type RecordedPod } from '../live/client/pod-records.ts';
 import { counted, quoted } from './lines.ts';
 import { MANY_USES, PodLog } from '../live/client/pod-log.ts';
 import { PodAgents } from '../live/client/pod-agents.ts';
-import {
-  PodOwner,
-  GatewayRefused,
-  versionsBeginning,
-  type PodContents,
-  type PodPlace,
-} from '../live/client/pod-owner.ts';
-import { sealContents } from '../live/client/pod-resealing.ts';
+import { PodOwner, GatewayRefused, versionsBeginning, type PodContents } from '../live/client/pod-owner.ts';
 import type { FormName } from '../live/portability/forms.ts';
 import { beginAgent, showAgents, stopAgent } from './pod-agents.ts';
 import type { SolidOptions } from './pod-archives.ts';
-import {
-  asksForChange,
-  describeTerms,
-  expiryOf,
-  otherTermsOf,
-  placesOf,
-  policyOf,
-  type PolicyOptions,
-} from './pod-policies.ts';
-import { confirmEnd, deletePod, showCertificate } from './pod-deletion.ts';
+import { expiryOf, otherTermsOf, placesOf, policyOf, tell, type PolicyOptions } from './pod-policies.ts';
+import { deletePod, showCertificate } from './pod-deletion.ts';
+import { rulePod } from './pod-ruling.ts';
 import { explainUnwritten, warnOfGrant } from './pod-unwritten.ts';
 import { checkOutput, describeFileFault, readInput, writeOutput } from './pod-files.ts';
 import { dateOf, showLog } from './pod-log.ts';
-import { checkIsHere, checkName, gatewaysAt, identityFor } from './pod-who.ts';
+import { checkName, gatewaysAt, identityFor } from './pod-who.ts';
 import { AGAIN, Misused, USAGE } from './usage.ts';
 
 interface ExportOptions {
@@ -46,8 +31,6 @@ interface ExportOptions {
 const DAY_US = 86_400_000_000;
 const REFUSED = 1;
 const HASH_DIGITS = 12;
-/** A machine that starts again has confirmed a policy by then. */
-const CONFIRM_MS = 8_000;
 /** What reads and writes archives takes a third of a second to load: only who carries pods waits for it. */
 const archives = (): Promise<typeof import('./pod-archives.ts')> => import('./pod-archives.ts');
 /** Verbs for which no gateway of a federation is asked. */
@@ -262,43 +245,8 @@ class PodCommands {
     return 0;
   }
 
-  async policy(name: string, options: PolicyOptions): Promise<number> {
-    const pod = this.records.find(name);
-    const placed = await this.owner.where(pod.number);
-    if (placed.some(({ isDeleted }) => isDeleted))
-      throw GatewayRefused.definitely('DELETED', `${name} has been deleted`);
-    if (asksForChange(options)) checkIsHere(pod, placed);
-    const { terms } = await this.inForce(pod, placed);
-    if (!asksForChange(options)) {
-      const { homeRegion, policy, version } = terms;
-      tell(`${name} lies ${placesOf(homeRegion, policy)} (policy ${version})`, describeTerms(terms));
-      return 0;
-    }
-    const home = options.home ?? terms.homeRegion;
-    const places = policyOf(home, options, terms.policy);
-    const next = this.owner.signPolicy(pod.number, terms.version + 1, home, places, terms.sinceWallUs);
-    if (!(await confirmEnd(name, next.terms))) return REFUSED;
-    if (places.encryptionRequired && placed.some(({ isOpen }) => isOpen))
-      this.records.update(pod.number, { vector: [...(await sealContents(this.owner, next))] });
-    const missing = await this.rule(next);
-    this.records.update(pod.number, { policy: next as RecordedPod['policy'], isBegun: true });
-    const where = placesOf(home, places);
-    if (missing.length === 0) tell(`${name} lies ${where}: in force at every pod host`, otherTermsOf(places));
-    else {
-      tell(`${name} is to lie ${where}: ${missing.join(', ')} has not confirmed`, otherTermsOf(places));
-      console.log('What may still lie there is given to nobody.');
-    }
-    return missing.length === 0 ? 0 : AGAIN;
-  }
-
-  /** Sets a policy, and waits a little for pod hosts that are away. Returns who has not confirmed it. */
-  private async rule(policy: RecordedPod['policy']): Promise<readonly string[]> {
-    const untilMs = performance.now() + CONFIRM_MS;
-    for (;;) {
-      const missing = await this.owner.setPolicy(policy);
-      if (missing.length === 0 || performance.now() > untilMs) return missing;
-      await sleep(CONFIRM_MS / 8);
-    }
+  policy(name: string, options: PolicyOptions): Promise<number> {
+    return rulePod(this.owner, this.records, name, options);
   }
 
   log(name: string): Promise<number> {
@@ -369,16 +317,6 @@ class PodCommands {
     return refusing(() => fetchArchive(this.owner, url, file, options));
   }
 
-  /** A policy that hosts know of and the records do not, as it was set from elsewhere, is the one that counts. */
-  private async inForce(pod: RecordedPod, placed: readonly PodPlace[]): Promise<RecordedPod['policy']> {
-    const known = Math.max(0, ...placed.map(({ policyVersion }) => policyVersion));
-    if (known <= pod.policy.terms.version) return pod.policy;
-    const { policy } = await this.owner.look(pod.number);
-    if (policy.terms.version <= pod.policy.terms.version) return pod.policy;
-    this.records.update(pod.number, { policy: policy as RecordedPod['policy'] });
-    return policy as RecordedPod['policy'];
-  }
-
   private patternOf({ consent }: Record<string, unknown>): Pattern {
     return this.owner.fromJson(patternShape, consent, 'grant.consent') as Pattern;
   }
@@ -407,8 +345,4 @@ function readGrant(text: string): Record<string, unknown> {
 /** Whoever asks for the same once more, as nobody knows what came of it, asks under the same key. */
 function keyOf({ policy, vector }: RecordedPod, bytes: Uint8Array): string {
   return hashBytes(JSON.stringify([policy.signature, vector, hashBytes(bytes)]));
-}
-
-function tell(first: string, more: readonly string[]): void {
-  console.log([first, ...more].join('\n'));
 }

@@ -59,7 +59,8 @@ export class RunPlace {
     const what = describeRun(this.earlier);
     for (const name of RUN_FILES) rmSync(join(this.earlier, name), { force: true });
     rmdirSync(this.earlier);
-    return isSame ? null : { told: `${this.path}: ${what} was there, and is replaced`, isLost: true };
+    const stale = existsSync(join(this.path, 'tables')) ? '; tables/ is still of that one' : '';
+    return isSame ? null : { told: `${this.path}: ${what} was there, and is replaced${stale}`, isLost: true };
   }
 
   /** The new results could not be written to their end. Says where those before are, if there are any. */
@@ -118,9 +119,13 @@ function isSameRun(earlier: string, later: string): boolean {
   );
 }
 
-function readSummary(folder: string): Summary | null {
-  const path = join(folder, 'summary.json');
-  return existsSync(path) ? (JSON.parse(readFileSync(path, 'utf8')) as Summary) : null;
+/** Null: there is none, or it is not whole. */
+export function readSummary(folder: string): Summary | null {
+  try {
+    return JSON.parse(readFileSync(join(folder, 'summary.json'), 'utf8')) as Summary;
+  } catch {
+    return null;
+  }
 }
 
 function describeRun(folder: string): string {

@@ -5,13 +5,16 @@ import { complain, guardConsole } from './lines.ts';
 import { program } from './main.ts';
 import { isOutside, USAGE } from './usage.ts';
 
-// A reader that has seen enough, as `head`, closes the pipe: that is no failure of ours.
+/** They do not end by themselves. */
+const SERVERS = ['live', 'view', 'worker'];
+
 guardConsole();
 process.stdout.on('error', (error: NodeJS.ErrnoException) => {
   // Whoever runs on without a terminal has nobody to tell.
   if (error.code === 'EIO') return;
   if (error.code !== 'EPIPE') throw error;
-  process.exit(0);
+  // A reader that has seen enough, as `head`, closes the pipe. That is no failure, nor may it hide one: the verdict is still to come.
+  if (SERVERS.includes(program.args[0])) process.exit(0);
 });
 
 try {

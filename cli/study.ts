@@ -2,14 +2,15 @@ import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import { EXIT_CODES, type Verdict } from '../sim/checks/checker.ts';
 import { hashScenario } from '../sim/scenario/hash.ts';
+import { loadScenario } from '../sim/scenario/load.ts';
 import type { Choice, Setting } from '../sim/scenario/settings.ts';
 import type { ResolvedScenario } from '../sim/scenario/resolved.ts';
 import { partsByWorkers } from '../sim/queue/runs.ts';
 import { partsOnCores } from '../sim/study/pool.ts';
-import { runStudy, writeTables, type Progress, type Variant } from '../sim/study/study.ts';
+import { findForeignTable, runStudy, writeTables, type Progress, type Variant } from '../sim/study/study.ts';
 import { loadToRun, USAGE } from './errors.ts';
 import { Interrupt } from './interrupt.ts';
-import { complain } from './lines.ts';
+import { complain, counted } from './lines.ts';
 import { parseSeeds } from './seed-range.ts';
 import { exchangeOf, tellFault } from './redis.ts';
 import { choicesOf, settingsOf } from './settings.ts';
@@ -29,12 +30,15 @@ export interface StudyOptions {
   readonly show?: string;
 }
 
+/** All that comes of them is held in memory. */
+const MAX_RUNS = 1_000_000;
+
 /** `watershed run FILE --seeds 1..20`. */
 export async function studySeeds(file: string, options: StudyOptions): Promise<number> {
   const settings = settingsOf(options.set);
   const scenario = settings === null ? null : loadToRun(file, undefined, settings);
   if (scenario === null) return USAGE;
-  return study([{ name: scenario.name, settings: {}, scenario }], options);
+  return study([{ name: scenario.name, settings: {}, ...seedable(scenario, file, settings!) }], options);
 }
 
 /** `watershed compare A.yaml B.yaml`. */
@@ -45,7 +49,7 @@ export async function compareScenarios(files: readonly string[], options: StudyO
   for (const file of files) {
     const scenario = loadToRun(file, undefined, settings);
     if (scenario === null) return USAGE;
-    variants.push({ name: file, settings: {}, scenario });
+    variants.push({ name: file, settings: {}, ...seedable(scenario, file, settings) });
   }
   return study(variants, options);
 }
@@ -54,15 +58,34 @@ export async function compareScenarios(files: readonly string[], options: StudyO
 export async function sweepScenario(file: string, options: StudyOptions): Promise<number> {
   const choices = choicesOf(options.set);
   if (choices === null) return USAGE;
+  const paths = choices.map(({ path }) => path);
+  const idle = paths.find((path, i) => path === 'seed' || paths.indexOf(path) < i);
+  if (idle !== undefined) {
+    complain(
+      `--set ${idle}: ${idle === 'seed' ? 'seeds are named by --seeds' : 'it is named twice; name all values at once, as 1,2,5'}`,
+    );
+    return USAGE;
+  }
   const variants: Variant[] = [];
   for (const chosen of combine(choices)) {
     const scenario = loadToRun(file, undefined, chosen);
     if (scenario === null) return USAGE;
     const settings = Object.fromEntries(chosen.map(({ path, text }) => [path, text]));
     const name = chosen.map(({ path, text }) => `${path}=${text}`).join(' ');
-    variants.push({ name, settings, scenario });
+    variants.push({ name, settings, ...seedable(scenario, file, chosen) });
   }
   return study(variants, options);
+}
+
+/** So that a seed of a study is the run that `run --seed` shows. */
+function seedable(
+  scenario: ResolvedScenario,
+  file: string,
+  settings: readonly Setting[],
+): Pick<Variant, 'scenario' | 'under'> {
+  return scenario.swarm === undefined
+    ? { scenario }
+    : { scenario, under: (seed) => loadScenario(file, { seed, settings }) };
 }
 
 type Chosen = Setting & { readonly text: string };
@@ -80,9 +103,14 @@ async function study(variants: readonly Variant[], options: StudyOptions): Promi
     complain(`--seeds ${options.seeds}: a range as 1..20 is expected`);
     return USAGE;
   }
+  if (variants.length * (seeds.to - seeds.from + 1) > MAX_RUNS) {
+    complain(`--seeds ${options.seeds}: a study has at most ${counted(MAX_RUNS, 'run')}`);
+    return USAGE;
+  }
   const exchange = exchangeOf(options);
   if (typeof exchange === 'number') return exchange;
   const folder = options.out ?? folderOf(variants);
+  if (!isFreeForTables(folder)) return USAGE;
   const interrupt = new Interrupt();
   const startMs = performance.now();
   let progress: Progress = { done: 0, total: 0, parts: [] };
@@ -113,6 +141,14 @@ async function study(variants: readonly Variant[], options: StudyOptions): Promi
   if (!isWhole) complain(`stopped after ${progress.done} of ${progress.total} runs: the same line goes on`);
   if (exit !== null) return exit;
   return isWhole ? worstOf(variants, progress) : EXIT_CODES.unknown;
+}
+
+/** Says so if it is not. */
+export function isFreeForTables(folder: string): boolean {
+  const foreign = findForeignTable(folder);
+  if (foreign !== null)
+    complain(`${foreign}: a table would replace this file; name another folder with --out`);
+  return foreign === null;
 }
 
 function wordsOf(show = ''): string[] {

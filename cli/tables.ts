@@ -1,4 +1,4 @@
-import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { existsSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { makeFolder } from '../sim/record/files.ts';
 import { hashScenario } from '../sim/scenario/hash.ts';
@@ -7,9 +7,10 @@ import { graphmlOf } from '../sim/tables/graphml.ts';
 import { RunRecord } from '../sim/tables/record.ts';
 import { timelineOf } from '../sim/tables/timeline.ts';
 import { writeTables, type Variant } from '../sim/study/study.ts';
-import type { Summary } from '../sim/record/summary.ts';
 import { loadForCli, USAGE } from './errors.ts';
 import { complain, counted, say } from './lines.ts';
+import { readSummary } from './run-place.ts';
+import { isFreeForTables } from './study.ts';
 
 /** `watershed tables RUN…`: tables of runs, or of scenarios, for other people's tools. They are run again: files of a run do not tell it all. */
 export function writeRunTables(runs: readonly string[], options: { readonly out?: string }): number {
@@ -27,6 +28,7 @@ export function writeRunTables(runs: readonly string[], options: { readonly out?
   }
   const isOwn = runs.length === 1 && untils[0] !== undefined;
   const folder = options.out ?? (isOwn ? join(runs[0], 'tables') : join('runs', 'tables'));
+  if (!isFreeForTables(folder)) return USAGE;
   makeFolder(folder);
   const parts = variants.map(({ name, scenario }, i) => {
     const record = new RunRecord(scenario, hashScenario(scenario), untils[i]);
@@ -43,12 +45,4 @@ export function writeRunTables(runs: readonly string[], options: { readonly out?
   say(`${counted(runs.length, 'run')} written to ${folder}/`);
   say('columns.csv says what each column means; Perfetto opens .timeline.json, and Gephi .graphml');
   return 0;
-}
-
-function readSummary(run: string): Summary | null {
-  try {
-    return JSON.parse(readFileSync(join(run, 'summary.json'), 'utf8')) as Summary;
-  } catch {
-    return null;
-  }
 }

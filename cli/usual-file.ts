@@ -12,7 +12,7 @@ export function usualPath(file: string): string {
   return join(dirname(file), 'usual', `${basename(file).replace(/\.\w+$/, '')}.json`);
 }
 
-/** What is kept beside a scenario, or null. */
+/** What is kept beside a scenario; null: nothing. Throws SyntaxError. */
 export function readUsual(file: string): Usual | null {
   let text;
   try {

@@ -1,5 +1,11 @@
 import fc from 'fast-check';
-import { stormsOver, underStorm, type FaultKind, type Storm } from '../scenario/nemesis/nemesis.ts';
+import {
+  DRAWN_KINDS,
+  stormsOver,
+  underStorm,
+  type FaultKind,
+  type Storm,
+} from '../scenario/nemesis/nemesis.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 import { shrinkWhile } from './shrink.ts';
 import { simulate, type Simulation } from './simulate.ts';
@@ -36,10 +42,15 @@ export function checkProperty(
   property: (simulation: Simulation) => boolean | void,
   { runs = 100, seed = 1, kinds }: CheckOptions = {},
 ): void {
+  if (!(runs >= 1)) throw new RangeError(`runs: at least 1 is expected, found ${runs}`);
+  const unknown = kinds?.find((kind) => !DRAWN_KINDS.includes(kind));
+  if (unknown !== undefined) throw new RangeError(`kinds: ${unknown} is none of ${DRAWN_KINDS.join(', ')}`);
   const storms = arbitraries.storms(scenario, kinds);
+  let isAsync = false;
   const check = (runSeed: number, storm: Storm): void => {
-    const holds = property(simulate(underStorm({ ...scenario, seed: runSeed }, storm)));
-    if (holds === false) throw new Error('the property is false');
+    const holds: unknown = property(simulate(underStorm({ ...scenario, seed: runSeed }, storm)));
+    isAsync = holds instanceof Promise;
+    if (holds === false || isAsync) throw new Error('the property is false');
   };
   const details = fc.check(fc.property(arbitraries.seeds(), storms, check), {
     numRuns: runs,
@@ -47,6 +58,8 @@ export function checkProperty(
     endOnFailure: true,
   });
   if (!details.failed) return;
+  if (isAsync)
+    throw new TypeError('the property returns a promise, which nobody waits for: it must not be async');
   const [runSeed, found] = details.counterexample!;
   let cause = details.errorInstance;
   let left = MOST_SHRINKING_RUNS;

@@ -19,7 +19,7 @@ const MARGIN = 0.25;
 const SURELY = 36;
 
 /** Fewer runs say too little. */
-const LEAST_RUNS = 50;
+export const LEAST_RUNS = 50;
 
 /** A figure of which clearly more runs than usual lie beyond a bound. */
 export interface Unusual {

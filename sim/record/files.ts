@@ -160,7 +160,7 @@ export const EARLIER = 'earlier-';
 /** Whether nothing is in a folder but perhaps the lock of whoever writes there, or a run: one that was broken off, too. */
 export function isRunOrEmpty(path: string): boolean {
   const names = readdirSync(path).filter((name) => name !== LOCK);
-  if (names.length === 0 || names.some((name) => name.startsWith(EARLIER))) return true;
+  if (names.length === 0 || names.some((name) => new RegExp(`^${EARLIER}\\d+$`).test(name))) return true;
   if (!names.includes('frames.jsonl') || !names.includes('scenario.json')) return false;
   return /^\s*\{\s*"hash":\s*"sha256:/.test(readFileSync(join(path, 'scenario.json'), 'utf8').slice(0, 64));
 }

@@ -15,6 +15,8 @@ export interface Variant {
   /** What was set, by path, as it was typed. */
   readonly settings: Readonly<Record<string, string>>;
   readonly scenario: ResolvedScenario;
+  /** The scenario under a seed, where that changes more than the number: a `swarm` draws its faults by it. */
+  readonly under?: (seed: number) => ResolvedScenario;
 }
 
 export interface Seeds {
@@ -58,8 +60,8 @@ export async function runStudy(
     [];
   // Seed by seed, so that whatever is known at any time compares all variants.
   for (let at = 0; at < count; at++)
-    for (const [variant, { scenario }] of variants.entries()) {
-      const seeded = { ...scenario, seed: seeds.from + at };
+    for (const [variant, { scenario, under }] of variants.entries()) {
+      const seeded = under?.(seeds.from + at) ?? { ...scenario, seed: seeds.from + at };
       parts[variant][at] = readPart(pathOf(seeded));
       if (parts[variant][at] === null) missing.push({ variant, at, scenario: seeded });
     }
@@ -89,6 +91,12 @@ function readPart(path: string): Part | null {
     // It was being written when the study was stopped.
     return null;
   }
+}
+
+/** A file in the folder that `writeTables` would replace though it has not written it; null: there is none. */
+export function findForeignTable(folder: string): string | null {
+  if (existsSync(join(folder, 'columns.csv'))) return null;
+  return TABLES.map(({ name }) => join(folder, `${name}.csv`)).find(existsSync) ?? null;
 }
 
 /** Writes the tables of all runs that there are, in the order of variants and seeds: the same bytes wherever they ran. */

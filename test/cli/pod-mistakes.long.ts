@@ -66,7 +66,10 @@ describe('watershed pod, with slips', function () {
     begin('held', ' --allow eu');
     run(`export held ${here}`);
     run(`policy held --no-allow --encrypt ${here}`);
-    run(`policy held --hold ${here}`);
+    expect(run(`policy held --hold ${here}`)).to.match(/^0/);
+    expect(run(`where held ${here}`), 'the hold keeps no open copy abroad').to.match(
+      /berlin +eu\/de +nothing/,
+    );
     for (const [at, home] of [
       [there, 'eu/fr'],
       [here, 'eu/de'],

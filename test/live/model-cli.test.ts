@@ -152,6 +152,8 @@ describe('watershed model', function () {
     const model = (await listModelsAt(town.node('one').url)).find(({ name }) => name === 'my/wide-v1')!;
     const withdrawn = model.versions.filter(({ withdrawnFrom }) => withdrawnFrom !== null);
     expect(withdrawn.map(({ version }) => version)).to.deep.equal([1, 1]);
+    expect(await type('revoke', 'one', PUBLISHER_FOLDER, 'my/wide-v1', 1, 86_400)).to.equal(0);
+    expect(said.join(' '), 'the earlier date holds').to.contain(withdrawn[0]!.withdrawnFrom);
     expect(await type('point', 'one', PUBLISHER_FOLDER, 'my/wide-v1', 1)).to.equal(0);
     expect(said.join(' ')).to.contain('it is withdrawn');
   });

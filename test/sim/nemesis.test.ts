@@ -151,6 +151,14 @@ describe('checkProperty', () => {
     checkProperty(tinyScenario({ durationUs: 90e6 }), ({ world }) => world.users.open === 0, { runs: 20 });
   });
 
+  it('refuses what would pass without being checked', () => {
+    expect(() => checkProperty(tinyScenario(), (async () => false) as never)).to.throw(/must not be async/);
+    expect(() => checkProperty(tinyScenario(), () => false, { runs: 0 })).to.throw(/at least 1/);
+    expect(() => checkProperty(tinyScenario(), () => true, { kinds: ['crashes' as never] })).to.throw(
+      /crashes is none of/,
+    );
+  });
+
   itLong('finds what does not, and tells the seed and the smallest storm', () => {
     const neverUnreachable = (): void =>
       checkProperty(
