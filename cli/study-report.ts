@@ -1,3 +1,5 @@
+import { monthOf, startOfMonth } from '../core/economy/calendar.ts';
+import { WALL_EPOCH_US } from '../sim/base/clocks.ts';
 import type { Part } from '../sim/study/part.ts';
 import { valueOf } from '../sim/study/measures.ts';
 import { estimate, estimateDifference, type Estimate } from '../sim/study/statistics.ts';
@@ -28,6 +30,12 @@ export function describeStudy(
   { parts, done, total }: Progress,
 ): object {
   const names = namesOf(parts);
+  const differencesOf = (i: number): object => {
+    const base = baseOf(variants, i);
+    const pair = [parts[base], parts[i]];
+    const differences = Object.fromEntries(names.map((name) => [name, differenceOf(pair, 1, name)]));
+    return base === i ? {} : { base: variants[base].name, differences };
+  };
   return {
     seeds,
     done,
@@ -39,13 +47,7 @@ export function describeStudy(
         part === null ? [] : [{ run: part.run, seed: part.seed, digest: part.digest, verdict: part.verdict }],
       ),
       measures: Object.fromEntries(names.map((measure) => [measure, estimateOf(parts[i], measure)])),
-      ...(i === 0
-        ? {}
-        : {
-            differences: Object.fromEntries(
-              names.map((measure) => [measure, differenceOf(parts, i, measure)]),
-            ),
-          }),
+      ...differencesOf(i),
     })),
   };
 }
@@ -85,6 +87,8 @@ export function printStudy(
     say();
   }
   for (const line of note) say(line);
+  printTwins(variants, parts);
+  for (const line of new Set(variants.flatMap(({ scenario }) => describeCutMonth(scenario)))) say(line);
   printVerdicts(variants, parts);
   say(`written  ${folder}/: runs.csv and others; columns.csv says what they mean`);
 }
@@ -191,11 +195,16 @@ function tellEstimate(told: Estimate | null, isDifference = false): [string, str
   if (told === null) return ['–', ''];
   const { mean, margin } = told;
   const sign = isDifference && mean > 0 ? '+' : '';
-  const isSure = isDifference && margin !== null && Math.abs(mean) > margin;
+  const isStarred = isDifference && isSure(told);
   return [
-    `${sign}${tell(mean)}`,
-    margin === null ? '' : `± ${tell(margin)}${isSure ? ' *' : isDifference ? '  ' : ''}`,
+    // A star beside 0 would be a riddle.
+    `${sign}${isStarred && tell(mean) === '0' ? mean.toPrecision(1).replace('-', '−') : tell(mean)}`,
+    margin === null ? '' : `± ${tell(margin)}${isStarred ? ' *' : isDifference ? '  ' : ''}`,
   ];
+}
+
+function isSure(difference: Estimate | null): boolean {
+  return difference !== null && difference.margin !== null && Math.abs(difference.mean) > difference.margin;
 }
 
 function tell(value: number): string {
@@ -204,14 +213,45 @@ function tell(value: number): string {
   return size >= 1_000 ? formatNumber(rounded).replace('-', '−') : String(rounded).replace('-', '−');
 }
 
+/** No difference at all is rather a setting that never came into play than a finding. Messages vary with any hash, so they are let off. */
+function printTwins(variants: readonly Variant[], parts: Parts): void {
+  const isTwin = (i: number): boolean => {
+    const pair = [parts[baseOf(variants, i)], parts[i]];
+    const isAlike = (name: string): boolean =>
+      name.startsWith('messages')
+        ? !isSure(differenceOf(pair, 1, name))
+        : valuesOf(pair[0], name).join() === valuesOf(pair[1], name).join();
+    return pair[0] !== pair[1] && parts[i].some(Boolean) && namesOf(pair).every(isAlike);
+  };
+  const twins = variants.filter((_, i) => isTwin(i));
+  if (twins.length > 0)
+    say(
+      `${twins[0].name}${twins.length > 1 ? `, and ${twins.length - 1} more` : ''}: no outcome differs under any seed. ` +
+        'Does it come into play, or has a cluster or a track a value of its own?',
+    );
+}
+
+/** People pay early in a month and operators spend late, so a stub of one bends the figures of money. */
+function describeCutMonth({ clusters, parameters, durationUs }: Variant['scenario']): string[] {
+  if (clusters.every(({ economy }) => economy === undefined)) return [];
+  const month = monthOf(parameters, WALL_EPOCH_US + durationUs - 1);
+  const [fromUs, untilUs] = [month, month + 1].map((one) => startOfMonth(parameters, one) - WALL_EPOCH_US);
+  if (untilUs - durationUs < (untilUs - fromUs) / 10) return [];
+  return [
+    `The last month is cut short, which bends “pay” and “costs covered”: it ends at ${Math.floor(untilUs / 1_000_000)} s.`,
+  ];
+}
+
 function printVerdicts(variants: readonly Variant[], parts: Parts): void {
   for (const [i, ofVariant] of parts.entries()) {
+    const which = variants.length === 1 ? '' : ` of ${variants[i].name}`;
+    const vacuous = ofVariant.filter((part) => part?.verdict === 'vacuous');
+    if (vacuous.length > 0) say(`${counted(vacuous.length, 'run')}${which} vacuous: ${vacuous[0]!.reason}`);
     const failed = ofVariant.filter(
       (part) => part !== null && part.verdict !== 'pass' && part.verdict !== 'vacuous',
     );
     if (failed.length === 0) continue;
     const seeds = failed.map((part) => part!.seed);
-    const which = variants.length === 1 ? '' : ` of ${variants[i].name}`;
     say(
       `${counted(failed.length, 'run')}${which} did not pass: seeds ${seeds.slice(0, 12).join(', ')}${seeds.length > 12 ? ' …' : ''}`,
     );

@@ -258,7 +258,7 @@ export class Checker implements Watcher {
 
   /** What the run did not show. */
   private gaps(world: World): string[] {
-    const { sometimes, always } = world.scenario.expectations;
+    const { sometimes, always, okAtLeastPpm } = world.scenario.expectations;
     const seen = sometimes.length === 0 ? {} : this.witnesses(world);
     const reasons = sometimes
       .filter((witness) => seen[witness] === undefined)
@@ -276,8 +276,13 @@ export class Checker implements Watcher {
       if (fired === 0 && (mustFire || !waits)) reasons.push(`the fault “${label}” never came`);
       else if (mustFire && affected === 0) reasons.push(`the fault “${label}” touched nothing`);
     }
+    if (okAtLeastPpm > 0 && endedOf(world.users.requests).length === 0)
+      reasons.push('okAtLeast is about requests of users, and none has ended');
     for (const level of world.scenario.expectations.levels ?? []) {
-      if (askedIn(world, level).length === 0) reasons.push(`no request was asked (${nameOf(level)})`);
+      const asked = askedIn(world, level);
+      if (asked.length === 0) reasons.push(`no request was asked (${nameOf(level)})`);
+      else if (level.p95Us !== null && asked.every(({ code }) => code !== OK))
+        reasons.push(`no request was answered, so p95 is of nothing (${nameOf(level)})`);
     }
     return reasons;
   }

@@ -1,3 +1,4 @@
+import { numberOfChange } from '../../core/governance/changes.ts';
 import { OUTCOMES, type Entry } from '../../core/governance/documents.ts';
 import { WALL_EPOCH_US } from '../base/clocks.ts';
 import { decisionsOf } from '../invariants/decisions-known.ts';
@@ -5,6 +6,9 @@ import { Opinions } from '../people/opinions.ts';
 import type { Scope } from '../people/scopes.ts';
 import { DECISION_WITNESSES } from '../scenario/resolved-expectations.ts';
 import type { World } from '../world/world.ts';
+
+/** Changes of who votes. */
+const SEATS = [numberOfChange('admit-operator'), numberOfChange('remove-operator')];
 
 /** All that has been decided on one chain, as the node has it that knows most. */
 export function entriesOf({ machines }: World, scope: Scope): readonly Entry[] {
@@ -37,7 +41,7 @@ export interface DecisionTold {
   readonly abstained: number;
   /** Operators that could vote. */
   readonly electorate: number;
-  /** Of the operators that there were at first, those that truly want it, whoever votes for them; null: the scenario does not say. */
+  /** Operators that truly want it, whoever votes for them; null: the scenario does not say, or they are no longer the founders. */
   readonly wantedBy: number | null;
 }
 
@@ -47,10 +51,14 @@ export function tellDecisions(world: World): DecisionTold[] {
     const { name, governance } = scope;
     const opinions = new Opinions(world.roots.users, scope);
     const operators = governance.tellers.map((_, at) => at + 1);
+    let areFounders = true;
     return entriesOf(world, scope).flatMap(({ proposal, count, wallUs, height }) => {
       if (proposal === null || count === null) return [];
       const { outcome, yes, no, abstained, electorate } = count;
       const planned = governance.proposals.find((one) => one.name === proposal.title);
+      const isKnown = planned !== undefined && areFounders;
+      if (OUTCOMES[outcome] === 'passed' && proposal.changes.some(({ what }) => SEATS.includes(what)))
+        areFounders = false;
       return {
         cluster: name,
         height,
@@ -63,8 +71,7 @@ export function tellDecisions(world: World): DecisionTold[] {
         no,
         abstained,
         electorate,
-        wantedBy:
-          planned === undefined ? null : operators.filter((one) => opinions.wants(one, planned)).length,
+        wantedBy: isKnown ? operators.filter((one) => opinions.wants(one, planned)).length : null,
       };
     });
   });

@@ -153,6 +153,8 @@ function resolveTariffs(all: readonly Written[], merged: Economy, ground: Market
       `a lifeline of ${last.lifelineRequests} requests a day`,
       `at least ${ground.leastLifeline}, or less by the parameter lifelineRequests`,
     );
+  if (last.blocks.some((block, i, all) => i > 0 && block.microsPerThousand < all[i - 1].microsPerThousand))
+    ground.problems.add(place, 'a block that costs less than the one before', 'prices that do not fall');
   const tariffs = [last];
   for (const { name, written, place } of later) {
     const { from: fromUs, announced: announcedUs = Math.max(0, fromUs - ground.noticeUs) } = written;

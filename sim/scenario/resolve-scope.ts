@@ -148,6 +148,8 @@ function resolvePeople(
   const whom = are === 'delegating' ? to : isOfAnother ? by : undefined;
   if (whom === undefined && (are === 'delegating' || isOfAnother))
     problems.add(place, `nobody is named to whom ${are} operators belong`, isOfAnother ? 'by' : 'to');
+  if (to !== undefined && are !== 'delegating')
+    problems.add(place, `${are} operators delegate to nobody`, 'are: delegating, or no "to"');
   return {
     operators: resolveOperators(operators, place.at('operators'), count, body),
     are,

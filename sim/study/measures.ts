@@ -74,8 +74,8 @@ function measureMoney({ money = [], fifths = [] }: Summary): Measures {
       'served, %': served(own),
       'poorest served, %': served(poorest),
       'richest served, %': served(richest),
-      'poorest pay, % of income': poorest[0].sharePpm / 10_000,
-      'richest pay, % of income': richest[0].sharePpm / 10_000,
+      'poorest pay, % of income': payOf(poorest[0]),
+      'richest pay, % of income': payOf(richest[0]),
       'in arrears, %': share(sumOf(own, 'inArrears'), sumOf(own, 'people')),
       'costs covered, %': covered(money.filter((one) => one.cluster === cluster)),
     };
@@ -83,6 +83,11 @@ function measureMoney({ money = [], fifths = [] }: Summary): Measures {
       measures[clusters.length === 1 ? name : `${cluster}: ${name}`] = value;
   }
   return measures;
+}
+
+/** Of fewer than five people a fifth may be empty. */
+function payOf({ people, sharePpm }: FifthTold): number | null {
+  return people === 0 ? null : sharePpm / 10_000;
 }
 
 function sumOf<Key extends string>(all: readonly Readonly<Record<Key, number>>[], key: Key): number {
@@ -109,7 +114,11 @@ const PHASE_NAMES = {
   after: 'after faults',
 } as const;
 
-/** The value of a run for which others have a figure that it lacks: what never happened happened no times. */
+/** Shares and times have their unit after a comma; counts have none. */
+const HAS_UNIT = /, (%|s$)/;
+
+/** Where a run lacks a figure that others have: what never happened happened no times, but has no share and took no time. */
 export function valueOf(measures: Measures, name: string): number | null {
-  return measures[name] === undefined ? 0 : measures[name];
+  if (measures[name] !== undefined) return measures[name];
+  return HAS_UNIT.test(name) ? null : 0;
 }

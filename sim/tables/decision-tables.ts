@@ -51,7 +51,7 @@ export const DECISIONS: Table<Decided> = {
       'wanted_by',
       'Founding operators that truly want it, whoever votes for them',
       ({ wantedBy }) => wantedBy,
-      'the scenario does not say',
+      'the scenario does not say, or operators have come or gone',
     ),
     text('author', 'Who has proposed it', ({ story }) => story?.author ?? null, NOT_RECORDED),
     text(

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { printStudy } from '../../cli/study-report.ts';
+import { describeStudy, printStudy } from '../../cli/study-report.ts';
 import type { Part } from '../../sim/study/part.ts';
 import type { Variant } from '../../sim/study/study.ts';
 import { load, SMALL } from '../sim/scenario-text.ts';
@@ -24,6 +24,10 @@ function linesOf(...show: string[]): string[] {
       return { run: 'r', seed, digest: '', verdict: 'pass', reason: '', measures, rows: [] };
     }),
   );
+  return printed(variants, parts, show);
+}
+
+function printed(variants: Variant[], parts: Part[][], show: string[] = []): string[] {
   const lines: string[] = [];
   const { log } = console;
   console.log = (line = '') => lines.push(String(line));
@@ -58,5 +62,58 @@ describe('the report of a study', () => {
     expect(linesOf('sreved').join(' ')).to.match(
       /nothing is called sreved: answered, %; city: poorest served, %/,
     );
+  });
+});
+
+describe('what a study must not pass off as a finding', () => {
+  const pair = variants.filter((_, i) => i % 2 === 0);
+  const partsOf = (...all: Part['measures'][]): Part[][] =>
+    all.map((measures) =>
+      [1, 2].map((seed) => ({ run: 'r', seed, digest: '', verdict: 'pass', reason: '', measures, rows: [] })),
+    );
+  const textOf = (parts: Part[][], some = pair): string =>
+    printed(some, parts).join(' ').replaceAll(/ +/g, ' ');
+
+  it('a share or a time that a variant lacks is not 0, while a count is', () => {
+    const text = textOf(partsOf({}, { 'served, %': 100, 'half answered within, s': 2, OVERLOADED: 3 }));
+    expect(text)
+      .to.contain('served, % – 100 –')
+      .and.contain('within, s – 2 –')
+      .and.contain('OVERLOADED 0 3 +3');
+  });
+
+  it('says when no outcome differs at all, and prints no star beside 0', () => {
+    expect(textOf(partsOf({ messages: 7 }, { messages: 7 }))).to.contain('no outcome differs');
+    expect(textOf(partsOf({ messages: 7 }, { messages: 7.001 })))
+      .to.contain('+0.001')
+      .and.not.contain('no outcome');
+  });
+
+  it('says when runs have shown nothing', () => {
+    const [one, other] = partsOf({ messages: 7 }, { messages: 8 });
+    const vacuous = other!.map((part) => ({ ...part, verdict: 'vacuous', reason: 'the fault never came' }));
+    expect(textOf([one!, vacuous])).to.match(/2 runs of .* vacuous: the fault never came/);
+  });
+
+  it('says when the last month of bills is cut short', () => {
+    const paid = load(`${SMALL}economy: {}\nparameters: { billingMonth: 100s, billingDay: 10s }\n`);
+    const textAt = (seconds: number): string =>
+      textOf(partsOf({ messages: 7 }), [
+        { name: '', settings: {}, scenario: { ...paid, durationUs: seconds * 1e6 } },
+      ]);
+    expect(textAt(400)).to.match(/cut short.* ends at 488 s/);
+    expect(textAt(388)).not.to.contain('cut short');
+  });
+
+  it('compares the same variants in JSON as in the table', () => {
+    const parts = partsOf(...[1, 10, 100, 1_000].map((messages) => ({ messages })));
+    const told = describeStudy(variants, { from: 1, to: 2 }, { done: 8, total: 8, parts }) as any;
+    expect(told.variants.map((one: any) => one.differences?.messages.mean)).to.deep.equal([
+      undefined,
+      undefined,
+      99,
+      990,
+    ]);
+    expect(told.variants[3].base).to.equal(variants[1]!.name);
   });
 });

@@ -229,6 +229,19 @@ describe('the checker', () => {
     ]);
   });
 
+  it('a share of no requests, and a time of no answers, show nothing', () => {
+    expect(verdictOf({ okAtLeastPpm: 1_000_000 }, { workloads: [], faults: [] })).to.deep.equal([
+      'vacuous',
+      ['okAtLeast is about requests of users, and none has ended'],
+    ]);
+    const nodes = tinyScenario().nodes.map((node) => ({ ...node, installedModels: [] }));
+    const level = { phase: 'always', region: null, okAtLeastPpm: null, p95Us: 1 } as const;
+    expect(verdictOf({ levels: [level] }, { nodes, faults: [] })).to.deep.equal([
+      'vacuous',
+      ['no request was answered, so p95 is of nothing (always)'],
+    ]);
+  });
+
   it('levels: by the clock, from a time until another', () => {
     const level = { phase: 'always', region: null, okAtLeastPpm: 800_000, p95Us: null } as const;
     // Within the cut, and well before it.

@@ -31,6 +31,13 @@ describe('what people pay, as it is written', () => {
     ]);
   });
 
+  it('a first tariff whose prices fall is refused: nodes would not take it, and all would be free', () => {
+    const blocks = (price: string): string =>
+      forAll(`blocks: [{ upTo: 10, price: 2EUR }, { price: ${price} }]`);
+    expect(() => load(blocks('1EUR'))).to.throw(/costs less than the one before/);
+    expect(load(blocks('2EUR')).clusters[0]!.economy!.tariffs[0]!.blocks).to.have.length(2);
+  });
+
   it('a cluster has its way, and spends what all do besides', () => {
     const spending = (amount: string): string => `spending: [{ at: 9s, for: jobs, amount: ${amount} }]`;
     const own = `    economy: { fixed: 1EUR, people: { late: 0% }, ${spending('2EUR')} }\n`;

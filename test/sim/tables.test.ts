@@ -3,7 +3,7 @@ import { DEFAULT_PARAMETERS } from '../../core/schema/parameters.ts';
 import { standingOf, type Grounds } from '../../core/trust/standing.ts';
 import type { Fact } from '../../sim/record/frame.ts';
 import { hashScenario } from '../../sim/scenario/hash.ts';
-import { loadScenario } from '../../sim/scenario/load.ts';
+import { loadScenario, loadScenarioText } from '../../sim/scenario/load.ts';
 import type { ResolvedFault, ResolvedScenario } from '../../sim/scenario/resolved.ts';
 import { codebook, TABLES } from '../../sim/tables/all.ts';
 import { RunRecord } from '../../sim/tables/record.ts';
@@ -59,6 +59,30 @@ describe('the tables of a run', () => {
     const latest = requests.filter(({ outcome }) => outcome === 'OK').map((row) => Number(row.latency_us));
     const half = latest.sort((left, right) => left - right)[Math.ceil(latest.length / 2) - 1];
     expect(Math.abs(half - Number(run.latency_p50_us))).to.be.below(100);
+  });
+
+  it('do not set what founders want against the votes of other operators', () => {
+    const joined = loadScenarioText(
+      `
+scenario: joined
+duration: 100s
+include: [regions.yaml, models.yaml, machines.yaml]
+clusters:
+  france: { region: eu/fr, operators: { count: 2 }, nodes: { gateway: 1, index: 1, helper: 2 } }
+governance:
+  ballot: 20s
+  probation: 0s
+  proposals:
+    - { at: 10s, name: newcomer, admit: france/helper-1 }
+    - { at: 50s, name: retries, parameters: { retries: 4 } }
+`,
+      'scenarios/joined.yaml',
+    );
+    const told = tablesOf(joined).of('decisions');
+    expect(told.map(({ electorate, wanted_by }) => [electorate, wanted_by])).to.deep.equal([
+      ['2', '2'],
+      ['3', ''],
+    ]);
   });
 
   it('have a row for each decision: one that a split delays is made when it is over', () => {
