@@ -15,14 +15,20 @@ export interface BankLine {
 
 /** Of a reference or a payee (core/economy/documents.ts): a node drops a message with more. */
 const MAX_TEXT_BYTES = 128;
+const DAY_US = 24 * HOUR_US;
 
 /** Throws Misused. */
 export function readBankLine({ on, reference = '' }: BankOptions, nowUs: number): BankLine {
   checkLength('--reference', reference);
   const wallUs = on === undefined ? nowUs : readDate(on);
   // Books leave out what lies ahead. East of Greenwich, today may be tomorrow in UTC.
-  if (wallUs > nowUs + 24 * HOUR_US) throw new Misused(`--on ${on}: that day is yet to come`);
+  if (wallUs > nowUs + DAY_US) throw new Misused(`--on ${on}: that day is yet to come`);
   return { wallUs, reference };
+}
+
+/** In UTC. */
+export function isSameDay(one: BankLine, other: BankLine): boolean {
+  return Math.floor(one.wallUs / DAY_US) === Math.floor(other.wallUs / DAY_US);
 }
 
 export function checkLength(option: string, text: string): void {

@@ -41,7 +41,11 @@ export async function showBooks(options: BooksOptions): Promise<number> {
   }
   if (csv !== undefined && records === null)
     throw new Misused(`the journal of ${ledger.cluster} is told to its operators: --key says who you are`);
-  const transfers = records === null ? [] : await findTransfers(at, reader, ledger);
+  // A node that is named by its URL stands for its cluster.
+  const whole = at.clusters.includes(ledger.cluster)
+    ? new ClusterAt({ ...options, node: ledger.cluster })
+    : at;
+  const transfers = records === null ? [] : await findTransfers(whole, reader, ledger);
   const others = [...bills, ...transfers.map(transactionOf)];
   const books = records && keepBooks(ids, { ...records, subscriptions: new Map() }, billing, wallUs, others);
   if (ledger.silent.length > 0)

@@ -2,14 +2,13 @@
 import { REMITTANCE, REMITTANCE_TAKEN, type RemittanceTaken } from '../core/economy/debts.ts';
 import { nameOf } from '../core/economy/names.ts';
 import type { Remittance } from '../core/economy/settlement-documents.ts';
-import { HOUR_US } from '../core/kernel/time.ts';
 import { LiveIds, readIdentity, signHash, type Identity } from '../live/base/identity.ts';
 import { readAmount, sayAmount } from '../live/client/amount-words.ts';
 import { Caller, CallFailed } from '../live/client/caller.ts';
 import { readSettlements, transfersOf } from '../live/client/told-settlements.ts';
 import type { ToldSettlement, ToldStatement } from '../live/http/settlements-http.ts';
 import { ClusterAt, keyFolder, type ClusterWhere } from './cluster-at.ts';
-import { readBankLine, type BankLine, type BankOptions } from './bank-line.ts';
+import { isSameDay, readBankLine, type BankLine, type BankOptions } from './bank-line.ts';
 import { sayTime } from './decision-words.ts';
 import { quoted, say } from './lines.ts';
 import { Misused } from './usage.ts';
@@ -78,12 +77,11 @@ async function openFirst(
 
 /** A sum that has come in cannot be lowered, so a command that is repeated must not add to it. Throws Misused. */
 export function checkIsNew(settlement: ToldSettlement, came: BankLine, isDated: boolean): void {
-  const dayOf = ({ wallUs }: BankLine): number => Math.floor(wallUs / (24 * HOUR_US));
   const known = transfersOf(settlement).find(
     (one) =>
       one.micros > 0 &&
       one.reference === came.reference &&
-      (dayOf(one) === dayOf(came) || (came.reference !== '' && !isDated)),
+      (isSameDay(one, came) || (came.reference !== '' && !isDated)),
   );
   if (known !== undefined)
     throw new Misused(

@@ -19,7 +19,7 @@ import { currencyOf, readLedgerDocument, type ToldLedger } from '../live/client/
 import { statedIn } from '../live/client/treasurer.ts';
 import { CURRENCY, FIRST, PREPAID_TOKENS } from '../sim/scenario/resolve-economy.ts';
 import { decodeText, SAVE_AS_UTF8 } from '../sim/scenario/text-encoding.ts';
-import { checkLength, readBankLine, type BankLine, type BankOptions } from './bank-line.ts';
+import { checkLength, isSameDay, readBankLine, type BankLine, type BankOptions } from './bank-line.ts';
 import type { ClusterWhere } from './cluster-at.ts';
 import { sayTime } from './decision-words.ts';
 import { enter, speak, type OutOptions, type Session } from './ledger-entry.ts';
@@ -133,7 +133,7 @@ export function enterPayment(
       ...{ subscriber: findSubscriber(session, who), micros: readPositive(amount, ledger) },
       ...readBankLine(options, log.wallUs),
     };
-    checkIsNew(ledger.records!.payments, terms, options);
+    checkIsNew(ledger.records!.payments, terms, options.on !== undefined);
     await enter(session, treasurer.draft('payment', terms));
   });
 }
@@ -157,21 +157,26 @@ export function enterSpending(amount: string, purpose: string, options: SpendOpt
       ...{ payee: subscriber === null ? to : '', isImport: options.import === true },
       ...readBankLine(options, log.wallUs),
     };
-    checkIsNew(ledger.records!.spendings, terms, options);
+    checkIsNew(ledger.records!.spendings, terms, options.on !== undefined);
     await enter(session, treasurer.draft('spending', terms), options);
   });
 }
 
 /**
- * A command that is repeated must not book twice. With --on its terms are equal, and so one document; without, its date is that of the
- * moment. Throws Misused.
+ * A command that is repeated must not book twice. Equal terms with an equal date are one document; with another moment of that day they
+ * are refused, and on other days unless the date is meant. Throws Misused.
  */
-function checkIsNew<T extends BankLine>(entered: readonly T[], terms: T, { on }: BankOptions): void {
-  const keys = (Object.keys(terms) as (keyof T)[]).filter((key) => key !== 'wallUs');
-  const known = entered.find((one) => keys.every((key) => one[key] === terms[key]));
-  if (known !== undefined && on === undefined)
+function checkIsNew<T extends BankLine>(entered: readonly T[], terms: T, isDated: boolean): void {
+  const keys = (Object.keys(terms) as (keyof T)[]).filter((key) => key !== 'wallUs' && key !== 'signatures');
+  const known = entered.find(
+    (one) =>
+      keys.every((key) => one[key] === terms[key]) &&
+      one.wallUs !== terms.wallUs &&
+      (!isDated || isSameDay(one, terms)),
+  );
+  if (known !== undefined)
     throw new Misused(
-      `the same was entered for ${sayTime(known.wallUs)}: if it was paid again, say so with another --reference, or --on DATE`,
+      `the same was entered for ${sayTime(known.wallUs)}: if it was paid again, say so with another --reference, or --on another day`,
     );
 }
 
@@ -181,6 +186,7 @@ export function signDocument(file: string, options: ClusterWhere): Promise<numbe
   return speak(options, async (session) => {
     const read = readLedgerDocument(document, session.caller.ids, `${file}: document`);
     if (statedIn(read) === undefined) throw new Misused(`${file}: nothing is to be signed in it`);
+    if (read.spending !== null) checkIsNew(session.ledger.records!.spendings, read.spending, true);
     await enter(session, read, { out: file, force: true });
   });
 }

@@ -131,7 +131,7 @@ class ModelCommands {
   }
 
   async list(): Promise<void> {
-    const [lists, silent] = await this.listAll(this.where.node === undefined ? this.nodes : [this.target()]);
+    const [lists, silent] = await this.listAll();
     const names = [...new Set(lists.flatMap(({ models }) => models.map(({ name }) => name)))].sort();
     if (names.length === 0) say('Nothing has been published yet.');
     for (const name of names) {
@@ -267,10 +267,8 @@ class ModelCommands {
   }
 
   /** What nodes list, and the names of those that do not answer. Rejects if none does. */
-  private async listAll(
-    nodes = this.nodes,
-  ): Promise<[{ node: ListedNode; models: readonly ListedModel[] }[], string[]]> {
-    const keepers = nodes.filter(({ types }) => types.some((type) => KEEPERS.includes(type)));
+  private async listAll(): Promise<[{ node: ListedNode; models: readonly ListedModel[] }[], string[]]> {
+    const keepers = this.nodes.filter(({ types }) => types.some((type) => KEEPERS.includes(type)));
     const answers = await Promise.allSettled(keepers.map(({ url }) => listModelsAt(url)));
     const lists: { node: ListedNode; models: readonly ListedModel[] }[] = [];
     const silent: string[] = [];

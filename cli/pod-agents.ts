@@ -37,7 +37,7 @@ export async function showAgents(
   for (const told of found) console.log(lineOf(told));
   if (silent.length > 0) console.log(`no answer from ${silent.join(', ')}`);
   else if (found.length === 0) console.log('no agent acts for you');
-  return silent.length > 0 ? AGAIN : 0;
+  return silent.length > 0 && found.length === 0 ? AGAIN : 0;
 }
 
 export async function stopAgent(agents: PodAgents, agent: string, isRevoked: boolean): Promise<number> {

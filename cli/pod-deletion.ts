@@ -1,10 +1,10 @@
 /** The end of a pod at the terminal: deleting it, asking how far that has come, and a policy that would end it at once. */
 import { createInterface } from 'node:readline';
 import type { PolicyTerms } from '../core/schema/pod-terms.ts';
+import { findExpiry } from '../live/client/pod-expiry.ts';
 import type { PodOwner } from '../live/client/pod-owner.ts';
 import type { PodRecords, RecordedPod } from '../live/client/pod-records.ts';
 import { dateOf } from './pod-log.ts';
-import { expiryOf } from './pod-policies.ts';
 import { checkIsHere } from './pod-who.ts';
 import { AGAIN } from './usage.ts';
 
@@ -50,7 +50,7 @@ export async function showCertificate(owner: PodOwner, records: PodRecords, name
     console.error(`no pod host that answers knows of a deletion of ${name}; silent: ${silent.join(', ')}`);
     return AGAIN;
   }
-  const expiry = expiryOf(records.pods.find(({ number }) => number === pod.number)!.policy.terms);
+  const expiry = findExpiry(records.pods.find(({ number }) => number === pod.number)!.policy.terms);
   console.error(
     expiry === null
       ? `no pod host knows of a deletion of ${name}; pod delete would delete it`
@@ -69,7 +69,7 @@ export async function confirmEnd(
   input: NodeJS.ReadableStream & { readonly isTTY?: boolean } = process.stdin,
   output: NodeJS.WritableStream = process.stderr,
 ): Promise<boolean> {
-  if (expiryOf(terms) === null) return true;
+  if (findExpiry(terms) === null) return true;
   output.write(`${name} began ${dateOf(terms.sinceWallUs)}: this policy deletes it now, for good.\n`);
   if (input.isTTY !== true) return true;
   output.write('Go on? [y/N] ');

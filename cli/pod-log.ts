@@ -4,7 +4,6 @@ import type { Receipt } from '../core/schema/pod-records.ts';
 import type { PodLog } from '../live/client/pod-log.ts';
 import { GatewayRefused, type PodDescription, type PodOwner } from '../live/client/pod-owner.ts';
 import { counted, quoted } from './lines.ts';
-import { AGAIN } from './usage.ts';
 
 export async function showLog(owner: PodOwner, log: PodLog, number: number): Promise<number> {
   let told: PodDescription;
@@ -15,7 +14,7 @@ export async function showLog(owner: PodOwner, log: PodLog, number: number): Pro
     if (!(error instanceof GatewayRefused) || kept.length === 0) throw error;
     tell(owner, kept);
     console.error(`${quoted(error.message)}: these are the uses that are known at this device`);
-    return error.retryable ? AGAIN : 0;
+    return 0;
   }
   const uses = log.keep(number, told.receipts);
   tell(owner, uses);

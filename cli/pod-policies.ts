@@ -1,6 +1,7 @@
 /** Policies of pods at the terminal: what is asked for of one, on top of what is in force, and how it is told. */
 import { withHome, type DataLocationPolicy } from '../core/schema/location-policy.ts';
 import type { PolicyTerms } from '../core/schema/pod-terms.ts';
+import { endOf } from '../live/client/pod-expiry.ts';
 
 /** False: the term is dropped. Undefined: it stays as it is. */
 export interface PolicyOptions {
@@ -20,7 +21,6 @@ const PLAIN: DataLocationPolicy = {
   encryptionRequired: false,
   retention: { maxDays: null, legalHold: false },
 };
-const DAY_US = 86_400_000_000;
 
 /** The terms in force with those that are named in their place. */
 export function policyOf(
@@ -66,19 +66,6 @@ export function otherTermsOf({ encryptionRequired, retention }: DataLocationPoli
     ...(maxDays === null ? [] : [`deleted ${maxDays === 1 ? 'a day' : `${maxDays} days`} after it began`]),
   ];
   return terms.length === 0 ? [] : [`  ${terms.join('; ')}`];
-}
-
-/** When its days are over; null: it has no limit. */
-function endOf({ policy, sinceWallUs }: PolicyTerms): Date | null {
-  const { maxDays } = policy.retention;
-  return maxDays === null ? null : new Date((sinceWallUs + maxDays * DAY_US) / 1_000);
-}
-
-/** The day on which its days were over, so that hosts have deleted it; null if they are not, or a legal hold keeps it. */
-export function expiryOf(terms: PolicyTerms): string | null {
-  const end = endOf(terms);
-  const isOver = end !== null && end.getTime() <= Date.now() && !terms.policy.retention.legalHold;
-  return isOver ? end.toISOString().slice(0, 10) : null;
 }
 
 /** All that a policy says, and what it does not. */

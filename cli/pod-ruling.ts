@@ -36,6 +36,9 @@ export async function rulePod(
   if (!asksForChange(options)) {
     const { homeRegion, policy, version } = terms;
     tell(`${name} lies ${placesOf(homeRegion, policy)} (policy ${version})`, describeTerms(terms));
+    const known = Math.max(0, ...placed.map(({ policyVersion }) => policyVersion));
+    if (known > 0 && known < version)
+      console.error(`That was set elsewhere: hosts here go by policy ${known}.`);
     return 0;
   }
   const home = options.home ?? terms.homeRegion;

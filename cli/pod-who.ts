@@ -1,10 +1,15 @@
 /** Who acts at the terminal, which gateways are asked, and what a pod may be called. */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { findRunningFederation, readGatewayUrls } from '../live/pilot/federation-file.ts';
+import {
+  findRunningFederation,
+  readGatewayUrls,
+  readNodes,
+  type ListedNode,
+} from '../live/pilot/federation-file.ts';
 import { hasIdentity, openIdentity, passingIdentity, type Identity } from '../live/base/identity.ts';
 import { RECORDS_FILE, type RecordedPod } from '../live/client/pod-records.ts';
-import { GatewayRefused, type PodPlace } from '../live/client/pod-owner.ts';
+import { GatewayRefused, PodOwner, type PodPlace } from '../live/client/pod-owner.ts';
 import { Misused } from './usage.ts';
 
 const RUNS = 'runs';
@@ -52,13 +57,44 @@ export function checkIsHere(
   places: readonly PodPlace[],
   otherwise = '',
 ): void {
-  const isStranger = (place: PodPlace): boolean =>
-    !place.isSilent && !place.isDeleted && place.policyVersion === 0;
-  if (isBegun && places.length > 0 && places.every(isStranger))
-    throw GatewayRefused.definitely(
-      'UNKNOWN_POD',
-      `no pod host of ${places[0]!.host.split('/')[0]} has heard of ${name}; name a gateway of its cluster with --at${otherwise}`,
-    );
+  const heard = places.filter(({ isSilent }) => !isSilent);
+  if (!isBegun || heard.length === 0 || heard.some(isKnownAt)) return;
+  const retryable = heard.length < places.length;
+  const hosts = `no pod host of ${heard[0]!.host.split('/')[0]}${retryable ? ' that answers' : ''}`;
+  const detail = `${hosts} has heard of ${name}; name a gateway of its cluster with --at${otherwise}`;
+  throw new GatewayRefused({ code: 'UNKNOWN_POD', definite: true, retryable, retryAfterMs: 0, detail });
+}
+
+function isKnownAt({ isDeleted, policyVersion }: PodPlace): boolean {
+  return isDeleted || policyVersion !== 0;
+}
+
+/**
+ * Where a federation with several clusters is meant, the gateways of the one that knows a pod: the first would take a write of it, too, and
+ * begin a second pod. Null: there is no choice, or no cluster knows it.
+ */
+export async function findGatewaysOf(
+  number: number,
+  identity: Identity,
+  at: string | undefined,
+): Promise<string[] | null> {
+  const folder = at ?? findRunningFederation(RUNS);
+  const nodes = folder === null || AN_ADDRESS.test(folder) ? [] : (readNodes(folder) ?? []);
+  const clusterOf = ({ name }: ListedNode): string => name.split('/')[0]!;
+  const clusters = [...new Set(nodes.filter(({ types }) => types.includes('pod-host')).map(clusterOf))];
+  if (clusters.length < 2) return null;
+  const found = await Promise.all(
+    clusters.map(async (cluster) => {
+      const urls = nodes
+        .filter((one) => clusterOf(one) === cluster && one.types.includes('gateway'))
+        .map(({ url }) => url);
+      return { urls, places: await new PodOwner(identity, urls).where(number).catch(() => []) };
+    }),
+  );
+  const knowing = found.filter(({ places }) => places.some(isKnownAt));
+  return (
+    (knowing.find(({ places }) => !places.some(({ isDeleted }) => isDeleted)) ?? knowing[0])?.urls ?? null
+  );
 }
 
 export function checkName(name: string): void {

@@ -7,18 +7,19 @@ import { fieldsOf, JsonFault } from '../live/base/json-shape.ts';
 import { PodRecords, type RecordedPod } from '../live/client/pod-records.ts';
 import { counted, quoted } from './lines.ts';
 import { MANY_USES, PodLog } from '../live/client/pod-log.ts';
+import { findExpiry } from '../live/client/pod-expiry.ts';
 import { PodAgents } from '../live/client/pod-agents.ts';
 import { PodOwner, GatewayRefused, versionsBeginning, type PodContents } from '../live/client/pod-owner.ts';
 import type { FormName } from '../live/portability/forms.ts';
 import { beginAgent, showAgents, stopAgent } from './pod-agents.ts';
 import type { SolidOptions } from './pod-archives.ts';
-import { expiryOf, otherTermsOf, placesOf, policyOf, tell, type PolicyOptions } from './pod-policies.ts';
+import { otherTermsOf, placesOf, policyOf, tell, type PolicyOptions } from './pod-policies.ts';
 import { deletePod, showCertificate } from './pod-deletion.ts';
 import { rulePod } from './pod-ruling.ts';
 import { explainUnwritten, warnOfGrant } from './pod-unwritten.ts';
 import { checkOutput, describeFileFault, readInput, writeOutput } from './pod-files.ts';
 import { dateOf, showLog } from './pod-log.ts';
-import { checkName, gatewaysAt, identityFor } from './pod-who.ts';
+import { checkName, findGatewaysOf, gatewaysAt, identityFor } from './pod-who.ts';
 import { AGAIN, Misused, USAGE } from './usage.ts';
 
 interface ExportOptions {
@@ -35,6 +36,9 @@ const HASH_DIGITS = 12;
 const archives = (): Promise<typeof import('./pod-archives.ts')> => import('./pod-archives.ts');
 /** Verbs for which no gateway of a federation is asked. */
 const ALONE: readonly string[] = ['key', 'pack', 'show', 'carry', 'fetch'];
+/** Verbs whose first word names a pod that lies somewhere. */
+const OF_A_POD = 'write read history where grant withdraw policy log delete certificate export'.split(' ');
+
 /** `watershed pod VERB`: returns the exit code. */
 export async function runPodVerb(
   verb: string,
@@ -42,8 +46,13 @@ export async function runPodVerb(
   words: readonly unknown[],
 ): Promise<number> {
   try {
-    const gateways = ALONE.includes(verb) ? [] : gatewaysAt(where.at);
-    const owner = new PodOwner(identityFor(verb, where.owner), gateways);
+    const all = ALONE.includes(verb) ? [] : gatewaysAt(where.at);
+    const identity = identityFor(verb, where.owner);
+    const pod = OF_A_POD.includes(verb)
+      ? new PodRecords(where.owner, new PodOwner(identity, [])).lookUp(String(words[0]))
+      : undefined;
+    const gateways = (pod && (await findGatewaysOf(pod.number, identity, where.at))) ?? all;
+    const owner = new PodOwner(identity, gateways);
     const agents = new PodAgents(owner, gateways);
     const records = new PodRecords(where.owner, owner);
     const commands = new PodCommands(owner, records, new PodLog(where.owner, owner), agents);
@@ -146,10 +155,14 @@ class PodCommands {
     }
     if (options.out === undefined) process.stdout.write(chosen[0]!.bytes);
     else writeOutput(options.out, chosen[0]!.bytes, options.force);
-    // The next write replaces what its writer has seen, so nothing counts as seen before it is shown.
+    // The next write replaces what its writer has seen, so a read that shows nothing must not count.
     const isOwn = this.records.pods.some((one) => one.name === name);
-    if (isOwn && lastOf(found.versions).some(({ content }) => content.hash === chosen[0]!.content.hash))
+    const last = new Set(lastOf(found.versions).map(({ content }) => content.hash));
+    if (isOwn && last.has(chosen[0]!.content.hash)) {
       this.records.update(this.records.find(name).number, { vector: [...found.vector] });
+      if (last.size > 1)
+        console.error(`Your next write replaces all ${last.size} versions: read the others first.`);
+    }
     // Others read on while the owner does, and need not wait until somebody looks at the log.
     if (found.receiptCount >= MANY_USES) await this.usesOfPods.makeRoom(this.records.find(name).number);
     return 0;
@@ -161,7 +174,7 @@ class PodCommands {
     const living = this.records.pods.filter(({ goneWallUs }) => goneWallUs === 0);
     for (const { name, number, policy, isBegun } of living) {
       const { homeRegion, policy: places, version } = policy.terms;
-      const expiry = expiryOf(policy.terms);
+      const expiry = findExpiry(policy.terms);
       if (deleted.has(number)) console.log(`${name}  deleted`);
       else if (expiry !== null) console.log(`${name}  its days ended on ${expiry}`);
       else tell(`${name}  ${placesOf(homeRegion, places)} (policy ${version})`, otherTermsOf(places));
@@ -200,7 +213,7 @@ class PodCommands {
     }
     if (last.length > 1)
       console.log(
-        'They were written without knowledge of each other; read, and write what is to follow them.',
+        'They were written without knowledge of each other; read each with --version, and write what is to follow them.',
       );
     return 0;
   }

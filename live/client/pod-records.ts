@@ -50,9 +50,14 @@ export class PodRecords {
     return this.noted;
   }
 
-  /** Of pods that were called so the one that is not gone, or the last that was. Throws GatewayRefused if there is none. */
+  /** Of pods that were called so the one that is not gone, or the last that was. */
+  lookUp(name: string): RecordedPod | undefined {
+    return this.living(name) ?? this.noted.findLast((pod) => pod.name === name);
+  }
+
+  /** The same; throws GatewayRefused if there is none. */
   find(name: string): RecordedPod {
-    const found = this.living(name) ?? this.noted.findLast((pod) => pod.name === name);
+    const found = this.lookUp(name);
     if (found !== undefined) return found;
     const known = this.noted.filter(({ goneWallUs }) => goneWallUs === 0).map((pod) => pod.name);
     const hint =

@@ -6,6 +6,7 @@ import { withHome } from '../../core/schema/location-policy.ts';
 import { deletionHash } from '../../core/schema/pod-documents.ts';
 import type { Receipt } from '../../core/schema/pod-records.ts';
 import { signHash } from '../base/identity.ts';
+import { findExpiry } from '../client/pod-expiry.ts';
 import { GatewayRefused, versionsBeginning, type PodContents, type PodOwner } from '../client/pod-owner.ts';
 import type { PodArchive } from './archive.ts';
 import type { FormName } from './forms.ts';
@@ -113,10 +114,15 @@ export async function importPod(
     throw GatewayRefused.definitely('NOT_EMPTY', detail);
   }
   const held =
-    there?.policy ??
-    (known === 0 ? null : (await owner.pods()).find((pod) => pod.number === number)?.policy) ??
-    null;
-  const policy = policyThere(owner, documents.policy!, held, noted, known, homeRegion);
+    there?.policy ?? (known === 0 ? null : (await owner.pods()).find((pod) => pod.number === number)?.policy);
+  const carried = documents.policy!;
+  const isSettled =
+    there !== null &&
+    there.policy.terms.version >= carried.terms.version &&
+    (homeRegion ?? there.policy.terms.homeRegion) === there.policy.terms.homeRegion;
+  const policy = isSettled
+    ? there.policy
+    : policyThere(owner, carried, [held, noted], { known, homeRegion, nowMs });
   if (policy !== there?.policy) await owner.setPolicy(policy);
   const written =
     there === null ? await owner.write(policy, bytes) : { vector: there.vector, isFragile: false };
@@ -125,26 +131,48 @@ export async function importPod(
   return { policy, vector: written.vector, wasThere: there !== null, isFragile: written.isFragile };
 }
 
-/** An old archive must not lift a hold, sealing or a border that was set since: the terms are those of the latest policy. */
+/**
+ * An old archive must not lift a hold, sealing or a border that was set since: terms and home are those of the latest policy. Days that
+ * have run out since are the exception, or no backup could undo a mistyped number.
+ */
 function policyThere(
   owner: PodOwner,
   carried: PodPolicy,
-  there: PodPolicy | null,
-  noted: PodPolicy | null,
-  known: number,
-  homeRegion: string | null,
+  [held, noted]: readonly (PodPolicy | null | undefined)[],
+  {
+    known,
+    homeRegion,
+    nowMs,
+  }: { readonly known: number; readonly homeRegion: string | null; readonly nowMs: number },
 ): PodPolicy {
-  const local = there !== null && there.terms.version >= carried.terms.version ? there : carried;
-  const latest = noted !== null && noted.terms.version > local.terms.version ? noted : local;
+  const latest = [held, noted].reduce<PodPolicy>(
+    (best, one) => (one && one.terms.version > best.terms.version ? one : best),
+    carried,
+  );
   const { terms } = latest;
-  const home = homeRegion ?? local.terms.homeRegion;
-  if (home === terms.homeRegion && (latest === there || known < terms.version)) return latest;
-  const version = Math.max(known, terms.version) + 1;
+  const isOver = findExpiry(terms, nowMs) !== null;
+  // Hosts would take the policy, and the pod for deleted from then on.
+  if (isOver && findExpiry(carried.terms, nowMs) !== null)
+    throw GatewayRefused.definitely(
+      'EXPIRED',
+      'by its policy the days of the pod are over; its files can be had by unpacking the archive',
+    );
+  const home = homeRegion ?? terms.homeRegion;
+  if (home === terms.homeRegion && (known < terms.version || held?.signature === latest.signature) && !isOver)
+    return latest;
   const { policy } = terms;
+  const { retention } = (isOver ? carried : latest).terms.policy;
   const allowedRegions = policy.crossBorderAllowed
     ? [...withHome(home, policy.allowedRegions)]
     : policy.allowedRegions;
-  return owner.signPolicy(terms.number, version, home, { ...policy, allowedRegions }, terms.sinceWallUs);
+  const version = Math.max(known, terms.version) + 1;
+  return owner.signPolicy(
+    terms.number,
+    version,
+    home,
+    { ...policy, allowedRegions, retention },
+    terms.sinceWallUs,
+  );
 }
 
 function chooseVersion(found: PodContents, beginning: string): PodContents['versions'][number] {

@@ -4,6 +4,10 @@ import { cpSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
+import { policyOf } from '../../cli/pod-policies.ts';
+import { readIdentity } from '../../live/base/identity.ts';
+import { PodOwner } from '../../live/client/pod-owner.ts';
+import { PodRecords } from '../../live/client/pod-records.ts';
 import { startFederation, type Federation } from '../../live/pilot/federation.ts';
 import { freePort } from '../free-port.ts';
 import { makeFolder, metricsWhen, pilotNode, pilotOf, removeFolder } from '../live/pilot.ts';
@@ -57,7 +61,7 @@ describe('watershed pod, with slips', function () {
     expect(run(`read shared ${here}`)).to.match(/^1 2 versions are meant/);
     run(`write shared ${here}`, 'three');
     const [, hash] = /(\w{12}) {2}14 bytes/.exec(run(`history shared ${here}`))!;
-    expect(run(`read shared --version ${hash} ${here}`)).to.equal('0 from the phone');
+    expect(run(`read shared --version ${hash} ${here}`)).to.match(/^0 from the phone.*replaces all \d/);
     run(`write shared ${here}`, 'both');
     expect(run(`read shared ${here}`)).to.equal('0 both');
   });
@@ -81,10 +85,49 @@ describe('watershed pod, with slips', function () {
     }
   });
 
+  it('an old archive moves no home, and undoes days that have run out since', async () => {
+    run(`create german --home eu/de ${here}`);
+    run(`write german ${here}`, 'x');
+    run(`export german ${here}`);
+    run(`policy german --home eu/fr ${here}`);
+    expect(run(`import german german.pod.zip ${there}`)).to.contain('policy 2: at home in eu/fr');
+
+    const mine = join(folder, 'runs', 'owner');
+    const owner = new PodOwner(readIdentity(mine), [federation.nodes[0]!.url]);
+    const policy = owner.signPolicy(
+      7,
+      1,
+      'eu/fr',
+      policyOf('eu/fr', {}),
+      (Date.now() - 40 * 86_400_000) * 1_000,
+    );
+    await owner.write(
+      new PodRecords(mine, owner).add('aged', policy).policy as typeof policy,
+      Buffer.from('old'),
+    );
+    run(`export aged ${here}`);
+    expect(run(`policy aged --days 30 ${here}`)).to.contain('deletes it now');
+    expect(run(`list ${here}`)).to.match(/aged {2}its days ended/);
+    expect(run(`import aged aged.pod.zip ${there}`)).to.match(/^0/);
+    expect(run(`read aged ${there}`)).to.equal('0 old');
+  });
+
+  it('in a federation of several clusters a pod is sought where it lies', () => {
+    run(`create second --home eu/fr ${there}`);
+    expect(run('write second --at federation', 'x')).to.contain('written at other/lyon');
+    expect(run('delete second --at federation')).to.contain('certified by other/lyon');
+  });
+
   it('another cluster neither certifies a living pod as gone nor confirms what is said of it', () => {
     begin('only');
     for (const verb of ['delete only', 'certificate only', 'policy only --hold', 'withdraw only'])
       expect(run(`${verb} ${there}`), verb).to.match(/^1 .*no pod host of other has heard of only/);
+    const { pid } = federation.nodes[1]!;
+    run(`create far --home eu/fr ${there}`);
+    process.kill(pid!, 'SIGSTOP');
+    const doubtful = run(`delete far ${here}`);
+    process.kill(pid!, 'SIGCONT');
+    expect(doubtful).to.match(/^75 .*no pod host of europe that answers has heard of far/);
     expect(run(`delete only --force ${there}`)).to.match(/^0 only is gone/);
     run(`create only --home eu/fr ${there}`);
     const names = [...run(`list ${here}`).matchAll(/^(?:0 )?(pod-\d+) /gm)].map(([, name]) => name);

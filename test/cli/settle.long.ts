@@ -69,7 +69,7 @@ describe('watershed ledger settle', function () {
     expect(await ledger('settle germany 0.5EUR --reference 31')).to.contain('the same reference was entered');
     expect(await says('--node france', /settlement germany +0\.00 +0\.50 +-0\.50/)).to.equal(true);
     expect(await says('--node germany', /settlement france +0\.50 +0\.00 +0\.50/)).to.equal(true);
-    await ledger('--csv books.csv');
+    await ledger(`--csv books.csv --node ${nodeOf('france/door').url}`);
     expect(readFileSync(join(folder, 'books.csv'), 'utf8')).to.match(/,31,cash,0\.5,,EUR,/);
     const { money } = await federation.source.readMoney();
     const cashOf = (cluster: string): unknown => money.findLast((one) => one.cluster === cluster)!.cashMicros;
@@ -77,6 +77,7 @@ describe('watershed ledger settle', function () {
 
     process.kill(nodeOf('france/bridge').pid!, 'SIGKILL');
     expect(await ledger('settle germany 0.25EUR --reference 32')).to.contain('0.25 EUR came in');
-    expect(await says('--node germany', /settlement france +0\.75/)).to.equal(true);
+    // Germany may not hear of it yet: only one bridge of a side speaks with the other.
+    expect(await says('--node france', /settlement germany +0\.00 +0\.75/)).to.equal(true);
   });
 });

@@ -103,7 +103,9 @@ describe('money in a live cluster', function () {
     expect(await type(`ledger pay ${ann.id.slice(0, 6)} 10EUR --reference =1+1`), 'entered twice').to.equal(
       64,
     );
-    await done('ledger spend 1 jobs --to Berthe --out ~/spending.json');
+    const day = new Date().toISOString().slice(0, 10);
+    await done(`ledger spend 1 jobs --to Berthe --out ~/spending.json --on ${day}`);
+    await done(`ledger spend 1 jobs --to Berthe --out ~/twin.json --on ${day}T00:01`);
     await done('ledger --key 2 sign ~/spending.json');
     expect(said, 'an option before the verb counts').to.contain('Entered in france');
     const isCounted = async (): Promise<boolean> =>
@@ -229,6 +231,7 @@ describe('money in a live cluster', function () {
     const pay = `ledger pay ${ann.id.slice(0, 6)} 2EUR`;
     const refused: [string, RegExp][] = [
       ['ledger spend 1 jobs --to Berthe --out ~/again.json', /the same was entered/],
+      ['ledger sign ~/twin.json --key 2', /the same was entered/],
       ['ledger spend 2 jobs --to Berthe --out ~/books.csv', /there is such a file/],
       ['ledger spend 2 jobs --to Carl --import --out ~/away.json', /stays in the region/],
       ['ledger tariff --fixed 8EUR --out ~/dear.json', /can be 4\.0250 EUR at most/],
