@@ -23,7 +23,11 @@ export async function signCharter(files: readonly string[], options: CharterOpti
   const ids = new LiveIds([]);
   const isNew = !existsSync(file);
   const { ballot, rule, teller } = options;
-  if (!isNew && [ballot, rule, teller].some((one) => one !== undefined))
+  const isDrafting = [ballot, rule, teller].some((one) => one !== undefined);
+  // With one operator a mistyped name would bring the usual rules into force, for good.
+  if (isNew && !isDrafting && (options.sign === true || others.length > 0))
+    throw new Misused(`${file}: there is no such file; watershed charter ${file} drafts one`);
+  if (!isNew && isDrafting)
     throw new Misused(`${file} is drafted, and its rules are what others sign: draft another file`);
   let draft = isNew ? await draftCharter(ids, options) : new CharterDraft(readJsonInput(file), ids, file);
   const { cluster } = draft.log.genesis;
@@ -32,7 +36,7 @@ export async function signCharter(files: readonly string[], options: CharterOpti
   const isChanged = isNew || others.length > 0 || options.sign === true;
   if (isChanged) writeOutput(file, Buffer.from(`${JSON.stringify(draft.toJson(), null, 1)}\n`), true);
   describeCharter(draft, file);
-  if (draft.isSigned && isReachable(options)) await bring(draft, options);
+  if (draft.isSigned && isReachable(options)) await bring(draft, { node: cluster, ...options });
   else if (draft.isSigned)
     say(`All have signed. Once the nodes run again, bring it: watershed charter ${file}`);
   return 0;
@@ -51,6 +55,11 @@ async function draftCharter(ids: LiveIds, options: CharterOptions): Promise<Char
     throw new Misused(
       `${operators.length} operators need a node each that counts for them: ${tellers.length} of ${cluster} ${named === undefined ? 'answer' : 'are named'}`,
     );
+  const stranger = tellers.find(
+    (one, i) => one.cluster !== cluster || tellers.findIndex(({ id }) => id === one.id) < i,
+  );
+  if (stranger !== undefined)
+    throw new Misused(`--teller ${stranger.name}: each operator needs a node of its own, in ${cluster}`);
   return CharterDraft.draft(told, log, tellers, tracks);
 }
 

@@ -28,6 +28,10 @@ export interface DecisionsOptions extends ClusterWhere {
 const REFUSED = 1;
 
 export async function showDecisions(which: string | undefined, options: DecisionsOptions): Promise<number> {
+  if ([which, options.export, options.verify].filter((one) => one !== undefined).length > 1)
+    throw new Misused('one at a time: a decision, --export or --verify');
+  if (options.genesis !== undefined && options.verify === undefined)
+    throw new Misused('--genesis goes with --verify');
   if (options.verify !== undefined) return verifyDecisions(options.verify, options.genesis);
   const { log, told } = await new ClusterAt(options).read(new LiveIds([]));
   if (options.export !== undefined) {
@@ -37,6 +41,12 @@ export async function showDecisions(which: string | undefined, options: Decision
   }
   if (which !== undefined) return showOne(log, which);
   say(`${log.genesis.cluster}, as ${quoted(log.node)} knows it at ${sayTime(log.wallUs)}`);
+  if (log.archive === null && log.faults.length > 0) {
+    say(
+      `The node has a charter that does not hold: ${log.faults[0]!.reason}. Were its operators changed in the scenario?`,
+    );
+    return REFUSED;
+  }
   if (log.archive === null) {
     say('Its operators have no charter yet: watershed charter FILE drafts one.');
     return 0;

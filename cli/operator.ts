@@ -1,7 +1,7 @@
 /** What an operator of a live cluster signs at the terminal: proposals, votes, delegations, and who counts for it. */
 import { existsSync } from 'node:fs';
 import { timesOf, trackOf } from '../core/governance/chain.ts';
-import { MAX_COMMENT_BYTES, NO, YES } from '../core/governance/documents.ts';
+import { MAX_COMMENT_BYTES, MAX_TITLE_BYTES, NO, YES } from '../core/governance/documents.ts';
 import { NEVER_US } from '../core/kernel/time.ts';
 import { nameOf } from '../core/governance/names.ts';
 import { hasIdentity, KeyFault, LiveIds, openIdentity, readIdentity } from '../live/base/identity.ts';
@@ -10,6 +10,7 @@ import { Caller, CallFailed } from '../live/client/caller.ts';
 import {
   findOperator,
   readChanges,
+  sayChange,
   type Candidate,
   type WantedChanges,
 } from '../live/client/change-words.ts';
@@ -27,6 +28,7 @@ import { showSettings } from './in-force.ts';
 import { enterPayment, enterSpending, enterSubscription, enterTariff, signDocument } from './ledger.ts';
 import { complain, quoted, say } from './lines.ts';
 import { describeFileFault, readJsonInput, writeOutput } from './pod-files.ts';
+import { checkNewName, checkSeats, takenTellers } from './seats.ts';
 import { findUnknownNames } from './unknown-names.ts';
 import { Misused, USAGE } from './usage.ts';
 
@@ -93,16 +95,23 @@ async function speak(where: ClusterWhere, act: (session: OperatorSession) => Pro
 }
 
 function propose(title: string, options: ProposeOptions): Promise<number> {
+  const bytes = Buffer.byteLength(title);
+  if (title.trim() === '' || bytes > MAX_TITLE_BYTES)
+    throw new Misused(
+      `a title of 1 to ${MAX_TITLE_BYTES} bytes is expected; discuss takes what else there is to say`,
+    );
   const admit = options.admit?.map(readCandidate);
   return speak(options, async ({ at, url, log, operator }) => {
     const { chain } = operator;
     const model = (await Promise.all((options.model ?? []).map((one) => withHashes(one, url)))).flat();
     const changes = readChanges({ ...options, model, admit: admit ?? [] }, log);
     if (changes.length === 0) throw new Misused('what is to change? watershed propose --help lists what can');
+    checkSeats(log, changes);
     const { name, proposal } = await operator.propose(title, changes, options.track);
     const { closesWallUs } = timesOf(chain, name, proposal, trackOf(chain, proposal)!);
     const short = log.shortNameOf(name);
     say(`${short}  ${quoted(title)}`);
+    for (const change of changes) say(`  ${quoted(sayChange(change, log))}`);
     say(`Operators vote until ${sayTime(closesWallUs, log.wallUs)}: watershed vote ${short} yes`);
     for (const warning of await findUnknownNames(changes, at, log.genesis.cluster)) complain(quoted(warning));
   });
@@ -111,7 +120,9 @@ function propose(title: string, options: ProposeOptions): Promise<number> {
 /** `my/model-v1@2=off`, once for each version of that number, with its hash in place of it. */
 async function withHashes(text: string, url: string): Promise<string[]> {
   const [, name, version, value] = /^(.+)@(\d+)(=.*)$/.exec(text) ?? [];
-  if (name === undefined) return [text];
+  if (/@sha256:[0-9a-f]{64}=/.test(text)) return [text];
+  if (name === undefined)
+    throw new Misused(`--model ${text}: decisions are about one version, as my/model-v1@2=off`);
   const model = (await listModelsAt(url)).find((one) => one.name === name);
   const found = model?.versions.filter((one) => String(one.version) === version) ?? [];
   if (found.length === 0) throw new Misused(`no version ${version} of ${name} is known here`);
@@ -129,7 +140,7 @@ function readCandidate(file: string): Candidate {
 const CHOICES: Readonly<Record<string, number[]>> = { yes: [YES], no: [NO], abstain: [] };
 
 function vote(word: string, choice: string, where: ClusterWhere): Promise<number> {
-  const chosen = CHOICES[choice];
+  const chosen = Object.hasOwn(CHOICES, choice) ? CHOICES[choice] : undefined;
   if (chosen === undefined) throw new Misused(`${choice}: yes, no or abstain is expected`);
   return speak(where, async ({ log, operator }) => {
     const { chain } = operator;
@@ -182,6 +193,8 @@ function delegate(word: string, where: ClusterWhere): Promise<number> {
   return speak(where, async ({ log, operator }) => {
     const to = word === 'nobody' ? null : findOperator(log, word);
     if (to === operator.peer) throw new Misused('you vote for yourself: watershed delegate nobody');
+    if (to !== null && !log.authority.operators.includes(to))
+      throw new Misused(`${word} is no operator by now`);
     await operator.delegate(to);
     say(
       to === null
@@ -227,13 +240,15 @@ async function apply(
   if (existsSync(file)) throw new Misused(`${file} is there already`);
   const at = new ClusterAt(options);
   const { log } = await at.read(new LiveIds([]));
-  const seats = log.archive?.chain.rules.seats ?? [];
-  const taken = seats.map(({ teller }) => log.ids.idOf(teller));
+  checkNewName(log, options.name);
+  const taken = takenTellers(log).map((teller) => log.ids.idOf(teller));
   const cards =
     options.teller === undefined ? await at.cards(log.genesis.cluster) : [await at.card(options.teller)];
   const card = cards.find(({ id }) => !taken.includes(id));
   if (card === undefined)
     throw new Misused('each node counts for an operator: a new one needs a node of its own');
+  if (card.cluster !== log.genesis.cluster)
+    throw new Misused(`${card.name} is of another cluster: ${card.cluster}`);
   const isNew = !hasIdentity(key);
   const { id } = openIdentity(key);
   if (isNew) complain(`Your key was made in ${key}: whoever has it is you.`);
@@ -247,7 +262,7 @@ async function apply(
   };
   writeOutput(file, Buffer.from(`${JSON.stringify(application, null, 1)}\n`));
   say(
-    `${file} says who you are. An operator proposes you: watershed propose "Admit ${options.name}" --admit ${file}`,
+    `${file} says who you are, and that ${quoted(card.name)} counts for you. An operator proposes you: watershed propose "Admit ${options.name}" --admit ${file}`,
   );
   return 0;
 }

@@ -59,12 +59,13 @@ export const charterShape = record({
 });
 export type Charter = Readonly<Of<typeof charterShape>>;
 
+export const MAX_TITLE_BYTES = 256;
 const proposalTerms = {
   /** The charter that began the chain. */
   chain: documentId,
   author: peer,
   track: text(32),
-  title: text(256),
+  title: text(MAX_TITLE_BYTES),
   changes: list(changeShape, MAX_CHANGES),
   /** When discussion begins. */
   wallUs: integer,

@@ -2,7 +2,7 @@
 import { NO_DOCUMENT } from '../../core/governance/archive.ts';
 import { CLUSTER, documentShape, type Charter } from '../../core/governance/documents.ts';
 import { nameOf } from '../../core/governance/names.ts';
-import { CLUSTER_TRACKS, type Track } from '../../core/governance/tracks.ts';
+import { changeTrack, CLUSTER_TRACKS, findTrackFault, type Track } from '../../core/governance/tracks.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import { genesisHash } from '../../core/trust/genesis.ts';
 import { trackFrom } from '../../sim/scenario/track-fields.ts';
@@ -110,6 +110,14 @@ export function tracksWith(ballot: number | undefined, rules: readonly string[])
     const own = said
       .filter(({ track }) => track === usual.name)
       .map(({ word, value }) => [word, word === 'endsEarly' ? value === 1 : value]);
-    return trackFrom(usual, { ...(ballot === undefined ? {} : { ballot }), ...Object.fromEntries(own) });
+    const track = trackFrom(usual, {
+      ...(ballot === undefined ? {} : { ballot }),
+      ...Object.fromEntries(own),
+    });
+    const beyond = said.find(({ field, value }) => changeTrack(usual, field, value) === null);
+    const fault =
+      beyond === undefined ? findTrackFault(track) : `${beyond.track}.${beyond.word} cannot be as much`;
+    if (fault !== null) throw new RangeError(fault);
+    return track;
   });
 }

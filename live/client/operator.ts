@@ -29,14 +29,15 @@ export class Operator {
     const { archive, genesis } = this.log;
     if (archive === null)
       throw new CallFailed(`${genesis.cluster} has no charter yet: watershed charter FILE drafts one`);
-    if (!archive.chain.rules.seats.some(({ operator }) => operator === this.peer))
+    // A removal that waited for a timelock is in the chain's own rules only from its next entry on.
+    const isSeated = archive.chain.rules.seats.some(({ operator }) => operator === this.peer);
+    if (!isSeated || !this.log.authority.operators.includes(this.peer))
       throw new CallFailed(`this key is of no operator of ${genesis.cluster}: operators are ${this.names}`);
     return archive.chain;
   }
 
   private get names(): string {
-    const seats = this.log.archive?.chain.rules.seats ?? [];
-    return seats.map(({ operator }) => this.log.callOperator(operator)).join(', ');
+    return this.log.authority.operators.map((operator) => this.log.callOperator(operator)).join(', ');
   }
 
   /** The first track that decides all of it is taken, unless one is named. */

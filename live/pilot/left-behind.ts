@@ -1,17 +1,47 @@
-/** What an edit of the scenario does to pods that lie in the folder of a federation from an earlier start. */
+/** What an edit of the scenario does to what lies in the folder of a federation from an earlier start. */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
 import { CONFIG_FILE } from '../node/config.ts';
 import { foldersOf } from './layout.ts';
 
-/** A line for each pod host with contents that is no longer started, or that is moved. To be asked before the nodes are laid out anew. */
+/** What a node was configured with when it ran last. */
+interface Last {
+  readonly manifest: { readonly types: readonly string[]; readonly region: string };
+  readonly genesis: {
+    readonly cluster: string;
+    readonly region: string;
+    readonly operators: readonly string[];
+    readonly threshold: number;
+  };
+}
+
+/** Warnings, a line each. To be asked before the nodes are laid out anew. */
 export function findLeftBehind(scenario: ResolvedScenario, folder: string): string[] {
+  return [...findRefounded(scenario, folder), ...findStrandedPods(scenario, folder)];
+}
+
+/** What operators sign names the genesis record, so with another it counts no more. */
+function findRefounded(scenario: ResolvedScenario, folder: string): string[] {
+  const before = foldersOf(scenario, folder).flatMap((own) => readLast(own)?.genesis ?? []);
+  return scenario.clusters.flatMap(({ name, region, operators: { count = 1, threshold = 1 } = {} }) => {
+    const was = before.find(({ cluster }) => cluster === name);
+    if (
+      was === undefined ||
+      (was.operators.length === count && was.threshold === threshold && was.region === region)
+    )
+      return [];
+    return `${name} was founded with operators: { count: ${was.operators.length}, threshold: ${was.threshold} } in ${was.region}. It is another cluster now, in which no charter, decision or tariff of that one holds: undo the edit, and change operators by watershed propose`;
+  });
+}
+
+/** Pod hosts with contents that are no longer started, or that are moved. */
+function findStrandedPods(scenario: ResolvedScenario, folder: string): string[] {
   const folders = foldersOf(scenario, folder);
   return listOf(join(folder, 'nodes')).flatMap((name) => {
     const own = join(folder, 'nodes', name);
-    const region = regionOfHost(own);
-    if (region === null || listOf(join(own, 'contents')).length === 0) return [];
+    const { types, region } = readLast(own)?.manifest ?? {};
+    if (!types?.includes('pod-host') || listOf(join(own, 'contents')).length === 0) return [];
     const node = scenario.nodes[folders.indexOf(own)];
     if (node === undefined || !node.types.includes('pod-host'))
       return [
@@ -29,11 +59,10 @@ function listOf(folder: string): string[] {
   return existsSync(folder) ? readdirSync(folder).sort() : [];
 }
 
-/** By the configuration with which it ran last; null: it was no pod host, or nothing can be read of that. */
-function regionOfHost(folder: string): string | null {
+/** Null: it has not run, or nothing can be read of that. */
+function readLast(folder: string): Last | null {
   try {
-    const { types, region } = JSON.parse(readFileSync(join(folder, CONFIG_FILE), 'utf8')).node.manifest;
-    return types.includes('pod-host') ? region : null;
+    return JSON.parse(readFileSync(join(folder, CONFIG_FILE), 'utf8')).node ?? null;
   } catch {
     return null;
   }

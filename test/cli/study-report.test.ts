@@ -2,6 +2,7 @@ import { expect } from 'chai';
 import { describeStudy, printStudy } from '../../cli/study-report.ts';
 import type { Part } from '../../sim/study/part.ts';
 import type { Variant } from '../../sim/study/study.ts';
+import type { Json } from '../live/pilot.ts';
 import { load, SMALL } from '../sim/scenario-text.ts';
 
 const scenario = load(SMALL);
@@ -107,8 +108,8 @@ describe('what a study must not pass off as a finding', () => {
 
   it('compares the same variants in JSON as in the table', () => {
     const parts = partsOf(...[1, 10, 100, 1_000].map((messages) => ({ messages })));
-    const told = describeStudy(variants, { from: 1, to: 2 }, { done: 8, total: 8, parts }) as any;
-    expect(told.variants.map((one: any) => one.differences?.messages.mean)).to.deep.equal([
+    const told = describeStudy(variants, { from: 1, to: 2 }, { done: 8, total: 8, parts }) as Json;
+    expect(told.variants.map((one: Json) => one.differences?.messages.mean)).to.deep.equal([
       undefined,
       undefined,
       99,

@@ -70,6 +70,13 @@ describe('operators of a live cluster', function () {
       ...['policy.endsEarly=yes', 'policy.swing=0s', 'policy.passes=50%', 'emergency.ballot=1s'],
       ...['membership.endsEarly=yes', 'membership.swing=0s', 'membership.probation=0s'],
     ].join(' --rule ');
+    const slips = [
+      '--sign',
+      '--rule policy.quorum=140%',
+      '--rule policy.ballot=0s',
+      '--teller france/one '.repeat(3),
+    ];
+    for (const slip of slips) expect(await type(`charter ~/charter ${slip}`), slip).to.equal(64);
     for (const line of [`~/charter --rule ${rules}`, '~/charter --sign --key 1', '~/charter --sign --key 2'])
       expect(await type(`charter ${line}`), said).to.equal(0);
     expect(said).to.contain('operator 3 has yet to sign');
@@ -80,8 +87,11 @@ describe('operators of a live cluster', function () {
     const third = federation.nodes[2]!;
     process.kill(third.pid, 'SIGSTOP');
     expect(await type('apply ~/lena.json --name lena --key ~/lena --teller france/four'), said).to.equal(0);
+    expect(await type('apply ~/ben.json --name ben --key ~/ben --teller france/four'), said).to.equal(0);
     expect(await type('propose "More of us" --admit ~/lena.json'), said).to.equal(0);
     const admission = said.slice(0, 4);
+    expect(await type('propose Ben --admit ~/ben.json'), 'it would be dropped').to.equal(64);
+    expect(said).to.contain('is to count for lena');
     expect(await type('propose "Five tries" --set retries=5 --key 2'), said).to.equal(0);
     const change = said.slice(0, 4);
     expect(await type(`discuss ${change} "Three were too few." --key 2`), said).to.equal(0);
@@ -296,5 +306,22 @@ describe('operators of a live cluster', function () {
       0,
     );
     expect(said).to.contain('has a model my/modle').and.to.contain('is called spian');
+  });
+
+  it('refuses what would pass and do nothing, or be meant of somebody else', async () => {
+    const all = [1, 2, 3, 'lena'].map((one) => `--remove ${one}`).join(' ');
+    const refused: [string, RegExp][] = [
+      ['propose Off --model my/model=off --key ~/lena', /about one version/],
+      [`propose Nobody ${all} --key ~/lena`, /has to stay/],
+      [`propose ${'x'.repeat(257)} --set retries=1 --key ~/lena`, /1 to 256 bytes/],
+      ['apply ~/two.json --name 2 --key ~/two', /taken for somebody else/],
+      ['apply ~/two.json --name lena --key ~/two', /taken for somebody else/],
+      ['vote Again constructor', /yes, no or abstain/],
+      ['decisions --genesis ~/charter', /goes with --verify/],
+    ];
+    for (const [line, why] of refused) {
+      expect(await type(line), line).to.equal(64);
+      expect(said).to.match(why);
+    }
   });
 });

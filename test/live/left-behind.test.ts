@@ -23,6 +23,14 @@ describe('a scenario that is edited between two starts', () => {
     expect(warningsOf(paris, empty) + warningsOf(paris)).to.equal('');
   });
 
+  it('is warned of if a cluster has other operators than it was founded with', () => {
+    const pilot = pilotOf([paris, empty]);
+    const clusters = [{ ...pilot.clusters[0]!, operators: { count: 2, threshold: 1 } }];
+    expect(findLeftBehind({ ...pilot, clusters }, folder).join()).to.match(
+      /^europe was founded with .*count: 1.* another cluster/,
+    );
+  });
+
   it('is warned of if such a host is renamed, keeps pods no more, or moves', () => {
     for (const changed of [{ name: 'union/paris' }, { types: ['gateway'] }])
       expect(warningsOf({ ...paris, ...changed })).to.match(/europe\.paris holds pods.*no deletion/);
