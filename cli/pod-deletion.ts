@@ -1,10 +1,10 @@
 /** The end of a pod at the terminal: deleting it, asking how far that has come, and a policy that would end it at once. */
 import { createInterface } from 'node:readline';
 import type { PolicyTerms } from '../core/schema/pod-terms.ts';
-import { findExpiry } from '../live/client/pod-expiry.ts';
 import type { PodOwner } from '../live/client/pod-owner.ts';
 import type { PodRecords, RecordedPod } from '../live/client/pod-records.ts';
 import { dateOf } from './pod-log.ts';
+import { findExpiry } from './pod-policies.ts';
 import { checkIsHere } from './pod-who.ts';
 import { AGAIN } from './usage.ts';
 

@@ -1,7 +1,6 @@
 /** Policies of pods at the terminal: what is asked for of one, on top of what is in force, and how it is told. */
-import { withHome, type DataLocationPolicy } from '../core/schema/location-policy.ts';
+import { expiryOf, withHome, type DataLocationPolicy } from '../core/schema/location-policy.ts';
 import type { PolicyTerms } from '../core/schema/pod-terms.ts';
-import { endOf } from '../live/client/pod-expiry.ts';
 
 /** False: the term is dropped. Undefined: it stays as it is. */
 export interface PolicyOptions {
@@ -21,6 +20,7 @@ const PLAIN: DataLocationPolicy = {
   encryptionRequired: false,
   retention: { maxDays: null, legalHold: false },
 };
+const DAY_US = 86_400_000_000;
 
 /** The terms in force with those that are named in their place. */
 export function policyOf(
@@ -68,12 +68,17 @@ export function otherTermsOf({ encryptionRequired, retention }: DataLocationPoli
   return terms.length === 0 ? [] : [`  ${terms.join('; ')}`];
 }
 
+/** The day on which its days were over, so that hosts have deleted it; null if they are not, or a legal hold keeps it. */
+export function findExpiry({ policy, sinceWallUs }: PolicyTerms): string | null {
+  const endMs = (expiryOf(policy, sinceWallUs) ?? Infinity) / 1_000;
+  return endMs > Date.now() ? null : new Date(endMs).toISOString().slice(0, 10);
+}
+
 /** All that a policy says, and what it does not. */
-export function describeTerms(terms: PolicyTerms): string[] {
-  const { homeRegion, policy } = terms;
+export function describeTerms({ homeRegion, policy, sinceWallUs }: PolicyTerms): string[] {
   const { allowedRegions, crossBorderAllowed, encryptionRequired, requiredRegion, retention } = policy;
-  const { legalHold } = retention;
-  const end = endOf(terms);
+  const { maxDays, legalHold } = retention;
+  const end = maxDays === null ? null : new Date((sinceWallUs + maxDays * DAY_US) / 1_000);
   return [
     `  home      ${homeRegion}`,
     `  crossing  ${crossBorderAllowed ? `into ${allowedRegions.join(', ')}` : 'no border'}`,

@@ -2,11 +2,10 @@
 import type { PodPolicy } from '../../core/schema/pod-terms.ts';
 import { joinLogs, isEmptyLog, pruneLog } from '../../core/consent/consent-log.ts';
 import { EMPTY_CONSENT_LOG, type Pattern } from '../../core/schema/consent-documents.ts';
-import { withHome } from '../../core/schema/location-policy.ts';
+import { expiryOf, withHome } from '../../core/schema/location-policy.ts';
 import { deletionHash } from '../../core/schema/pod-documents.ts';
 import type { Receipt } from '../../core/schema/pod-records.ts';
 import { signHash } from '../base/identity.ts';
-import { findExpiry } from '../client/pod-expiry.ts';
 import { GatewayRefused, versionsBeginning, type PodContents, type PodOwner } from '../client/pod-owner.ts';
 import type { PodArchive } from './archive.ts';
 import type { FormName } from './forms.ts';
@@ -150,9 +149,9 @@ function policyThere(
     carried,
   );
   const { terms } = latest;
-  const isOver = findExpiry(terms, nowMs) !== null;
+  const isOver = hasExpired(latest, nowMs);
   // Hosts would take the policy, and the pod for deleted from then on.
-  if (isOver && findExpiry(carried.terms, nowMs) !== null)
+  if (isOver && hasExpired(carried, nowMs))
     throw GatewayRefused.definitely(
       'EXPIRED',
       'by its policy the days of the pod are over; its files can be had by unpacking the archive',
@@ -173,6 +172,10 @@ function policyThere(
     { ...policy, allowedRegions, retention },
     terms.sinceWallUs,
   );
+}
+
+function hasExpired({ terms }: PodPolicy, nowMs: number): boolean {
+  return (expiryOf(terms.policy, terms.sinceWallUs) ?? Infinity) <= nowMs * 1_000;
 }
 
 function chooseVersion(found: PodContents, beginning: string): PodContents['versions'][number] {
