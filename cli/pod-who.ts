@@ -10,6 +10,7 @@ import {
 import { hasIdentity, openIdentity, passingIdentity, type Identity } from '../live/base/identity.ts';
 import { RECORDS_FILE, type RecordedPod } from '../live/client/pod-records.ts';
 import { GatewayRefused, PodOwner, type PodPlace } from '../live/client/pod-owner.ts';
+import { complain } from './lines.ts';
 import { Misused } from './usage.ts';
 
 const RUNS = 'runs';
@@ -72,15 +73,17 @@ function isKnownAt({ isDeleted, policyVersion }: PodPlace): boolean {
 /**
  * Where a federation with several clusters is meant, the gateways of the one that knows a pod: the first would take a write of it, too, and
  * begin a second pod. Null: there is no choice, or no cluster knows it.
+ * @param isEnding a deletion that is repeated stays with its cluster, and does not go on to the one to which the pod has moved
  */
 export async function findGatewaysOf(
-  number: number,
+  { name, number }: RecordedPod,
   identity: Identity,
   at: string | undefined,
+  isEnding: boolean,
 ): Promise<string[] | null> {
   const folder = at ?? findRunningFederation(RUNS);
   const nodes = folder === null || AN_ADDRESS.test(folder) ? [] : (readNodes(folder) ?? []);
-  const clusterOf = ({ name }: ListedNode): string => name.split('/')[0]!;
+  const clusterOf = (node: ListedNode): string => node.name.split('/')[0]!;
   const clusters = [...new Set(nodes.filter(({ types }) => types.includes('pod-host')).map(clusterOf))];
   if (clusters.length < 2) return null;
   const found = await Promise.all(
@@ -88,13 +91,15 @@ export async function findGatewaysOf(
       const urls = nodes
         .filter((one) => clusterOf(one) === cluster && one.types.includes('gateway'))
         .map(({ url }) => url);
-      return { urls, places: await new PodOwner(identity, urls).where(number).catch(() => []) };
+      return { cluster, urls, places: await new PodOwner(identity, urls).where(number).catch(() => []) };
     }),
   );
   const knowing = found.filter(({ places }) => places.some(isKnownAt));
-  return (
-    (knowing.find(({ places }) => !places.some(({ isDeleted }) => isDeleted)) ?? knowing[0])?.urls ?? null
-  );
+  const living = knowing.filter(({ places }) => !places.some(({ isDeleted }) => isDeleted));
+  const chosen = (isEnding ? undefined : living[0]) ?? knowing[0];
+  for (const { cluster, urls } of living.filter((one) => one !== chosen))
+    complain(`This is about ${name} at ${chosen!.cluster}. It lies at ${cluster} as well: --at ${urls[0]}`);
+  return chosen?.urls ?? null;
 }
 
 export function checkName(name: string): void {

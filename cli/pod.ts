@@ -50,7 +50,8 @@ export async function runPodVerb(
     const pod = OF_A_POD.includes(verb)
       ? new PodRecords(where.owner, new PodOwner(identity, [])).lookUp(String(words[0]))
       : undefined;
-    const gateways = (pod && (await findGatewaysOf(pod.number, identity, where.at))) ?? all;
+    const isEnding = verb === 'delete' || verb === 'certificate';
+    const gateways = (pod && (await findGatewaysOf(pod, identity, where.at, isEnding))) ?? all;
     const owner = new PodOwner(identity, gateways);
     const agents = new PodAgents(owner, gateways);
     const records = new PodRecords(where.owner, owner);

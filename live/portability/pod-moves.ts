@@ -112,16 +112,15 @@ export async function importPod(
     const detail = `the pod holds something else there: ${others.map(({ content }) => content.hash.slice(0, 12)).join(', ')}`;
     throw GatewayRefused.definitely('NOT_EMPTY', detail);
   }
-  const held =
-    there?.policy ?? (known === 0 ? null : (await owner.pods()).find((pod) => pod.number === number)?.policy);
   const carried = documents.policy!;
+  const held = there?.policy ?? (known === 0 ? null : await findPolicy(owner, number));
   const isSettled =
     there !== null &&
     there.policy.terms.version >= carried.terms.version &&
     (homeRegion ?? there.policy.terms.homeRegion) === there.policy.terms.homeRegion;
   const policy = isSettled
     ? there.policy
-    : policyThere(owner, carried, [held, noted], { known, homeRegion, nowMs });
+    : policyThere(owner, { carried, held, noted, known }, homeRegion, nowMs);
   if (policy !== there?.policy) await owner.setPolicy(policy);
   const written =
     there === null ? await owner.write(policy, bytes) : { vector: there.vector, isFragile: false };
@@ -130,24 +129,34 @@ export async function importPod(
   return { policy, vector: written.vector, wasThere: there !== null, isFragile: written.isFragile };
 }
 
+/** Of one pod: that of the archive, of the hosts, and of its owner's records. */
+interface Policies {
+  readonly carried: PodPolicy;
+  readonly held: PodPolicy | null;
+  readonly noted: PodPolicy | null;
+  /** The highest version that a host says it knows. */
+  readonly known: number;
+}
+
+async function findPolicy(owner: PodOwner, number: number): Promise<PodPolicy | null> {
+  return (await owner.pods()).find((pod) => pod.number === number)?.policy ?? null;
+}
+
+function laterOf(one: PodPolicy, other: PodPolicy | null): PodPolicy {
+  return other !== null && other.terms.version > one.terms.version ? other : one;
+}
+
 /**
  * An old archive must not lift a hold, sealing or a border that was set since: terms and home are those of the latest policy. Days that
  * have run out since are the exception, or no backup could undo a mistyped number.
  */
 function policyThere(
   owner: PodOwner,
-  carried: PodPolicy,
-  [held, noted]: readonly (PodPolicy | null | undefined)[],
-  {
-    known,
-    homeRegion,
-    nowMs,
-  }: { readonly known: number; readonly homeRegion: string | null; readonly nowMs: number },
+  { carried, held, noted, known }: Policies,
+  homeRegion: string | null,
+  nowMs: number,
 ): PodPolicy {
-  const latest = [held, noted].reduce<PodPolicy>(
-    (best, one) => (one && one.terms.version > best.terms.version ? one : best),
-    carried,
-  );
+  const latest = laterOf(laterOf(carried, held), noted);
   const { terms } = latest;
   const isOver = hasExpired(latest, nowMs);
   // Hosts would take the policy, and the pod for deleted from then on.

@@ -118,6 +118,17 @@ describe('watershed pod, with slips', function () {
     expect(run('delete second --at federation')).to.contain('certified by other/lyon');
   });
 
+  it('a deletion that is repeated does not follow a pod to where it has moved', () => {
+    begin('wandering');
+    run(`export wandering ${here}`);
+    run(`import wandering wandering.pod.zip ${there}`);
+    for (const verb of ['delete', 'delete', 'certificate'])
+      expect(run(`${verb} wandering --at federation`)).to.match(
+        /certified by europe[^]*lies at other as well/,
+      );
+    expect(run('read wandering --at federation')).to.equal('0 wandering');
+  });
+
   it('another cluster neither certifies a living pod as gone nor confirms what is said of it', () => {
     begin('only');
     for (const verb of ['delete only', 'certificate only', 'policy only --hold', 'withdraw only'])
