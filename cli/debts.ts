@@ -75,7 +75,7 @@ async function openFirst(
   }
 }
 
-/** A sum that has come in cannot be lowered, so a command that is repeated must not add to it. Throws Misused. */
+/** Refuses a repeated payment, since a total cannot be lowered afterwards. Throws Misused. */
 export function checkIsNew(settlement: ToldSettlement, came: BankLine, isDated: boolean): void {
   const known = transfersOf(settlement).find(
     (one) =>

@@ -143,7 +143,7 @@ async function study(variants: readonly Variant[], options: StudyOptions): Promi
   return isWhole ? worstOf(variants, progress) : EXIT_CODES.unknown;
 }
 
-/** Says so if it is not. */
+/** Whether tables can be written there without replacing another file; prints which one if not. */
 export function isFreeForTables(folder: string): boolean {
   const foreign = findForeignTable(folder);
   if (foreign !== null)
