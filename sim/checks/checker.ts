@@ -22,9 +22,10 @@ import { witnessesOfDecisions } from './decisions.ts';
 import { witnessesOfMoney } from './money.ts';
 import { witnessesOfConsent } from '../people/consent-fates.ts';
 import { CalmWatch } from './calm-watch.ts';
+import { chooseJudges, dispatchOf, type Dispatch, type Judges } from './dispatch.ts';
 import { GoalWatch } from './goals.ts';
 import { createInvariants } from '../invariants/all.ts';
-import type { Breach, Invariant, Watches } from '../invariants/invariant.ts';
+import type { Breach, Invariant } from '../invariants/invariant.ts';
 import { Lineage } from './lineage.ts';
 import { RestartsAlike } from './restarts-alike.ts';
 import type { Machine } from '../world/machine.ts';
@@ -64,7 +65,10 @@ export interface ToldBreach extends Breach {
   readonly invariant: string;
 }
 
-type Hook = 'onHandled' | 'onSent' | 'onNoted' | 'onStep' | 'onTick';
+/** By kind: whether an account of contents is kept of it. */
+const IS_CONTENT = Uint8Array.from(KINDS, (entry, kind) =>
+  Number(entry?.hasRefs === true || [FOUND, AGENT, ASK, INFER, INFERRED, POD_WRITE].includes(kind)),
+);
 
 /**
  * Judges a run by what the world knows, never by asking the code it judges: invariants always, goals eventually, witnesses
@@ -77,14 +81,8 @@ export class Checker implements Watcher {
   readonly coverage = new Coverage();
   private readonly calm: CalmWatch;
   private readonly goals: GoalWatch;
-  /** By kind or note; null where nobody watches. */
-  private readonly handled: (readonly Invariant[] | null)[];
-  private readonly sent: (readonly Invariant[] | null)[];
-  private readonly noted: (readonly Invariant[] | null)[];
-  private readonly stepped: readonly Invariant[];
-  private readonly ticked: readonly Invariant[];
-  /** By kind: whether an account of contents is kept of it. */
-  private readonly isContent: Uint8Array;
+  private readonly judges: Judges;
+  private readonly dispatch: Dispatch;
   private readonly noteCounts = new Float64Array(NOTES.length);
 
   constructor(scenario: ResolvedScenario, isChecking = false) {
@@ -94,37 +92,25 @@ export class Checker implements Watcher {
     this.invariants = invariants.filter(({ name }) => !suspended.includes(name));
     this.calm = new CalmWatch(scenario);
     this.goals = new GoalWatch(scenario.expectations.eventually ?? []);
-    this.handled = this.tableOf('handled', KINDS.length, 'onHandled');
-    this.sent = this.tableOf('sent', KINDS.length, 'onSent');
-    this.noted = this.tableOf('notes', NOTES.length, 'onNoted');
-    this.stepped = this.thoseWith('onStep').filter(({ watches }) => watches.steps === true);
-    this.ticked = this.thoseWith('onTick').filter(({ watches }) => watches.ticks === true);
-    this.isContent = Uint8Array.from(KINDS, (entry) =>
-      entry !== undefined && (entry.hasRefs || entry.kind === FOUND) ? 1 : 0,
-    );
-    for (const kind of [AGENT, ASK, INFER, INFERRED, POD_WRITE]) this.isContent[kind] = 1;
+    this.judges = chooseJudges(invariants, scenario, isChecking);
+    this.dispatch = dispatchOf(invariants);
   }
 
   onHandled(world: World, envelope: Envelope, _event: number, cause: number): void {
     const { kind } = envelope;
-    if (this.isContent[kind] === 1) this.lineage.onHandled(world, envelope);
+    if (IS_CONTENT[kind] === 1) this.lineage.onHandled(world, envelope);
     if (kind === REFUSED) this.coverage.onRefused(envelope.body as Refused);
-    const watching = this.handled[kind];
-    if (watching === null) return;
-    for (let i = 0; i < watching.length; i++) watching[i].onHandled!(world, envelope, cause);
+    this.dispatch.handled[kind](this.judges, world, envelope, cause);
   }
 
   onSent(world: World, envelope: Envelope): void {
     const { kind } = envelope;
-    if (this.isContent[kind] === 1) this.lineage.onSent(world, envelope);
-    const watching = this.sent[kind];
-    if (watching === null) return;
-    for (let i = 0; i < watching.length; i++) watching[i].onSent!(world, envelope);
+    if (IS_CONTENT[kind] === 1) this.lineage.onSent(world, envelope);
+    this.dispatch.sent[kind](this.judges, world, envelope);
   }
 
   onStep(world: World, machine: Machine, monoUs: number): void {
-    const { stepped } = this;
-    for (let i = 0; i < stepped.length; i++) stepped[i].onStep!(world, machine, monoUs);
+    this.dispatch.step(this.judges, world, machine, monoUs);
   }
 
   onNoted(world: World, envelope: Envelope): void {
@@ -132,9 +118,7 @@ export class Checker implements Watcher {
     this.noteCounts[note]++;
     this.coverage.onNoted(envelope.body as Noted);
     this.accuracy.onNoted(world, envelope);
-    const watching = this.noted[note];
-    if (watching === null) return;
-    for (let i = 0; i < watching.length; i++) watching[i].onNoted!(world, envelope);
+    this.dispatch.noted[note](this.judges, world, envelope);
   }
 
   onAnnounced(world: World, event: WorldEvent, subject: string): void {
@@ -143,7 +127,7 @@ export class Checker implements Watcher {
 
   /** To be called once a simulated second. */
   onTick(world: World): void {
-    for (const invariant of this.ticked) invariant.onTick!(world);
+    this.dispatch.tick(this.judges, world);
     this.goals.onTick(world);
     this.calm.onTick(world);
   }
@@ -285,21 +269,6 @@ export class Checker implements Watcher {
         reasons.push(`no request was answered, so p95 is of nothing (${nameOf(level)})`);
     }
     return reasons;
-  }
-
-  private thoseWith(hook: Hook): Invariant[] {
-    return this.invariants.filter((invariant) => invariant[hook] !== undefined);
-  }
-
-  private tableOf(
-    watched: Exclude<keyof Watches, 'steps' | 'ticks'>,
-    length: number,
-    hook: Hook,
-  ): (readonly Invariant[] | null)[] {
-    const table = new Array<Invariant[] | null>(length).fill(null);
-    for (const invariant of this.thoseWith(hook))
-      for (const kind of invariant.watches[watched] ?? []) (table[kind] ??= []).push(invariant);
-    return table;
   }
 }
 

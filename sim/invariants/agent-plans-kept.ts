@@ -30,6 +30,7 @@ interface Left {
 /** R4-6, by what its owner has signed and what the disk of its host says that it has done. */
 export class AgentPlansKept extends Invariant {
   readonly name = 'agent-plans-kept';
+  override readonly subject = 'agents';
   readonly promise =
     'an agent does the steps of its plan in their order, at one host, within its tokens and its time, and is not begun again';
   readonly watches = { sent: [RUN, INFER, STORE] } as const;

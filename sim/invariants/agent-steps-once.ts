@@ -12,6 +12,7 @@ interface Released {
 /** R4-6, R5.3-2: a step has one effect, whatever crashes: its result is released once, the same each time it comes. */
 export class AgentStepsOnce extends Invariant {
   readonly name = 'agent-steps-once';
+  override readonly subject = 'agents';
   readonly promise =
     'an owner gets one result for a step, of one host, computed from what the agent was given';
   readonly watches = { handled: [STEP_RESULT], sent: [AGENT] };

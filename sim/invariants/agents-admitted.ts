@@ -19,6 +19,7 @@ const FORGOTTEN_US = 180 * SECOND_US;
 /** R4-6, by the plan that its owner has made. */
 export class AgentsAdmitted extends Invariant {
   readonly name = 'agents-admitted';
+  override readonly subject = 'agents';
   readonly promise =
     'a host takes on an agent unless consent, time, region, models or room speak against it, and has a time to look after each that it has';
   readonly watches = { handled: [AGENT], sent: [REFUSED, STORE], ticks: true } as const;

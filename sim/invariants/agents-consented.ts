@@ -6,6 +6,7 @@ import { Invariant, labelOf } from './invariant.ts';
 /** R4-6, R6.2-4: nothing is done on somebody's account that they have not understood and authorised. */
 export class AgentsConsented extends Invariant {
   readonly name = 'agents-consented';
+  override readonly subject = 'agents';
   readonly promise = 'no step of an agent is run to which its owner has not consented';
   readonly watches = { sent: [INFER] };
 

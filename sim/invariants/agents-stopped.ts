@@ -22,6 +22,7 @@ interface Stop {
 /** R4-6: a stop acts before the next step. */
 export class AgentsStopped extends Invariant {
   readonly name = 'agents-stopped';
+  override readonly subject = 'agents';
   readonly promise =
     'no step of an agent begins, or waits to, at a host that has taken in a stop or has said that the agent has ended';
   readonly watches = { handled: [AGENT_STOP], sent: [AGENT_STATE, INFER, STORE] };

@@ -23,6 +23,7 @@ const MOST_LISTED = 64;
 /** R4-6: what a host tells the owner of an agent is held against its disk, and against what the owner has asked for. */
 export class AgentsToldTrue extends Invariant {
   readonly name = 'agents-told-true';
+  override readonly subject = 'agents';
   readonly promise =
     'what a host tells an owner of an agent is on its disk, and all of it: after a start, too; and how it ended has its cause';
   readonly watches = { sent: [AGENT_STATE, AGENT_STOP, AGENTS_FOUND, STEP_RESULT], ticks: true } as const;

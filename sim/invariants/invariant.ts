@@ -23,6 +23,9 @@ export interface Watches {
   readonly ticks?: true;
 }
 
+/** Parts that many scenarios lack. `releases` are of models that move. */
+export type Subject = 'pods' | 'agents' | 'releases' | 'decisions';
+
 /** Something that must not happen, and when it did. */
 export interface Breach {
   /** When. */
@@ -46,7 +49,10 @@ export abstract class Invariant {
   abstract readonly name: string;
   /** In a sentence. */
   abstract readonly promise: string;
+  /** The same in every run. */
   abstract readonly watches: Watches;
+  /** What a scenario must have for there to be anything to judge. Absent: it judges every run. */
+  declare readonly subject?: Subject;
   checked = 0;
   violated = 0;
   readonly breaches: Breach[] = [];

@@ -12,6 +12,7 @@ interface First {
 /** R8.2-5: two sides of a split never find differently. */
 export class OneDecision extends Invariant {
   readonly name = 'one-decision';
+  override readonly subject = 'decisions';
   readonly promise = 'nodes never hold different decisions in one place of a chain';
   readonly watches = { ticks: true } as const;
   /** By the name of the scope and the entry before: chains that have parted once are judged there, and not at each height after. */

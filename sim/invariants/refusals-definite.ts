@@ -16,6 +16,7 @@ const WATCHED_US = 60_000_000;
 /** R5.3-1: an error says whether the effect is definite. */
 export class RefusalsDefinite extends Invariant {
   readonly name = 'refusals-definite';
+  override readonly subject = 'pods';
   readonly promise = 'what an owner was refused for certain is written nowhere, and never will be';
   readonly watches = { sent: [POD_WRITE, POD_WRITTEN, REFUSED], handled: [REFUSED], ticks: true } as const;
   /** By gateway and write: the hosts that were asked for it, and have not said that they have not made it. */

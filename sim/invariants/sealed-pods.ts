@@ -16,6 +16,7 @@ const NAMING: readonly number[] = KINDS.flatMap((entry) =>
 /** R6.1-4. Of contents that were written under a policy that requires encryption, and of every key. */
 export class SealedPods extends Invariant {
   readonly name = 'sealed-pods';
+  override readonly subject = 'pods';
   readonly promise =
     'what is to be sealed is on no disk and no link as it is, and is opened only where its owner has let it';
   readonly watches = { sent: NAMING, handled: [OPENED], ticks: true } as const;

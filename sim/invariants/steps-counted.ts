@@ -24,6 +24,7 @@ interface Done {
 /** R2-7: by what agents have done, on the disks of their hosts. */
 export class StepsCounted extends Invariant {
   readonly name = 'steps-counted';
+  override readonly subject = 'agents';
   readonly promise =
     'each step that an agent does for somebody with an account is counted once, however often its host starts';
   readonly watches = { ticks: true } as const;

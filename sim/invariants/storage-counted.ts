@@ -45,6 +45,7 @@ class Night {
 /** R2-1, R2-7: by what pods took on disks, where days have a length of their own. */
 export class StorageCounted extends Invariant {
   readonly name = 'storage-counted';
+  override readonly subject = 'pods';
   readonly promise =
     'where pods cost something their owners are told of all that these took, once a day, and not once a copy';
   readonly watches = { sent: [SIGN], notes: [NOTE_POD_GONE], ticks: true } as const;

@@ -12,6 +12,7 @@ import { nameOf } from './pods-at-home.ts';
 /** R6.1-6: what a writer has seen its next write replaces. */
 export class WritesSeen extends Invariant {
   readonly name = 'writes-seen';
+  override readonly subject = 'pods';
   readonly promise = 'who has written is told to have seen that write, and nothing else that it had not';
   readonly watches = { sent: [POD_WRITTEN, STORE] } as const;
   /** Writes that a host has numbered after others that their writers had not seen. */

@@ -1,0 +1,78 @@
+import type { Envelope } from '../../core/kernel/envelope.ts';
+import { NOTES } from '../../core/node/kinds.ts';
+import { KINDS } from '../../core/node/protocol.ts';
+import type { Invariant, Subject, Watches } from '../invariants/invariant.ts';
+import type { Machine } from '../world/machine.ts';
+import type { World } from '../world/world.ts';
+import type { ResolvedScenario } from '../scenario/resolved.ts';
+
+/** The invariants of one run, each in its place in the list of all; null: it does not judge this run. */
+export type Judges = readonly (Invariant | null)[];
+
+/** Leaves out what is suspended, and what has nothing to judge. Runs that check do not rely on the latter. */
+export function chooseJudges(all: readonly Invariant[], scenario: ResolvedScenario, isChecking: boolean): Judges {
+  const { nodes, pods, agents, models, publishers, clusters, assemblies } = scenario;
+  const suspended: readonly string[] = scenario.expectations.suspends ?? [];
+  const has: Record<Subject, boolean> = {
+    pods: pods !== undefined || nodes.some(({ podStorage }) => podStorage !== null),
+    agents: agents !== undefined,
+    releases: publishers !== undefined || models.some(({ moves }) => moves !== undefined),
+    decisions: assemblies !== undefined || clusters.some(({ governance }) => governance !== undefined),
+  };
+  return all.map((one) => {
+    const isIdle = !isChecking && one.subject !== undefined && !has[one.subject];
+    return isIdle || suspended.includes(one.name) ? null : one;
+  });
+}
+
+type Call<Arguments extends unknown[]> = (judges: Judges, world: World, ...rest: Arguments) => void;
+
+/** Calls the invariants that watch something, in their order. The lists are by kind or note. */
+export interface Dispatch {
+  readonly handled: readonly Call<[envelope: Envelope, cause: number]>[];
+  readonly sent: readonly Call<[envelope: Envelope]>[];
+  readonly noted: readonly Call<[envelope: Envelope]>[];
+  readonly step: Call<[machine: Machine, monoUs: number]>;
+  readonly tick: Call<[]>;
+}
+
+const ARGUMENTS = {
+  onHandled: 'world, envelope, cause',
+  onSent: 'world, envelope',
+  onNoted: 'world, envelope',
+  onStep: 'world, machine, monoUs',
+  onTick: 'world',
+} as const;
+
+/** By the names in a list of invariants. Runs share them, so that what V8 has compiled stays in use. */
+const dispatches = new Map<string, Dispatch>();
+
+export function dispatchOf(all: readonly Invariant[]): Dispatch {
+  const key = all.map(({ name }) => name).join();
+  if (!dispatches.has(key)) dispatches.set(key, compileDispatch(all));
+  return dispatches.get(key)!;
+}
+
+/**
+ * Writes the calls out, one line for each invariant. A loop would make all of them from one place, where V8 has to look the method up
+ * each time and can inline nothing. The code is made of places in the list alone.
+ */
+function compileDispatch(invariants: readonly Invariant[]): Dispatch {
+  const compiled = new Map<string, Call<unknown[]>>();
+  const compile = (hook: keyof typeof ARGUMENTS, isWatching: (watches: Watches) => boolean | undefined) => {
+    const calls = invariants.flatMap((one, i) =>
+      one[hook] !== undefined && isWatching(one.watches) ? `judges[${i}]?.${hook}(${ARGUMENTS[hook]});` : [],
+    );
+    const body = calls.join('\n');
+    // eslint-disable-next-line no-restricted-globals
+    if (!compiled.has(body)) compiled.set(body, new Function('judges', ARGUMENTS[hook], body) as Call<unknown[]>);
+    return compiled.get(body)!;
+  };
+  return {
+    handled: Array.from(KINDS, (_, kind) => compile('onHandled', ({ handled }) => handled?.includes(kind))),
+    sent: Array.from(KINDS, (_, kind) => compile('onSent', ({ sent }) => sent?.includes(kind))),
+    noted: Array.from(NOTES, (_, note) => compile('onNoted', ({ notes }) => notes?.includes(note))),
+    step: compile('onStep', ({ steps }) => steps),
+    tick: compile('onTick', ({ ticks }) => ticks),
+  };
+}
