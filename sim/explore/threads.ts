@@ -1,3 +1,4 @@
+import { Worker } from 'node:worker_threads';
 import { Piscina } from 'piscina';
 
 /**
@@ -5,5 +6,19 @@ import { Piscina } from 'piscina';
  * ES module required takes the whole process with it (`v8::Module::IsGraphAsync`), so such modules are only imported.
  */
 export function openThreads(options: ConstructorParameters<typeof Piscina>[0]): Piscina {
-  return new Piscina({ execArgv: [...process.execArgv, '--no-experimental-require-module'], ...options });
+  return new Piscina({ execArgv: ['--no-experimental-require-module', ...flagsForThreads()], ...options });
+}
+
+/**
+ * The flags of this process without those that a thread refuses, such as `--max-old-space-size`: they hold for all threads anyway. Node
+ * has no list of them but in its refusal, so it is asked with one more that it is sure to refuse.
+ */
+function flagsForThreads(): string[] {
+  let refused: string[] = [];
+  try {
+    void new Worker('', { eval: true, execArgv: ['--expose-gc', ...process.execArgv] }).terminate();
+  } catch (error) {
+    refused = (error as Error).message.split(/[:,] /);
+  }
+  return process.execArgv.filter((flag) => !refused.includes(flag));
 }

@@ -67,6 +67,13 @@ describe('watershed fuzz', function () {
     expect(campaign.witnesses).to.include.keys('OK', 'CLUSTER_UNREACHABLE', 'UNKNOWN_OUTCOME');
   });
 
+  itLong('runs where Node was given flags that a thread refuses', () => {
+    const node = ['--max-old-space-size=3000', '--no-warnings', '--stack-size=900', 'cli/watershed.js'];
+    const args = [...node, 'fuzz', story, '--seeds', '1..1'];
+    const { status, stderr } = spawnSync(process.execPath, args, { cwd: healthy.folder, encoding: 'utf8' });
+    expect(status, stderr).to.equal(0);
+  });
+
   itLong('has the same findings whatever the number of jobs', () => {
     const found = ['1', '3'].map((jobs) => {
       const { stdout } = healthy.watershed('fuzz', story, '--seeds', '5..6', '--jobs', jobs, '--json');
