@@ -1,7 +1,7 @@
 import { replyAddressShape } from '../base/reply-address.ts';
 import type { Step } from '../feature/feature.ts';
 import { GrowingMap } from '../kernel/growing-map.ts';
-import { nameSetOf, withName, type NameSet } from '../kernel/name-set.ts';
+import { nameSetOf, NO_NAMES, withName, type NameSet } from '../kernel/name-set.ts';
 import { addNews, newsShape } from '../kernel/news.ts';
 import { derived, integer, list, record, shared, table, text, type Of } from '../kernel/shape.ts';
 import type { DecidedTariffs } from '../schema/config.ts';
@@ -66,6 +66,6 @@ export function putDocument(step: LedgerStep, name: string, document: LedgerDocu
 }
 
 export function namesOf(ledger: Ledger | null): NameSet {
-  if (ledger === null) return nameSetOf([]);
+  if (ledger === null) return NO_NAMES;
   return (ledger.names ??= nameSetOf(ledger.documents.keys()));
 }

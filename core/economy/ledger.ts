@@ -184,7 +184,7 @@ function confirm(step: LedgerStep, n: number, isKept: boolean): void {
 function pageAfter({ state, node }: LedgerStep, after: string, reader: Peer): Page {
   const mayReadAll = isOperator(node, reader);
   const documents: LedgerDocument[] = [];
-  const names = namesAfter(namesOf(state), after, MAX_LOOKED_AT + 1);
+  const names = namesAfter(namesOf(state), after, (mayReadAll ? MAX_PAGE : MAX_LOOKED_AT) + 1);
   for (const [i, name] of names.entries()) {
     if (documents.length === MAX_PAGE || i === MAX_LOOKED_AT) return { documents, next: names[i - 1] };
     const document = state!.documents.get(name)!;

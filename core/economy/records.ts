@@ -1,3 +1,4 @@
+import { append } from '../kernel/lists.ts';
 import type { Peer, Pure } from '../kernel/peers.ts';
 import type { DecidedTariffs } from '../schema/config.ts';
 import type { LedgerDocument, Payment, Spending, Subscription, Tariff, Use } from './documents.ts';
@@ -125,11 +126,7 @@ function start(pure: Pure, tariff: Tariff | null, decided: DecidedTariffs | null
 
 function bySubscriber<T extends { readonly subscriber: Peer }>(items: readonly T[]): Map<Peer, T[]> {
   const groups = new Map<Peer, T[]>();
-  for (const item of items) {
-    const group = groups.get(item.subscriber);
-    if (group === undefined) groups.set(item.subscriber, [item]);
-    else group.push(item);
-  }
+  for (const item of items) append(groups, item.subscriber, item);
   return groups;
 }
 

@@ -203,6 +203,7 @@ export function hashItems({ node }: SettlementStep, pages: readonly (readonly It
 export function rankBridges({ node }: SettlementStep, { left, right }: Account, cluster: string): Peer[] {
   const { directory } = node.bridge!;
   const bridges = directory.entries.get(cluster)?.record.bridges ?? [];
+  if (bridges.length === 1) return [bridges[0].peer];
   const placeOf = (bridge: Peer): string => hashDocument(node.pure, placeShape, { left, right, bridge });
   return bridges
     .map(({ peer: bridge }) => ({ bridge, place: placeOf(bridge) }))

@@ -1,5 +1,6 @@
 import { Digest } from '../kernel/digest.ts';
 import { GrowingMap } from '../kernel/growing-map.ts';
+import { sortFew } from '../kernel/lists.ts';
 import type { Peer } from '../kernel/peers.ts';
 import { flag, integer, list, optional, peer, record, shared, table, type Of } from '../kernel/shape.ts';
 import { NEVER_US } from '../kernel/time.ts';
@@ -173,8 +174,7 @@ export function keepersOf(
     const { high, low } = new Digest().integer(key).integer(node.pure.rank(gateway));
     return { gateway, order: (high >>> 0) * 0x200000 + (low >>> 11) };
   });
-  return ranked
-    .sort((left, right) => left.order - right.order)
+  return sortFew(ranked, (left, right) => left.order - right.order)
     .slice(0, 2)
     .map(({ gateway }) => gateway);
 }
@@ -195,7 +195,8 @@ export function recordsOfSubscriber(
   untilWallUs = NEVER_US,
 ): Records {
   const usage = node.features['usage'] as Usage | null;
-  const months = [...(usage?.accounts.get(subscriber)?.months.values() ?? [])];
-  const uses = months.flatMap((all) => [...all.values()]).filter(({ wallUs }) => wallUs <= untilWallUs);
+  const uses: Use[] = [];
+  for (const month of usage?.accounts.get(subscriber)?.months.values() ?? [])
+    for (const use of month.values()) if (use.wallUs <= untilWallUs) uses.push(use);
   return { ...recordsOf(node), uses: new Map([[subscriber, joinUses(node.pure, uses)]]) };
 }

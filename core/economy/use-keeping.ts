@@ -1,5 +1,7 @@
 import { compareTexts } from '../kernel/texts.ts';
 import { Digest } from '../kernel/digest.ts';
+import { sumUp } from '../kernel/growing-map.ts';
+import { append } from '../kernel/lists.ts';
 import type { Peer } from '../kernel/peers.ts';
 import { flag, integer, list, peer, record, shared, text, upTo, type Of } from '../kernel/shape.ts';
 import { NEVER_US } from '../kernel/time.ts';
@@ -114,8 +116,7 @@ function bring(step: UsageStep, usage: Usage): void {
       // What both keepers have need not lie here, too.
       if (!keepers.includes(self)) dropUse(step, use);
     }
-    for (const keeper of lacking)
-      if (keeper !== self) missing.set(keeper, [...(missing.get(keeper) ?? []), use]);
+    for (const keeper of lacking) if (keeper !== self) append(missing, keeper, use);
   }
   for (const keeper of [...missing.keys()].sort((left, right) => rankOf(step, left) - rankOf(step, right))) {
     const uses = missing.get(keeper)!.slice(0, MAX_MESSAGES * MAX_BROUGHT);
@@ -243,8 +244,7 @@ function compareAccounts(step: UsageStep, usage: Usage): void {
       if (!keepers.includes(self)) bringMonth(step, months.get(month)!, untilWallUs);
       else
         for (const keeper of keepers)
-          if (keeper !== self)
-            told.set(keeper, [...(told.get(keeper) ?? []), sumOf(step, subscriber, month, untilWallUs)]);
+          if (keeper !== self) append(told, keeper, sumOf(step, subscriber, month, untilWallUs));
     }
   }
   for (const keeper of [...told.keys()].sort((left, right) => rankOf(step, left) - rankOf(step, right)))
@@ -285,21 +285,28 @@ function sumOf(
   month: number,
   untilWallUs: number,
 ): Compared['months'][number] {
-  const sum = new Digest();
-  for (const use of state?.accounts.get(subscriber)?.months.get(month)?.values() ?? []) {
-    if (use.wallUs > untilWallUs) continue;
-    const { high, low } = digestOf(use);
-    sum.add(high, low);
-  }
+  const uses = state?.accounts.get(subscriber)?.months.get(month);
+  const { total, terms } = uses === undefined ? beginSum() : sumUp(uses, beginSum, addToSum);
+  const sum = Object.assign(new Digest(), total);
+  // Uses come nearly in the order of their dates, so those that are left out are among the last.
+  for (let i = terms.length - 1; i >= 0 && terms[i].latestWallUs > untilWallUs; i--)
+    if (terms[i].wallUs > untilWallUs) sum.subtract(terms[i].high, terms[i].low);
   return { subscriber, month, sum: sum.hex() };
 }
 
-/** Each round asks for those of all uses, which never change. */
-const digests = new WeakMap<Use, Digest>();
+/** The digests of a month's uses as they came, each with the latest date so far. Kept, so that a round need not read the whole month. */
+interface MonthSum {
+  readonly total: Digest;
+  readonly terms: { high: number; low: number; wallUs: number; latestWallUs: number }[];
+}
 
-/** Whoever has signed a use has signed all of it. */
-function digestOf(use: Use): Digest {
-  let digest = digests.get(use);
-  if (digest === undefined) digests.set(use, (digest = new Digest().text(use.signature)));
-  return digest;
+function beginSum(): MonthSum {
+  return { total: new Digest(), terms: [] };
+}
+
+function addToSum({ total, terms }: MonthSum, { signature, wallUs }: Use): void {
+  // Whoever has signed a use has signed all of it.
+  const { high, low } = new Digest().text(signature);
+  total.add(high, low);
+  terms.push({ high, low, wallUs, latestWallUs: Math.max(wallUs, terms.at(-1)?.latestWallUs ?? 0) });
 }

@@ -30,8 +30,9 @@ export class ByteWriter {
   /** LEB128 over a safe integer, 1 to 8 bytes. */
   varint(value: number): void {
     this.reserve(8);
+    // The bits of `&` are right for every safe integer, and `%` of one beyond 32 bits is a call of fmod.
     while (value >= 128) {
-      this.bytes[this.length++] = (value % 128) | 128;
+      this.bytes[this.length++] = (value & 127) | 128;
       value = Math.floor(value / 128);
     }
     this.bytes[this.length++] = value;
@@ -46,15 +47,18 @@ export class ByteWriter {
       return;
     }
     // Letters of one byte each, as nearly all texts.
-    for (let i = 0; i < sizeBytes; i++) this.bytes[this.length++] = text.charCodeAt(i);
+    const { bytes, length } = this;
+    for (let i = 0; i < sizeBytes; i++) bytes[length + i] = text.charCodeAt(i);
+    this.length += sizeBytes;
   }
 
   /** 64 hexadecimal digits as 32 bytes. */
   id(hex: string): void {
     this.reserve(32);
-    for (let i = 0; i < 64; i += 2) {
-      this.bytes[this.length++] = valueOfDigit(hex.charCodeAt(i)) * 16 + valueOfDigit(hex.charCodeAt(i + 1));
-    }
+    const { bytes, length } = this;
+    for (let i = 0; i < 32; i++)
+      bytes[length + i] = valueOfDigit(hex.charCodeAt(2 * i)) * 16 + valueOfDigit(hex.charCodeAt(2 * i + 1));
+    this.length += 32;
   }
 
   /** What has been written, as long as nothing more is. */
@@ -99,9 +103,9 @@ export function measureVarint(value: number): number {
   return sizeBytes;
 }
 
-/** What a lower-case hexadecimal digit stands for. */
+/** What a lower-case hexadecimal digit stands for. Without a branch, which the digits of a hash would take by chance. */
 function valueOfDigit(letter: number): number {
-  return letter < 0x3a ? letter - 0x30 : letter - 0x57;
+  return (letter & 15) + 9 * (letter >> 6);
 }
 
 /** The bytes of a text in UTF-8; a lone surrogate counts, and is written, as its three bytes. */

@@ -110,5 +110,6 @@ export function hexWords(high: number, low: number): string {
 
 function digitAt(word: number, shift: number): number {
   const digit = (word >>> shift) & 15;
-  return digit < 10 ? 0x30 + digit : 0x57 + digit;
+  // Letters lie 39 beyond the digits. A branch here would be mispredicted for every third digit.
+  return 0x30 + digit + (((9 - digit) >> 31) & 39);
 }

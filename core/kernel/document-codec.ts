@@ -13,7 +13,7 @@ const FIRST_SEEN = 8;
 /** Turns documents into bytes. It reuses its buffer. */
 export class DocumentEncoder {
   private readonly writer = new ByteWriter();
-  private readonly seen = new Map<Peer, number>();
+  private seen = new Map<Peer, number>();
   private readonly ids: Ids;
 
   constructor(ids: Ids) {
@@ -41,7 +41,7 @@ export class DocumentEncoder {
 
   protected begin(): ByteWriter {
     this.writer.clear();
-    this.seen.clear();
+    if (this.seen.size > 0) this.seen = new Map();
     return this.writer;
   }
 

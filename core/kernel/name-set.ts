@@ -15,7 +15,7 @@ export interface NameSet {
   readonly sum: number;
 }
 
-const NOTHING: NameSet = {
+export const NO_NAMES: NameSet = {
   parts: new Array<string[]>(PARTS).fill([]),
   sums: new Array<number>(PARTS).fill(0),
   sum: 0,
@@ -26,7 +26,7 @@ function partOf(name: string): number {
 }
 
 export function nameSetOf(names: Iterable<string>): NameSet {
-  const parts = NOTHING.parts.map((): string[] => []);
+  const parts = NO_NAMES.parts.map((): string[] => []);
   for (const name of names) parts[partOf(name)].push(name);
   for (const part of parts) part.sort((left, right) => (left < right ? -1 : 1));
   const sums = parts.map((part) => part.reduce(addName, 0));
@@ -53,7 +53,7 @@ export function namesAfter({ parts }: NameSet, name: string, most: number): stri
   const next: string[] = [];
   const first = name === '' ? 0 : partOf(name);
   for (let at = first; at < PARTS && next.length < most; at++)
-    next.push(...parts[at].filter((other) => at > first || other > name).slice(0, most - next.length));
+    for (const other of parts[at]) if (next.length < most && (at > first || other > name)) next.push(other);
   return next;
 }
 

@@ -34,8 +34,10 @@ export class RequestTable<E extends RequestEntry> implements Own {
 
   /** Those of one peer, in no order. */
   of(origin: Peer): E[] {
-    const ofOrigin = this.byOrigin?.get(origin)?.values() ?? [];
-    return [...ofOrigin].flatMap((ofBoot) => [...ofBoot.values()]);
+    const entries: E[] = [];
+    for (const ofBoot of this.byOrigin?.get(origin)?.values() ?? [])
+      for (const entry of ofBoot.values()) entries.push(entry);
+    return entries;
   }
 
   takeKey(): number {
@@ -60,9 +62,9 @@ export class RequestTable<E extends RequestEntry> implements Own {
     const ofOrigin = this.byOrigin?.get(entry.origin);
     const ofBoot = ofOrigin?.get(entry.originBoot);
     assert(ofBoot?.get(entry.n) === entry, 'only an open request is closed');
-    ofBoot.delete(entry.n);
-    if (ofBoot.size === 0) ofOrigin!.delete(entry.originBoot);
-    if (ofOrigin!.size === 0) this.byOrigin!.delete(entry.origin);
+    if (ofBoot.size > 1) ofBoot.delete(entry.n);
+    else if (ofOrigin!.size > 1) ofOrigin!.delete(entry.originBoot);
+    else this.byOrigin!.delete(entry.origin);
     this.byKey!.delete(entry.key);
     this.deadlines.delete(entry.key);
   }

@@ -1,6 +1,6 @@
 import { assert } from './assert.ts';
 import { Digest } from './digest.ts';
-import { GrowingMap } from './growing-map.ts';
+import { GrowingMap, sumUp } from './growing-map.ts';
 import { DISK, type Peer } from './peers.ts';
 import type { Own, Ref, Shape } from './shape.ts';
 
@@ -87,10 +87,12 @@ function fold(shape: Shape, value: unknown, digest: Digest, rank: Rank): void {
       digest.word(value === null ? 0 : 1);
       if (value !== null) fold(shape.item, value, digest, rank);
       return;
-    case 'list':
-      digest.word((value as unknown[]).length);
-      for (const item of value as unknown[]) fold(shape.item, item, digest, rank);
+    case 'list': {
+      const items = value as unknown[];
+      digest.word(items.length);
+      for (let i = 0; i < items.length; i++) fold(shape.item, items[i], digest, rank);
       return;
+    }
     case 'record': {
       const { names, shapes } = shape;
       const fields = value as Record<string, unknown>;
@@ -141,13 +143,12 @@ function sumAll(shape: TableShape, map: ReadonlyMap<unknown, unknown>, rank: Ran
 
 /** Goes on where it ended last. */
 function sumGrown(shape: TableShape, map: GrowingMap<unknown, object>, rank: Rank): Digest {
-  const folding = map.foldingBy(rank);
-  const entry = new Digest();
-  for (; folding.count < map.size; folding.count++) {
-    const [key, item] = folding.entries.next().value as [unknown, unknown];
-    addEntry(shape, key, item, rank, entry, folding.sum);
-  }
-  return folding.sum;
+  return sumUp(
+    map,
+    () => new Digest(),
+    (sum, item, key) => addEntry(shape, key, item, rank, new Digest(), sum),
+    rank,
+  );
 }
 
 function addEntry(

@@ -54,7 +54,7 @@ export function takeUpdates(
     if (isPiggyback) sizeBytes += roughSizeBytes(items[count]);
     if (sizeBytes > MAX_PIGGYBACK_BYTES && count > 0) break;
   }
-  items.length = count;
+  if (count < items.length) items.length = count;
   if (isHeard)
     queue.pass(count - told, retransmitLimit(node.config.parameters.retransmitMult, table.liveCount));
   return { items };

@@ -23,6 +23,13 @@ const HANDLERS = new Map(
   ),
 );
 
+/** Those that have a part in every request, or in every alarm. Most features have none. */
+const having = (hook: keyof Feature): Feature[] => FEATURES.filter((feature) => feature[hook] !== undefined);
+const WAKING = having('nextWakeUs');
+const RANKING = having('rank');
+const HOLDING = having('holdsAnswer');
+const ANSWERED = having('onAnswer');
+
 /** Before its disk is read, and read again: until then it goes by what its operator has given it. */
 export function forgetFeatures(node: Node): void {
   node.config = node.given;
@@ -52,7 +59,7 @@ export function wakeFeatures(node: Node, now: Now, out: Outbox): void {
   // Most nodes of a large federation have nothing to do for any feature, and wake every second.
   if (now.monoUs < nextFeaturesUs(node)) return;
   writeAgain(node, now, out);
-  for (const feature of FEATURES)
+  for (const feature of WAKING)
     if (now.monoUs >= nextFeatureUs(feature, node)) feature.onWake?.(new Step(feature, node, now, out));
 }
 
@@ -62,7 +69,7 @@ export function nextFeaturesUs(node: Node): number {
   if (features === NO_FEATURES) return NEVER_US;
   if (features.nextUs !== null) return features.nextUs;
   let nextUs = nextWriteUs(node);
-  for (const feature of FEATURES) nextUs = Math.min(nextUs, nextFeatureUs(feature, node));
+  for (const feature of WAKING) nextUs = Math.min(nextUs, nextFeatureUs(feature, node));
   ownFeatures(node).nextUs = nextUs;
   return nextUs;
 }
@@ -108,7 +115,7 @@ export function onUnknownOperators(node: Node, now: Now, out: Outbox, sponsor: P
 }
 
 export function rank(node: Node, now: Now, out: Outbox, request: AnsweredRequest): Ranking | null {
-  for (const feature of FEATURES) {
+  for (const feature of RANKING) {
     const ranked = feature.rank?.(new Step(feature, node, now, out), request) ?? null;
     if (ranked !== null) return ranked;
   }
@@ -122,13 +129,11 @@ export function holdsAnswer(
   request: AnsweredRequest,
   answer: Answer,
 ): boolean {
-  return FEATURES.some((feature) =>
-    feature.holdsAnswer?.(new Step(feature, node, now, out), request, answer),
-  );
+  return HOLDING.some((feature) => feature.holdsAnswer?.(new Step(feature, node, now, out), request, answer));
 }
 
 export function onAnswer(node: Node, now: Now, out: Outbox, request: AnsweredRequest, answer: Answer): void {
-  for (const feature of FEATURES) feature.onAnswer?.(new Step(feature, node, now, out), request, answer);
+  for (const feature of ANSWERED) feature.onAnswer?.(new Step(feature, node, now, out), request, answer);
 }
 
 export function onStepDone(node: Node, now: Now, out: Outbox, done: StepDone): void {

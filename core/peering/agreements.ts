@@ -7,6 +7,8 @@ import type { Genesis } from '../schema/admission-documents.ts';
 import { genesisHash } from '../trust/genesis.ts';
 import { peeringShape, revocationShape } from '../schema/border-documents.ts';
 import { isInForce, isRevokedBy, isSignedBySide, otherSideOf, peeringHash } from './peering.ts';
+import { sortFew } from '../kernel/lists.ts';
+import { compareTexts } from '../kernel/texts.ts';
 
 /** One peering of this cluster, as a bridge holds it. */
 const agreementShape = record({
@@ -114,5 +116,5 @@ function isKept({ peering, isProven, revocation }: Agreement, now: Now): boolean
 
 /** The clusters that a peering is held with, in an order that no driver's insertion can change. */
 export function peeredKeys({ held }: Agreements): string[] {
-  return [...held.keys()].sort((left, right) => (left < right ? -1 : 1));
+  return sortFew([...held.keys()], compareTexts);
 }

@@ -13,7 +13,7 @@ import {
 import type { Node } from './node.ts';
 import { countRefusal, REFUSAL_MISPLACED } from '../base/refusals.ts';
 import { noteAlone, reply } from '../base/speech.ts';
-import { agreementWith, peeredKeys, proveAgreement, startAgreements, takePeering } from './agreements.ts';
+import { agreementWith, proveAgreement, startAgreements, takePeering } from './agreements.ts';
 import {
   ageOf,
   byKey,
@@ -153,6 +153,6 @@ function hearingOf(node: Node, border: Border): Hearing {
 /** While a cluster with a peering has not been heard of, seeds and neighbours are asked each second. */
 function askOnward(node: Node, border: Border, now: Now, out: Outbox): void {
   const { agreements, directory } = border;
-  if (peeredKeys(agreements).every((key) => directory.entries.has(key))) return;
+  if ([...agreements.held.keys()].every((key) => directory.entries.has(key))) return;
   tellClusters(node, directory, now, out, receiversOf(node, border), [agreements.own], true);
 }

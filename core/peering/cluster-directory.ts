@@ -114,7 +114,7 @@ function refresh(
   }
   if (item.ageUs >= ageOf(known, now)) return;
   directory.entries.set(key, {
-    ...known,
+    record: known.record,
     source: sender,
     hops: item.hops,
     heardUs: now.monoUs,
@@ -246,7 +246,9 @@ export function tellClusters(
 
 /** All that a bridge tells one that asks: the own cluster first. */
 export function keysOfRound(directory: ClusterDirectory, own: string): string[] {
-  const others = byKey(directory).flatMap(([key]) => (key === own ? [] : [key]));
+  const others = byKey(directory)
+    .map(([key]) => key)
+    .filter((key) => key !== own);
   const from = others.length < MAX_ROUND ? 0 : directory.roundFrom % others.length;
   directory.roundFrom = others.length < MAX_ROUND ? 0 : from + MAX_ROUND - 1;
   return [own, ...others.slice(from), ...others.slice(0, from)].slice(0, MAX_ROUND);

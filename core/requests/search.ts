@@ -166,7 +166,34 @@ export function onAnswer(searcher: Searcher, search: Search, now: Now, envelope:
   // A node that was frozen hears what waited for it before its alarm rings.
   if (isPast(search, now))
     return refusal(DEADLINE_EXCEEDED, 'the answer came after the deadline', search.struck);
-  return { answer: { ...answer, stage: search.stage }, refused: null, agent: null };
+  return { answer: withStage(answer, search.stage), refused: null, agent: null };
+}
+
+/** Field by field: V8 gives the result of a spread a layout of its own, which slows down all that reads answers. */
+function withStage(told: Answer, stage: number): Answer {
+  const {
+    answer,
+    contextTokens,
+    generatedTokens,
+    servedBy,
+    cluster,
+    region,
+    provider,
+    queuedUs,
+    computedUs,
+  } = told;
+  return {
+    answer,
+    contextTokens,
+    generatedTokens,
+    servedBy,
+    cluster,
+    region,
+    stage,
+    provider,
+    queuedUs,
+    computedUs,
+  };
 }
 
 /** An agent has been taken on: it is on the disk of its host. */

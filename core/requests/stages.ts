@@ -260,7 +260,30 @@ function forwarded(search: Search, now: Now): RequestSpec {
 }
 
 function runOf(search: Search, now: Now): Run {
-  return Object.assign({}, forwarded(search, now), { priority: search.priority });
+  const {
+    model,
+    prompt,
+    contextTokens,
+    maxTokens,
+    minTrust,
+    allowedRegions,
+    pods,
+    timeLeftUs,
+    notAfterWallUs,
+  } = forwarded(search, now);
+  const { priority } = search;
+  return {
+    model,
+    prompt,
+    contextTokens,
+    maxTokens,
+    minTrust,
+    allowedRegions,
+    pods,
+    timeLeftUs,
+    notAfterWallUs,
+    priority,
+  };
 }
 
 /** This node as a candidate for its own request, or null if it does not offer the model. */
