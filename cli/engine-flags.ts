@@ -6,6 +6,7 @@ import { setFlagsFromString } from 'node:v8';
 setFlagsFromString('--no-allocation-site-pretenuring');
 
 // Thousands of functions are warm and none is hot, and each new kind of fault has some of them compiled again, with all that was inlined in them.
-// With a fifth of the usual inlining the first hundred seeds of a campaign take a fifth less of the processor.
+// So only small functions are inlined, and the smallest wherever they are called.
 setFlagsFromString('--max-inlined-bytecode-size=120');
 setFlagsFromString('--max-inlined-bytecode-size-cumulative=200');
+setFlagsFromString('--max-inlined-bytecode-size-small=100');

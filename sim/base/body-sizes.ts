@@ -1,7 +1,7 @@
 import { measureVarint } from '../../core/kernel/bytes.ts';
 import { memberShape, type Member } from '../../core/membership/member.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
-import type { Shape } from '../../core/kernel/shape.ts';
+import { record, type Shape } from '../../core/kernel/shape.ts';
 import { sizeOfHead } from '../../core/node/codec.ts';
 import { KINDS } from '../../core/node/protocol.ts';
 import { measureOf, type Measure } from './measures.ts';
@@ -10,12 +10,18 @@ const PLACES = 1 << 10;
 /** At most. */
 const MEMBER_PLACES = 1 << 14;
 
-/** By kind, which field of its body lists members; −1: none does. */
-const MEMBER_FIELDS = Int32Array.from(KINDS, (entry) =>
-  entry?.body.tag === 'record'
-    ? entry.body.shapes.findIndex((shape) => shape.tag === 'list' && shape.item === memberShape)
-    : -1,
-);
+/** By kind, where its body lists members: in which field, and what the other fields take. */
+const WITH_MEMBERS = Array.from(KINDS, (entry) => (entry === undefined ? null : splitMembers(entry.body)));
+
+function splitMembers(body: Shape): { readonly field: string; readonly measureRest: Measure } | null {
+  if (body.tag !== 'record') return null;
+  const at = body.shapes.findIndex((shape) => shape.tag === 'list' && shape.item === memberShape);
+  if (at < 0) return null;
+  const rest = body.names.map((name, i) => [name, body.shapes[i]] as const).toSpliced(at, 1);
+  return { field: body.names[at], measureRest: measureOf(record(Object.fromEntries(rest))) };
+}
+
+const measureMember = measureOf(memberShape);
 
 /** By kind, once one of it has been sent. */
 const MEASURES = KINDS.map((): Measure | null => null);
@@ -54,17 +60,14 @@ export class BodySizes {
   }
 
   private measure(kind: number, body: unknown): number {
-    const list = MEMBER_FIELDS[kind];
-    if (list < 0) return sizeOfBody(kind, body);
-    const shape = KINDS[kind]!.body as Extract<Shape, { tag: 'record' }>;
-    const fields = body as Record<string, unknown>;
-    const members = fields[shape.names[list]] as readonly Member[];
-    let sizeBytes = measureVarint(members.length);
-    for (let i = 0; i < shape.names.length; i++)
-      if (i !== list) sizeBytes += measureOf(shape.shapes[i])(fields[shape.names[i]]);
+    const split = WITH_MEMBERS[kind];
+    if (split === null) return sizeOfBody(kind, body);
+    const members = (body as Record<string, readonly Member[]>)[split.field];
+    let sizeBytes = measureVarint(members.length) + split.measureRest(body);
     const { members: known, memberBytes } = this;
     const mask = known.length - 1;
-    for (const member of members) {
+    for (let i = 0; i < members.length; i++) {
+      const member = members[i];
       const place = member.peer & mask;
       sizeBytes += known[place] === member ? memberBytes[place] : this.sizeOfMember(member, place);
     }
@@ -73,10 +76,10 @@ export class BodySizes {
 
   /** Of a newcomer all say the same, in one value: that is kept. */
   private sizeOfMember(member: Member, place: number): number {
-    const sizeBytes = measureOf(memberShape)(member);
+    const sizeBytes = measureMember(member);
     if (member.certificate === null) return sizeBytes;
     // Small worlds need few places, and there are thousands of such worlds.
-    if (this.members[place] !== null && this.members.length < MEMBER_PLACES) this.makePlaces();
+    if (member.peer >= this.members.length && this.members.length < MEMBER_PLACES) this.makePlaces();
     else {
       this.members[place] = member;
       this.memberBytes[place] = sizeBytes;

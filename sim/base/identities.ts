@@ -17,6 +17,7 @@ export class Identities implements Pure {
   readonly names: string[] = [];
   /** An id is made anew in half a µs. */
   private readonly makeId = rememberRecent((peer) => idOfName(this.names[peer]));
+  private readonly keyOfSigner = rememberRecent((peer) => keyOfName(this.idOf(peer)));
   private readonly ranks: number[] = [];
   /** Number + 1 by rank, 0 is free: open addressing, at most half full. A map would take ten times the room. */
   private places = new Int32Array(64);
@@ -68,7 +69,7 @@ export class Identities implements Pure {
   }
 
   mint(signer: Peer, hash: string): string {
-    let word = mixWord(this.root, keyOfName(this.idOf(signer)));
+    let word = mixWord(this.root, this.keyOfSigner(signer));
     word = mixWord(word, keyOfName(hash));
     return hexWords(word, mixWord(word, this.root));
   }
@@ -110,14 +111,14 @@ export class Identities implements Pure {
 function idOfName(name: string): string {
   const first = keyOfName(name);
   const second = secondKeyOf(name);
-  let id = '';
+  const parts: string[] = [];
   let word = mixWord(first, name.length);
   for (let i = 0; i < 8; i += 2) {
     const next = mixWord(second + i, word);
-    id += hexWords(word, next);
+    parts.push(hexWords(word, next));
     word = mixWord(first + i, next);
   }
-  return id;
+  return parts.join('');
 }
 
 /** What `rankOfId` says of the id of a name, which begins with two words of it. */
@@ -135,15 +136,13 @@ function secondKeyOf(name: string): number {
 }
 
 /** What was made last for each of some places, which peers share. It is no state: who copies or compares a world does not see it. */
-function rememberRecent(make: (peer: Peer) => string): (peer: Peer) => string {
-  const texts = new Array<string>(RECENT).fill('');
-  const peers = new Int32Array(RECENT).fill(-1);
+function rememberRecent<T>(make: (peer: Peer) => T): (peer: Peer) => T {
+  // They grow with the world: most worlds are small, and `fuzz` makes thousands.
+  const recent: ({ readonly peer: Peer; readonly made: T } | null)[] = [];
   return (peer) => {
     const place = peer & (RECENT - 1);
-    if (peers[place] !== peer) {
-      peers[place] = peer;
-      texts[place] = make(peer);
-    }
-    return texts[place];
+    while (recent.length <= place) recent.push(null);
+    if (recent[place]?.peer !== peer) recent[place] = { peer, made: make(peer) };
+    return recent[place].made;
   };
 }

@@ -35,7 +35,8 @@ export function signedPeerings({ peerings, orders = [] }: ResolvedScenario): Sig
     } else if (last >= 0 && signed[last].withdrawnUs === Infinity)
       signed[last] = { ...signed[last], withdrawnUs: atUs, withdrawnBy: left };
   }
-  return signed;
+  // Copied so, they have one layout in memory: judges look through them at every tick.
+  return signed.map((one) => Object.assign({}, one));
 }
 
 /** Where who agrees anew says nothing of prices they stay. */

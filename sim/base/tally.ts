@@ -75,8 +75,8 @@ export function countMissing({ sent, handled, dropped, duplicated }: Tally, cens
   return begun - ended - census.travelling - census.held - census.waiting;
 }
 
-function sumOf(counts: Iterable<number>): number {
+function sumOf(counts: ArrayLike<number>): number {
   let sum = 0;
-  for (const count of counts) sum += count;
+  for (let i = 0; i < counts.length; i++) sum += counts[i];
   return sum;
 }

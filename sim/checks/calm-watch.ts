@@ -8,6 +8,7 @@ import type { ResolvedScenario } from '../scenario/resolved.ts';
 import type { OwnedAgent } from '../people/owned-agent.ts';
 import type { UserRequest } from '../people/users.ts';
 import type { World } from '../world/world.ts';
+import { flatMap } from '../invariants/lists.ts';
 
 const BUSY: readonly number[] = [OVERLOADED, DEADLINE_EXCEEDED];
 
@@ -89,7 +90,7 @@ export class CalmWatch {
     );
     const basic = [
       ...down.map(({ spec }) => `${spec.name} is of the core, and does not run`),
-      ...this.probes.flatMap((workload) => this.unansweredProbe(world, workload, able)),
+      ...flatMap(this.probes, (workload) => this.unansweredProbe(world, workload, able)),
     ];
     const { withinUs } = this;
     return [...basic.map((what) => ({ what, withinUs })), ...conditionsOf(world, machines)];
@@ -122,7 +123,7 @@ export class CalmWatch {
       one.isUp && one.spec.installedModels.includes(model) && !core.includes(one);
     if (asked.length > 0 && asked.length < probes.length && isLate && own.some(isUnfit)) return [];
     const isSuspended = (by: string, what: string): boolean =>
-      (this.suspendedUs.get(`${by} ${what}`) ?? -Infinity) + SETTLED_US > lastUs;
+      this.suspendedUs.size > 0 && (this.suspendedUs.get(`${by} ${what}`) ?? -Infinity) + SETTLED_US > lastUs;
     const near = core.filter(({ spec: { region, cluster: other } }) => {
       const isAway = isSuspended(other, model) || isSuspended(other, cluster) || isSuspended(cluster, other);
       return isCovered(region, allowedRegions) && (other === cluster || !isAway);

@@ -222,6 +222,7 @@ export class Checker implements Watcher {
   }
 
   private describeBreaches(): string[] {
+    if (!this.isBreached) return [];
     const told = this.breaches().map(
       ({ invariant, what, atUs, event }) => `${invariant}: ${what} (at ${atUs} µs, event ${event})`,
     );
@@ -251,8 +252,8 @@ export class Checker implements Watcher {
           ? `no request ended in ${witness}, which the scenario is to show`
           : `${witness} was not seen, which the scenario is to show`,
       );
-    for (const { name, checked } of this.invariants) {
-      if ((always as readonly string[] | undefined)?.includes(name) === true && checked === 0)
+    for (const { name, checked } of always === undefined ? [] : this.invariants) {
+      if ((always as readonly string[]).includes(name) && checked === 0)
         reasons.push(`the invariant ${name} was never put to the test`);
     }
     for (const { fault, label, fired, affected, mustFire } of world.faults.counts) {

@@ -10,7 +10,11 @@ import type { ResolvedScenario } from '../scenario/resolved.ts';
 export type Judges = readonly (Invariant | null)[];
 
 /** Leaves out what is suspended, and what has nothing to judge. Runs that check do not rely on the latter. */
-export function chooseJudges(all: readonly Invariant[], scenario: ResolvedScenario, isChecking: boolean): Judges {
+export function chooseJudges(
+  all: readonly Invariant[],
+  scenario: ResolvedScenario,
+  isChecking: boolean,
+): Judges {
   const { nodes, pods, agents, models, publishers, clusters, assemblies } = scenario;
   const suspended: readonly string[] = scenario.expectations.suspends ?? [];
   const has: Record<Subject, boolean> = {
@@ -64,8 +68,9 @@ function compileDispatch(invariants: readonly Invariant[]): Dispatch {
       one[hook] !== undefined && isWatching(one.watches) ? `judges[${i}]?.${hook}(${ARGUMENTS[hook]});` : [],
     );
     const body = calls.join('\n');
-    // eslint-disable-next-line no-restricted-globals
-    if (!compiled.has(body)) compiled.set(body, new Function('judges', ARGUMENTS[hook], body) as Call<unknown[]>);
+    if (!compiled.has(body))
+      // eslint-disable-next-line no-restricted-globals
+      compiled.set(body, new Function('judges', ARGUMENTS[hook], body) as Call<unknown[]>);
     return compiled.get(body)!;
   };
   return {

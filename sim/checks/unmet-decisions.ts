@@ -14,10 +14,11 @@ import { withinReach } from './peered.ts';
 import type { Scope } from '../people/scopes.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
+import { flatMap } from '../invariants/lists.ts';
 
 /** R8.2-5: that members hold the same decisions, and that ballots are counted when they are over. */
 export function missingDecisions(world: World, members: readonly Machine[]): string[] {
-  return world.scopes.flatMap((scope) => {
+  return flatMap(world.scopes, (scope) => {
     if (world.nowUs < scope.governance.fromUs) return [];
     const own = members.filter((machine) => world.settlements.isFollowed(machine, scope, world.nowUs));
     if (scope.cluster !== null) return missingOf(world, scope, own);
@@ -27,7 +28,7 @@ export function missingDecisions(world: World, members: readonly Machine[]): str
       own.some(({ spec, node }) => spec.cluster === name && node.bridge !== null),
     );
     const sides = clusters.map((name) => withinReach(world, name, linked.includes(name) ? linked : []));
-    return clusters.flatMap((name, i) =>
+    return flatMap(clusters, (name, i) =>
       sides.findIndex((side) => side.has(name)) === i
         ? missingOf(
             world,
@@ -64,7 +65,7 @@ function missingOf(world: World, scope: Scope, own: readonly Machine[]): string[
   if (own.some(isOther) && isBeyondBound(world, scope, 0)) return [];
   const isQuorum = ahead !== undefined && canCount(world, scope, ahead, own);
   const agreedUs = cluster === null ? AGREED_AFAR_US : AGREED_US;
-  return own.flatMap((machine) => {
+  return flatMap(own, (machine) => {
     // Requests are served before what other members tell.
     if (isSwamped(machine)) return [];
     const { name } = machine.spec;
@@ -73,7 +74,7 @@ function missingOf(world: World, scope: Scope, own: readonly Machine[]): string[
     const { chain, open, heard } = held.archive;
     if (chain.height < most) return [`${name} lacks a decision of ${of} that ${ahead!.spec.name} has`];
     if (!isQuorum) return [];
-    return [...open].flatMap(([id, { proposal, appointment }]) => {
+    return flatMap([...open], ([id, { proposal, appointment }]) => {
       if (appointment !== null)
         return isAppointed(chain, appointment) && world.nowUs > heard.get(id)! - WALL_EPOCH_US + agreedUs
           ? [`${name} waits until the node counts in ${of} that an operator has appointed`]
@@ -136,9 +137,10 @@ function canCount(world: World, scope: Scope, ahead: Machine, own: readonly Mach
   const { identities } = world;
   const { electorate } = decisionsOf(ahead, scope)?.archive.chain ?? { electorate: [] };
   const { pure } = ahead.node;
-  const there = electorate
-    .flatMap(({ teller }) => own.find(({ peer }) => peer === identities.peerOf(pure.idOf(teller))) ?? [])
-    .filter((machine) => !isSwamped(machine));
+  const there = flatMap(
+    electorate,
+    ({ teller }) => own.find(({ peer }) => peer === identities.peerOf(pure.idOf(teller))) ?? [],
+  ).filter((machine) => !isSwamped(machine));
   if (electorate.length > 3) return 3 * there.length > 2 * electorate.length;
   // Of up to three, whoever may have forgotten something has to hear all others first.
   const areAll = there.length === electorate.length;

@@ -3,19 +3,20 @@ import type { Machine } from '../world/machine.ts';
 import { arePeered } from './peered.ts';
 import { isLive, isMember } from './unmet.ts';
 import type { World } from '../world/world.ts';
+import { flatMap } from '../invariants/lists.ts';
 
 /** R5.2-4: that each bridge knows what the bridges of peered clusters export by now; what was lost on its way is told again. */
 export function missingExports(world: World, machines: readonly Machine[]): string[] {
   const live = machines.filter(
     (machine) => isLive(machine) && isMember(world, machine) && machine.node.bridge !== null,
   );
-  return live.flatMap((machine) =>
-    live.flatMap((other) => {
-      if (!arePeered(world, machine.spec.cluster, other.spec.cluster)) return [];
+  return flatMap(live, (machine) =>
+    flatMap(live, (other) => {
       const peer = ownPeerOf(world, machine, other.peer);
       const session = machine.node.bridge!.sessions.sessions.find((one) => one.peer === peer);
       const { ownVersion } = other.node.bridge!.sessions;
       if (session === undefined || session.exportsVersion === ownVersion) return [];
+      if (!arePeered(world, machine.spec.cluster, other.spec.cluster)) return [];
       return [`${machine.spec.name} does not know what ${other.spec.name} exports by now`];
     }),
   );

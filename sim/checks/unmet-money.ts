@@ -8,6 +8,7 @@ import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
 import { arePeered } from './peered.ts';
 import { isLive, isMember } from './unmet.ts';
+import { flatMap, flatten } from '../invariants/lists.ts';
 
 /** Of what a node lacks so much is told: more comes with it. */
 const MOST_TOLD = 3;
@@ -16,15 +17,16 @@ const HEARD_US = 5 * SECOND_US;
 
 /** R2-10: that what operators have signed about money is taken, and reaches all members. */
 export function unspreadMoney(world: World, machines: readonly Machine[]): string[] {
-  return world.treasurers.list.flatMap(({ cluster, courier }) => {
+  return flatMap(world.treasurers.list, ({ cluster, courier }) => {
     const own = machines.filter((one) => one.cluster === cluster && isThere(world, one));
     const ledgers = own.map(({ node }) => node.features['ledger'] as Ledger | null);
-    const names = new Set(ledgers.flatMap((ledger) => [...(ledger?.documents.keys() ?? [])]));
+    const names = new Set<string>();
+    for (const ledger of ledgers) for (const name of ledger?.documents.keys() ?? []) names.add(name);
     const waiting =
       own.length > 0 && courier.nextUs(world.nowUs) <= world.nowUs - HEARD_US
         ? [`operators of ${own[0].spec.cluster} find no node that takes what they have signed about money`]
         : [];
-    const missing = own.flatMap(({ spec, node }, i) => {
+    const missing = flatMap(own, ({ spec, node }, i) => {
       const documents = ledgers[i]?.documents;
       if (documents?.size === names.size || names.size > node.config.parameters.maxLedger) return [];
       const lacking = [...names].filter((name) => documents?.has(name) !== true).sort(compareTexts);
@@ -40,16 +42,16 @@ export function unspreadMoney(world: World, machines: readonly Machine[]): strin
 
 /** R2-9: that what two clusters have served one another is settled with the month in which both have heard of it, and known to all of their bridges. */
 export function unsettledMonths(world: World, machines: readonly Machine[]): string[] {
-  return accountsThere(world, machines).flatMap((account) => {
+  return flatMap(accountsThere(world, machines), (account) => {
     const { between, all, held } = account;
     const last = Math.max(...held.map((one) => one?.statements.length ?? 0));
-    const behind = all.flatMap(({ spec }, i) =>
+    const behind = flatMap(all, ({ spec }, i) =>
       (held[i]?.statements.length ?? 0) < last
         ? [`${spec.name} lacks a statement of ${between.join(' and ')}`]
         : [],
     );
     const paid = Math.max(...held.map((one) => one?.remittances.size ?? 0));
-    const unpaid = all.flatMap(({ spec }, i) =>
+    const unpaid = flatMap(all, ({ spec }, i) =>
       (held[i]?.remittances.size ?? 0) < paid
         ? [`${spec.name} lacks a payment of ${between.join(' and ')}`]
         : [],
@@ -63,7 +65,7 @@ export function unsettledMonths(world: World, machines: readonly Machine[]): str
 
 /** R2-9: that two clusters make a statement soon after the end of each month. */
 export function unsignedMonths(world: World, machines: readonly Machine[]): string[] {
-  return accountsThere(world, machines).flatMap((account) => {
+  return flatMap(accountsThere(world, machines), (account) => {
     const { between, held, monthUs } = account;
     const signedWallUs = Math.max(0, ...held.map((one) => one?.statements.at(-1)?.wallUs ?? 0));
     if (signedWallUs >= monthUs - 1 || !isOpen(account) || isOfferedInVain(account)) return [];
@@ -85,7 +87,7 @@ function accountsThere(world: World, machines: readonly Machine[]): AccountThere
   const { billingMonthUs } = world.scenario.parameters;
   if (billingMonthUs === 0) return [];
   const monthUs = Math.floor((WALL_EPOCH_US + world.nowUs) / billingMonthUs) * billingMonthUs;
-  return world.scenario.peerings.flatMap(({ between, price }) => {
+  return flatMap(world.scenario.peerings, ({ between, price }) => {
     if (price === undefined || !arePeered(world, between[0], between[1])) return [];
     const all = world.machines.filter(
       ({ spec }) => between.includes(spec.cluster) && spec.types.includes('bridge'),
@@ -100,7 +102,7 @@ function accountsThere(world: World, machines: readonly Machine[]): AccountThere
 function isOpen({ between, all, held, monthUs }: AccountThere): boolean {
   const [left, right] = between.map((name) =>
     openIn(
-      held.flatMap((one, i) => (all[i].spec.cluster === name && one !== undefined ? [one] : [])),
+      flatMap(held, (one, i) => (all[i].spec.cluster === name && one !== undefined ? [one] : [])),
       monthUs,
     ),
   );
@@ -109,10 +111,10 @@ function isOpen({ between, all, held, monthUs }: AccountThere): boolean {
 
 /** Whether a signer has lost an entry after telling of it. It does not sign then, and the offer has to run out. */
 function isOfferedInVain({ held }: AccountThere): boolean {
-  const offered = held.flatMap((one) => one?.offer?.pages.flat() ?? []);
+  const offered = flatMap(held, (one) => one?.offer?.pages.flat() ?? []);
   return held.some((one) => {
     if (one === undefined || one.refused === '') return false;
-    const entered = new Set([...one.batches.values()].flat().map(({ id }) => id));
+    const entered = new Set(flatten(one.batches.values()).map(({ id }) => id));
     return offered.some(({ id }) => !entered.has(id));
   });
 }
@@ -120,12 +122,13 @@ function isOfferedInVain({ held }: AccountThere): boolean {
 /** Clusters that a bridge serves less since they have not paid. */
 export function debtorsOf({ machines }: World, { node }: Machine): string[] {
   const state = node.features['settlement'] as Settlement | null;
-  return [...(state?.accounts.values() ?? [])]
-    .filter(({ isLimited }) => isLimited)
-    .flatMap(({ account: { left, right } }) => {
+  return flatMap(
+    [...(state?.accounts.values() ?? [])].filter(({ isLimited }) => isLimited),
+    ({ account: { left, right } }) => {
       const other = left === node.bridge?.agreements.own ? right : left;
       return machines.find((one) => one.node.bridge?.agreements.own === other)?.spec.cluster ?? [];
-    });
+    },
+  );
 }
 
 /** What a bridge has of the account of two clusters. */
@@ -143,11 +146,11 @@ function heldBy(
 
 /** What has crossed before that and is in no statement, by the id and what it cost. */
 function openIn(held: readonly Held[], beforeWallUs: number): Set<string> {
-  const settled = new Set(held.flatMap((one) => [...one.settled.values()].flat(2).map(({ id }) => id)));
+  const settled = new Set(flatMap(held, (one) => flatten(flatten(one.settled.values())).map(({ id }) => id)));
   const sinceWallUs = Math.max(0, ...held.map(({ statements }) => statements.at(-3)?.wallUs ?? 0));
-  const open = held
-    .flatMap(({ batches }) => [...batches.values()].flat())
-    .filter(({ id, wallUs }) => !settled.has(id) && wallUs < beforeWallUs && wallUs > sinceWallUs);
+  const open = flatMap(held, ({ batches }) => flatten(batches.values())).filter(
+    ({ id, wallUs }) => !settled.has(id) && wallUs < beforeWallUs && wallUs > sinceWallUs,
+  );
   // Where two bridges have had one request answered what costs less counts.
   const prices = new Map<string, number>();
   for (const { id, micros } of open) prices.set(id, Math.min(micros, prices.get(id) ?? Infinity));

@@ -4,16 +4,17 @@ import { auditsOf } from '../invariants/true-standing.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
 import { isLive, isMember } from './unmet.ts';
+import { flatMap } from '../invariants/lists.ts';
 
 /** R8.1-3, R3-2: that index nodes have heard the last word of each member on trust, and whatever another of them has heard or can prove. */
 export function unheardTestimony(world: World, machines: readonly Machine[]): string[] {
   const { vouches, audits, malice } = world.scenario;
   if (vouches === undefined && audits === undefined && malice === undefined) return [];
   const members = machines.filter((machine) => isLive(machine) && isMember(world, machine));
-  return members.flatMap((machine) =>
+  return flatMap(members, (machine) =>
     machine.node.index === null
       ? []
-      : members.flatMap((other) =>
+      : flatMap(members, (other) =>
           other.cluster === machine.cluster
             ? [...unheardOf(world, machine, other), ...unsharedBy(world, machine, other)]
             : [],

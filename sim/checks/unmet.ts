@@ -16,6 +16,8 @@ import { missingDecisions } from './unmet-decisions.ts';
 import type { GoalName } from '../scenario/resolved-expectations.ts';
 import type { UserRequest } from '../people/users.ts';
 import type { World } from '../world/world.ts';
+import { ownPeerOf, worldPeerOf } from '../invariants/conditions.ts';
+import { flatMap } from '../invariants/lists.ts';
 
 /** What is still owed to some nodes, a line each; nothing: the goal is reached. */
 export type FindUnmet = (world: World, machines: readonly Machine[]) => string[];
@@ -23,9 +25,9 @@ export type FindUnmet = (world: World, machines: readonly Machine[]) => string[]
 /** What each goal of a scenario comes to. */
 export const FIND_UNMET: Readonly<Record<GoalName, FindUnmet>> = {
   'nodes-ready': (_world, machines) =>
-    machines
-      .filter(isLive)
-      .flatMap(({ node, spec }) => (node.phase === READY ? [] : [`${spec.name} is not ready`])),
+    flatMap(machines.filter(isLive), ({ node, spec }) =>
+      node.phase === READY ? [] : [`${spec.name} is not ready`],
+    ),
   'live-nodes-listed': unmetByIndexNodes,
   'directories-converge': unmetByTwins,
   'membership-agrees': unmetByMembers,
@@ -37,7 +39,7 @@ export const FIND_UNMET: Readonly<Record<GoalName, FindUnmet>> = {
   'bills-paid': (world, machines) => {
     const clusters = new Set(machines.map(({ cluster }) => cluster));
     const own = world.treasurers.list.filter(({ cluster }) => clusters.has(cluster));
-    return own.flatMap(({ billing }) =>
+    return flatMap(own, ({ billing }) =>
       billing.accounts
         .filter(({ owesMicros }) => owesMicros > 0)
         .map(({ payer, owesMicros }) => `${world.identities.names[payer.user]} owes ${owesMicros} micros`),
@@ -46,7 +48,7 @@ export const FIND_UNMET: Readonly<Record<GoalName, FindUnmet>> = {
   'requests-ended': (world, machines) => {
     const clusters = new Set(machines.map(({ cluster }) => cluster));
     return world.users.requests
-      .filter((request) => clusters.has(request.cluster) && isOverdue(world, request))
+      .filter((request) => isOverdue(world, request) && clusters.has(request.cluster))
       .map(
         (request) =>
           `request ${nameRequest(request)}, asked at ${request.askedUs} µs, is open beyond its deadline`,
@@ -77,13 +79,12 @@ function membersOf(world: World, machines: readonly Machine[]): Machine[] {
 
 function unmetByIndexNodes(world: World, machines: readonly Machine[]): string[] {
   const live = membersOf(world, machines);
-  return live.flatMap(({ node, spec, cluster }) => {
+  return flatMap(live, (machine) => {
+    const { node, spec, cluster } = machine;
     if (node.index === null) return [];
-    // A node may have numbers of its own for its peers.
+    const { directory } = node.index;
     const listed = new Set(
-      node.index.directory
-        .members()
-        .map(({ manifest }) => world.identities.peerOf(node.pure.idOf(manifest.id))),
+      directory.slots().map((slot) => worldPeerOf(world, machine, directory.at(slot).manifest.id)),
     );
     return live
       .filter((other) => other.cluster === cluster && !listed.has(other.peer))
@@ -93,37 +94,42 @@ function unmetByIndexNodes(world: World, machines: readonly Machine[]): string[]
 
 /** R5.2-2: that members who are up know one another, and none who is down as live. */
 function unmetByMembers(world: World, machines: readonly Machine[]): string[] {
-  return membersOf(world, machines).flatMap(({ node, spec, cluster, peer }) => {
-    if (node.membership === null) return [];
+  const lines: string[] = [];
+  for (const machine of membersOf(world, machines)) {
+    const { node, spec, cluster } = machine;
+    if (node.membership === null) continue;
     const { table } = node.membership;
-    return machines.flatMap((other) => {
-      if (other.cluster !== cluster || other.peer === peer || !isMember(world, other)) return [];
-      const row = table.find(node.pure.peerOf(world.identities.idOf(other.peer)));
+    for (const other of machines) {
+      if (other.cluster !== cluster || other === machine || !isMember(world, other)) continue;
+      const row = table.find(ownPeerOf(world, machine, other.peer));
       const state = row < 0 ? -1 : table.stateAt(row);
-      if (isLive(other))
-        return state === ALIVE ? [] : [`${spec.name} does not know ${other.spec.name} as alive`];
-      return other.isUp || (state !== ALIVE && state !== SUSPECT)
-        ? []
-        : [`${spec.name} thinks ${other.spec.name} is alive`];
-    });
-  });
+      if (isLive(other) && state !== ALIVE)
+        lines.push(`${spec.name} does not know ${other.spec.name} as alive`);
+      if (!other.isUp && (state === ALIVE || state === SUSPECT))
+        lines.push(`${spec.name} thinks ${other.spec.name} is alive`);
+    }
+  }
+  return lines;
 }
 
 /** R3-2: of two index nodes of a cluster, that the second lists a node in the version in which the first does. */
 function unmetByTwins(world: World, machines: readonly Machine[]): string[] {
   const live = membersOf(world, machines);
-  return live.flatMap((first) => {
-    const twin = live.find(
-      (other) => other.cluster === first.cluster && other.index > first.index && other.node.index !== null,
-    );
-    if (first.node.index === null || twin === undefined) return [];
-    const [here, there] = [versionsOf(world, first), versionsOf(world, twin)];
-    return live.flatMap(({ peer, cluster, spec }) => {
-      if (cluster !== first.cluster || here.get(peer) === there.get(peer)) return [];
-      const say = (versions: Map<Peer, string>): string => versions.get(peer) ?? 'not at all';
-      return [`${first.spec.name} lists ${spec.name} ${say(here)}, ${twin.spec.name} ${say(there)}`];
-    });
-  });
+  return flatMap(
+    live.filter(({ node }) => node.index !== null),
+    (first) => {
+      const twin = live.find(
+        (other) => other.cluster === first.cluster && other.index > first.index && other.node.index !== null,
+      );
+      if (twin === undefined) return [];
+      const [here, there] = [versionsOf(world, first), versionsOf(world, twin)];
+      return flatMap(live, ({ peer, cluster, spec }) => {
+        if (cluster !== first.cluster || here.get(peer) === there.get(peer)) return [];
+        const say = (versions: Map<Peer, string>): string => versions.get(peer) ?? 'not at all';
+        return [`${first.spec.name} lists ${spec.name} ${say(here)}, ${twin.spec.name} ${say(there)}`];
+      });
+    },
+  );
 }
 
 /** What an index node lists, by the world's numbers. */
@@ -141,15 +147,16 @@ function versionsOf({ identities }: World, { node }: Machine): Map<Peer, string>
 function unmetByBridges(world: World, machines: readonly Machine[]): string[] {
   const live = membersOf(world, machines).filter(({ node }) => node.bridge !== null);
   const now: Now = { monoUs: 0, wallUs: 0 };
-  return live.flatMap(({ node, spec, clock }) => {
+  return flatMap(live, (machine) => {
+    const { node, spec, clock } = machine;
     readClock(clock, world.nowUs, now);
     const heard = new Set<number>();
     for (const { peer, lastHeardUs } of node.bridge!.sessions.sessions) {
       const isUp = lastHeardUs > 0 && now.monoUs - lastHeardUs < node.config.parameters.sessionSilentUs;
-      if (isUp) heard.add(world.identities.peerOf(node.pure.idOf(peer)));
+      if (isUp) heard.add(worldPeerOf(world, machine, peer));
     }
     return live
-      .filter((other) => arePeered(world, spec.cluster, other.spec.cluster) && !heard.has(other.peer))
+      .filter((other) => !heard.has(other.peer) && arePeered(world, spec.cluster, other.spec.cluster))
       .map((other) => `${spec.name} does not hear ${other.spec.name}`);
   });
 }
@@ -161,9 +168,10 @@ const HOPS = 3;
 function unmetByDirectories(world: World, machines: readonly Machine[]): string[] {
   const live = membersOf(world, machines).filter(({ node }) => node.bridge !== null);
   const clusters = [...new Set(live.map(({ spec }) => spec.cluster))];
-  return live.flatMap(({ node, spec }) => {
+  return flatMap(live, ({ node, spec }) => {
     const { entries } = node.bridge!.directory;
     const listed = new Set([...entries.values()].map(({ record }) => record.genesis.cluster));
+    if (clusters.every((name) => listed.has(name))) return [];
     let near = new Set([spec.cluster]);
     for (let hop = 0; hop < HOPS; hop++)
       near = new Set(
@@ -178,7 +186,7 @@ function unmetByDirectories(world: World, machines: readonly Machine[]): string[
 /** R6.1-6: that the last safe write of a pod lies on three disks of hosts that are up, or as many as may have it. */
 function unmetByPodHosts(world: World, machines: readonly Machine[]): string[] {
   const members = membersOf(world, machines);
-  return world.podOwners.pods.flatMap((pod) => {
+  return flatMap(world.podOwners.pods, (pod) => {
     const write = lastSafeWrite(pod);
     if (write === null || pod.deletedUs < Infinity || mayBeOver(world, pod)) return [];
     if (mayLackPolicies(world, world.podOwners.clusterOf(pod.owner), members)) return [];
@@ -197,14 +205,14 @@ function unmetByModels(world: World, machines: readonly Machine[]): string[] {
   const { library, scenario, nowUs, rollouts } = world;
   if (library === null) return [];
   const isWithdrawn = (id: string): boolean => nowUs >= (rollouts.withdrawn.get(id) ?? Infinity);
-  return scenario.models.flatMap(({ name, moves, requiredMemoryBytes }) => {
+  return flatMap(scenario.models, ({ name, moves, requiredMemoryBytes }) => {
     if (moves === undefined) return [];
     const pointed = rollouts.pointedAt(name);
     const isGood = pointed.failsPpm === 0 && pointed.slowPpm <= 1_000_000 && !isWithdrawn(pointed.id);
     const isSound = isGood && isHeldWhole(world, pointed.id);
     const first = new Map<string, string>();
     const isInReach = (cluster: number): boolean => isWithinReach(world, cluster, pointed.id);
-    return membersOf(world, machines).flatMap((machine) => {
+    return flatMap(membersOf(world, machines), (machine) => {
       const { node, spec, cluster } = machine;
       const { wantedModels = [], region } = spec;
       const mayHave =

@@ -8,8 +8,9 @@ const usual = Piscina.workerData as ResolvedScenario;
 
 /** Runs one seed in a worker thread. */
 export default function work({ seed, scenario = usual, steps }: SeedTask): SeedResult {
+  // Only this thread writes it, and its reader looks ten times a second: it need not be atomic.
   const onStep = (): void => {
-    Atomics.add(steps, 0, 1);
+    steps[0]++;
   };
   onStep();
   return runSeed(scenario, seed, [{ onStep }]);

@@ -15,6 +15,9 @@ export interface SeedLimits {
 
 const LIMITS: SeedLimits = { stepMs: STEP_CPU_MS, memoryMiB: 2_048 };
 
+/** A world lives as long as its run, and each collection of the young generation copies it. With this much room most runs see none. */
+const YOUNG_MIB = 192;
+
 /** Between two looks at whether a seed goes on. */
 const LOOK_MS = 100;
 
@@ -70,7 +73,7 @@ export function openSeedPool(
     maxThreads: jobs,
     idleTimeout: IDLE_MS,
     workerData: scenario,
-    resourceLimits: { maxOldGenerationSizeMb: memoryMiB },
+    resourceLimits: { maxOldGenerationSizeMb: memoryMiB, maxYoungGenerationSizeMb: YOUNG_MIB },
   });
 }
 

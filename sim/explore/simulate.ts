@@ -1,12 +1,10 @@
-import type { Envelope } from '../../core/kernel/envelope.ts';
 import { settleCalm } from '../scenario/nemesis/calm.ts';
 import { Checker, type Verdict } from '../checks/checker.ts';
-import type { Machine } from '../world/machine.ts';
 import { FRAME_PERIOD_US, Recorder, type Reel } from '../record/recorder.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 import { MOST_LONGER_US } from '../base/run-limits.ts';
-import type { WorldEvent } from '../base/world-events.ts';
-import { World, type Fate, type Watcher } from '../world/world.ts';
+import { BothWatchers } from '../world/watcher.ts';
+import { World, type Watcher } from '../world/world.ts';
 
 export interface SimulationOptions {
   /** Stop there, µs; the verdict is then `unknown` unless something was wrong before. Default: the scenario's duration. */
@@ -40,7 +38,11 @@ export class Simulation {
     this.checker = new Checker(settled, options.isChecking === true);
     const watchers: Watcher[] = [this.checker, ...(options.watchers ?? [])];
     if (this.recorder !== null) watchers.push(this.recorder);
-    this.world = new World(settled, together(watchers), options.isChecking);
+    this.world = new World(
+      settled,
+      watchers.reduce((first, second) => new BothWatchers(first, second)),
+      options.isChecking,
+    );
     this.world.users.onEnded = (request) => this.recorder?.onEnded(this.world, request);
     this.world.podOwners.onEnded = (request) => this.recorder?.onPodEnded(this.world, request);
     this.world.mostEvents = options.mostEvents ?? Infinity;
@@ -80,41 +82,4 @@ export function simulate(scenario: ResolvedScenario, options: SimulationOptions 
   const simulation = new Simulation(scenario, options);
   while (!simulation.isDone) simulation.advance();
   return simulation;
-}
-
-/** Many watchers as one, each hook absent where nobody has it: what nobody watches costs nothing. */
-function together(watchers: readonly Watcher[]): Watcher {
-  const handled = watchers.filter((watcher) => watcher.onHandled !== undefined);
-  const dropped = watchers.filter((watcher) => watcher.onDropped !== undefined);
-  const noted = watchers.filter((watcher) => watcher.onNoted !== undefined);
-  const sent = watchers.filter((watcher) => watcher.onSent !== undefined);
-  const stepped = watchers.filter((watcher) => watcher.onStep !== undefined);
-  const announced = watchers.filter((watcher) => watcher.onAnnounced !== undefined);
-  if (watchers.length === 1) return watchers[0];
-  const all: Watcher = {};
-  if (handled.length > 0)
-    all.onHandled = (world: World, envelope: Envelope, event: number, cause: number): void => {
-      for (const watcher of handled) watcher.onHandled!(world, envelope, event, cause);
-    };
-  if (dropped.length > 0)
-    all.onDropped = (world: World, envelope: Envelope, fate: Fate): void => {
-      for (const watcher of dropped) watcher.onDropped!(world, envelope, fate);
-    };
-  if (noted.length > 0)
-    all.onNoted = (world: World, envelope: Envelope): void => {
-      for (const watcher of noted) watcher.onNoted!(world, envelope);
-    };
-  if (sent.length > 0)
-    all.onSent = (world: World, envelope: Envelope): void => {
-      for (const watcher of sent) watcher.onSent!(world, envelope);
-    };
-  if (stepped.length > 0)
-    all.onStep = (world: World, machine: Machine, monoUs: number): void => {
-      for (const watcher of stepped) watcher.onStep!(world, machine, monoUs);
-    };
-  if (announced.length > 0)
-    all.onAnnounced = (world: World, event: WorldEvent, subject: string): void => {
-      for (const watcher of announced) watcher.onAnnounced!(world, event, subject);
-    };
-  return all;
 }

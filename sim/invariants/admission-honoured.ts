@@ -45,6 +45,8 @@ export class AdmissionHonoured extends Invariant {
   private readonly advertised = new Map<number, string>();
   /** By node: in which life it was last told who the members are. */
   private readonly taught = new Map<number, number>();
+  /** By cluster. */
+  private areSwim: readonly boolean[] | null = null;
 
   /** What members say to one another reaches no one else. */
   override onHandled(world: World, envelope: Envelope): void {
@@ -58,7 +60,7 @@ export class AdmissionHonoured extends Invariant {
     }
     const { spec, cluster, index, lives } = world.machines[to];
     if (kind === MEMBERS) this.taught.set(index, lives);
-    if (sender.adversary !== null || !isSwim(world, cluster)) return;
+    if (sender.adversary !== null || !this.isSwim(world, cluster)) return;
     this.checked++;
     if (!world.operators.hasAdmitted(index))
       this.violate(
@@ -72,7 +74,7 @@ export class AdmissionHonoured extends Invariant {
   override onSent(world: World, { kind, from, to, body }: Envelope): void {
     if (from < 0 || from >= world.machines.length) return;
     const machine = world.machines[from];
-    if (!isSwim(world, machine.cluster)) return;
+    if (!this.isSwim(world, machine.cluster)) return;
     if (kind === ANSWER) {
       this.checked++;
       if (!world.operators.isAdmitted(machine, UNDER_WAY_US + SKEW_US))
@@ -89,6 +91,7 @@ export class AdmissionHonoured extends Invariant {
     } else if (to >= 0 && to < world.machines.length && machine.adversary === null && !isWrong(machine)) {
       const other = world.machines[to];
       // Whoever speaks knows when the admission of the other runs out, and its own.
+      if (!hasRunOut(world, machine) && !hasRunOut(world, other)) return;
       for (const one of [machine, other])
         if (hasRunOut(world, one))
           this.violate(
@@ -96,6 +99,12 @@ export class AdmissionHonoured extends Invariant {
             `${machine.spec.name} speaks to ${other.spec.name} as one member to another, though ${one.spec.name} is none any more`,
           );
     }
+  }
+
+  /** Elsewhere nobody knows who is a member. */
+  private isSwim({ scenario }: World, cluster: number): boolean {
+    this.areSwim ??= scenario.clusters.map(({ detector = 'swim' }) => detector === 'swim');
+    return this.areSwim[cluster];
   }
 
   /** An admission holds at once also for those whose clocks are behind. */
@@ -180,11 +189,6 @@ function whyNot({ operators }: World, { index }: Machine): string {
 /** A wall clock that is off by more than clocks may be tells nothing about dates. */
 function isWrong({ clock }: Machine): boolean {
   return Math.abs(clock.wallOffsetUs) > SKEW_US;
-}
-
-/** Elsewhere nobody knows who is a member. */
-function isSwim(world: World, cluster: number): boolean {
-  return (world.scenario.clusters[cluster].detector ?? 'swim') === 'swim';
 }
 
 /** Whether a node had an admission, and none holds any more by its own clock. */

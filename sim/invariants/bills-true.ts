@@ -11,6 +11,7 @@ import { chargesOf, microsOf } from './charges.ts';
 import { easeUs } from './conditions.ts';
 import { INDEFINITE, Invariant, mayForget, OK } from './invariant.ts';
 import { KnownAccounts, RECEIPT, tokensOf, type Begun } from './known-accounts.ts';
+import { flatMap } from './lists.ts';
 
 /** Operators read what was used for so long before they write a bill. */
 const READ_US = 6_000_000;
@@ -95,7 +96,7 @@ export class BillsTrue extends Invariant {
     // Operators went by the tariffs that one of their nodes had then, or that a gateway showed last.
     const now = this.viewsOf(members);
     const before = [...(this.views.get(cluster) ?? []), ...(this.shown.get(cluster) ?? [])];
-    const views = [...now, ...before.flatMap((old) => now.flatMap((all) => viewsBetween(old, all)))];
+    const views = [...now, ...flatMap(before, (old) => flatMap(now, (all) => viewsBetween(old, all)))];
     const due = views.map((tariffs) => {
       const charges = chargesOf(parameters, tariffs, subscriptions, uses, billedWallUs);
       return Math.max(0, charges.reduce((sum, one) => sum + microsOf(one), 0) - paid);

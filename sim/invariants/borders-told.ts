@@ -16,6 +16,7 @@ import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
 import { easeUs, LATE_US, READY, worldPeerOf } from './conditions.ts';
 import { Invariant } from './invariant.ts';
+import { Lives } from './lives.ts';
 
 /** OVERLOADED, on the wire. */
 const FULL = 3;
@@ -40,8 +41,9 @@ export class BordersTold extends Invariant {
     sent: [CLUSTER_NEWS, CROSS, WORKING, REFUSED],
     ticks: true,
   } as const;
-  /** By bridge and life, cluster and version. */
-  private readonly heard = new Map<string, Heard>();
+  /** By bridge, then by cluster and version. */
+  private readonly heard = new Lives(() => new Map<string, Heard>());
+  private readonly keys = new WeakMap<NewsItem['record'], string>();
   /** By bridge, then by the bridge that it has heard: when. */
   private readonly sessions = new Map<number, Map<number, number>>();
   /** The event in which a bridge is brought a request that it does not work on yet. */
@@ -67,12 +69,13 @@ export class BordersTold extends Invariant {
       return;
     }
     const isDoubtful = (world.machines[from]?.adversary ?? null) !== null;
+    const heard = this.heard.of(world.machines[to]);
     for (const item of (body as ClusterNews).records) {
-      const key = keyOf(world, to, item);
+      const key = this.keyOf(item);
       const spokenUs = world.nowUs - item.ageUs;
-      const before = this.heard.get(key);
+      const before = heard.get(key);
       if (before === undefined)
-        this.heard.set(key, { hops: item.hops, spokenUs, lastSpokenUs: spokenUs, isDoubtful });
+        heard.set(key, { hops: item.hops, spokenUs, lastSpokenUs: spokenUs, isDoubtful });
       else {
         before.hops = Math.min(before.hops, item.hops);
         before.spokenUs = Math.max(before.spokenUs, spokenUs);
@@ -132,9 +135,9 @@ export class BordersTold extends Invariant {
     this.checked++;
     const { record, hops, ageUs } = item;
     const { cluster } = record.genesis;
-    const { spec, index } = machine;
+    const { spec } = machine;
     const isOwn = cluster === spec.cluster;
-    const heard = this.heard.get(keyOf(world, index, item));
+    const heard = this.heard.of(machine).get(this.keyOf(item));
     const told = `${spec.name} tells of ${cluster}`;
     const { clusterHops } = machine.node.config.parameters;
     if (hops > clusterHops)
@@ -186,11 +189,14 @@ export class BordersTold extends Invariant {
     if (isRefused && hasRoom && count < share)
       this.violate(world, `${works} and refuses another as too many, and has room for it`);
   }
-}
 
-function keyOf({ machines }: World, bridge: number, { record }: NewsItem): string {
-  const { genesis, version } = record;
-  return `${bridge} ${machines[bridge].lives} ${genesis.cluster} ${genesis.operators.join()} ${versionOf(version)}`;
+  private keyOf({ record }: NewsItem): string {
+    const { genesis, version } = record;
+    let key = this.keys.get(record);
+    if (key === undefined)
+      this.keys.set(record, (key = `${genesis.cluster} ${genesis.operators.join()} ${versionOf(version)}`));
+    return key;
+  }
 }
 
 function versionOf({ epoch, version }: ManifestVersion): string {

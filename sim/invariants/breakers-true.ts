@@ -13,7 +13,7 @@ import type { Searcher } from '../../core/requests/search-state.ts';
 import { readClock } from '../base/clocks.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
-import { rangesOf } from './conditions.ts';
+import { rangesOf, searchersOf } from './conditions.ts';
 import { Invariant } from './invariant.ts';
 import { NO_ACCOUNT } from './known-accounts.ts';
 import { isEligible, isGone } from './refused-for-cause.ts';
@@ -44,7 +44,7 @@ export class BreakersTrue extends Invariant {
   override onHandled(world: World, { from, to, origin, originBoot, n, attempt }: Envelope): void {
     const machine = world.machines[to];
     if (machine === undefined || machine.wire !== null) return;
-    for (const { searches, targets } of searchersOf(machine)) {
+    for (const { searches, targets } of searchersOf(machine.node)) {
       const search = searches.get(origin, originBoot, n);
       const target = targets.get(from);
       if (target !== undefined && search?.asked === from && search.attempt === attempt && !search.isFinding) {
@@ -75,7 +75,7 @@ export class BreakersTrue extends Invariant {
     const machine = world.machines[from];
     const { note, chosen, code, stage } = body as Noted;
     if (machine.wire !== null) return;
-    const searchers = searchersOf(machine);
+    const searchers = searchersOf(machine.node);
     const known = searchers.flatMap(({ targets }) => targets.get(chosen) ?? []);
     // Whom a full table has no place for is not judged.
     const { maxTargets } = machine.node.config.parameters;
@@ -117,7 +117,7 @@ export class BreakersTrue extends Invariant {
     const [least, most] = rangesOf(world);
     for (const machine of world.machines) {
       if (!machine.isUp || machine.wire !== null) continue;
-      for (const { targets } of searchersOf(machine))
+      for (const { targets } of searchersOf(machine.node))
         for (const [peer, { failures, ejections }] of targets) {
           if (failures === 0 && ejections === 0) continue;
           this.checked++;
@@ -154,7 +154,7 @@ export class BreakersTrue extends Invariant {
     if (request === null || machine.adversary !== null) return;
     const { origin, originBoot, n, to } = envelope;
     const monoUs = monoOf(world, machine);
-    for (const { searches, targets } of searchersOf(machine)) {
+    for (const { searches, targets } of searchersOf(machine.node)) {
       const search = searches.get(origin, originBoot, n);
       const target = targets.get(to);
       if (search?.asked === to && target === undefined) this.judgeRoom(world, machine, targets, monoUs);
@@ -193,12 +193,6 @@ function isJustOut({ node }: Machine, { ejections, ejectedUntilUs }: Target, mon
   const { breakerLeastUs, breakerMostUs } = node.config.parameters;
   const lastsUs = Math.min(breakerLeastUs * 2 ** (ejections - 1), Math.max(breakerLeastUs, breakerMostUs));
   return ejections > 0 && ejectedUntilUs - monoUs === lastsUs;
-}
-
-function searchersOf({ node }: Machine): Searcher[] {
-  const { gateway, bridge } = node;
-  const searchers: Searcher[] = gateway === null ? [] : [gateway.searcher];
-  return bridge === null ? searchers : [...searchers, bridge.outward, bridge.inward];
 }
 
 function monoOf({ nowUs }: World, { clock }: Machine): number {

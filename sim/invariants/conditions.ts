@@ -42,13 +42,14 @@ export function rangesOf({ scenario }: World): readonly [least: Parameters, most
       ...orders.flatMap((order) => (order.kind === 'set' ? [order.parameters] : [])),
       ...proposedIn(scenario),
     ];
-    const choose = (among: (...values: number[]) => number): Parameters =>
-      Object.fromEntries(
-        (Object.entries(parameters) as [ParameterName, number][]).map(([name, value]) => [
-          name,
-          among(value, ...told.map((others) => others[name] ?? value)),
-        ]),
-      ) as Parameters;
+    const choose = (among: (one: number, other: number) => number): Parameters => {
+      if (told.length === 0) return parameters;
+      const chosen = { ...parameters };
+      for (const others of told)
+        for (const [name, value] of Object.entries(others) as [ParameterName, number | null][])
+          if (name in chosen) chosen[name] = among(chosen[name], value ?? chosen[name]);
+      return chosen;
+    };
     ranges.set(scenario, (range = [choose(Math.min), choose(Math.max)]));
   }
   return range;

@@ -28,12 +28,14 @@ interface Watched {
 /** So many turns of a cut are remembered; envelopes are not under way for longer. */
 const MAX_TURNS = 64;
 
+const ON_LINKS = KINDS.flatMap((entry) => (entry !== undefined && entry.kind < STORE ? [entry.kind] : []));
+
 /** A cut delivers nothing: whatever was sent while it was there does not arrive, whenever that would be. */
 export class CutsRespected extends Invariant {
   readonly name = 'cuts-respected';
   readonly promise = 'nothing is delivered that was sent across a cut';
   readonly watches = {
-    handled: KINDS.flatMap((entry) => (entry !== undefined && entry.kind < STORE ? [entry.kind] : [])),
+    handled: ON_LINKS,
     ticks: true as const,
   };
   private cuts: Watched[] | null = null;
@@ -41,11 +43,13 @@ export class CutsRespected extends Invariant {
 
   override onHandled(world: World, envelope: Envelope, cause: number): void {
     this.cuts ??= cutsOf(world);
-    if (this.cuts.length === 0) return;
-    const { kind, from, to } = envelope;
+    if (this.cuts.length > 0) this.judge(world, this.cuts, envelope, cause);
+  }
+
+  private judge(world: World, cuts: readonly Watched[], { kind, from, to }: Envelope, cause: number): void {
     const { machines } = world;
     if (from >= machines.length || to >= machines.length || from === to) return;
-    for (const cut of this.cuts) {
+    for (const cut of cuts) {
       if (!cut.armed.isOn && cause > cut.lastEvent) continue;
       look(cut, world.events);
       // Sent after the cut was last seen to act: as if it had never been.

@@ -4,6 +4,7 @@ import type { World } from '../world/world.ts';
 import { easeUs, isHonest } from './conditions.ts';
 import { Invariant } from './invariant.ts';
 import { isPaidFor } from './known-prices.ts';
+import { flatten } from './lists.ts';
 
 /** Bridges look at least this often, and are so late with it at most. */
 const LOOKED_US = 25_000_000;
@@ -76,10 +77,10 @@ function findLimit(
   let served = statements
     .slice(-MEMORY)
     .reduce((sum, one) => sum + (isLeft ? one.leftMicros : one.rightMicros), 0);
-  const over = new Set([...settled.values()].flat(2).map(({ id }) => id));
+  const over = new Set(flatten(flatten(settled.values())).map(({ id }) => id));
   const sinceWallUs = statements.at(-PERIODS)?.wallUs ?? 0;
   const open = new Map<string, { micros: number; isLeft: boolean; wallUs: number }>();
-  for (const entry of [...batches.values()].flat()) {
+  for (const entry of flatten(batches.values())) {
     const other = open.get(entry.id);
     if (entry.wallUs < sinceWallUs || over.has(entry.id)) continue;
     // Two bridges may have entered it, around the end of a month.

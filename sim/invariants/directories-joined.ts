@@ -72,6 +72,10 @@ export class DirectoriesJoined extends Invariant {
   }
 
   override onStep(world: World, machine: Machine): void {
+    if (this.brought !== null || this.unknown !== null) this.judgeStep(world, machine);
+  }
+
+  private judgeStep(world: World, machine: Machine): void {
     const { brought, unknown, latestUs } = this;
     // What a step sends is seen after it.
     if (unknown !== null && unknown.event < world.events) {

@@ -47,7 +47,9 @@ export class IncarnationOwn extends Invariant {
           `${world.machines[from].spec.name} is told that it is doubted, and does not deny it`,
         );
     }
-    for (const { peer, incarnation } of updatesOf(kind, body)) {
+    const updates = updatesOf(kind, body);
+    if (updates.length === 0) return;
+    for (const { peer, incarnation } of updates) {
       if (peer === from) {
         const before = this.told[peer] ?? 0;
         this.judgeBoot(world, world.machines[from], before, incarnation);

@@ -3,6 +3,7 @@ import type { RequestSpec } from '../../core/schema/request-spec.ts';
 import type { Asked, Lineage } from '../checks/lineage.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
+import type { FaultKind } from '../scenario/faults/resolved-faults.ts';
 
 /** The code on the wire of a request that ended well; all others are errors. */
 export const OK = 0;
@@ -97,32 +98,47 @@ export function isCovered(region: string, selectors: readonly string[]): boolean
   return false;
 }
 
+/** Names of nodes, by what the faults of a run do to their disks. */
+type HarmedDisks = Readonly<Record<'lying' | 'regressing' | 'forgetting' | 'full', ReadonlySet<string>>>;
+
+const harmedDisks = new WeakMap<World['scenario'], HarmedDisks>();
+
+function harmedDisksOf({ scenario }: World): HarmedDisks {
+  let harmed = harmedDisks.get(scenario);
+  if (harmed === undefined) harmedDisks.set(scenario, (harmed = findHarmedDisks(scenario)));
+  return harmed;
+}
+
+function findHarmedDisks({ faults }: World['scenario']): HarmedDisks {
+  const harmedBy = (...kinds: FaultKind[]): Set<string> =>
+    new Set(faults.flatMap((fault) => (kinds.includes(fault.kind) && 'nodes' in fault ? fault.nodes : [])));
+  return {
+    lying: harmedBy('lostWrite'),
+    regressing: harmedBy('lostWrite', 'restore'),
+    forgetting: harmedBy('lostWrite', 'restore', 'bitRot', 'tornWrite'),
+    full: harmedBy('fullDisk'),
+  };
+}
+
 /** Whether the disk of a node, or of any, says somewhere in this run that it has synced what it has not. */
-export function hasLied({ scenario }: World, name?: string): boolean {
-  return scenario.faults.some(
-    (fault) => fault.kind === 'lostWrite' && (name === undefined || fault.nodes.includes(name)),
-  );
+export function hasLied(world: World, name?: string): boolean {
+  const { lying } = harmedDisksOf(world);
+  return name === undefined ? lying.size > 0 : lying.has(name);
 }
 
 /** Whether the disk of a node may bring back what was: it lies about what it has synced, or a backup of it is put back. */
 export function mayRegress(world: World, name: string): boolean {
-  const isRestored = world.scenario.faults.some(
-    (fault) => fault.kind === 'restore' && fault.nodes.includes(name),
-  );
-  return isRestored || hasLied(world, name);
+  return harmedDisksOf(world).regressing.has(name);
 }
 
 /** Whether a disk was full at some time: it keeps nothing for the next start then. */
 export function hadFullDisk(world: World, name: string): boolean {
-  return world.scenario.faults.some((fault) => fault.kind === 'fullDisk' && fault.nodes.includes(name));
+  return harmedDisksOf(world).full.has(name);
 }
 
 /** Whether the disk of a node may lose what it has kept, or bring back what was. */
 export function mayForget(world: World, name: string): boolean {
-  const isDamaged = world.scenario.faults.some(
-    (fault) => (fault.kind === 'bitRot' || fault.kind === 'tornWrite') && fault.nodes.includes(name),
-  );
-  return isDamaged || mayRegress(world, name);
+  return harmedDisksOf(world).forgetting.has(name);
 }
 
 /** Data of others are personal: a request with pods is for the community or more, whatever its user asks for (R8.1-2). */

@@ -1,5 +1,4 @@
 import type { Subscription, Tariff, Use } from '../../core/economy/documents.ts';
-import type { Ledger } from '../../core/economy/ledger-state.ts';
 import type { Account } from '../../core/economy/usage-state.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import type { DecidedTariffs } from '../../core/schema/config.ts';
@@ -7,6 +6,7 @@ import { kindOf } from '../../core/node/kinds.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
 import { ownPeerOf } from './conditions.ts';
+import { indexOfLedger, type LedgerIndex } from './ledger-index.ts';
 
 /** What a gateway sends with each answer that it has counted. */
 export const RECEIPT = kindOf('RESPONSE', 29);
@@ -26,13 +26,13 @@ export interface Begun {
   readonly fromWallUs: number;
 }
 
-/** What a node has been told of who pays in its cluster, in order of time. */
+/** The tariffs that a node has been told of, in order of time. */
 interface Known {
-  readonly documents: Ledger['documents'];
-  readonly size: number;
+  readonly index: LedgerIndex;
+  /** How many the index had then. */
+  readonly count: number;
   readonly decided: DecidedTariffs | null;
   readonly tariffs: readonly Begun[];
-  readonly subscriptions: ReadonlyMap<Peer, readonly Subscription[]>;
 }
 
 /** What somebody pays by, as a node knows it. */
@@ -50,7 +50,7 @@ export class KnownAccounts {
     const { wallUs } = world.stepper.clockOf(machine);
     const hasBegun = ({ fromWallUs }: Begun | Subscription): boolean => fromWallUs <= wallUs;
     const tariff = this.tariffsOf(machine).findLast(hasBegun)?.tariff;
-    const subscriptions = this.knownTo(machine)?.subscriptions.get(ownPeerOf(world, machine, user));
+    const subscriptions = indexOfLedger(machine)?.subscriptions.get(ownPeerOf(world, machine, user));
     const subscription = subscriptions?.findLast(hasBegun);
     return tariff === undefined || subscription === undefined || subscription.untilWallUs <= wallUs
       ? null
@@ -58,41 +58,30 @@ export class KnownAccounts {
   }
 
   tariffsOf(machine: Machine): readonly Begun[] {
-    return this.knownTo(machine)?.tariffs ?? [];
-  }
-
-  private knownTo({ node, index }: Machine): Known | null {
-    const ledger = node.features['ledger'] as Ledger | null;
-    if (ledger === null) return null;
-    const { documents } = ledger;
-    const decided = node.config.decided?.tariffs ?? null;
-    let known = this.byMachine.get(index);
-    if (known?.documents !== documents || known.size !== documents.size || known.decided !== decided) {
-      known = read(documents, decided);
-      this.byMachine.set(index, known);
-    }
-    return known;
+    const index = indexOfLedger(machine);
+    if (index === null) return [];
+    const decided = machine.node.config.decided?.tariffs ?? null;
+    const count = index.tariffs.size;
+    let known = this.byMachine.get(machine.index);
+    if (known?.index !== index || known.count !== count || known.decided !== decided)
+      this.byMachine.set(
+        machine.index,
+        (known = { index, count, decided, tariffs: inOrder(index, decided) }),
+      );
+    return known.tariffs;
   }
 }
 
-function read(documents: Ledger['documents'], decided: DecidedTariffs | null): Known {
-  const subscriptions = new Map<Peer, Subscription[]>();
+function inOrder(index: LedgerIndex, decided: DecidedTariffs | null): Begun[] {
   const tariffs: Begun[] = [];
-  for (const [name, { tariff, subscription }] of documents) {
-    if (subscription !== null)
-      subscriptions.set(subscription.subscriber, [
-        ...(subscriptions.get(subscription.subscriber) ?? []),
-        subscription,
-      ]);
-    const fromWallUs = tariff === null ? null : beginOf(name, tariff, decided);
-    if (fromWallUs !== null) tariffs.push({ tariff: tariff!, fromWallUs });
+  for (const [name, tariff] of index.tariffs) {
+    const fromWallUs = beginOf(name, tariff, decided);
+    if (fromWallUs !== null) tariffs.push({ tariff, fromWallUs });
   }
-  const inOrder = (left: Subscription, right: Subscription): number => left.fromWallUs - right.fromWallUs;
   // Of two that begin at once the one holds that was to come last.
-  const byDate = (left: Begun, right: Begun): number =>
-    left.fromWallUs - right.fromWallUs || left.tariff.fromWallUs - right.tariff.fromWallUs;
-  for (const all of subscriptions.values()) all.sort(inOrder);
-  return { documents, size: documents.size, decided, subscriptions, tariffs: tariffs.sort(byDate) };
+  return tariffs.sort(
+    (left, right) => left.fromWallUs - right.fromWallUs || left.tariff.fromWallUs - right.tariff.fromWallUs,
+  );
 }
 
 /** Null: operators who decide together have not decided on it. */

@@ -18,6 +18,8 @@ export class LedgerShown extends Invariant {
   readonly watches = { handled: [LEDGER_ASKED], sent: [LEDGER_PAGE] } as const;
   /** By node: after which name the page that it was last asked for begins. It answers in the same step. */
   private readonly after = new Map<Peer, string>();
+  /** By cluster. */
+  private readonly subscribers: (ReadonlySet<Peer> | undefined)[] = [];
 
   override onHandled(_world: World, { to, body }: Envelope): void {
     this.after.set(to, (body as Asked).after);
@@ -29,7 +31,9 @@ export class LedgerShown extends Invariant {
     this.checked++;
     const { documents, next } = body as Page;
     const { name } = machine.spec;
-    const isSubscriber = world.payers.in(machine.cluster).some(({ user }) => user === to);
+    const isSubscriber = (this.subscribers[machine.cluster] ??= new Set(
+      world.payers.in(machine.cluster).map(({ user }) => user),
+    )).has(to);
     if (isSubscriber && !documents.every((document) => isOpenTo(document, to)))
       this.violate(world, `${name} shows a subscriber what is about others`);
     const isOperator = world.operators.genesisOf(machine).operators.includes(to);

@@ -76,8 +76,10 @@ export class LostSought extends Invariant {
 
 /** Those of whom a node was told, or whom it remembers. */
 function toldOf({ node }: Machine): number[] {
-  const told = [...node.config.seeds, ...node.known].flatMap(({ peer }) => peer ?? []);
-  return [...new Set(told)].filter((peer) => peer !== node.self);
+  const told = new Set<number>();
+  for (const { peer } of [...node.config.seeds, ...node.known])
+    if (peer !== null && peer !== node.self) told.add(peer);
+  return [...told];
 }
 
 /** Whoever is asked as a stranger may be known by the end of the same step. */
@@ -88,7 +90,9 @@ function asksStranger(world: World, machine: Machine): boolean {
 
 function hasLost(machine: Machine): boolean {
   const { table } = machine.node.membership!;
-  if (toldOf(machine).some((peer) => table.find(peer) < 0)) return true;
+  const isLost = ({ peer }: { readonly peer: number | null }): boolean =>
+    peer !== null && table.find(peer) < 0;
+  if (machine.node.config.seeds.some(isLost) || machine.node.known.some(isLost)) return true;
   for (let row = 1; row < table.count; row++) if (table.stateAt(row) === DEAD) return true;
   return false;
 }

@@ -1,6 +1,5 @@
 import type { Brought, Taken } from '../../core/economy/ledger.ts';
 import type { LedgerDocument, Spending } from '../../core/economy/documents.ts';
-import type { Ledger } from '../../core/economy/ledger-state.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import { kindOf } from '../../core/node/kinds.ts';
 import type { Machine } from '../world/machine.ts';
@@ -8,6 +7,7 @@ import type { World } from '../world/world.ts';
 import { Invariant, mayForget } from './invariant.ts';
 import { KnownAccounts, type Begun } from './known-accounts.ts';
 import { findBrokenRule } from './tariff-rules.ts';
+import { indexOfLedger, signatureOf } from './ledger-index.ts';
 
 /** Operators bring documents to a node, and hear what is wrong with each. */
 const LEDGER_BROUGHT = kindOf('REQUEST', 11);
@@ -78,16 +78,9 @@ function keyOf({ origin, n }: Envelope): string {
   return `${origin} ${n}`;
 }
 
-/** Under which name a node has a document: by its first signature, which is of nothing else. */
-function findHeld({ node }: Machine, document: LedgerDocument): string | undefined {
-  const sign = signatureOf(document);
-  const { documents } = (node.features['ledger'] as Ledger | null) ?? { documents: new Map() };
-  for (const [name, one] of documents as Ledger['documents']) if (signatureOf(one) === sign) return name;
-  return undefined;
-}
-
-function signatureOf({ tariff, subscription, payment, spending }: LedgerDocument): string | undefined {
-  return (tariff ?? subscription ?? payment ?? spending)!.signatures[0]?.signature;
+/** Under which name a node has a document. */
+function findHeld(machine: Machine, document: LedgerDocument): string | undefined {
+  return indexOfLedger(machine)?.names.get(signatureOf(document));
 }
 
 function judge(

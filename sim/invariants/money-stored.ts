@@ -8,6 +8,7 @@ import { easeUs, isHonest } from './conditions.ts';
 import { Invariant, mayForget } from './invariant.ts';
 import { tokensOf, usesOf } from './known-accounts.ts';
 import { isPaidFor } from './known-prices.ts';
+import { flatMap } from './lists.ts';
 
 /** Each node is looked at once in so many seconds; one that has many records, once in a second for so many of them. */
 const EVERY = 4;
@@ -16,8 +17,8 @@ const RECORDS = 2;
 /** What has crossed is to be written after a second. */
 const UNWRITTEN_US = 3_000_000;
 
-/** Sorts of records, by how their keys begin, or by what follows the name of an account between clusters. */
-const SORT = /^(ledger|usage)\/|^settlement\/[^/]+\/(entries|statement|items|remittance)\//;
+/** Sorts of records, by what follows the name of an account between clusters. */
+const SORT = /^settlement\/[^/]+\/(entries|statement|items|remittance)\//;
 
 /** What a node had when it was last looked at: how many records of each sort, and its uses. */
 interface Had {
@@ -51,7 +52,9 @@ export class MoneyStored extends Invariant {
 
   private judgeUnwritten(world: World, machine: Machine): void {
     const settlement = machine.node.features['settlement'] as Settlement | null;
-    for (const { account, unwritten } of settlement?.accounts.values() ?? []) {
+    if (settlement === null) return;
+    for (const { account, unwritten } of settlement.accounts.values()) {
+      if (unwritten.length === 0 && this.unwritten.size === 0) continue;
       const key = `${machine.index} ${machine.lives} ${account.left} ${account.right} ${account.currency}`;
       const [first] = unwritten;
       const before = this.unwritten.get(key);
@@ -90,19 +93,22 @@ export class MoneyStored extends Invariant {
       before.atUs = world.nowUs;
       return;
     }
-    const written: Record<string, number> = {};
+    const written = new Map<string, number>();
     for (const key of records.keys()) {
-      const [, sort, ofAccount] = SORT.exec(key) ?? [];
-      const name = sort ?? ofAccount;
-      if (name !== undefined) written[name] = (written[name] ?? 0) + 1;
+      const name = key.startsWith('usage/')
+        ? 'usage'
+        : key.startsWith('ledger/')
+          ? 'ledger'
+          : SORT.exec(key)?.[1];
+      if (name !== undefined) written.set(name, (written.get(name) ?? 0) + 1);
     }
-    const wrong = Object.entries(known).filter(([sort, count]) => count !== (written[sort] ?? 0));
+    const wrong = Object.entries(known).filter(([sort, count]) => count !== (written.get(sort) ?? 0));
     for (const [sort, count] of wrong)
       this.violate(
         world,
-        `${machine.spec.name} knows ${count} records of ${sort}, and has ${written[sort] ?? 0} on its disk`,
+        `${machine.spec.name} knows ${count} records of ${sort}, and has ${written.get(sort) ?? 0} on its disk`,
       );
-    this.compare(world, machine, counts, users.flatMap(usesOf));
+    this.compare(world, machine, counts, flatMap(users, usesOf));
   }
 
   /** What counts for a request stays so when the node starts again. */

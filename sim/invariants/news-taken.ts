@@ -39,8 +39,8 @@ export class NewsTaken extends Invariant {
   private from = 0;
   private body: unknown = null;
   /** The updates that are looked at, and what was thought of each before. */
-  private readonly told: Member[] = [];
-  private readonly before: number[] = [];
+  private told: Member[] = [];
+  private before: number[] = [];
   /** Whom it remembered before a table came; null: its disk is busy with that. */
   private known: Machine['node']['known'] | null = null;
 
@@ -65,7 +65,8 @@ export class NewsTaken extends Invariant {
     this.from = from;
     this.body = body;
     this.known = membership.storing === 0 ? known : null;
-    this.told.length = this.before.length = 0;
+    this.told = [];
+    this.before = [];
     for (let i = 0; i < Math.min(MOST_JUDGED, updates.length); i++) {
       const update = updates[(world.events + i) % updates.length];
       this.told.push(update);
@@ -74,8 +75,11 @@ export class NewsTaken extends Invariant {
   }
 
   override onStep(world: World, machine: Machine): void {
-    const { membership, told, kind, from } = this;
-    if (membership === null) return;
+    if (this.membership !== null) this.judgeStep(world, machine, this.membership);
+  }
+
+  private judgeStep(world: World, machine: Machine, membership: Membership): void {
+    const { told, kind, from } = this;
     this.membership = null;
     if (machine.node.membership !== membership) return;
     this.checked++;

@@ -59,8 +59,10 @@ export class OrdersFollowed extends Invariant {
   }
 
   override onStep(world: World, machine: Machine): void {
-    const { heard } = this;
-    if (heard === null) return;
+    if (this.heard !== null) this.judgeStep(world, machine, this.heard);
+  }
+
+  private judgeStep(world: World, machine: Machine, heard: NonNullable<typeof this.heard>): void {
     this.heard = null;
     this.checked++;
     const { kind, from, shown } = heard;

@@ -99,8 +99,10 @@ export class PeeringsKept extends Invariant {
   }
 
   override onStep(world: World, machine: Machine): void {
-    const { heard } = this;
-    if (heard === null) return;
+    if (this.heard !== null) this.judgeStep(world, machine, this.heard);
+  }
+
+  private judgeStep(world: World, machine: Machine, heard: NonNullable<typeof this.heard>): void {
     this.heard = null;
     const { bridge } = machine.node;
     if (bridge === null) return;

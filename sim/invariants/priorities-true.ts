@@ -111,6 +111,7 @@ export class PrioritiesTrue extends Invariant {
   }
 
   override onSent(world: World, envelope: Envelope): void {
+    if (this.asked.size === 0) return;
     const { from, body } = envelope;
     const machine = world.machines[from];
     const request = world.users.requestOf(envelope);

@@ -195,10 +195,16 @@ export class ProbesKept extends Invariant {
     let round = this.rounds[machine.index];
     if (round?.membership === membership) this.end(world, machine, round);
     else {
-      const none = { target, n: 0, sentUs: 0, lastsUs: 0, idleUs: 0, isAnswered: true, relays: 0, nacks: 0 };
       round = {
         membership,
-        ...none,
+        target,
+        n: 0,
+        sentUs: 0,
+        lastsUs: 0,
+        idleUs: 0,
+        isAnswered: true,
+        relays: 0,
+        nacks: 0,
         live: 0,
         score: membership.score,
         answerEvent: -1,
@@ -269,8 +275,9 @@ export class ProbesKept extends Invariant {
     lastTurns.set(target, turn);
     const others = table.count - 1;
     // Who was forgotten and comes back begins anew.
-    for (const peer of lastTurns.size > others ? lastTurns.keys() : [])
-      if (table.find(ownPeerOf(world, machine, peer)) < 0) lastTurns.delete(peer);
+    if (lastTurns.size > others)
+      for (const peer of lastTurns.keys())
+        if (table.find(ownPeerOf(world, machine, peer)) < 0) lastTurns.delete(peer);
     const row = 1 + (turn % others);
     const peer = worldPeerOf(world, machine, table.peerAt(row));
     const last = lastTurns.get(peer);

@@ -20,7 +20,8 @@ export class RecordsAuthentic extends Invariant {
     for (const machine of world.machines) {
       if (!machine.isUp || machine.node.bridge === null || machine.adversary !== null) continue;
       const { directory, sessions } = machine.node.bridge;
-      for (const { record } of directory.entries.values()) this.judgeRecord(world, machine, record);
+      for (const { record } of directory.entries.values())
+        if (!this.judged.has(record)) this.judgeRecord(world, machine, record);
       for (const { peer, cluster } of sessions.sessions) this.judgeSession(world, machine, peer, cluster);
       if (easeUs(world, machine) < LATE_US) continue;
       const { wallUs } = world.stepper.clockOf(machine);
@@ -64,7 +65,6 @@ export class RecordsAuthentic extends Invariant {
   }
 
   private judgeRecord(world: World, { node, spec }: Machine, record: ClusterRecord): void {
-    if (this.judged.has(record)) return;
     this.judged.add(record);
     const { names } = world.identities;
     const nameOf = (peer: number): string => names[world.identities.peerOf(node.pure.idOf(peer))];

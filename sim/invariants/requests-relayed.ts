@@ -29,7 +29,7 @@ interface Holding {
   readonly askers: number[];
   readonly attempts: number[];
   /** Whom it has asked, and for what: a bridge that computes may be asked once to do either. */
-  readonly asked: string[];
+  readonly asked: number[];
   saidUs: number;
 }
 
@@ -158,7 +158,8 @@ export class RequestsRelayed extends Invariant {
     const { retries } = world.machines[from].node.config.parameters;
     const priority = (body as Cross).priority ?? null;
     if (holding.priority === undefined) holding.priority = priority;
-    if (asked.includes(`${to} ${kind}`)) complain(' a second time');
+    const question = 2 * to + Number(kind === RUN);
+    if (asked.includes(question)) complain(' a second time');
     else if (asked.length > retries)
       complain(`, after ${asked.length} others, at most ${retries + 1} are allowed`);
     else if (Math.abs(passed.timeLeftUs - leftUs) > driftUs)
@@ -168,7 +169,7 @@ export class RequestsRelayed extends Invariant {
     else if (holding.role === CROSSING && holding.isOffered !== ((body as Cross).waitUs !== null))
       complain(', and not for what it was asked: whether somebody has it sooner, or at all');
     // To ask whether others have it sooner uses up no try.
-    if (!isOffer) asked.push(`${to} ${kind}`);
+    if (!isOffer) asked.push(question);
   }
 }
 

@@ -205,9 +205,10 @@ export class RestartsRemembered extends Invariant {
       if (lives !== life || diskLosses > 0 || easeUs(world, machine) < AGAIN_US) continue;
       if (mayForget(world, spec.name)) continue;
       for (const [key, { document, askedUs }] of asked) {
+        if (world.nowUs - askedUs < LATE_US) continue;
         // A disk that was stalled has what it was asked then before it.
         const isAsked = platter.writes.some(({ writes }) => writes.some((write) => write.key === key));
-        if (isAsked || world.nowUs - askedUs < LATE_US) continue;
+        if (isAsked) continue;
         this.checked++;
         const found = platter.records.get(key)?.feature?.document ?? null;
         if (found !== document)

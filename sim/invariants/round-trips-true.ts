@@ -14,7 +14,11 @@ const SLACK_US = 5_000;
 const MAX_UNDER_WAY = 50_000;
 
 /** By what a node measures how far another is. */
-type Measure = 'request' | 'probe' | 'session';
+interface Measure {
+  readonly name: string;
+  /** By who measured. */
+  readonly measured: (Measured | undefined)[];
+}
 
 /** The shortest and the longest that there was. */
 interface Span {
@@ -84,17 +88,14 @@ export class RoundTripsTrue extends Invariant {
     sent: [RUN, CROSS, PING, SESSION],
     ticks: true,
   } as const;
-  /** By what was measured, then by who measured. */
-  private readonly measured = {
-    request: new Map<Peer, Measured>(),
-    probe: new Map<Peer, Measured>(),
-    session: new Map<Peer, Measured>(),
-  };
+  private readonly requests: Measure = { name: 'request', measured: [] };
+  private readonly probes: Measure = { name: 'probe', measured: [] };
+  private readonly sessions: Measure = { name: 'session', measured: [] };
   /** When a node asked, by request, or probed last. */
   private readonly asked = new Map<string, number>();
   private readonly probed: ({ to: Peer; n: number; atUs: number } | undefined)[] = [];
   /** By sender, then by receiver. */
-  private readonly lines = new Map<Peer, Map<Peer, Line>>();
+  private readonly lines: (Map<Peer, Line> | undefined)[] = [];
   /** How many heartbeats all lines have room for. */
   private room = 0;
 
@@ -117,7 +118,7 @@ export class RoundTripsTrue extends Invariant {
         this.room += line.room;
         line.grow();
       }
-      line.add((body as Session).sentUs, nowUs, machine.lives, this.lines.get(to)?.get(from));
+      line.add((body as Session).sentUs, nowUs, machine.lives, this.lines[to]?.get(from));
     } else this.asked.set(`${from} ${to} ${origin} ${originBoot} ${n} ${attempt}`, nowUs);
   }
 
@@ -130,17 +131,17 @@ export class RoundTripsTrue extends Invariant {
       // What is said first counts: after that it is a sign of life.
       const key = `${to} ${from} ${origin} ${originBoot} ${n} ${attempt}`;
       const atUs = this.asked.get(key);
-      if (this.asked.delete(key)) this.note('request', machine, from, nowUs - atUs!);
+      if (this.asked.delete(key)) this.note(this.requests, machine, from, nowUs - atUs!);
     } else if (kind === ACK) {
       const probe = this.probed[to];
       if (origin === to && probe?.to === from && probe.n === n)
-        this.note('probe', machine, from, nowUs - probe.atUs);
+        this.note(this.probes, machine, from, nowUs - probe.atUs);
     } else this.hearSession(world, machine, envelope);
   }
 
   private hearSession(world: World, machine: Machine, { from, to, body }: Envelope): void {
     const { sentUs, echoUs, heldUs } = body as Session;
-    const line = this.lines.get(from)?.get(to);
+    const line = this.lines[from]?.get(to);
     const at = line?.find(sentUs) ?? -1;
     if (line === undefined || at < 0) {
       this.believeAny(machine, from);
@@ -153,14 +154,14 @@ export class RoundTripsTrue extends Invariant {
     line.heardIn = machine.lives;
     const backLife = rows[at + 4];
     if (backLife === 0) return;
-    if (backLife === machine.lives) this.note('session', machine, from, us + rows[at + 3]);
+    if (backLife === machine.lives) this.note(this.sessions, machine, from, us + rows[at + 3]);
     // A node tells what it said before a restart from what it has said since by its lying in the future.
     else if (world.stepper.clockOf(machine).monoUs > echoUs + heldUs) this.believeAny(machine, from);
   }
 
   /** How long a session's round trip took is not known any more. */
   private believeAny(machine: Machine, from: Peer): void {
-    for (const anyUs of [0, Infinity]) this.note('session', machine, from, anyUs);
+    for (const anyUs of [0, Infinity]) this.note(this.sessions, machine, from, anyUs);
   }
 
   override onTick(world: World): void {
@@ -173,20 +174,19 @@ export class RoundTripsTrue extends Invariant {
       if (bridge !== null) this.judgeTargets(world, machine, bridge.outward);
       if (bridge !== null) this.judgeTargets(world, machine, bridge.inward);
       for (const { peer, rttUs } of bridge?.sessions.sessions ?? [])
-        this.judge(world, machine, 'session', peer, rttUs);
+        this.judge(world, machine, this.sessions, peer, rttUs);
       if (membership === null || membership.table.count < 2) continue;
       const row = 1 + (Math.floor(world.nowUs / 1_000_000) % (membership.table.count - 1));
-      this.judge(world, machine, 'probe', membership.table.peerAt(row), membership.table.rttUsAt(row));
+      this.judge(world, machine, this.probes, membership.table.peerAt(row), membership.table.rttUsAt(row));
     }
   }
 
   private judgeTargets(world: World, machine: Machine, { targets }: Searcher): void {
-    for (const [peer, { rttUs }] of targets) this.judge(world, machine, 'request', peer, rttUs);
+    for (const [peer, { rttUs }] of targets) this.judge(world, machine, this.requests, peer, rttUs);
   }
 
   private lineOf(from: Peer, to: Peer): Line {
-    let of = this.lines.get(from);
-    if (of === undefined) this.lines.set(from, (of = new Map()));
+    const of = (this.lines[from] ??= new Map<Peer, Line>());
     let line = of.get(to);
     if (line === undefined) {
       of.set(to, (line = new Line()));
@@ -196,9 +196,8 @@ export class RoundTripsTrue extends Invariant {
   }
 
   private note(what: Measure, { index, lives }: Machine, peer: Peer, tookUs: number): void {
-    let measured = this.measured[what].get(index);
-    if (measured?.life !== lives)
-      this.measured[what].set(index, (measured = { life: lives, spans: new Map() }));
+    let measured = what.measured[index];
+    if (measured?.life !== lives) measured = what.measured[index] = { life: lives, spans: new Map() };
     const span = measured.spans.get(peer);
     if (span === undefined) measured.spans.set(peer, { leastUs: tookUs, mostUs: tookUs });
     else {
@@ -209,7 +208,7 @@ export class RoundTripsTrue extends Invariant {
 
   private judge(world: World, machine: Machine, what: Measure, peer: Peer, rttUs: number): void {
     if (rttUs === 0) return;
-    const measured = this.measured[what].get(machine.index);
+    const measured = what.measured[machine.index];
     const span = measured?.life === machine.lives ? measured.spans.get(peer) : undefined;
     // Who is no honest node may say again what others have said long ago.
     if (span === undefined || world.machines[peer].adversary !== null) return;
@@ -218,7 +217,7 @@ export class RoundTripsTrue extends Invariant {
     const [name, other] = [machine.spec.name, world.machines[peer].spec.name];
     this.violate(
       world,
-      `${name} takes ${other} to be ${rttUs} µs away by each ${what}, and it was ${span.leastUs} to ${span.mostUs} µs`,
+      `${name} takes ${other} to be ${rttUs} µs away by each ${what.name}, and it was ${span.leastUs} to ${span.mostUs} µs`,
     );
   }
 

@@ -40,7 +40,7 @@ export class SettlementsTrue extends Invariant {
     if (this.served.size === 0) return;
     // Two sides that are both false may agree on anything.
     const falseOnes = new Set(
-      world.machines.flatMap((one) => (one.adversary === null ? [] : one.spec.cluster)),
+      world.machines.filter((one) => one.adversary !== null).map((one) => one.spec.cluster),
     );
     for (const machine of world.own) {
       const state = machine.node.features['settlement'] as Settlement | null;

@@ -109,7 +109,7 @@ export class SettlementsWhole extends Invariant {
       for (const entry of batch.slice(known)) {
         const other = entries.get(entry.id);
         if (other === undefined || entry.micros < other.micros)
-          entries.set(entry.id, { ...entry, sinceUs: nowUs });
+          entries.set(entry.id, { sinceUs: nowUs, ...entry });
       }
     }
   }
@@ -128,9 +128,9 @@ export class SettlementsWhole extends Invariant {
     let settled = this.settled.get(account);
     if (settled === undefined) this.settled.set(account, (settled = new Map()));
     for (const statement of held.statements.slice(-PERIODS)) {
+      if (settled.has(`${statement.number}`)) continue;
       const items = (held.settled.get(statement.number) ?? []).flat();
-      const isRead = items.length === statement.count && !settled.has(`${statement.number}`);
-      if (isRead) this.judge(world, machine, held, statement, items, settled);
+      if (items.length === statement.count) this.judge(world, machine, held, statement, items, settled);
     }
   }
 

@@ -5,6 +5,7 @@ import type { World } from '../world/world.ts';
 import { SECOND_US } from './conditions.ts';
 import { DECLARED, EXTENDED, NONE, SEATED, UNSEATED, YES, type Holding } from './decisions-known.ts';
 import { isQuorum } from './recount.ts';
+import { flatMap } from './lists.ts';
 
 /** What a teller is to do by the documents that it has, and for how long it may wait before it does. */
 export interface Duty {
@@ -27,8 +28,8 @@ export function findStep({ held }: Holding, operator: Peer): Duty | null {
   if (closing?.height !== chain.height + 1) return null;
   const { round, step, isWhole, entriesFrom } = closing;
   const documents = [...open.values()];
-  const votes = documents.flatMap(({ vote }) => vote ?? []);
-  const offers = documents.flatMap(({ offer }) => offer ?? []);
+  const votes = flatMap(documents, ({ vote }) => vote ?? []);
+  const offers = flatMap(documents, ({ offer }) => offer ?? []);
   const { length } = chain.electorate;
   const countOf = (some: readonly { readonly operator: Peer }[]): number =>
     new Set(some.map((one) => one.operator)).size;
@@ -70,7 +71,7 @@ export function findList(world: World, holding: Holding, operator: Peer): Duty |
     if (proposal === null || (scope.name === 'council' && UNVOTED.includes(proposal.changes[0].what)))
       continue;
     const track = world.settlements.trackOn(machine, scope, proposal.track, chain.height + 1);
-    const own = documents.flatMap(({ poll }) =>
+    const own = flatMap(documents, ({ poll }) =>
       poll?.proposal === name && poll.operator === operator ? poll : [],
     );
     if (track === undefined) continue;
@@ -101,7 +102,7 @@ export function overOf({ wallUs }: Proposal, track: Track, wasExtended: boolean)
 function isSure({ held }: Holding, name: string, track: Track): boolean {
   if (!track.endsEarly) return false;
   const { chain, open } = held.archive;
-  const ballots = [...open.values()].flatMap(({ ballot }) => (ballot?.proposal === name ? ballot : []));
+  const ballots = flatMap([...open.values()], ({ ballot }) => (ballot?.proposal === name ? ballot : []));
   const yes = chain.electorate.filter(({ operator }) => {
     const own = ballots.filter((one) => one.operator === operator);
     return own.length === 1 && own[0].choice.join() === String(YES);

@@ -6,6 +6,7 @@ import { Invariant } from './invariant.ts';
 import { Lives, Spells } from './lives.ts';
 import { isQuorum, turnOf, wordsOf } from './recount.ts';
 import { findList, findStep, overOf, UNVOTED, type Duty } from './teller-duties.ts';
+import { flatMap } from './lists.ts';
 
 /** It has its disk keep a vote, and KEYS sign it; and waits for two seconds for what somebody else may offer. */
 const PROMPT_US = 2 * SECOND_US;
@@ -85,12 +86,12 @@ function isListed(
   if (track === undefined || isUnvoted || !chain.rules.seats.some(({ operator }) => operator === author))
     return false;
   const overWallUs = overOf(proposal, track, chain.outcomes.get(name) === EXTENDED);
-  const polls = [...open.values()].flatMap(({ poll }) => (poll?.proposal === name ? [poll] : []));
+  const polls = flatMap([...open.values()], ({ poll }) => (poll?.proposal === name ? [poll] : []));
   const last = polls.filter((poll) => !poll.isEarly && poll.wallUs >= overWallUs);
   const listed = chain.electorate.filter((seat) => last.some(({ operator }) => operator === seat.operator));
   if (!isQuorum(listed.length, chain.electorate.length)) return false;
   const said = new Set(
-    [...open.values()].flatMap(({ ballot, delegation }) => {
+    flatMap([...open.values()], ({ ballot, delegation }) => {
       if (delegation !== null) return [turnOf(delegation)];
       return ballot?.proposal === name ? [wordsOf(ballot)] : [];
     }),

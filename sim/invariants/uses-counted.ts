@@ -48,6 +48,7 @@ export class UsesCounted extends Invariant {
 
   /** Both leave in one step. */
   override onTick(world: World): void {
+    if (this.owed.size === 0) return;
     for (const { machine, request } of this.owed.values())
       this.violate(
         world,

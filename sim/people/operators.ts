@@ -67,7 +67,7 @@ export class Operators implements Population {
 
   /** Whether operators of its cluster have ever admitted a node, by index. */
   hasAdmitted(index: number): boolean {
-    return !this.outside.has(index);
+    return this.outside.size === 0 || !this.outside.has(index);
   }
 
   /** Whether operators of its cluster have admitted a node, and that had not run out `graceUs` ago. */

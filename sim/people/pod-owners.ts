@@ -133,7 +133,7 @@ export class PodOwners implements Population {
   }
 
   requestOf({ origin, originBoot, n }: Pick<Envelope, 'origin' | 'originBoot' | 'n'>): PodRequest | null {
-    if (originBoot === CONSENT_FLOW_BOOT) return null;
+    if (originBoot === CONSENT_FLOW_BOOT || origin < this.firstPeer) return null;
     return this.ofPerson[origin - this.firstPeer]?.[n - 1] ?? null;
   }
 

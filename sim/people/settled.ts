@@ -388,10 +388,12 @@ function endTrial(effects: Effect[], { what, name }: Change, wallUs: number): Ef
 
 /** How a kind of question is decided at some time, by what has been decided on that. */
 function trackAt(track: Track, effects: readonly Effect[], wallUs: number): Track {
-  const changed = effects.flatMap(({ what, name, value, ...one }) => {
-    const [of, field] = name.split('.');
-    if (what !== TRACK || of !== track.name || !isOn(one, wallUs)) return [];
-    return [[field, field === 'endsEarly' ? value === 1 : value] as const];
-  });
+  const changed = effects
+    .filter(({ what }) => what === TRACK)
+    .flatMap(({ name, value, ...one }) => {
+      const [of, field] = name.split('.');
+      if (of !== track.name || !isOn(one, wallUs)) return [];
+      return [[field, field === 'endsEarly' ? value === 1 : value] as const];
+    });
   return changed.length === 0 ? track : { ...track, ...(Object.fromEntries(changed) as Partial<Track>) };
 }

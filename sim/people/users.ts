@@ -1,4 +1,4 @@
-import { Digest, hexWord } from '../../core/kernel/digest.ts';
+import { Digest, hexWords } from '../../core/kernel/digest.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import { ANSWER, ASK, REFUSED, WORKING, type Answer, type Refused } from '../../core/node/kinds.ts';
@@ -224,7 +224,7 @@ export class Users implements Population {
   private wantOf({ workload, totalWeight }: Group, draw: (what: number) => number) {
     const ask = askAt(workload, (draw(WHAT) * totalWeight) / 4294967296);
     const contextTokens = valueAtQuantile(workload.contextTokens, draw(CONTEXT));
-    const hash = `prompt-${hexWord(draw(WHO))}${hexWord(draw(CONTEXT))}`;
+    const hash = `prompt-${hexWords(draw(WHO), draw(CONTEXT))}`;
     const want: RequestSpec = {
       model: ask.model,
       prompt: { hash, sizeBytes: contextTokens * workload.bytesPerToken, keyId: 0 },
@@ -287,7 +287,7 @@ export class Users implements Population {
 
   /** The request that an envelope belongs to, by its id; null if it is no user's. */
   requestOf({ origin, originBoot, n }: RequestId): UserRequest | null {
-    if (originBoot === CONSENT_FLOW_BOOT) return null;
+    if (originBoot === CONSENT_FLOW_BOOT || origin < this.firstPeer) return null;
     return this.ofUser[origin - this.firstPeer]?.[n - 1] ?? null;
   }
 }

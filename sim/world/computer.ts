@@ -36,7 +36,8 @@ export class Computer {
   beginStep(nowUs: number): number {
     this.count(nowUs);
     const { freeAtUs } = this;
-    this.core = freeAtUs.indexOf(Math.min(...freeAtUs));
+    this.core = 0;
+    for (let i = 1; i < freeAtUs.length; i++) if (freeAtUs[i] < freeAtUs[this.core]) this.core = i;
     return Math.max(nowUs, freeAtUs[this.core]);
   }
 
@@ -79,7 +80,7 @@ export class Computer {
   /** Counts what models have done since it was last counted: a share of the cores on which no step was. */
   private count(nowUs: number): void {
     const { freeAtUs } = this;
-    const begun = [...this.works.values()].filter(({ begunUs }) => begunUs >= 0);
+    const begun = this.works.size === 0 ? [] : [...this.works.values()].filter(({ begunUs }) => begunUs >= 0);
     for (let fromUs = this.countedUs; begun.length > 0 && fromUs < nowUs;) {
       const untilUs = Math.min(nowUs, ...freeAtUs.filter((atUs) => atUs > fromUs));
       const idle = freeAtUs.filter((atUs) => atUs <= fromUs).length;

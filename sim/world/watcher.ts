@@ -29,3 +29,44 @@ export interface Watcher {
   onNoted?(world: World, envelope: Envelope): void;
   onAnnounced?(world: World, event: WorldEvent, subject: string): void;
 }
+
+/** Two watchers as one, the first told first. */
+export class BothWatchers implements Required<Watcher> {
+  private readonly first: Watcher;
+  private readonly second: Watcher;
+
+  constructor(first: Watcher, second: Watcher) {
+    this.first = first;
+    this.second = second;
+  }
+
+  onHandled(world: World, envelope: Envelope, event: number, cause: number): void {
+    this.first.onHandled?.(world, envelope, event, cause);
+    this.second.onHandled?.(world, envelope, event, cause);
+  }
+
+  onSent(world: World, envelope: Envelope): void {
+    this.first.onSent?.(world, envelope);
+    this.second.onSent?.(world, envelope);
+  }
+
+  onStep(world: World, machine: Machine, monoUs: number): void {
+    this.first.onStep?.(world, machine, monoUs);
+    this.second.onStep?.(world, machine, monoUs);
+  }
+
+  onDropped(world: World, envelope: Envelope, fate: Fate): void {
+    this.first.onDropped?.(world, envelope, fate);
+    this.second.onDropped?.(world, envelope, fate);
+  }
+
+  onNoted(world: World, envelope: Envelope): void {
+    this.first.onNoted?.(world, envelope);
+    this.second.onNoted?.(world, envelope);
+  }
+
+  onAnnounced(world: World, event: WorldEvent, subject: string): void {
+    this.first.onAnnounced?.(world, event, subject);
+    this.second.onAnnounced?.(world, event, subject);
+  }
+}

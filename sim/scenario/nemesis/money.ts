@@ -223,7 +223,12 @@ export function withMoney(
     const economy = economies[cluster.name];
     if (economy === undefined) return cluster;
     const { governance } = cluster;
-    return { ...cluster, economy, ...(governance && { governance: withTariffs(governance, economy) }) };
+    return Object.assign(
+      {},
+      cluster,
+      { economy },
+      governance && { governance: withTariffs(governance, economy) },
+    );
   });
 }
 

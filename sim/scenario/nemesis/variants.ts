@@ -30,7 +30,7 @@ export function withVariant(scenario: ResolvedScenario, variant: Variant | undef
       groupOf(node) in groups ? Object.assign({}, node, groups[groupOf(node)]) : node,
     ),
     clusters: scenario.clusters.map((one) =>
-      one.name in clusters ? { ...one, ...clusters[one.name] } : one,
+      one.name in clusters ? Object.assign({}, one, clusters[one.name]) : one,
     ),
   };
 }

@@ -1,0 +1,17 @@
+/** `items.flatMap(map)` for code that runs often: V8 inlines none of the built-in one, and leaves JavaScript for each item of its result. */
+export function flatMap<T, U>(items: readonly T[], map: (item: T, i: number) => U | readonly U[]): U[] {
+  const all: U[] = [];
+  for (let i = 0; i < items.length; i++) {
+    const some = map(items[i], i);
+    if (!Array.isArray(some)) all.push(some as U);
+    else for (let j = 0; j < some.length; j++) all.push(some[j]);
+  }
+  return all;
+}
+
+/** `[...lists].flat()`, for the same reason. */
+export function flatten<T>(lists: Iterable<readonly T[]>): T[] {
+  const all: T[] = [];
+  for (const some of lists) for (let j = 0; j < some.length; j++) all.push(some[j]);
+  return all;
+}
