@@ -43,8 +43,11 @@ export class Simulation {
       watchers.reduce((first, second) => new BothWatchers(first, second)),
       options.isChecking,
     );
-    this.world.users.onEnded = (request) => this.recorder?.onEnded(this.world, request);
-    this.world.podOwners.onEnded = (request) => this.recorder?.onPodEnded(this.world, request);
+    // No arrow functions: V8 makes one that is assigned to a property in the old generation, from where it keeps its world alive long after the run.
+    if (this.recorder !== null) {
+      this.world.users.onEnded = this.recorder.onEnded.bind(this.recorder, this.world);
+      this.world.podOwners.onEnded = this.recorder.onPodEnded.bind(this.recorder, this.world);
+    }
     this.world.mostEvents = options.mostEvents ?? Infinity;
     this.world.start();
     if (this.world.nowUs < 0) this.world.run(0);

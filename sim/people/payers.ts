@@ -58,10 +58,8 @@ export class Payers {
   /** How much somebody earns is drawn among all of a cluster; all else by the name. */
   private add(users: readonly Peer[], { people, prepaidTokens }: ResolvedEconomy): void {
     const incomes = incomesOf(users.length, people.incomeMicros, people.inequalityPpm);
-    const inOrder = users
-      .map((user) => ({ user, place: this.draw(user, INCOME) }))
-      .sort((left, right) => left.place - right.place);
-    inOrder.forEach(({ user }, i) => {
+    const inOrder = users.toSorted((left, right) => this.draw(left, INCOME) - this.draw(right, INCOME));
+    inOrder.forEach((user, i) => {
       if (this.draw(user, ACCOUNT) >= people.accountsPpm) return;
       const budgetMicros = Math.floor((incomes[i] * people.spendsPpm) / MILLION);
       const who = { user, incomeMicros: incomes[i], budgetMicros, habit: this.habitOf(user, people) };
