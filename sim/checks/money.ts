@@ -14,6 +14,7 @@ import type { Treasurer } from '../people/treasurer.ts';
 import type { MoneyWitness } from '../scenario/resolved-expectations.ts';
 import type { World } from '../world/world.ts';
 import { findLifelines } from './lifelines.ts';
+import { INDEFINITE } from '../invariants/invariant.ts';
 
 /** The money of a cluster in a month. Amounts are millionths of its currency. */
 export interface MoneyTold {
@@ -219,7 +220,7 @@ export function witnessesOfMoney(world: World): Partial<Record<MoneyWitness, num
 
 /** Refusals that are definite: nobody is charged for such a request. */
 const IS_REFUSED: readonly number[] = ERROR_CODES.flatMap((name, code) =>
-  ['OK', 'DEADLINE_EXCEEDED', 'UNKNOWN_OUTCOME'].includes(name) ? [] : [code],
+  ['OK', 'DEADLINE_EXCEEDED'].includes(name) || INDEFINITE.includes(code) ? [] : [code],
 );
 
 /** Uses of subscribers beyond the requests that they made, and the steps of their agents: one for each is all that there can be. */

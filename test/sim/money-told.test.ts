@@ -1,9 +1,10 @@
 import { expect } from 'chai';
 import { recordsOf } from '../../core/economy/accounts.ts';
 import { PURPOSES, type Purpose } from '../../core/economy/documents.ts';
+import { NO_CAPABLE_NODE, NOT_READY, OK } from '../../core/schema/outcomes.ts';
 import { WALL_EPOCH_US } from '../../sim/base/clocks.ts';
 import { tellLifelines, type LifelinesTold } from '../../sim/checks/lifelines.ts';
-import { tellFifths, tellMoney, type MoneyTold } from '../../sim/checks/money.ts';
+import { tellFifths, tellMoney, witnessesOfMoney, type MoneyTold } from '../../sim/checks/money.ts';
 import { simulate } from '../../sim/explore/simulate.ts';
 import { summarize } from '../../sim/record/summary.ts';
 import { measure } from '../../sim/study/measures.ts';
@@ -33,6 +34,15 @@ describe('what is told of money', () => {
   const months = tellMoney(world);
   const sum = (of: (month: MoneyTold) => number): number => months.reduce((all, one) => all + of(one), 0);
   const { payments, spendings } = recordsOf(world.machines[0]!.node);
+
+  it('calls no use a second one whose request may have been answered after all', () => {
+    const request = world.users.requests.find(({ code }) => code === OK)!;
+    const twice = [NO_CAPABLE_NODE, NOT_READY, OK].map((code) => {
+      request.code = code;
+      return witnessesOfMoney(world)['money-billed-twice'];
+    });
+    expect(twice).to.deep.equal([1, 0, 0]);
+  });
 
   it('is what nodes have on their disks', () => {
     const paid = payments.reduce((all, { micros }) => all + micros, 0);
