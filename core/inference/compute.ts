@@ -98,9 +98,12 @@ export function onRun(node: Node, compute: Compute, now: Now, out: Outbox, envel
 }
 
 function accept(node: Node, compute: Compute, now: Now, out: Outbox, envelope: Envelope, want: Run): void {
-  if (isLimitedHere(node, now, want)) compute.evenUs = nextEvenUs(node, compute, now);
   const { priority = null } = want;
-  if (roomIn(node, compute) === 0) displace(node, compute, out);
+  const place = findDisplaced(node, compute, now, want);
+  // The rate has counted the displaced job, which will not run: this one has its turn.
+  const hasTurn = place >= 0 && isLimitedHere(node, now, compute.jobs[place].want);
+  if (isLimitedHere(node, now, want) && !hasTurn) compute.evenUs = nextEvenUs(node, compute, now);
+  if (place >= 0) displace(node, compute, out, place);
   const ahead = placeFor(compute.jobs, priority);
   compute.jobs.splice(ahead, 0, {
     number: compute.nextJob++,
@@ -124,9 +127,18 @@ function accept(node: Node, compute: Compute, now: Now, out: Outbox, envelope: E
   startJobs(node, compute, now, out);
 }
 
-/** Whoever is least protected of those that wait goes elsewhere, or hears when to come back. */
-function displace(node: Node, compute: Compute, out: Outbox): void {
-  const [job] = compute.jobs.splice(leastProtected(compute.jobs), 1);
+/** R2-5: the waiting job that makes way where the queue is full, or the rate of a peer is used up. −1: none does. */
+function findDisplaced(node: Node, compute: Compute, now: Now, want: Run): number {
+  if (isLimitedHere(node, now, want) && aboveRateUs(node, compute, now) > 0)
+    return compute.jobs.findLastIndex(
+      (job) => mayTakePlace([job], want.priority ?? null) && isLimitedHere(node, now, job.want),
+    );
+  return roomIn(node, compute) === 0 ? leastProtected(compute.jobs) : -1;
+}
+
+/** The job goes elsewhere, or its user hears when to come back. */
+function displace(node: Node, compute: Compute, out: Outbox, place: number): void {
+  const [job] = compute.jobs.splice(place, 1);
   const afterUs = Math.max(LEAST_RETRY_US, roomAfterUs(node, compute));
   sendRefusal(node, out, job, OVERLOADED, afterUs, 'the queue is full, and others are more protected');
 }
@@ -259,7 +271,8 @@ function findReason(node: Node, compute: Compute, now: Now, want: Run): Reason |
   if (roomIn(node, compute) === 0 && !mayTakePlace(compute.jobs, want.priority ?? null))
     return { code: OVERLOADED, detail: 'the queue is full' };
   const afterUs = isLimitedHere(node, now, want) ? aboveRateUs(node, compute, now) : 0;
-  if (afterUs > 0) return { code: OVERLOADED, detail: 'a peer serves the public at a limited rate', afterUs };
+  if (afterUs > 0 && findDisplaced(node, compute, now, want) < 0)
+    return { code: OVERLOADED, detail: 'a peer serves the public at a limited rate', afterUs };
   return null;
 }
 

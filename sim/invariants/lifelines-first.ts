@@ -4,8 +4,10 @@ import type { Priority } from '../../core/schema/priority.ts';
 import type { Run } from '../../core/schema/request-spec.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
+import { isPlain, trustOf } from './attested-trust.ts';
 import { Invariant } from './invariant.ts';
 import { OVERLOADED, PAID, PRIORITIES } from './known-accounts.ts';
+import { isPublic, PEER } from './rates-kept.ts';
 
 type Job = NonNullable<Machine['node']['compute']>['jobs'][number];
 
@@ -16,6 +18,8 @@ export class LifelinesFirst extends Invariant {
   readonly watches = { sent: [RUN, INFER, REFUSED] } as const;
   /** By compute node and run: how well it is protected. */
   private readonly asked = new Map<string, Priority>();
+  /** Those of them that are public. */
+  private readonly ofPublic = new Set<string>();
 
   override onSent(world: World, envelope: Envelope): void {
     if (world.treasurers.list.length === 0) return;
@@ -25,6 +29,7 @@ export class LifelinesFirst extends Invariant {
     // A gateway that has started again may ask for the same as before, and think better of it.
     const key = keyOf(to, from, envelope);
     if (kind === RUN) this.asked.set(key, Math.max(this.asked.get(key) ?? 0, (body as Run).priority ?? PAID));
+    if (kind === RUN && isPublic(body as Run)) this.ofPublic.add(key);
     if (machine.adversary !== null) return;
     if (kind === INFER) this.judgeBegun(world, machine, envelope.n);
     else if (kind === REFUSED) this.judgeRefusal(world, machine, envelope);
@@ -57,10 +62,15 @@ export class LifelinesFirst extends Invariant {
     // One that is displaced leaves a place.
     const isFull = jobs.length + 1 >= node.config.slots + node.config.queueLimit;
     const { code, detail } = body as Refused;
+    // A peer has a rate for the public, which may be used up before its queue is. Only others of the public count against that.
+    const hasRate = this.ofPublic.delete(key) && (!isPlain(world, from) || trustOf(world, from) === PEER);
     // A job that had a place may pass on what the host of its pod has said.
-    if (code !== OVERLOADED || !isFull || detail.startsWith('the disk of its host is full')) return;
+    if (code !== OVERLOADED || !(isFull || hasRate) || detail.startsWith('the disk of its host is full'))
+      return;
     this.checked++;
-    const kept = jobs.find((job) => !job.isStarted && priorityOf(job) > priority);
+    const kept = jobs.find(
+      (job) => !job.isStarted && priorityOf(job) > priority && (!hasRate || isPublic(job.want)),
+    );
     if (kept !== undefined) this.complain(world, spec.name, 'keeps', priorityOf(kept), priority);
   }
 

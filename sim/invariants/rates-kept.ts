@@ -6,7 +6,7 @@ import { isPlain, trustOf } from './attested-trust.ts';
 import { Invariant } from './invariant.ts';
 
 /** The level that serves the public at a limited rate, and the least trust that makes a request public. */
-const PEER = 2;
+export const PEER = 2;
 const OVERLOADED = 3;
 /** Clocks run a little fast or slow. */
 const SLACK_US = 20_000;
@@ -24,19 +24,31 @@ export class RatesKept extends Invariant {
   readonly promise = 'a peer serves the public at the rate that is allowed, and refuses nobody below it';
   readonly watches = { handled: [RUN], sent: [WORKING, REFUSED] } as const;
   private readonly served = new Map<number, Served>();
-  private asked: { readonly event: number; readonly by: number; readonly key: string } | null = null;
+  /** `hasTurn`: another of the public has made way for it, and will not be served. */
+  private asked: { readonly event: number; readonly key: string; hasTurn: boolean } | null = null;
 
-  override onHandled(world: World, { from, to, origin, originBoot, n, attempt, body }: Envelope): void {
-    const { minTrust, pods } = body as RequestSpec;
+  override onHandled(world: World, envelope: Envelope): void {
+    const { from, to, body } = envelope;
     const machine = world.machines[to];
-    const isPublic = minTrust === PEER && pods.length === 0;
-    if (!isPublic || machine.adversary !== null || !isPlain(world, to) || trustOf(world, to) !== PEER) return;
-    this.asked = { event: world.events, by: from, key: `${from} ${origin} ${originBoot} ${n} ${attempt}` };
+    if (
+      !isPublic(body as RequestSpec) ||
+      machine.adversary !== null ||
+      !isPlain(world, to) ||
+      trustOf(world, to) !== PEER
+    )
+      return;
+    this.asked = { event: world.events, key: keyOf(from, envelope), hasTurn: false };
   }
 
-  override onSent(world: World, { kind, from, to, body }: Envelope): void {
+  override onSent(world: World, envelope: Envelope): void {
     const { asked } = this;
-    if (asked?.event !== world.events || asked.by !== to) return;
+    if (asked?.event !== world.events) return;
+    const { kind, from, to, body } = envelope;
+    const key = keyOf(to, envelope);
+    if (key !== asked.key) {
+      asked.hasTurn ||= kind === REFUSED && this.served.get(from)?.taken.delete(key) === true;
+      return;
+    }
     const { spec, lives, node } = world.machines[from];
     this.asked = null;
     let served = this.served.get(from);
@@ -48,6 +60,7 @@ export class RatesKept extends Invariant {
     this.checked++;
     if (kind === WORKING) {
       served.taken.add(asked.key);
+      if (asked.hasTurn) return;
       served.evenUs = Math.max(served.evenUs, world.nowUs) + publicEveryUs;
       if (aheadUs > SLACK_US)
         this.violate(world, `${spec.name} serves the public ${aheadUs} µs before it may do so again`);
@@ -56,4 +69,12 @@ export class RatesKept extends Invariant {
       if (!isFull) this.violate(world, `${spec.name} refuses to serve the public, and may`);
     }
   }
+}
+
+export function isPublic({ minTrust, pods }: RequestSpec): boolean {
+  return minTrust === PEER && pods.length === 0;
+}
+
+function keyOf(asker: number, { origin, originBoot, n, attempt }: Envelope): string {
+  return `${asker} ${origin} ${originBoot} ${n} ${attempt}`;
 }

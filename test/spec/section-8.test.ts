@@ -13,6 +13,7 @@ import { DEFAULT_PARAMETERS } from '../../core/schema/parameters.ts';
 import { ERROR_CODES } from '../../core/schema/outcomes.ts';
 import { bringingOf, mayDo, OPERATIONS, servingOf, type Operation } from '../../core/trust/operations.ts';
 import { attest, envelopeOf, FEDERATION, manifestOf, OpenRig as Rig } from '../rig.ts';
+import { LIFELINE, NO_ACCOUNT } from '../../core/schema/priority.ts';
 
 describe('§8 Trust and governance', () => {
   describe('R8.1-1: four levels', () => {
@@ -84,10 +85,10 @@ describe('§8 Trust and governance', () => {
     });
 
     /** France with one front and one compute node, of these levels. */
-    const france = (front: number, compute: number): Rig =>
+    const france = (front: number, compute: number, slots = 64): Rig =>
       new Rig([
         { ...FEDERATION[0], peered: [], attestedTrust: front },
-        { ...FEDERATION[1], attestedTrust: compute, slots: 64 },
+        { ...FEDERATION[1], attestedTrust: compute, slots, queueLimit: 16 },
       ]).start();
 
     it('R8.1-2: who is asked for more than it may refuses, whoever sends it', () => {
@@ -199,6 +200,26 @@ describe('§8 Trust and governance', () => {
       rig.advance(refused.retryAfterUs);
       expect(ask(rig, 12, 2)).to.equal(null);
       expect(ask(rig, 13, 2)).not.to.equal(null);
+    });
+
+    it('lets a lifeline have the turn of a stranger who waits, where the rate of a peer is used up', () => {
+      const rig = france(4, 2, 1);
+      rig.isInferring = false;
+      const refusedBy = (n: number, priority: number, minTrust = 2): number[] => {
+        const run = { ...rig.want({ minTrust }), priority };
+        const ids = { origin: rig.peer('ann'), n };
+        const said = rig.deliver(envelopeOf(kinds.RUN, rig.peer('front'), rig.peer('compute-1'), run, ids));
+        return said.filter(({ kind }) => kind === kinds.REFUSED).map((one) => one.n);
+      };
+      for (let n = 1; n <= 9; n++) expect(refusedBy(n, LIFELINE)).to.deep.equal([]);
+      expect(refusedBy(10, NO_ACCOUNT)).to.deep.equal([]);
+      // A test has no turn to give.
+      expect(refusedBy(11, NO_ACCOUNT, 1)).to.deep.equal([]);
+      expect(refusedBy(12, NO_ACCOUNT)).to.deep.equal([12]);
+      expect(refusedBy(13, LIFELINE)).to.deep.equal([10]);
+      expect(refusedBy(14, LIFELINE)).to.deep.equal([14]);
+      rig.advance(DEFAULT_PARAMETERS.publicEveryUs);
+      expect([refusedBy(15, LIFELINE), refusedBy(16, LIFELINE)]).to.deep.equal([[], [16]]);
     });
   });
 });

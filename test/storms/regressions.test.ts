@@ -60,8 +60,8 @@ describe('chains that have parted on two sides of a split', () => {
   });
 });
 
-describe('stories in which the judge has erred', () => {
-  for (const name of ['crossed-twice', 'drawn-twice', 'refused-late'])
+describe('stories in which the core or the judge has erred', () => {
+  for (const name of ['crossed-twice', 'drawn-twice', 'rate-used-up', 'refused-late', 'test-waits'])
     itLong(`pass: ${name}`, () => {
       const simulation = simulate(loadScenario(fileURLToPath(new URL(`./${name}.yaml`, import.meta.url))));
       expect(simulation.verdict()).to.deep.equal({ verdict: 'pass', reasons: [] });

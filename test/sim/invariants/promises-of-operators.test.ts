@@ -46,7 +46,9 @@ describe('the invariants of what operators have settled', () => {
       invariant.onHandled(world, Object.assign(run, { n }));
       invariant.onSent(
         world,
-        said(worldly, { kind, from: FRANCE_COMPUTE, to: FRANCE_FRONT, body: { code: 3 } }),
+        Object.assign(said(worldly, { kind, from: FRANCE_COMPUTE, to: FRANCE_FRONT, body: { code: 3 } }), {
+          n,
+        }),
       );
     };
     ask(0, REFUSED);
