@@ -113,7 +113,10 @@ export class CalmWatch {
     const own = world.machines.filter(({ spec }) => spec.cluster === cluster);
     if (economy !== undefined && own.every(({ diskLostUs }) => diskLostUs >= 0)) return [];
     const lastUs = asked[asked.length - 1]?.askedUs ?? Infinity;
-    if (wasChanged(world, lastUs)) return [];
+    const middlemen = world.machines.filter(({ spec }) =>
+      spec.types.some((type) => MIDDLEMEN.includes(type)),
+    );
+    if (middlemen.some(({ spec }) => wasChanged(world, spec.name, lastUs))) return [];
     // If all queues are full, or too long, others are being answered.
     const isBusy = asked.length > 0 && asked.every(({ code }) => BUSY.includes(code));
     if (isBusy && isServed(world, asked[0])) return [];
@@ -124,7 +127,8 @@ export class CalmWatch {
     if (asked.length > 0 && asked.length < probes.length && isLate && own.some(isUnfit)) return [];
     const isSuspended = (by: string, what: string): boolean =>
       this.suspendedUs.size > 0 && (this.suspendedUs.get(`${by} ${what}`) ?? -Infinity) + SETTLED_US > lastUs;
-    const near = core.filter(({ spec: { region, cluster: other } }) => {
+    const near = core.filter(({ spec: { name, region, cluster: other } }) => {
+      if (wasChanged(world, name, lastUs)) return false;
       const isAway = isSuspended(other, model) || isSuspended(other, cluster) || isSuspended(cluster, other);
       return isCovered(region, allowedRegions) && (other === cluster || !isAway);
     });
@@ -135,14 +139,13 @@ export class CalmWatch {
 /** By then whoever was told to join again is found by all, and what is exported again is known to all. */
 const SETTLED_US = 10_000_000;
 
-/** Whether one of those whom requests pass through was told to go or to come back after the last had asked, or shortly before. */
-function wasChanged({ scenario, machines }: World, askedUs: number): boolean {
-  const middlemen = machines.filter(({ spec }) => spec.types.some((type) => MIDDLEMEN.includes(type)));
+/** Whether a node was told to go or to come back after the last had asked, or shortly before. */
+function wasChanged({ scenario }: World, name: string, askedUs: number): boolean {
   return (scenario.orders ?? []).some(
     (order) =>
       (order.kind === 'join' || order.kind === 'leave') &&
       order.atUs + SETTLED_US > askedUs &&
-      middlemen.some(({ spec }) => order.nodes.includes(spec.name)),
+      order.nodes.includes(name),
   );
 }
 
