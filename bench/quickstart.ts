@@ -2,6 +2,7 @@ import { spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { Digest } from '../core/kernel/digest.ts';
+import { SECOND_US } from '../core/kernel/time.ts';
 import { loadScenario } from '../sim/scenario/load.ts';
 import { usualEconomy } from '../sim/scenario/resolve-economy.ts';
 import type { ResolvedScenario } from '../sim/scenario/resolved.ts';
@@ -13,7 +14,7 @@ const FILE = fileURLToPath(new URL('../scenarios/quickstart.yaml', import.meta.u
 
 /** A chain that absorbs nothing. */
 class NoDigest extends Digest {
-  override word(): this {
+  override pair(): this {
     return this;
   }
 
@@ -29,7 +30,7 @@ type Mode = keyof typeof MODES;
 /** Nobody watches, nothing is chained, no state is folded. */
 function runBare(scenario: ResolvedScenario): number {
   const world = new World(scenario);
-  for (const machine of world.machines) Object.assign(machine, { digest: new NoDigest() });
+  Object.assign(world.stepper, { chain: new NoDigest() });
   world.start();
   // Windows go over the machines that run here.
   Object.assign(world, { own: [] });
@@ -57,17 +58,27 @@ function withAccounts(scenario: ResolvedScenario): ResolvedScenario {
   return { ...scenario, clusters };
 }
 
+/** Begins a run, and returns what simulates its next second. */
+type Begin = (scenario: ResolvedScenario) => () => void;
+
+const beginJudged: Begin = (scenario) => {
+  const simulation = new Simulation(scenario);
+  return () => simulation.advance();
+};
+
+const beginUnjudged: Begin = (scenario) => {
+  const world = new World(scenario);
+  world.start();
+  return () => world.run(world.nowUs + SECOND_US);
+};
+
 /** How long the scenario takes free of charge, and metered, µs of the processor. They take turns, a simulated second each: a machine that slows down slows both. */
-function compareMetered(scenario: ResolvedScenario): [free: number, metered: number] {
-  const runs = [scenario, withAccounts(scenario)].map((one) => ({
-    simulation: new Simulation(one),
-    spentUs: 0,
-  }));
-  while (runs.some(({ simulation }) => !simulation.isDone))
+function compareMetered(scenario: ResolvedScenario, begin: Begin): [free: number, metered: number] {
+  const runs = [scenario, withAccounts(scenario)].map((one) => ({ advance: begin(one), spentUs: 0 }));
+  for (let atUs = 0; atUs < scenario.durationUs; atUs += SECOND_US)
     for (const run of runs) {
-      if (run.simulation.isDone) continue;
       const start = process.cpuUsage();
-      run.simulation.advance();
+      run.advance();
       const { user, system } = process.cpuUsage(start);
       run.spentUs += user + system;
     }
@@ -95,7 +106,7 @@ export function measure(args: string[]): Figures {
     }
   }
   const scenario = loadScenario(FILE);
-  compareMetered(shortened(scenario));
+  compareMetered(shortened(scenario), beginJudged);
   return {
     events: events.judged,
     bareEventsPerCpuSecond: best.bare,
@@ -104,7 +115,8 @@ export function measure(args: string[]): Figures {
     ratioDigested: ratio(best.digested, best.bare),
     ratio: ratio(best.judged, best.bare),
     target: 0.7,
-    ratioMetered: ratio(...compareMetered(scenario)),
+    ratioMetered: ratio(...compareMetered(scenario, beginJudged)),
+    ratioMeteredUnjudged: ratio(...compareMetered(scenario, beginUnjudged)),
     targetMetered: 0.9,
   };
 }
