@@ -30,7 +30,7 @@ export class ByteWriter {
   /** LEB128 over a safe integer, 1 to 8 bytes. */
   varint(value: number): void {
     this.reserve(8);
-    // The bits of `&` are right for every safe integer, and `%` of one beyond 32 bits is a call of fmod.
+    // `&` gives the low bits of any safe integer; `%` is slow beyond 32 bits.
     while (value >= 128) {
       this.bytes[this.length++] = (value & 127) | 128;
       value = Math.floor(value / 128);
@@ -103,7 +103,7 @@ export function measureVarint(value: number): number {
   return sizeBytes;
 }
 
-/** What a lower-case hexadecimal digit stands for. Without a branch, which the digits of a hash would take by chance. */
+/** What a lower-case hexadecimal digit stands for. No branch: it would be mispredicted on hashes. */
 function valueOfDigit(letter: number): number {
   return (letter & 15) + 9 * (letter >> 6);
 }

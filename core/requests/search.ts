@@ -171,28 +171,17 @@ export function onAnswer(searcher: Searcher, search: Search, now: Now, envelope:
 
 /** Field by field: V8 gives the result of a spread a layout of its own, which slows down all that reads answers. */
 function withStage(told: Answer, stage: number): Answer {
-  const {
-    answer,
-    contextTokens,
-    generatedTokens,
-    servedBy,
-    cluster,
-    region,
-    provider,
-    queuedUs,
-    computedUs,
-  } = told;
   return {
-    answer,
-    contextTokens,
-    generatedTokens,
-    servedBy,
-    cluster,
-    region,
+    answer: told.answer,
+    contextTokens: told.contextTokens,
+    generatedTokens: told.generatedTokens,
+    servedBy: told.servedBy,
+    cluster: told.cluster,
+    region: told.region,
     stage,
-    provider,
-    queuedUs,
-    computedUs,
+    provider: told.provider,
+    queuedUs: told.queuedUs,
+    computedUs: told.computedUs,
   };
 }
 

@@ -259,30 +259,20 @@ function forwarded(search: Search, now: Now): RequestSpec {
   return { ...search.want, timeLeftUs: search.deadlineUs - now.monoUs };
 }
 
+/** Field by field, which is quicker than to copy it. */
 function runOf(search: Search, now: Now): Run {
-  const {
-    model,
-    prompt,
-    contextTokens,
-    maxTokens,
-    minTrust,
-    allowedRegions,
-    pods,
-    timeLeftUs,
-    notAfterWallUs,
-  } = forwarded(search, now);
-  const { priority } = search;
+  const want = forwarded(search, now);
   return {
-    model,
-    prompt,
-    contextTokens,
-    maxTokens,
-    minTrust,
-    allowedRegions,
-    pods,
-    timeLeftUs,
-    notAfterWallUs,
-    priority,
+    model: want.model,
+    prompt: want.prompt,
+    contextTokens: want.contextTokens,
+    maxTokens: want.maxTokens,
+    minTrust: want.minTrust,
+    allowedRegions: want.allowedRegions,
+    pods: want.pods,
+    timeLeftUs: want.timeLeftUs,
+    notAfterWallUs: want.notAfterWallUs,
+    priority: search.priority,
   };
 }
 

@@ -43,7 +43,8 @@ export class Simulation {
       watchers.reduce((first, second) => new BothWatchers(first, second)),
       options.isChecking,
     );
-    // No arrow functions: V8 makes one that is assigned to a property in the old generation, from where it keeps its world alive long after the run.
+    // Bound, since V8 allocates an arrow function that is assigned to a property in the old generation.
+    // From there it would keep the whole world alive until the next full collection.
     if (this.recorder !== null) {
       this.world.users.onEnded = this.recorder.onEnded.bind(this.recorder, this.world);
       this.world.podOwners.onEnded = this.recorder.onPodEnded.bind(this.recorder, this.world);

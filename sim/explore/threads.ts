@@ -11,7 +11,7 @@ export function openThreads(options: ConstructorParameters<typeof Piscina>[0]): 
 
 /**
  * The flags of this process without those that a thread refuses, such as `--max-old-space-size`: they hold for all threads anyway. Node
- * has no list of them but in its refusal, so it is asked with one more that it is sure to refuse.
+ * names them only in its error. `--expose-gc` is one of them, so the trial thread does not start.
  */
 function flagsForThreads(): string[] {
   let refused: string[] = [];
