@@ -39,7 +39,7 @@ export function indexOfLedger({ node }: Machine): LedgerIndex | null {
   }
   while (reading.read.size < documents.size) {
     const [name, document] = reading.unread.next().value as [string, LedgerDocument];
-    // Runs that check fill maps anew in another order.
+    // With `isChecking` maps are refilled in reverse, so a name may come again.
     if (!reading.read.has(name)) addDocument(reading, document, name);
     reading.read.add(name);
   }

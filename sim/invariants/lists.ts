@@ -1,4 +1,4 @@
-/** `items.flatMap(map)` for code that runs often: V8 inlines none of the built-in one, and leaves JavaScript for each item of its result. */
+/** `items.flatMap(map)` for code that runs often: the built-in one calls into V8's runtime for each item of its result. */
 export function flatMap<T, U>(items: readonly T[], map: (item: T, i: number) => U | readonly U[]): U[] {
   const all: U[] = [];
   for (let i = 0; i < items.length; i++) {

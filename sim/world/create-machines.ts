@@ -28,7 +28,7 @@ export function createMachines(
   const configs = configureNodes(scenario, cast, identities, (signer, hash) => identities.mint(signer, hash));
   const clusters = new Map(scenario.clusters.map(({ name }, i) => [name, i]));
   const regions = new Map(scenario.regions.map(({ path }, i) => [path, i]));
-  // Not `map`: once V8 has optimised that it returns another kind of array, and all that reads machines is compiled again.
+  // Not `map`: once optimised, it returns another kind of array, and all that reads machines is compiled again.
   return Array.from(scenario.nodes, (spec, i) => {
     const cluster = clusters.get(spec.cluster)!;
     const region = regions.get(spec.region)!;
