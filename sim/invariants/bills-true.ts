@@ -97,17 +97,17 @@ export class BillsTrue extends Invariant {
     const now = this.viewsOf(members);
     const before = [...(this.views.get(cluster) ?? []), ...(this.shown.get(cluster) ?? [])];
     const views = [...now, ...flatMap(before, (old) => flatMap(now, (all) => viewsBetween(old, all)))];
-    const due = views.map((tariffs) => {
+    const dueBy = (tariffs: readonly Begun[]): number => {
       const charges = chargesOf(parameters, tariffs, subscriptions, uses, billedWallUs);
       return Math.max(0, charges.reduce((sum, one) => sum + microsOf(one), 0) - paid);
-    });
+    };
     // A gateway that has lost its disk goes by some tariffs only, or by some on which operators have yet to decide, until others tell it all.
     const isLearning = ({ diskLostUs, anchorUs }: Machine): boolean =>
       diskLostUs >= 0 && WALL_EPOCH_US + anchorUs + LEARNT_US > billedWallUs;
-    if (!due.includes(micros) && !members.some(isLearning))
+    if (!views.some((tariffs) => dueBy(tariffs) === micros) && !members.some(isLearning))
       this.violate(
         world,
-        `${who} is billed ${micros} micros, and owes ${Math.max(...due)} for what it has used`,
+        `${who} is billed ${micros} micros, and owes ${Math.max(...views.map(dueBy))} for what it has used`,
       );
     const isQuiet = members.every(
       (one) => one.diskLostUs < 0 && !mayForget(world, one.spec.name) && easeUs(world, one) >= 3 * READ_US,

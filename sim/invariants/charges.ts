@@ -21,6 +21,12 @@ export function chargesOf(
   if (tariffs.length === 0 || subscriptions.length === 0) return [];
   const monthOf = (wallUs: number): number => Math.floor(wallUs / billingMonthUs);
   const begins = [...subscriptions, ...tariffs].map(({ fromWallUs }) => fromWallUs);
+  const byMonth = new Map<number, Use[]>();
+  for (const use of uses) {
+    const ofMonth = byMonth.get(monthOf(use.wallUs));
+    if (ofMonth === undefined) byMonth.set(monthOf(use.wallUs), [use]);
+    else ofMonth.push(use);
+  }
   const charges: Charge[] = [];
   for (let month = monthOf(Math.min(...begins)); month <= monthOf(untilWallUs); month++) {
     const startUs = month * billingMonthUs;
@@ -29,10 +35,9 @@ export function chargesOf(
       (wallUs) => lastOf(tariffs, wallUs) !== undefined && isCharged(termsAt(subscriptions, wallUs)),
     );
     if (firstUs === undefined) continue;
-    const ofMonth = uses.filter(({ wallUs }) => monthOf(wallUs) === month);
     charges.push({
       tariff: lastOf(tariffs, firstUs)!.tariff,
-      thousandths: chargeTokens(billingDayUs, tariffs, subscriptions, ofMonth),
+      thousandths: chargeTokens(billingDayUs, tariffs, subscriptions, byMonth.get(month) ?? []),
     });
   }
   return charges;

@@ -33,7 +33,10 @@ const ALL_KEEP = 2;
 interface Known {
   /** Null: no account. */
   readonly terms: Terms | null;
-  /** Requests of the same day: those of which it has a use, and all that anybody can have counted. */
+  /**
+   * Requests of the same day: those of which it has a use, and all that anybody can have counted. Counting may stop where the
+   * lifelines do, or each of somebody's thousand requests would go through all the others.
+   */
   readonly used: number;
   readonly most: number;
   readonly isInArrears: boolean;
@@ -80,32 +83,11 @@ export class PrioritiesTrue extends Invariant {
     const key = `${machine.index} ${machine.lives} ${request.index}`;
     if (this.asked.has(key)) return;
     const account = accountOf(world, machine, request.user);
-    const { notAfterWallUs } = request.want;
-    const day = dayOf(world, notAfterWallUs);
-    const dates = new Set<number>();
-    let answered = 0;
-    for (const uses of account?.months.values() ?? [])
-      for (const use of uses.values()) {
-        const { wallUs } = use;
-        // A retry may have a use already.
-        if (wallUs === notAfterWallUs || tokensOf(use) === 0 || dayOf(world, wallUs) !== day) continue;
-        answered++;
-        dates.add(wallUs);
-      }
     const terms = this.accounts.termsOf(world, machine, request.user);
     if (terms === null) countStranger();
-    // Those of days that are over it does not count any more.
-    let used = account?.day === day ? answered : 0;
-    let most = 0;
-    const isToldCounts = world.client.countGateways(machine.cluster) > ALL_KEEP;
-    for (const other of this.ofItsDay(world, request)) {
-      // Who hears only a count from a keeper cannot tell that what is asked again is in it already.
-      if (isToldCounts && other.attempt > 1) most++;
-      if (other === request) continue;
-      if (!isRefused(other)) most++;
-      // An answer that waits for a disk has a use already.
-      if (isOpen(world, machine, other) && !dates.has(other.want.notAfterWallUs)) used++;
-    }
+    const lifelines = terms?.tariff.lifelineRequests ?? 0;
+    const used = countUsed(world, machine, request, lifelines);
+    const most = used < lifelines ? this.countMost(world, machine, request, lifelines) : used;
     const isInArrears = account?.isInArrears === true;
     this.asked.set(key, { terms, strangers, isInArrears, used, most });
   }
@@ -156,6 +138,18 @@ export class PrioritiesTrue extends Invariant {
     if (isInArrears !== known.isInArrears) return;
     if (priority === PAID && isInArrears) complain('and its user is in arrears');
     if (priority === ARREARS && !isInArrears) complain('and its user is not in arrears');
+  }
+
+  private countMost(world: World, machine: Machine, request: UserRequest, enough: number): number {
+    const isToldCounts = world.client.countGateways(machine.cluster) > ALL_KEEP;
+    let most = 0;
+    for (const other of this.ofItsDay(world, request)) {
+      // Who hears only a count from a keeper cannot tell that what is asked again is in it already.
+      if (isToldCounts && other.attempt > 1) most++;
+      if (other !== request && !isRefused(other)) most++;
+      if (most >= enough) break;
+    }
+    return most;
   }
 
   /** Requests of the same user and day. */
@@ -292,10 +286,29 @@ export class PrioritiesTrue extends Invariant {
   }
 }
 
-/** Whether a gateway is at work on it. */
-function isOpen(world: World, machine: Machine, { user, n }: UserRequest): boolean {
-  const searches = machine.node.gateway?.searcher.searches;
-  return searches?.get(ownPeerOf(world, machine, user), 0, n) !== undefined;
+/** Other requests of the same user and day of which a gateway has a use, or on which it is at work. */
+function countUsed(world: World, machine: Machine, { user, n, want }: UserRequest, enough: number): number {
+  const account = accountOf(world, machine, user);
+  const day = dayOf(world, want.notAfterWallUs);
+  const dates: number[] = [];
+  let used = 0;
+  for (const uses of account?.months.values() ?? [])
+    for (const use of uses.values()) {
+      const { wallUs } = use;
+      // A retry may have a use already.
+      if (wallUs === want.notAfterWallUs || tokensOf(use) === 0 || dayOf(world, wallUs) !== day) continue;
+      dates.push(wallUs);
+      // Those of days that are over it does not count any more.
+      if (account!.day === day && ++used >= enough) return used;
+    }
+  const origin = ownPeerOf(world, machine, user);
+  for (const search of machine.node.gateway?.searcher.searches.entries() ?? []) {
+    if (search.origin !== origin || search.originBoot !== 0 || search.n === n) continue;
+    const { notAfterWallUs } = search.want;
+    // An answer that waits for a disk has a use already.
+    if (dayOf(world, notAfterWallUs) === day && !dates.includes(notAfterWallUs)) used++;
+  }
+  return used;
 }
 
 /** At once, so that nobody has ever counted it. */
