@@ -221,6 +221,20 @@ describe('the server of the page', () => {
     }
   });
 
+  it('keeps to its run when another takes the folder', async () => {
+    const source = copyOf('replaced');
+    const view = await serveView({ source, port: 0, pageFolder });
+    try {
+      rmSync(source, { recursive: true });
+      recordRun(source, tinyScenario(), 1);
+      const node = headerOf(tinyScenario()).nodes[0].name;
+      for (const path of ['summary', 'frames', 'requests', `why?subject=node&name=${node}`])
+        expect(await get(`api/${path}`, view), path).to.deep.equal(await get(`api/${path}`));
+    } finally {
+      await view.close();
+    }
+  });
+
   it('says which port it cannot have', async () => {
     const port = Number(new URL(served.url).port);
     let message = '';

@@ -1,4 +1,5 @@
 import { createReadStream } from 'node:fs';
+import type { FileHandle } from 'node:fs/promises';
 import { ViewError } from './view.ts';
 
 export interface Line {
@@ -13,13 +14,18 @@ export interface Line {
 }
 
 const LINE_FEED = 10;
+const CHUNK_BYTES = 1 << 18;
 
 /** The lines of a file, one at a time, from a byte where a line begins. Empty lines are left out. */
-export async function* readLines(path: string, startByte = 0): AsyncGenerator<Line> {
+export async function* readLines(file: string | FileHandle, startByte = 0): AsyncGenerator<Line> {
   let rest: Buffer[] = [];
   let offset = startByte;
   let number = 0;
-  for await (const chunk of createReadStream(path, { start: startByte, highWaterMark: 1 << 18 })) {
+  const chunks =
+    typeof file === 'string'
+      ? createReadStream(file, { start: startByte, highWaterMark: CHUNK_BYTES })
+      : readChunks(file, startByte);
+  for await (const chunk of chunks) {
     const buffer = chunk as Buffer;
     let begin = 0;
     for (let end = buffer.indexOf(LINE_FEED); end >= 0; end = buffer.indexOf(LINE_FEED, begin)) {
@@ -36,6 +42,16 @@ export async function* readLines(path: string, startByte = 0): AsyncGenerator<Li
   const last = Buffer.concat(rest);
   if (last.length > 0)
     yield { number: number + 1, offset, bytes: last.length, text: last.toString('utf8'), isWhole: false };
+}
+
+/** A stream that is left early would close the file, which others read too. */
+async function* readChunks(file: FileHandle, startByte: number): AsyncGenerator<Buffer> {
+  for (let position = startByte; ;) {
+    const { buffer, bytesRead } = await file.read(Buffer.alloc(CHUNK_BYTES), 0, CHUNK_BYTES, position);
+    if (bytesRead === 0) return;
+    position += bytesRead;
+    yield buffer.subarray(0, bytesRead);
+  }
 }
 
 /** The object in a line; null for a last line that was torn. */

@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
 import { existsSync, readFileSync, statSync } from 'node:fs';
+import { open, type FileHandle } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Decisions, ProposalStory, RulesStory } from '../../sim/record/decisions.ts';
 import type { Fact, Frame, FrameHeader, PodStory, RequestStory } from '../../sim/record/frame.ts';
@@ -13,16 +14,18 @@ import { parseLine, readLines } from './line-file.ts';
 import { StoryFile } from './story-file.ts';
 import { ViewError, type FrameQuery, type RequestQuery, type RequestRow, type View } from './view.ts';
 
+/** They are read later, and held open until then: the next run of the scenario puts its own under these names. */
+const HELD = ['frames.jsonl', 'facts.jsonl', 'pod-requests.jsonl', 'proposals.jsonl', 'rules.jsonl'];
+
 /** A run's folder. Only an index is held: frames and stories are read from the files when asked for. */
 export class RunView implements View {
   readonly header: FrameHeader;
   readonly summary: unknown;
-  private readonly framesPath: string;
+  private readonly files: ReadonlyMap<string, FileHandle>;
   private readonly storyFile: StoryFile;
   private readonly frameTimesUs: readonly number[];
   private readonly frameOffsets: readonly number[];
   private readonly folder: string;
-  private readonly factsPath: string;
   /** Read when they are first asked for, and kept. */
   private facts: Promise<Recorded<Fact>> | null = null;
   private ofPods: Promise<readonly PodStory[]> | null = null;
@@ -31,7 +34,7 @@ export class RunView implements View {
   private constructor(parts: {
     header: FrameHeader;
     summary: unknown;
-    framesPath: string;
+    files: ReadonlyMap<string, FileHandle>;
     storyFile: StoryFile;
     frameTimesUs: readonly number[];
     frameOffsets: readonly number[];
@@ -39,12 +42,11 @@ export class RunView implements View {
   }) {
     this.header = parts.header;
     this.summary = parts.summary;
-    this.framesPath = parts.framesPath;
+    this.files = parts.files;
     this.storyFile = parts.storyFile;
     this.frameTimesUs = parts.frameTimesUs;
     this.frameOffsets = parts.frameOffsets;
     this.folder = parts.folder;
-    this.factsPath = join(parts.folder, 'facts.jsonl');
   }
 
   /** @throws ViewError if the folder is not there, is not that of a run, or holds a broken line before the last */
@@ -58,8 +60,8 @@ export class RunView implements View {
     return new RunView({
       header,
       summary: readSummary(join(folder, 'summary.json')),
-      framesPath,
       storyFile: await StoryFile.open(join(folder, 'requests.jsonl')),
+      files: await holdFiles(folder),
       frameTimesUs: timesUs,
       frameOffsets: offsets,
       folder,
@@ -83,7 +85,7 @@ export class RunView implements View {
     let gathered: Frame[] = [];
     let left = count;
     if (left === 0) return;
-    for await (const line of readLines(this.framesPath, this.frameOffsets[first])) {
+    for await (const line of readLines(this.files.get('frames.jsonl')!, this.frameOffsets[first])) {
       gathered.push(JSON.parse(line.text) as Frame);
       left--;
       if (gathered.length === every || left === 0) {
@@ -124,7 +126,7 @@ export class RunView implements View {
 
   /** Whether the run has recorded why things are as they are. */
   get hasFacts(): boolean {
-    return existsSync(this.factsPath);
+    return this.files.has('facts.jsonl');
   }
 
   /** When the last frame was taken, µs; 0 where there is none. */
@@ -159,8 +161,11 @@ export class RunView implements View {
   }
 
   private async readIfThere<T>(name: string): Promise<readonly T[]> {
-    const path = join(this.folder, name);
-    return existsSync(path) ? (await readAll<T>(path)).items : [];
+    return this.files.has(name) ? (await this.read<T>(name)).items : [];
+  }
+
+  private read<T>(name: string): Promise<Recorded<T>> {
+    return readAll<T>(join(this.folder, name), this.files.get(name)!);
   }
 
   private async readFacts(): Promise<Recorded<Fact>> {
@@ -168,7 +173,7 @@ export class RunView implements View {
       throw new ViewError(
         `${this.folder}: this run has not recorded why: it has no facts.jsonl, as runs of earlier versions; run it again`,
       );
-    this.facts ??= readAll<Fact>(this.factsPath);
+    this.facts ??= this.read<Fact>('facts.jsonl');
     return this.facts;
   }
 
@@ -198,7 +203,17 @@ export class RunView implements View {
 
   async close(): Promise<void> {
     await this.storyFile.close();
+    for (const file of this.files.values()) await file.close();
   }
+}
+
+async function holdFiles(folder: string): Promise<Map<string, FileHandle>> {
+  const files = new Map<string, FileHandle>();
+  for (const name of HELD) {
+    const path = join(folder, name);
+    if (existsSync(path)) files.set(name, await open(path));
+  }
+  return files;
 }
 
 async function indexFrames(
@@ -235,10 +250,10 @@ interface Recorded<T> {
   readonly isTorn: boolean;
 }
 
-async function readAll<T>(path: string): Promise<Recorded<T>> {
+async function readAll<T>(path: string, file: FileHandle): Promise<Recorded<T>> {
   const items: T[] = [];
   let isTorn = false;
-  for await (const line of readLines(path)) {
+  for await (const line of readLines(file)) {
     const item = parseLine(path, line) as T | null;
     if (item === null) isTorn = true;
     else items.push(item);
