@@ -14,6 +14,8 @@ export interface Standing {
     readonly kept: number;
     /** Pods that lack copies. */
     readonly underReplicated: readonly string[];
+    /** Pods that were written and not deleted, and of which no copy is left. */
+    readonly lost: readonly string[];
     /** By pod, the hosts that have not confirmed its deletion. */
     readonly deletionsPending: Readonly<Record<string, readonly string[]>>;
     /** Pods that are gone from every host. */
@@ -44,6 +46,7 @@ export function standingFrom({ pods, models, trust }: StatusView): Standing {
     pods: {
       kept: of('kept').length,
       underReplicated: of('short').map(({ name }) => name),
+      lost: of('lost').map(({ name }) => name),
       deletionsPending: Object.fromEntries(of('deleting').map(({ name, missing }) => [name, missing])),
       deleted: of('deleted').length,
       copiesByRegion: countBy(hosts, ({ region }) => region),
@@ -78,13 +81,14 @@ export function printStanding({ pods, models, trust }: Standing, say: (line?: st
 }
 
 function printPods(pods: Standing['pods'], say: (line?: string) => void): void {
-  const { kept, underReplicated, deletionsPending, deleted, copiesByRegion, misplaced } = pods;
+  const { kept, underReplicated, lost, deletionsPending, deleted, copiesByRegion, misplaced } = pods;
   const pending = Object.entries(deletionsPending);
-  if (kept + deleted + underReplicated.length + pending.length === 0) return;
+  if (kept + deleted + underReplicated.length + lost.length + pending.length === 0) return;
   say('Where pods are at the end');
   const copies = Object.entries(copiesByRegion).map(([region, count]) => `${count} in ${region}`);
   tell(say, `${kept} kept, ${deleted} deleted${copies.length === 0 ? '' : `; copies: ${copies.join(', ')}`}`);
   if (misplaced > 0) tell(say, `${misplaced} copies where their policy does not allow them`);
+  tellSome(say, 'no copy left', lost);
   tellSome(say, 'under-replicated', underReplicated);
   tellSome(
     say,

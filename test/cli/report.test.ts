@@ -61,6 +61,7 @@ describe('the report of a run', () => {
       pods: {
         kept: 30,
         underReplicated: names,
+        lost: names,
         deletionsPending: Object.fromEntries(names.map((name) => [name, names])),
         deleted: 2,
         copiesByRegion: Object.fromEntries(names.map((name) => [name, 3])),

@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Page } from 'playwright-core';
-import { standingFrom } from '../../cli/standing.ts';
+import { printStanding, standingFrom } from '../../cli/standing.ts';
 import { headerOf } from '../../sim/record/recorder.ts';
 import { loadScenario } from '../../sim/scenario/load.ts';
 import type { Summary } from '../../sim/record/summary.ts';
@@ -86,6 +86,20 @@ describe('pods, models and trust, as they are shown', function () {
       histories.take({ ...fact, timeUs: 2, node, what: 'pod-kept', others: [] });
     const [row] = viewStatus(histories, header).pods;
     expect([row.state, row.copies]).to.deep.equal(['short', [2, 3]]);
+  });
+
+  it('a pod whose last copy is gone is not one that nobody has written', () => {
+    const histories = new Histories();
+    const header = headerOf(podScenario({ people: 1, policies: [HOME] }));
+    const [{ name }, node] = [header.pods![0], 'france/host-1'];
+    const fact = { node, about: null, level: 0, others: [] };
+    histories.take({ ...fact, timeUs: 1, sort: 'pod', subject: name, what: 'pod-kept', why: '' });
+    histories.take({ ...fact, timeUs: 2, sort: 'node', subject: node, what: 'down', why: `wipe ${node}` });
+    const status = viewStatus(histories, header);
+    expect(status.pods[0].state).to.equal('lost');
+    const lines: string[] = [];
+    printStanding(standingFrom(status), (line = '') => lines.push(line));
+    expect(lines).to.include(`  no copy left: ${name}`);
   });
 
   it('a model that was removed runs no more, and one whose earlier version was erased does', () => {

@@ -9,7 +9,7 @@ export interface StatusView {
 }
 
 /** Whether all is well with a pod, or what it waits for. */
-export type PodState = 'unwritten' | 'kept' | 'short' | 'deleting' | 'deleted';
+export type PodState = 'unwritten' | 'kept' | 'short' | 'lost' | 'deleting' | 'deleted';
 
 export interface PodRow {
   readonly name: string;
@@ -86,10 +86,10 @@ function podRow(name: string, pod: PodHistory | undefined, { copiesOfPods = 3, n
   };
 }
 
-function stateOf({ deletedUs, deletionSinceUs, copies }: PodHistory, isShort: boolean): PodState {
+function stateOf({ deletedUs, deletionSinceUs, copies, gone }: PodHistory, isShort: boolean): PodState {
   if (deletedUs !== null) return 'deleted';
   if (deletionSinceUs !== null) return 'deleting';
-  if (copies.size === 0) return 'unwritten';
+  if (copies.size === 0) return gone.length === 0 ? 'unwritten' : 'lost';
   return isShort ? 'short' : 'kept';
 }
 

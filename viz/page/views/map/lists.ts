@@ -24,11 +24,12 @@ const POD_STATES: Readonly<Record<PodState, string>> = {
   unwritten: 'not written yet',
   kept: 'kept',
   short: 'under-replicated',
+  lost: 'no copy left',
   deleting: 'deletion waits',
   deleted: 'deleted, certified',
 };
 /** What is not well comes first. */
-const POD_ORDER: readonly PodState[] = ['short', 'deleting', 'kept', 'deleted', 'unwritten'];
+const POD_ORDER: readonly PodState[] = ['lost', 'short', 'deleting', 'kept', 'deleted', 'unwritten'];
 const LEVELS = ['', 'experimental', 'peer', 'community', 'verified'];
 /** Between two questions to the server while it plays, ms. */
 const PAUSE_MS = 300;
@@ -253,7 +254,7 @@ function tabsFor({ header, isLive, summary }: Store): Tab[] {
 }
 
 function noteOf({ state, hosts, copies: [there, wanted], missing }: PodRow): string {
-  if (state === 'short') return `${there} of ${wanted} copies`;
+  if (state === 'short' || state === 'lost') return `${there} of ${wanted} copies`;
   if (state === 'deleting') return `for ${missing.map(shortOf).join(', ')}`;
   return state === 'kept' ? `${hosts.filter(({ has }) => has).length} copies` : '';
 }
