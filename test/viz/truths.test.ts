@@ -11,6 +11,7 @@ import { buildPage } from '../../viz/build.ts';
 import { MemoryFrameSource } from '../../viz/data/frame-source.ts';
 import { serveView, type ServedView } from '../../viz/server.ts';
 import { HOME, podScenario } from '../sim/pod-scenario.ts';
+import { load, TOWN } from '../sim/scenario-text.ts';
 import { tinyScenario } from '../sim/tiny-scenario.ts';
 import { startBrowser, type TestBrowser } from './browser.ts';
 import { recordRun } from './recorded-run.ts';
@@ -18,6 +19,13 @@ import { itLong } from '../long.ts';
 
 const SECOND_US = 1_000_000;
 const at = (name: string): string => `[data-test="${name}"]`;
+
+const NEVER_BACK = `
+scenario: never-back
+duration: 2min
+${TOWN}users: [{ in: france, people: 10, rate: 120/min, demand: steady, asks: [{ model: lifeos/a-v1 }] }]
+faults: [{ at: 15s, crash: france }]
+`;
 
 describe('the page says only what is so', function () {
   this.timeout(60_000);
@@ -172,6 +180,19 @@ describe('the page says only what is so', function () {
     await page.waitForSelector(`${at('clock')}[data-us="1000000"]`);
     for (const column of ['so-far-total', 'total-total'])
       expect(await page.getAttribute(at(column), 'data-value'), column).to.equal('4');
+  });
+
+  itLong('a fault that does not end stands on the timeline', async () => {
+    recordRun(join(folder, 'lasting'), load(NEVER_BACK));
+    const page = await openPage(await serve('lasting'));
+    expect(Number(await page.getAttribute(`${at('fault')} .band`, 'width'))).to.be.above(100);
+  });
+
+  itLong('of a run that was stopped nothing is told beyond its end', async () => {
+    recordRun(join(folder, 'stopped'), load(NEVER_BACK), 60 * SECOND_US);
+    const page = await openPage(`${await serve('stopped')}#view=map&t=100&select=fault:1`);
+    expect(await page.textContent(at('clock'))).to.equal('1:00.0 / 2:00');
+    await page.waitForSelector('text=Meanwhile, 0:15 – 1:00');
   });
 
   it('a request that was open when the run ended was not refused', async () => {

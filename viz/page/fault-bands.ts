@@ -59,9 +59,11 @@ function rowsOf(faults: readonly ShownFault[], x: ScaleLinear<number, number>): 
   const inOrder = [...faults].sort((one, other) => one.atUs - other.atUs);
   for (const fault of inOrder) {
     const x1 = Math.max(left, x(fault.atUs));
-    const x2 = Math.min(right, Math.max(x1 + 3, x(fault.untilUs ?? Infinity)));
+    // The scale makes NaN of Infinity.
+    const end = fault.untilUs === null ? right : x(fault.untilUs);
+    const x2 = Math.min(right, Math.max(x1 + 3, end));
     // Not in the part of the run that is shown.
-    if (x1 >= right || x2 <= left || x(fault.untilUs ?? Infinity) < left) continue;
+    if (x1 >= right || x2 <= left || end < left) continue;
     const text = nameOfFault(fault);
     const row = rows.find((one) => one.text === text && one.bands.at(-1)!.x2 <= x1);
     if (row === undefined) rows.push({ text, bands: [{ fault, x1, x2 }] });

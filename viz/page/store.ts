@@ -224,8 +224,9 @@ export class Store {
 
   /** Goes to a moment; a live page stops following unless that is the newest. */
   moveTo(timeUs: number): void {
-    const { startUs, untilUs } = this;
-    this.positionUs = Math.min(Math.max(timeUs, startUs), untilUs);
+    const { startUs, endUs } = this;
+    // The timeline of a run that was stopped reaches further than anything is known.
+    this.positionUs = Math.min(Math.max(timeUs, startUs), endUs);
     if (this.isLive) this.isFollowing = this.positionUs >= this.endUs;
     if (this.window.keep(this.positionUs)) this.tell('window');
     this.tell('position');

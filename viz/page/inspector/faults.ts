@@ -12,7 +12,7 @@ const MOST_ROWS = 100;
 export function drawFault(store: Store, name: string): HTMLElement[] {
   const fault = store.faults.find(({ number }) => String(number) === name);
   if (fault === undefined) return [paragraphOf('It has not come in this run.')];
-  const untilUs = Math.min(fault.untilUs ?? Infinity, store.untilUs);
+  const untilUs = Math.min(fault.untilUs ?? Infinity, store.endUs);
   const meanwhile = store.happenings.filter(({ atUs }) => atUs >= fault.atUs && atUs <= untilUs);
   const list = document.createElement('ol');
   list.className = 'rows entry-rows';
@@ -27,7 +27,7 @@ export function drawFault(store: Store, name: string): HTMLElement[] {
       .map((line) => paragraphOf(line)),
     ...tellEnds(store, 'Before', store.startUs, fault.atUs),
     ...(untilUs > fault.atUs ? tellEnds(store, 'Meanwhile', fault.atUs, untilUs) : []),
-    ...(untilUs < store.untilUs ? tellEnds(store, 'Afterwards', untilUs, store.untilUs) : []),
+    ...(untilUs < store.endUs ? tellEnds(store, 'Afterwards', untilUs, store.endUs) : []),
     list,
   ];
 }
