@@ -3,7 +3,7 @@
 # The operators of a cluster ask for more than most people there can pay. People are not cut off: each day some requests are free, whatever
 # they owe. But debts grow, month by month.
 #
-# Then the operators vote on a tariff that people can pay. It is announced, comes into force at the beginning of a month, and what had been
+# Then the operators vote on a tariff that people can pay. It is announced, its fixed charge counts from the next month on, and what had been
 # charged before is given back. From then on everybody pays the whole bill. A minute stands for a month here.
 
 scenario: dear-tariff

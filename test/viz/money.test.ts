@@ -2,15 +2,18 @@ import { expect } from 'chai';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import type { Page } from 'playwright-core';
 import type { Frame } from '../../sim/record/frame.ts';
 import { headerOf } from '../../sim/record/recorder.ts';
 import type { Summary } from '../../sim/record/summary.ts';
+import { loadScenario } from '../../sim/scenario/load.ts';
 import { buildPage } from '../../viz/build.ts';
 import { MemoryFrameSource } from '../../viz/data/frame-source.ts';
 import { flowsOf } from '../../viz/page/views/money/flows.ts';
 import { formatClock } from '../../viz/words/clock.ts';
 import { formatMoney } from '../../viz/words/money.ts';
 import { serveView, type ServedView } from '../../viz/server.ts';
+import { itLong } from '../long.ts';
 import { load, TOWN } from '../sim/scenario-text.ts';
 import { startBrowser, type TestBrowser } from './browser.ts';
 import { recordRun } from './recorded-run.ts';
@@ -89,6 +92,37 @@ describe('the view of money', function () {
     await page.waitForSelector('.flows .at-abroad');
     const wide = await page.$eval('html', ({ scrollWidth, clientWidth }) => scrollWidth - clientWidth);
     expect(wide).to.equal(0);
+  });
+
+  /** Of a scenario that comes along, stopped at the moment shown. */
+  async function openAt(name: string, seconds: number): Promise<Page> {
+    const source = join(folder, name);
+    recordRun(source, loadScenario(`scenarios/${name}.yaml`), seconds * 1_000_000);
+    const view = await serveView({ source, port: 0, pageFolder: join(folder, 'page') });
+    try {
+      const page = await browser.browser.newPage();
+      await page.goto(`${view.url}#view=money&t=${seconds}`);
+      await page.waitForSelector(`${at('month')} table`);
+      return page;
+    } finally {
+      await view.close();
+    }
+  }
+
+  itLong('tells the fixed charge that is billed where the tariff changes within a month', async () => {
+    const page = await openAt('dear-tariff', 200);
+    expect(await page.textContent(at('month'))).to.include('Charged whatever is used1,800.00');
+    expect(await page.textContent(at('prices'))).to.match(/costs 3\.00 .* pay 60\.00 EUR for this month/);
+  });
+
+  itLong('says whose money it is where one cluster of two has books', async () => {
+    const page = await openAt('neighbour-owes', 10);
+    expect(await page.textContent('.flows figcaption')).to.include('Valley');
+  });
+
+  itLong('does not say that nobody asked while requests are open', async () => {
+    const page = await openAt('lifelines-hold', 48.9);
+    expect(await page.textContent(at('lifelines'))).to.include('No other request of this day has ended.');
   });
 
   it('is offered live as soon as people pay, follows the books, and leaves out what nobody knows', async () => {

@@ -10,11 +10,16 @@ export function drawGauge(day: DayOfLifelines): HTMLElement[] {
   const { lifelines, begunSoon, others, othersRefused } = day;
   return [
     lifelines === 0
-      ? textOf('message', 'Nobody asked for a lifeline.')
+      ? textOf('message', 'No lifeline of this day has ended.')
       : drawMeter('begun', 'of lifelines began within 5 s', begunSoon, lifelines, TARGET),
     others === 0
-      ? textOf('message', 'Nobody asked for anything else.')
-      : drawMeter('refused', 'of other requests were refused: too much to do', othersRefused, others),
+      ? textOf('message', 'No other request of this day has ended.')
+      : drawMeter(
+          'refused',
+          'of other requests were refused because there was too much to do',
+          othersRefused,
+          others,
+        ),
   ];
 }
 

@@ -168,6 +168,12 @@ class MoneyPage {
     const tariff = tariffs.findLast(({ fromUs }) => fromUs <= positionUs && fromUs < endOfMonthUs);
     const next = isLive ? tariffs.find(({ fromUs }) => fromUs > endUs) : undefined;
     const told = tariff === undefined ? [] : [describePrices(tariff, month.currency)];
+    // Use is charged by the tariff of its date, an account by that with which its month began.
+    const first = tariffs.findLast(({ fromUs }) => fromUs <= month.fromUs) ?? tariffs[0];
+    if (tariff !== undefined && first.fixedMicros !== tariff.fixedMicros)
+      told.push(
+        `Accounts that began the month under the earlier tariff pay ${formatMoney(first.fixedMicros)} ${month.currency} for this month.`,
+      );
     if (next !== undefined) {
       const date = new Date(header.startedWallMs! + next.fromUs / 1_000).toISOString().slice(0, 10);
       told.push(`From ${date} on: ${describePrices(next, month.currency)}`);
@@ -182,7 +188,9 @@ class MoneyPage {
   }
 
   private drawMonth(month: MonthOfMoney, when: string): void {
-    this.find('.flows figcaption span').textContent = `in the month ${when}, in ${month.currency}`;
+    const label = labelOfCluster(this.place.store.header, month.cluster);
+    this.find('.flows figcaption span').textContent =
+      `in ${label}, in the month ${when}, in ${month.currency}`;
     this.find('.figures').replaceChildren(listMonth(month));
     const { fifths } = this.money;
     this.find('.fifths').hidden = fifths === undefined;
