@@ -1,3 +1,4 @@
+import type { MoneyTold } from '../sim/checks/money.ts';
 import type { Summary } from '../sim/record/summary.ts';
 import { alignColumns, formatNumber } from './lines.ts';
 
@@ -12,21 +13,28 @@ export function printMoney({ money, fifths = [] }: Summary, say: (line?: string)
   say('Money');
   const rows = clusters.slice(0, MOST_CLUSTERS).map((cluster) => {
     const months = money.filter((month) => month.cluster === cluster);
-    const sum = (of: (month: (typeof months)[number]) => number): number =>
+    const sum = (of: (month: MoneyTold) => number): number =>
       months.reduce((all, month) => all + of(month), 0);
     return [
       cluster,
       whole(sum(({ incomeMicros }) => incomeMicros)),
-      whole(sum(({ spentMicros }) => Object.values(spentMicros).reduce((all, one) => all + one, 0))),
+      whole(sum(paidOut)),
       whole(sum(({ leakageMicros }) => leakageMicros)),
       whole(months.at(-1)!.arrearsMicros),
+      whole(sum(({ fromOthersMicros, toOthersMicros }) => fromOthersMicros - toOthersMicros)),
+      whole(months.at(-1)!.cashMicros),
     ];
   });
-  for (const line of alignColumns([['', 'paid in', 'spent', 'of it abroad', 'overdue'], ...rows], 78))
-    say(`  ${line}`);
+  const heads = ['', 'paid in', 'spent', 'of it abroad', 'overdue', 'from peers', 'cash'];
+  for (const line of alignColumns([heads, ...rows], 78)) say(`  ${line}`);
   if (clusters.length > MOST_CLUSTERS) say(`  and ${clusters.length - MOST_CLUSTERS} more, in summary.json`);
   if (fifths.length > 0) printFifths(fifths, say);
   say();
+}
+
+/** A rebate is no money that goes out: so much less is owed. */
+function paidOut({ spentMicros }: MoneyTold): number {
+  return Object.values(spentMicros).reduce((all, one) => all + one, 0) - spentMicros.rebate;
 }
 
 function printFifths(fifths: NonNullable<Summary['fifths']>, say: (line?: string) => void): void {
@@ -43,5 +51,5 @@ function printFifths(fifths: NonNullable<Summary['fifths']>, say: (line?: string
 }
 
 function whole(micros: number): string {
-  return formatNumber(Math.round(micros / MILLION));
+  return formatNumber(Math.round(micros / MILLION) || 0);
 }

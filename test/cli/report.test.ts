@@ -50,7 +50,11 @@ describe('the report of a run', () => {
     const lines = linesOfRun(loadScenario('scenarios/dear-tariff.yaml'));
     expect(lines.filter((line) => line.length > 80)).to.deep.equal([]);
     const text = lines.join('\n');
-    expect(text).to.match(/paid in +spent +of it abroad +overdue\n +france +[\d,]+ +[\d,]+ +0 +0\n/);
+    const [, row] = /paid in +spent +of it abroad +overdue +from peers +cash\n +france +(.*)/.exec(text)!;
+    const [paid, spent, abroad, overdue, settled, cash] = row.replaceAll(',', '').split(/ +/).map(Number);
+    expect([abroad, overdue, settled]).to.deep.equal([0, 0, 0]);
+    expect(spent).to.be.above(0);
+    expect(paid - spent).to.be.closeTo(cash, 1);
     expect(text).to.match(/by income, in fifths +least +most\n +answers( +\d+){5}\n/);
   });
 
