@@ -6,6 +6,7 @@ import { ERROR_CODES, OK, STAGES, REJECTION_REASONS } from '../../core/schema/ou
 import { AgentFacts } from './agent-facts.ts';
 import { DecisionWatch } from './decision-watch.ts';
 import type { Decisions } from './decisions.ts';
+import { DiskCopies } from './disk-copies.ts';
 import { labelOfFault } from '../faults/faults.ts';
 import { Facts } from './facts.ts';
 import type { Fact, Frame, FrameHeader, NodeState, PodStory, RequestStory, StoryStep } from './frame.ts';
@@ -52,6 +53,7 @@ export class Recorder implements Watcher {
   private readonly facts: Facts;
   private readonly agents: AgentFacts;
   private readonly podUses: PodUses;
+  private readonly diskCopies: DiskCopies | null;
   private readonly podStories: PodStories | null;
   private readonly decisions: DecisionWatch | null;
   /** Only where there are pods: what nobody watches costs nothing. */
@@ -59,7 +61,11 @@ export class Recorder implements Watcher {
 
   constructor(scenario: ResolvedScenario, reel: Reel) {
     this.reel = reel;
-    const tell = (fact: Fact): void => reel.fact(fact.timeUs < 0 ? { ...fact, timeUs: 0 } : fact);
+    const tell = (fact: Fact): void => {
+      this.diskCopies?.hear(fact);
+      reel.fact(fact.timeUs < 0 ? { ...fact, timeUs: 0 } : fact);
+    };
+    this.diskCopies = scenario.pods === undefined ? null : new DiskCopies(tell);
     this.facts = new Facts(tell);
     this.agents = new AgentFacts(tell);
     this.podUses = new PodUses(tell);
@@ -106,6 +112,7 @@ export class Recorder implements Watcher {
 
   onAnnounced(world: World, event: WorldEvent, subject: string): void {
     this.facts.onAnnounced(world, event, subject);
+    if (event === 'node.ready') this.diskCopies?.onReady(world, subject);
   }
 
   /** To be called when a user's request has ended. */
@@ -137,6 +144,7 @@ export class Recorder implements Watcher {
   /** To be called once a period. */
   takeFrame(world: World): void {
     this.agents.look(world);
+    this.diskCopies?.look(world);
     const behind = this.decisions?.look(world);
     const { scenario, tally } = world;
     const traffic: [number, number, number, number][] = [];

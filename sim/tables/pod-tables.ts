@@ -85,7 +85,12 @@ export const POD_COPIES: Table<Copy> = {
     text('node', 'On whose disk', ({ node }) => node),
     count('from_us', 'Since when', ({ fromUs }) => fromUs),
     count('until_us', 'Until when', ({ untilUs }) => untilUs, 'to the end'),
-    text('brought_by', 'The node that brought it', ({ broughtBy }) => broughtBy, 'its owner wrote there'),
+    text(
+      'brought_by',
+      'The node that brought it; itself: found after a crash',
+      ({ broughtBy }) => broughtBy,
+      'its owner wrote there',
+    ),
     text('why_ended', 'Why it went', ({ whyEnded }) => whyEnded, 'it is there to the end'),
   ],
 };

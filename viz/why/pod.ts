@@ -36,7 +36,7 @@ function tellCopies({ copies, deletedUs }: PodHistory): string[] {
     `It lies on ${listOf([...copies.keys()])}.`,
     ...[...copies].map(
       ([node, { sinceUs, by }]) =>
-        `  ${node} since ${at(sinceUs)}: ${by === null ? 'its owner wrote there' : `brought by ${by}`}.`,
+        `  ${node} since ${at(sinceUs)}: ${by === null ? 'its owner wrote there' : by === node ? 'it was on its disk after a crash' : `brought by ${by}`}.`,
     ),
   ];
 }

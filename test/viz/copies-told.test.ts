@@ -1,0 +1,40 @@
+import { expect } from 'chai';
+import { simulate } from '../../sim/explore/simulate.ts';
+import type { ResolvedFault } from '../../sim/scenario/resolved.ts';
+import { Histories } from '../../viz/data/histories.ts';
+import { HOME, podScenario } from '../sim/pod-scenario.ts';
+
+const HOSTS = ['france/host-1', 'france/host-2', 'france/host-3'];
+const harm = (kind: string, fromS: number, untilS: number | null) =>
+  ({
+    kind,
+    atUs: fromS * 1e6,
+    untilUs: untilS === null ? null : untilS * 1e6,
+    nodes: HOSTS,
+  }) as ResolvedFault;
+
+/** How many copies of two pods the record tells at the end. */
+function countCopies(...faults: ResolvedFault[]): number {
+  const histories = new Histories();
+  const pods = { people: 2, meanGapUs: 300_000, untilUs: 20e6, policies: [HOME] };
+  const reel = { frame() {}, story() {}, fact: histories.take.bind(histories) };
+  simulate(podScenario(pods, { durationUs: 40e6, faults }), { reel });
+  return [...histories.pods.values()].reduce((sum, { copies }) => sum + copies.size, 0);
+}
+
+describe('the copies that a record tells', () => {
+  it('stay on disks whose hosts are down, until these are wiped', () => {
+    expect(countCopies(harm('crash', 30, null))).to.equal(6);
+    expect(countCopies(harm('crash', 30, null), harm('wipe', 33, 34))).to.equal(0);
+  });
+
+  it('come back with a backup, and go with one that is older', () => {
+    expect(countCopies(harm('restore', 28, 36), harm('wipe', 30, 32))).to.equal(6);
+    expect(countCopies(harm('restore', 2, 36))).to.equal(0);
+  });
+
+  it('go with the power where disks have lied or rotted', () => {
+    expect(countCopies(harm('lostWrite', 2, 36), harm('crash', 30, 32))).to.equal(0);
+    expect(countCopies(harm('bitRot', 29, null), harm('crash', 30, 32))).to.equal(0);
+  });
+});
