@@ -7,6 +7,8 @@ import { joinUses } from '../../core/economy/records.ts';
 import type { LiveIds } from '../base/identity.ts';
 import { fromJson, JsonFault, toJson } from '../base/json-shape.ts';
 
+const RECEIPT_START = '{"id":';
+
 export class Receipts {
   private readonly path: string;
   private readonly ids: LiveIds;
@@ -36,8 +38,10 @@ export class Receipts {
 
   private readOne(line: string, number: number): Use {
     const place = `${this.path}, line ${number}`;
+    // What was appended after a line that was cut off stands in the same line.
+    const last = line.slice(Math.max(0, line.lastIndexOf(RECEIPT_START)));
     try {
-      return readReceipt(JSON.parse(line), this.ids, place);
+      return readReceipt(JSON.parse(last), this.ids, place);
     } catch (error) {
       throw error instanceof SyntaxError ? new JsonFault(`${place} is no JSON`) : error;
     }

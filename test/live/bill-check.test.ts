@@ -1,12 +1,15 @@
+import { appendFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { expect } from 'chai';
 import { useShape, type Use } from '../../core/economy/documents.ts';
 import { nameOf } from '../../core/economy/names.ts';
 import { NEVER_US } from '../../core/kernel/time.ts';
 import { LiveIds, passingIdentity, signHash } from '../../live/base/identity.ts';
 import { checkBill, type ToldAccount } from '../../live/client/bill-check.ts';
-import { readReceipt } from '../../live/client/receipts.ts';
+import { readReceipt, Receipts } from '../../live/client/receipts.ts';
 import { toJson } from '../../live/base/json-shape.ts';
 import { at, blocksOf, JANUARY, subscriptionOf, tariffOf } from '../core/economy/money.ts';
+import { makeFolder, removeFolder } from './pilot.ts';
 
 describe('a bill that a person works out alone (R2-8)', () => {
   const ids = new LiveIds([]);
@@ -64,5 +67,18 @@ describe('a bill that a person works out alone (R2-8)', () => {
     const json = toJson(useShape, uses[0]!, (peer) => ids.idOf(peer)) as Record<string, unknown>;
     expect(readReceipt(json, ids, 'receipt')).to.deep.equal(uses[0]);
     expect(() => readReceipt({ ...json, contextTokens: 1 }, ids, 'receipt')).to.throw(/not what the gateway/);
+  });
+
+  it('keeps receipts readable that follow one which a full disk has cut off', () => {
+    const folder = makeFolder();
+    try {
+      const receipts = new Receipts(folder, 'genesis', ids);
+      receipts.keep([uses[0]!]);
+      appendFileSync(join(folder, 'receipts-genesis.jsonl'), '{"id":"c","subscr');
+      receipts.keep([uses[1]!]);
+      expect(receipts.all()).to.deep.equal(uses);
+    } finally {
+      removeFolder(folder);
+    }
   });
 });
