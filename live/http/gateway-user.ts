@@ -41,7 +41,7 @@ export interface Ending extends Asked {
   readonly code: ErrorCode;
   readonly answer: Answer | null;
   readonly refused: Refused | null;
-  /** Of whoever has an account, where people pay. It comes once, with the answer. */
+  /** Of whoever has an account, where people pay. It comes with the answer. */
   readonly receipt: Use | null;
   /** How well it was protected; null: nobody pays here. */
   readonly priority: Priority | null;
@@ -77,6 +77,8 @@ export class GatewayUser implements LocalUser {
   private readonly keys: IdempotencyKeys;
   /** Of people with keys of their own. */
   private readonly keysOfOthers: IdempotencyKeys;
+  /** To who asks again the core repeats the very answer that it has cached, but no receipt: each stays here as long as its answer does. */
+  private readonly receipts = new WeakMap<Answer, Use>();
   private nextN = 1;
 
   constructor(live: LiveNode, identity: Identity, onEnded: (ending: Ending) => void) {
@@ -111,7 +113,9 @@ export class GatewayUser implements LocalUser {
   askFor(person: Peer, question: Question, key: string | null, waitedMs: number): Promise<Ending> {
     const place = `${person} ${key}`;
     const isKnown = key !== null && this.keysOfOthers.find(place, question) !== undefined;
-    const asked = { person, ...numbersOf(this.live.ids.idOf(person), key) };
+    // Nodes cache answers by these numbers, also where the key is not known: another question must not get them.
+    const name = key === null ? null : [key, question.model, question.text].join('\n');
+    const asked = { person, ...numbersOf(this.live.ids.idOf(person), name) };
     if (key !== null && !isKnown) this.keysOfOthers.remember(place, asked.n, question);
     return this.begin(asked, question, waitedMs, isKnown);
   }
@@ -209,6 +213,10 @@ export class GatewayUser implements LocalUser {
     const { timer, waiters, isRepeated, ...asked } = ended;
     const { priority } = asked;
     clearTimeout(timer);
+    if (answer !== null) {
+      if (asked.receipt === null) asked.receipt = this.receipts.get(answer) ?? null;
+      else this.receipts.set(answer, asked.receipt);
+    }
     const ending: Ending = { ...asked, endedWallUs: Date.now() * 1_000, code, answer, refused };
     if (!isRepeated) {
       countIn(this.outcomes, ERROR_CODES[code]!);

@@ -51,7 +51,8 @@ export function routeQuestions(
       const beganMs = beganMsOf(response);
       const ending = await ask(question, performance.now() - beganMs);
       metrics.observe((ending.endedWallUs - ending.askedWallUs) / 1_000_000);
-      const isLate = performance.now() - beganMs > question.deadlineMs;
+      // What has a receipt is billed, so it is given however late it is.
+      const isLate = ending.receipt === null && performance.now() - beganMs > question.deadlineMs;
       sendEnding(live, response, isLate && ending.code === OK ? { ...ending, ...LATE } : ending);
     } catch (error) {
       sendKeyReused(response, error);
