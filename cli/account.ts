@@ -5,6 +5,7 @@ import { monthOf } from '../core/economy/calendar.ts';
 import { useShape, type Use } from '../core/economy/documents.ts';
 import { tokensOf } from '../core/economy/records.ts';
 import { findTariff } from '../core/economy/tariffs.ts';
+import { isRegionAllowed } from '../core/schema/regions.ts';
 import { KeyFault, LiveIds, type Identity } from '../live/base/identity.ts';
 import { fieldsOf, JsonFault, toJson } from '../live/base/json-shape.ts';
 import { readMonth, sayMonth } from '../live/base/months.ts';
@@ -17,13 +18,13 @@ import {
   type Difference,
   type ToldAccount,
 } from '../live/client/bill-check.ts';
-import { GatewayCalls, GatewayRefused } from '../live/client/gateway-calls.ts';
+import { GatewayCalls, GatewayRefused, type Gateway } from '../live/client/gateway-calls.ts';
 import { readReceipt, Receipts } from '../live/client/receipts.ts';
 import { currencyOf, readToldMoney, type ToldMoney } from '../live/client/told-ledger.ts';
 import { sayTime } from './decision-words.ts';
 import { alignColumns, COLUMNS, complain, counted, formatNumber, quoted, say } from './lines.ts';
 import { checkOutput, describeFileFault, readJsonInput, writeOutput } from './pod-files.ts';
-import { gatewaysAt, identityFor } from './pod-who.ts';
+import { AN_ADDRESS, gatewaysAt, identityFor } from './pod-who.ts';
 import { describePrices } from './prices.ts';
 import { Misused, USAGE } from './usage.ts';
 
@@ -58,6 +59,9 @@ export async function runAccountVerb(verb: AccountVerb, ...words: readonly unkno
   }
 }
 
+/** Why a gateway is not to be asked, or null. */
+type GatewayFault = (gateway: Gateway) => string | null;
+
 class Subscriber {
   readonly ids = new LiveIds([]);
   readonly identity: Identity;
@@ -68,12 +72,12 @@ class Subscriber {
     this.calls = new GatewayCalls(this.identity, gatewaysAt(at));
   }
 
-  async read(path: string): Promise<Record<string, unknown>> {
-    const answer = await this.calls.ask({ method: 'GET', path, patienceMs: PATIENCE_MS });
+  async read(path: string, findFault: GatewayFault = () => null): Promise<Record<string, unknown>> {
+    const answer = await this.calls.ask({ method: 'GET', path, patienceMs: PATIENCE_MS, findFault });
     return fieldsOf(JSON.parse(Buffer.from(answer).toString('utf8')), 'answer');
   }
 
-  /** Where its account is; null: it has none. */
+  /** Where its account is; null: it has none, or none of these gateways keeps it. */
   async home(): Promise<ToldMoney | null> {
     try {
       return readToldMoney(await this.read('/v1/account'), this.ids, 'answer');
@@ -83,15 +87,37 @@ class Subscriber {
     }
   }
 
+  /** The cluster of the gateway that has signed a receipt. */
+  async issuerOf({ gateway }: Use): Promise<ToldMoney> {
+    const told = await this.read('/v1/ledger', ({ id }) =>
+      id === this.ids.idOf(gateway) ? null : 'another gateway has signed the receipt',
+    );
+    return readToldMoney(told, this.ids, 'answer');
+  }
+
+  /** A gateway sees the text even if it refuses. So where one cluster cannot answer, only those are tried that the person has allowed. */
+  async limitGateways(
+    home: ToldMoney | null,
+    { at = '', region: regions = [] }: AskOptions,
+  ): Promise<GatewayFault> {
+    if (home !== null)
+      return ({ cluster }) => (cluster === home.cluster ? null : `your account is in ${home.cluster}`);
+    if (AN_ADDRESS.test(at)) return () => null;
+    const first = await this.calls.first(PATIENCE_MS);
+    return ({ cluster, region }) =>
+      cluster === first.cluster || isRegionAllowed(regions, region)
+        ? null
+        : `--region does not allow ${region}`;
+  }
+
   /** Under one key and until one time, so that it is one use, whichever gateway answers in the end (R2-7). */
-  async ask(question: object, home: ToldMoney | null): Promise<Record<string, unknown>> {
+  async ask(question: object, findFault: GatewayFault): Promise<Record<string, unknown>> {
     const body = { ...question, deadlineMs: DEADLINE_MS, untilMs: Date.now() + DEADLINE_MS };
     const answer = await this.calls.ask({
       ...{ method: 'POST', path: '/v1/ask', key: randomUUID() },
       ...{ patienceMs: DEADLINE_MS, waitMs: DEADLINE_MS },
       body: Buffer.from(JSON.stringify(body)),
-      findFault: ({ cluster }) =>
-        home === null || cluster === home.cluster ? null : `your account is in ${home.cluster}`,
+      findFault,
     });
     return fieldsOf(JSON.parse(Buffer.from(answer).toString('utf8')), 'answer');
   }
@@ -107,17 +133,19 @@ async function ask(text: string, options: AskOptions): Promise<number> {
   const { model, region: regions } = options;
   const question = { model, text, ...(regions === undefined ? {} : { regions }) };
   const home = await subscriber.home();
-  const { answer, receipt, cluster } = await subscriber.ask(question, home);
+  const findFault = await subscriber.limitGateways(home, options);
+  const { answer, receipt, cluster } = await subscriber.ask(question, findFault);
   // For programs, and whole: whoever wants to know more reads the other lines.
   console.log(JSON.stringify(answer));
-  if (home === null || receipt === undefined) {
+  if (receipt === undefined) {
     const why =
       home === null ? 'you have no account in that cluster' : 'no tariff or account of yours is in force';
     complain(`There is no receipt: ${why}.`);
     return 0;
   }
   const use = readReceipt(receipt, subscriber.ids, 'receipt');
-  new Receipts(options.owner, home.genesis, subscriber.ids).keep([use]);
+  const { genesis } = home ?? (await subscriber.issuerOf(use));
+  new Receipts(options.owner, genesis, subscriber.ids).keep([use]);
   complain(
     `${counted(tokensOf(use), 'token')}, computed in ${quoted(String(cluster))}; the receipt lies beside your key.`,
   );

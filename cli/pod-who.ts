@@ -15,7 +15,7 @@ import { Misused } from './usage.ts';
 
 const RUNS = 'runs';
 /** As http://10.0.0.1:4000, or without what every such one begins with; or several. */
-const AN_ADDRESS = /^(https?:|[\w.-]+:\d+(,|$))/;
+export const AN_ADDRESS = /^(https?:|[\w.-]+:\d+(,|$))/;
 /** Verbs that make a key where there is none; and those that need none. */
 const MAKING: readonly string[] = ['key', 'create'];
 const KEYLESS: readonly string[] = ['pack', 'show', 'carry', 'fetch'];

@@ -1,0 +1,149 @@
+/** Questions in one's own name at a live federation: asked again, asked late, and asked at any gateway. */
+import { randomUUID } from 'node:crypto';
+import { request } from 'node:http';
+import { join } from 'node:path';
+import { json } from 'node:stream/consumers';
+import { expect } from 'chai';
+import { program } from '../../cli/main.ts';
+import { hashBytes, openIdentity } from '../../live/base/identity.ts';
+import { authorize } from '../../live/base/signed-request.ts';
+import { readCard } from '../../live/client/caller.ts';
+import { startFederation, type Federation } from '../../live/pilot/federation.ts';
+import { itLong } from '../long.ts';
+import {
+  askUntil,
+  makeFolder,
+  metricsWhen,
+  pilotNode,
+  pilotOf,
+  readMetric,
+  removeFolder,
+  until,
+  type Json,
+} from './pilot.ts';
+
+describe('questions in a name of one’s own', function () {
+  this.timeout(90_000);
+  const folder = makeFolder();
+  const ann = openIdentity(join(folder, 'ann'));
+  let federation: Federation | undefined;
+  let said = '';
+
+  after(async () => {
+    await federation?.stop();
+    removeFolder(folder);
+  });
+
+  /** Three gateways in France, where Ann has an account, and one in Brazil. Not a hook, which would run without long tests, too. */
+  async function gateways(): Promise<readonly string[]> {
+    if (federation !== undefined) return federation.gatewayUrls;
+    const pilot = pilotOf([
+      pilotNode('france/one', 'eu/fr', ['gateway', 'index']),
+      pilotNode('france/two', 'eu/fr', ['gateway', 'index']),
+      pilotNode('france/three', 'eu/fr', ['gateway', 'index', 'compute'], ['near']),
+      pilotNode('brazil/one', 'sa/br', ['gateway', 'index', 'compute'], ['far']),
+    ]);
+    federation = await startFederation(pilot, { folder });
+    await metricsWhen(federation.nodes.slice(0, 3), 'directory_size', (size) => size[''] === 3, 20_000);
+    await type(`ledger tariff --fixed 3EUR --block 0.004EUR --dir ~`);
+    await type(`ledger subscribe ${ann.id} --dir ~`);
+    for (const url of federation.gatewayUrls.slice(0, 3)) {
+      await askUntil(url, { model: 'near', text: 'Ready?' }, ({ status }) => status === 200);
+      await until(async () => 'receipt' in (await ask(url, randomUUID(), { text: 'Open?' })), 20_000);
+    }
+    return federation.gatewayUrls;
+  }
+
+  async function restart(): Promise<void> {
+    await federation!.kill('france/one');
+    await federation!.restart('france/one');
+    await askUntil(
+      federation!.gatewayUrls[0]!,
+      { model: 'near', text: 'Back?' },
+      ({ status }) => status === 200,
+    );
+  }
+
+  /** What somebody types after `watershed`, with `~` for the folder. Returns the exit code. */
+  async function type(line: string): Promise<number> {
+    const { log, error } = console;
+    said = '';
+    console.log = console.error = (told: string) => void (said += `${told.slice(0, 200)} `);
+    try {
+      await program.parseAsync([
+        'node',
+        'watershed',
+        ...line.split(' ').map((word) => word.replace('~', folder)),
+      ]);
+      return Number(process.exitCode ?? 0);
+    } finally {
+      Object.assign(console, { log, error });
+      process.exitCode = 0;
+    }
+  }
+
+  /** Ann asks once. The body follows the headers after `slowMs`. */
+  async function ask(url: string, key: string, question: object, slowMs = 0): Promise<Json> {
+    const body = JSON.stringify({ model: 'near', ...question });
+    const { id: gateway } = await readCard(url);
+    const terms = { method: 'POST', target: '/v1/ask', gateway, key, untilMs: Date.now() + 60_000 };
+    const authorization = authorize(ann, { ...terms, bodyHash: hashBytes(body) });
+    const headers = { authorization, 'idempotency-key': key, 'content-length': body.length };
+    return new Promise((resolve, reject) => {
+      const sent = request(`${url}/v1/ask`, { method: 'POST', headers, agent: false }, (reply) =>
+        resolve(json(reply) as Promise<Json>),
+      );
+      sent.on('error', reject).flushHeaders();
+      setTimeout(() => sent.end(body), slowMs);
+    });
+  }
+
+  itLong('gives the answer that has been billed, though it is late', async () => {
+    const [url] = await gateways();
+    const question = { text: 'In time?', deadlineMs: 1_500 };
+    const { answer } = await ask(url!, 'late', question);
+    const late = await ask(url!, 'late', question, 1_700);
+    expect(late['code']).to.equal(undefined);
+    expect(late['answer']).to.deep.equal(answer);
+  });
+
+  itLong('never gives the answer to another question that had the same key', async () => {
+    const [one] = await gateways();
+    const first = await ask(one!, 'used twice', { text: 'Where does the water go?' });
+    // The gateway forgets the key, and the compute node still has the answer.
+    await restart();
+    const second = await ask(one!, 'used twice', { text: 'Why?' });
+    expect(second['tokens']).to.include({ context: 4 });
+    expect(second['answer']).not.to.deep.equal(first['answer']);
+  });
+
+  itLong('keeps the receipt of a gateway that does not keep the account', async () => {
+    for (const url of (await gateways()).slice(0, 3)) {
+      expect(await type(`ask Where? --model near --owner ~/ann --at ${url}`), said).to.equal(0);
+      expect(said).to.contain('the receipt lies beside your key');
+    }
+    await type('receipts --owner ~/ann --at ~');
+    expect(said).to.contain('You have 3 receipts');
+  });
+
+  itLong('takes the text of somebody without an account abroad only if that is asked for', async () => {
+    const brazil = (await gateways())[3]!;
+    openIdentity(join(folder, 'ben'));
+    const line = 'ask Secret --model far --owner ~/ben --at ~';
+    for (const more of [' --region eu', '']) await type(`${line}${more}`);
+    expect(await readMetric(brazil, 'questions_total')).to.deep.equal({});
+    expect(await type(`${line} --region sa`), said).to.equal(0);
+  });
+
+  itLong('gives who asks again the receipt of one use, at any gateway and after a restart', async () => {
+    const [one, two] = await gateways();
+    const question = { text: 'Once?', untilMs: Date.now() + 60_000 };
+    const useAt = async (url: string): Promise<unknown> => (await ask(url, 'again', question))['receipt']?.id;
+    const use = await useAt(one!);
+    expect(use).to.be.a('string');
+    expect(await useAt(two!), 'another gateway').to.equal(use);
+    expect(await useAt(one!), 'the same gateway').to.equal(use);
+    await restart();
+    expect(await useAt(one!), 'after a restart').to.equal(use);
+  });
+});
