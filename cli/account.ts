@@ -95,7 +95,7 @@ class Subscriber {
     return readToldMoney(told, this.ids, 'answer');
   }
 
-  /** A gateway sees the text even if it refuses. So where one cluster cannot answer, only those are tried that the person has allowed. */
+  /** A gateway sees the text even if it refuses. So only those are asked that the person has allowed. */
   async limitGateways(
     home: ToldMoney | null,
     { at = '', region: regions = [] }: AskOptions,
@@ -103,11 +103,12 @@ class Subscriber {
     if (home !== null)
       return ({ cluster }) => (cluster === home.cluster ? null : `your account is in ${home.cluster}`);
     if (AN_ADDRESS.test(at)) return () => null;
+    if (regions.length > 0)
+      return ({ region }) =>
+        isRegionAllowed(regions, region) ? null : `--region does not allow a gateway in ${region}`;
     const first = await this.calls.first(PATIENCE_MS);
-    return ({ cluster, region }) =>
-      cluster === first.cluster || isRegionAllowed(regions, region)
-        ? null
-        : `--region does not allow ${region}`;
+    return ({ cluster }) =>
+      cluster === first.cluster ? null : `without --region only ${first.cluster} is asked`;
   }
 
   /** Under one key and until one time, so that it is one use, whichever gateway answers in the end (R2-7). */
@@ -115,7 +116,7 @@ class Subscriber {
     const body = { ...question, deadlineMs: DEADLINE_MS, untilMs: Date.now() + DEADLINE_MS };
     const answer = await this.calls.ask({
       ...{ method: 'POST', path: '/v1/ask', key: randomUUID() },
-      ...{ patienceMs: DEADLINE_MS, waitMs: DEADLINE_MS },
+      ...{ patienceMs: DEADLINE_MS, waitMs: DEADLINE_MS, isRefusalCached: true },
       body: Buffer.from(JSON.stringify(body)),
       findFault,
     });
@@ -185,6 +186,10 @@ export interface BillOptions extends AccountWhere {
 async function showBill(word: string | undefined, options: BillOptions): Promise<number> {
   const { receipts: file, tariff } = options;
   if (file === undefined && tariff !== undefined) throw new Misused('--tariff goes with --receipts');
+  if (file !== undefined && /receipts-[0-9a-f]{8}\.jsonl$/.test(file))
+    throw new Misused(
+      `${file} lacks the terms of your account; watershed receipts --export FILE writes both`,
+    );
   const ids = new LiveIds([]);
   let account: ToldAccount;
   let told: ToldMoney;

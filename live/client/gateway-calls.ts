@@ -54,6 +54,8 @@ export interface Call {
   readonly patienceMs: number;
   /** How long a gateway is to wait for what is asked at most, in ms. Default 10,000. */
   readonly waitMs?: number;
+  /** A gateway that was too busy says so again to the same key, even once it has room. */
+  readonly isRefusalCached?: boolean;
   /** Why a gateway is not to be asked, or null. */
   readonly findFault?: (gateway: Gateway) => string | null;
 }
@@ -107,7 +109,8 @@ export class GatewayCalls {
       const lastMs = isAnybodyThere ? endMs : Math.min(endMs, absentMs);
       // A gateway that can do it only after the time is up, as with a full disk, is not asked again.
       const soonestMs = performance.now() + Math.max(PAUSE_MS, last.retryAfterMs);
-      if (!FOR_A_MOMENT.includes(last.code) || soonestMs > lastMs)
+      const isInVain = call.isRefusalCached === true && last.code === 'OVERLOADED' && !isDoubtful;
+      if (isInVain || !FOR_A_MOMENT.includes(last.code) || soonestMs > lastMs)
         throw new GatewayRefused({ ...last, detail: last.message, definite: !isDoubtful });
       await new Promise((resolve) => setTimeout(resolve, PAUSE_MS));
     }

@@ -1,6 +1,8 @@
 /** Questions in one's own name at a live federation: asked again, asked late, and asked at any gateway. */
 import { randomUUID } from 'node:crypto';
-import { request } from 'node:http';
+import { once } from 'node:events';
+import { createServer, request } from 'node:http';
+import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { json } from 'node:stream/consumers';
 import { expect } from 'chai';
@@ -98,6 +100,26 @@ describe('questions in a name of one’s own', function () {
     });
   }
 
+  it('does not ask a gateway again that would repeat its refusal', async () => {
+    let questions = 0;
+    const busy = createServer(({ url, method }, reply) => {
+      const refusal = { code: method === 'POST' ? 'OVERLOADED' : 'ELSEWHERE', definite: true, detail: '' };
+      if (url === '/v1/node') return void reply.end(JSON.stringify({ manifest: { id: ann.id } }));
+      if (method === 'POST') questions++;
+      reply.writeHead(503).end(JSON.stringify(refusal));
+    });
+    await once(busy.listen(0, '127.0.0.1'), 'listening');
+    const { port } = busy.address() as AddressInfo;
+    const code = await type(`ask Now? --model near --owner ~/ann --at 127.0.0.1:${port}`);
+    busy.close();
+    expect([code, questions], said).to.deep.equal([75, 1]);
+  });
+
+  it('says what a bill takes to whoever names the receipts beside the key', async () => {
+    expect(await type('bill --receipts ~/ann/receipts-0123abcd.jsonl')).to.equal(64);
+    expect(said).to.contain('--export');
+  });
+
   itLong('gives the answer that has been billed, though it is late', async () => {
     const [url] = await gateways();
     const question = { text: 'In time?', deadlineMs: 1_500 };
@@ -132,7 +154,10 @@ describe('questions in a name of one’s own', function () {
     const line = 'ask Secret --model far --owner ~/ben --at ~';
     for (const more of [' --region eu', '']) await type(`${line}${more}`);
     expect(await readMetric(brazil, 'questions_total')).to.deep.equal({});
+    const france = (await gateways())[0]!;
+    const before = await readMetric(france, 'questions_total');
     expect(await type(`${line} --region sa`), said).to.equal(0);
+    expect(await readMetric(france, 'questions_total')).to.deep.equal(before);
   });
 
   itLong('gives who asks again the receipt of one use, at any gateway and after a restart', async () => {
