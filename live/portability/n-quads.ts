@@ -34,7 +34,8 @@ export async function readWithN3(text: string, format: string, iri: string, wher
       else if (event === 'end') end = take as () => void;
     },
   };
-  const parser = new Parser({ format, baseIRI: iri, blankNodePrefix: '' });
+  // The parser calls nameless nodes n3-0, n3-1, …, and files that it has written have such names: the prefix keeps them apart.
+  const parser = new Parser({ format, baseIRI: iri, blankNodePrefix: 'named-' });
   // Like a stream, but in this very step: it ends with the first fault, however much is left.
   parser.parse(source as never, (error, quad) => {
     if (fault.found !== null) return;

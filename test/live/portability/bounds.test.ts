@@ -1,4 +1,5 @@
 import { expect } from 'chai';
+import { DataFactory } from 'n3';
 import { FORM_NAMES, FORMS } from '../../../live/portability/forms.ts';
 import { rebase } from '../../../live/portability/rebase.ts';
 import { iriOfPath, POD_ROOT } from '../../../live/portability/resource-path.ts';
@@ -20,6 +21,12 @@ describe('archives at their bounds', function () {
       const text = await FORMS[form].write(canonical, iri);
       expect((await FORMS[form].read(text, iri, path)) === canonical).to.equal(true);
     });
+
+  it('a blank node without a name is not taken for one that N3.js has named before', async () => {
+    const next = Number(DataFactory.blankNode().value.replace('n3-', '')) + 1;
+    const read = (name: string) => FORMS.turtle.read(`_:${name} <x:n> "Ann". [] <x:n> "Bob".`, 'x:a', 'a');
+    expect(await read(`n3-${next}`)).to.equal(await read('ann'));
+  });
 
   it('R6.2-3: IRIs are moved, and what only looks like one is not', () => {
     const line = `<${POD_ROOT}a> <${POD_ROOT}b> "<${POD_ROOT}c> \\"<${POD_ROOT}"^^<${POD_ROOT}d> .\n`;
