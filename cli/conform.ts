@@ -4,6 +4,7 @@ import { ConformError, openLiveWire, type LiveWire } from '../live/client/confor
 import { KeyFault, openIdentity, type Identity } from '../live/base/identity.ts';
 import { readSignedReport, signReport } from '../live/client/signed-report.ts';
 import { examine } from '../sim/conform/conform.ts';
+import { MODELS } from '../sim/conform/models-suite.ts';
 import { tellReport, type ConformanceReport } from '../sim/conform/report.ts';
 import { putTesterBeside } from '../sim/conform/simulated.ts';
 import type { Wire } from '../sim/conform/wire.ts';
@@ -48,6 +49,12 @@ export async function conform(subject: string | undefined, options: ConformOptio
   const report = await examine(wire, options.json === true ? undefined : showSuite).finally(() =>
     wire.close?.(),
   );
+  const obstacle = report.driver === 'live' ? findObstacle(report, options.host) : null;
+  if (obstacle !== null) {
+    if (process.stderr.isTTY) process.stderr.write('\r\x1b[K');
+    for (const one of report.left) complain(`left at the node: ${one}`);
+    return refuse(`nothing is signed: ${obstacle}`);
+  }
   const signed = signReport(report, tester);
   const text = JSON.stringify(signed, null, 1);
   if (options.out !== undefined) writeOutput(options.out, Buffer.from(`${text}\n`), true);
@@ -58,6 +65,19 @@ export async function conform(subject: string | undefined, options: ConformOptio
     say(`signed by ${signed.tester}, whose key is in ${join(options.key, 'key.pem')}`);
   }
   return EXIT_CODES[report.verdict];
+}
+
+/** A node is right to refuse whom it cannot reach, and orders of who does not run it. If nothing else failed, it must not be blamed. */
+function findObstacle({ suites }: ConformanceReport, host: string): string | null {
+  const failures = suites.flatMap(({ suite, checks }) =>
+    checks.filter(({ outcome }) => outcome === 'failed').map(({ detail }) => ({ suite, detail })),
+  );
+  if (failures.length === 0) return null;
+  if (failures.every(({ detail }) => detail.includes('NOT_ADMITTED: not reached at the address')))
+    return `the node cannot call back at ${host}; --host names an address of this machine that it can reach`;
+  if (failures.every(({ suite, detail }) => suite === MODELS.name && detail.includes('NOT_ADMITTED')))
+    return 'the node takes no orders from the first --operator; name the key of whoever runs it first';
+  return null;
 }
 
 /** The key of the tester, which is made if there is none; null if it cannot be had, or the report not be written. That is told. */

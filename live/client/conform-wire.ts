@@ -1,7 +1,7 @@
 /** A tester's way to a live node: keys of its own, envelopes over sockets, and nothing that the node does not tell anybody. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { createServer, type Server } from 'node:http';
-import type { AddressInfo } from 'node:net';
+import { isIPv6, type AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Encoder } from '../../core/node/codec.ts';
@@ -14,6 +14,7 @@ import { LiveIds, openIdentity, readIdentity, signHash, type Identity } from '..
 import { dial } from '../net/link.ts';
 import { encodeModel } from '../devices/onnx-writer.ts';
 import { Transport } from '../net/transport.ts';
+import { exchange, ExchangeFault } from '../base/exchange.ts';
 import { JsonFault } from '../base/json-shape.ts';
 import { CallFailed, readFrom } from './caller.ts';
 import { DecisionLog } from './decision-log.ts';
@@ -32,6 +33,7 @@ export interface ConformTarget {
 const LOOK_US = 10_000;
 /** What is said over one connection is heard in the order in which it was said. */
 const HEARD_US = 100_000;
+const SILENT_MS = 30_000;
 
 /** It cannot even be spoken with. */
 export class ConformError extends Error {
@@ -95,12 +97,23 @@ export async function openLiveWire(target: ConformTarget): Promise<LiveWire> {
         put(contents, model.subarray(i * chunkBytes, (i + 1) * chunkBytes)),
       );
     },
-    metrics: async () => await (await fetch(new URL('/metrics', url))).text(),
+    metrics: () => readMetrics(url),
     close: async () => {
       await Promise.all([mouths.node, mouths.person, ...mouths.operators].map((mouth) => mouth.close()));
       rmSync(folder, { recursive: true });
     },
   };
+}
+
+/** If none come, the reason stands in their place and fails the check: the test goes on, so that the test node leaves. */
+async function readMetrics(url: string): Promise<string> {
+  try {
+    const { bytes } = await exchange(new URL('/metrics', url).href, {}, { silentMs: SILENT_MS });
+    return new TextDecoder().decode(bytes);
+  } catch (error) {
+    if (!(error instanceof ExchangeFault)) throw error;
+    return `(${error.message})`;
+  }
 }
 
 /** Ids of those who admit nodes there; null if the node does not say, which the protocol does not ask of it. */
@@ -181,7 +194,13 @@ class LiveMouth implements Mouth {
       http.listen(0, host, resolve);
     });
     const { port } = http.address() as AddressInfo;
-    return new LiveMouth(identity, ids, contents, http, `http://${host}:${port}`);
+    return new LiveMouth(
+      identity,
+      ids,
+      contents,
+      http,
+      `http://${isIPv6(host) ? `[${host}]` : host}:${port}`,
+    );
   }
 
   private constructor(identity: Identity, ids: LiveIds, contents: Contents, http: Server, address: string) {

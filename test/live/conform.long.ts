@@ -1,8 +1,12 @@
 // The five suites of §9 over real sockets, against nodes in processes of their own and against programs that break one of them.
 import { expect } from 'chai';
+import { execFile } from 'node:child_process';
+import { networkInterfaces } from 'node:os';
 import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
 import { Encoder } from '../../core/node/codec.ts';
 import type { Ref } from '../../core/kernel/shape.ts';
+import { JOIN } from '../../core/node/kinds.ts';
 import { READY } from '../../core/node/node-state.ts';
 import { ConformError, openLiveWire, type LiveWire } from '../../live/client/conform-wire.ts';
 import { writeEmbeddingModel } from '../../live/devices/embedding-model.ts';
@@ -16,6 +20,7 @@ import { ended, ADVERSARIES, type Lair } from '../conformance/adversaries.ts';
 import { makeFolder, pilotNode, pilotOf, removeFolder, until } from './pilot.ts';
 import { freePort } from '../free-port.ts';
 
+const CLI = fileURLToPath(new URL('../../cli/watershed.js', import.meta.url));
 const TYPES = ['gateway', 'index', 'bridge', 'compute', 'pod-host'];
 const MODEL = 'watershed/hashed-ngrams-v1';
 /** An update has proven itself soon, so that a test need not wait for more. */
@@ -209,5 +214,69 @@ describe('R9-1: five suites run against any node, live', function () {
       (error: unknown) => error,
     );
     expect(failure).to.be.instanceOf(ConformError);
+  });
+});
+
+describe('watershed conform, where the test itself meets an obstacle', function () {
+  this.timeout(120_000);
+
+  function conform({ target, folder, close }: Town, ...words: string[]) {
+    const args = [CLI, 'conform', `127.0.0.1:${target.port}`, '--json', ...words];
+    return new Promise<{ code: unknown; out: string; err: string }>((resolve) => {
+      execFile(process.execPath, args, { cwd: folder }, (error, out, err) =>
+        resolve({ code: error?.code ?? 0, out, err }),
+      );
+    }).finally(close);
+  }
+
+  it('signs nothing if the node cannot call back', async () => {
+    const address = `http://127.0.0.1:${await freePort()}`;
+    const town = await openTown(['france/one'], () => ({
+      tickUs: 0,
+      tick: () => undefined,
+      letsOut: () => true,
+      letsIn(envelope) {
+        const body = envelope.body as { application: object };
+        if (envelope.kind === JOIN)
+          envelope.body = { ...body, application: { ...body.application, address } };
+        return true;
+      },
+    }));
+    const { code, out, err } = await conform(town);
+    expect([code, out.length]).to.deep.equal([64, 0]);
+    expect(err).to.include('--host');
+  });
+
+  it('signs nothing if the operator is not the one who runs the node', async () => {
+    const town = await openTown(['france/one'], null);
+    Object.assign(town.target.driver.node.config, { orderedBy: [] });
+    const { code, out, err } = await conform(
+      town,
+      '--operator',
+      ...ALL.operators,
+      '--publisher',
+      PUBLISHER_FOLDER,
+    );
+    expect([code, out.length]).to.deep.equal([64, 0]);
+    expect(err).to.include('--operator');
+  });
+
+  it('is called back over IPv6', async function () {
+    if (
+      !Object.values(networkInterfaces())
+        .flat()
+        .some((one) => one?.address === '::1')
+    )
+      this.skip();
+    expect((await conform(await openTown(['france/one'], null), '--host', '::1')).code).to.equal(2);
+  });
+
+  it('comes to its end if the connection for metrics breaks', async () => {
+    const town = await openTown(['france/one'], null);
+    const serve = town.target.handler!;
+    town.target.handler = (request, response) =>
+      request.url === '/metrics' ? void response.destroy() : serve(request, response);
+    const { out, err } = await conform(town);
+    expect(out, err).to.include('the connection broke');
   });
 });
