@@ -1,4 +1,5 @@
 /** `watershed pod` verbs that carry pods: as a file, to other hosts here, to Solid servers and back. */
+import { isPatternSigned } from '../core/consent/consent-log.ts';
 import type { Pattern } from '../core/schema/consent-documents.ts';
 import type { Receipt } from '../core/schema/pod-records.ts';
 import type { RecordedPod, PodRecords } from '../live/client/pod-records.ts';
@@ -75,6 +76,9 @@ export async function exportArchive(
 ): Promise<number> {
   const to = file ?? `${name.replaceAll(/[^\p{L}\p{N}._-]/gu, '-')}${ENDING}`;
   checkOutput(to, force);
+  // Nobody could read the archive.
+  if (!patterns.every((one) => one.terms.owner === owner.peer && isPatternSigned(owner.ids, one)))
+    throw new Misused('--grant: only grants that you have signed can go along');
   const { number } = records.find(name);
   const usesWith = (held: readonly Receipt[]): Receipt[] => log.keep(number, held);
   const archive = await exportPod(owner, number, { form, version, patterns, usesWith, nowMs: Date.now() });
@@ -114,7 +118,7 @@ export async function importArchive(
     );
     return 0;
   }
-  const { policy, vector, wasThere, isFragile } = imported;
+  const { policy, vector, wasThere, isFragile, requestsLeftOut } = imported;
   const pod = known ?? records.add(name, policy);
   records.update(pod.number, {
     ...{ name, policy: policy as RecordedPod['policy'], vector: [...vector] },
@@ -124,6 +128,10 @@ export async function importArchive(
   console.log(`policy ${policy.terms.version}: at home in ${policy.terms.homeRegion}`);
   for (const line of otherTermsOf(policy.terms.policy)) console.log(line);
   if (isFragile) console.log('Fragile: one host has it, and its policy lets no second one have it now.');
+  if (requestsLeftOut > 0)
+    complain(
+      `Left out: ${counted(requestsLeftOut, 'request')} for consent that you have not answered yourself.`,
+    );
   return 0;
 }
 
@@ -174,9 +182,11 @@ export async function carryArchive(
     console.error(EXPECTED);
     return USAGE;
   }
+  const webIds = new Map((options.reader ?? []).map((pair) => pair.split(/=(.*)/s, 2) as [string, string]));
+  if (![options.webId, ...webIds.values()].every((webId) => URL.canParse(webId)))
+    throw new Misused('a WebID is a URL: --web-id https://ann.example/#me, --reader ID=URL');
   const packed = readInput(file);
   const archive = await readArchive(packed, owner.ids);
-  const webIds = new Map((options.reader ?? []).map((pair) => pair.split(/=(.*)/s, 2) as [string, string]));
   const consented = consentedIn(
     archive.documents,
     owner.ids,
@@ -223,7 +233,7 @@ export async function fetchArchive(
 
 function placeOf(url: string, { header = [] }: SolidOptions): SolidPlace | null {
   const headers = header.map((line) => /^([\w-]+):\s*(.*)$/.exec(line));
-  if (!/^https?:\/\/.*\/$/.test(url) || !URL.canParse(url) || headers.includes(null)) return null;
+  if (!/^https?:\/\/[^?#]*\/$/.test(url) || !URL.canParse(url) || headers.includes(null)) return null;
   return {
     url: new URL(url).href,
     headers: Object.fromEntries(headers.map((parts) => [parts![1]!, parts![2]!])),

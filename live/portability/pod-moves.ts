@@ -1,7 +1,7 @@
 /** An owner takes a pod from hosts of one federation and brings it to those of another (R6.2-3). The key stays with the owner. */
 import type { PodPolicy } from '../../core/schema/pod-terms.ts';
 import { joinLogs, isEmptyLog, pruneLog } from '../../core/consent/consent-log.ts';
-import { EMPTY_CONSENT_LOG, type Pattern } from '../../core/schema/consent-documents.ts';
+import { EMPTY_CONSENT_LOG, type ConsentLog, type Pattern } from '../../core/schema/consent-documents.ts';
 import { expiryOf, withHome } from '../../core/schema/location-policy.ts';
 import { deletionHash } from '../../core/schema/pod-documents.ts';
 import type { Receipt } from '../../core/schema/pod-records.ts';
@@ -82,6 +82,8 @@ export interface Imported {
   /** The same was there before, and nothing was written. */
   readonly wasThere: boolean;
   readonly isFragile: boolean;
+  /** Requests for consent of which the owner has said nothing: hosts take them only from those who have. */
+  readonly requestsLeftOut: number;
 }
 
 /**
@@ -97,8 +99,16 @@ export async function importPod(
   if (ownerId !== owner.id)
     throw GatewayRefused.definitely('NOT_YOURS', `the archive is of the pod of ${ownerId}`);
   if (contents.kind === 'none') {
-    await owner.remove(number);
-    return 'deleted';
+    const { isCertified, missing } = await owner.remove(number);
+    if (isCertified) return 'deleted';
+    const detail = `the pod is deleted there; ${missing.join(', ')} has not confirmed`;
+    throw new GatewayRefused({
+      code: 'NOT_CERTIFIED',
+      definite: false,
+      retryable: true,
+      retryAfterMs: 0,
+      detail,
+    });
   }
   const places = await owner.where(number);
   if (places.some(({ isDeleted }) => isDeleted))
@@ -124,9 +134,35 @@ export async function importPod(
   if (policy !== there?.policy) await owner.setPolicy(policy);
   const written =
     there === null ? await owner.write(policy, bytes) : { vector: there.vector, isFragile: false };
-  const consent = pruneLog(documents.consent, nowMs * 1_000);
-  if (!isEmptyLog(consent)) await owner.say(number, consent);
-  return { policy, vector: written.vector, wasThere: there !== null, isFragile: written.isFragile };
+  const requestsLeftOut = await bringConsent(owner, number, pruneLog(documents.consent, nowMs * 1_000));
+  return {
+    policy,
+    vector: written.vector,
+    wasThere: there !== null,
+    isFragile: written.isFragile,
+    requestsLeftOut,
+  };
+}
+
+/**
+ * Hosts take all that is said at once or none of it. So withdrawals go first and alone, and delegates are named before their words come.
+ * Returns how many requests were left out.
+ */
+async function bringConsent(owner: PodOwner, number: number, log: ConsentLog): Promise<number> {
+  const { withdrawals, all, patterns } = log;
+  const matters = log.matters.filter(({ proposal, understood, decided }) =>
+    [proposal.terms.proposer, understood?.by, decided?.by].includes(owner.peer),
+  );
+  try {
+    for (const part of [{ withdrawals, all }, { patterns }, { matters }])
+      if (!isEmptyLog({ ...EMPTY_CONSENT_LOG, ...part })) await owner.say(number, part);
+  } catch (error) {
+    if (!(error instanceof GatewayRefused)) throw error;
+    const { code, retryable, retryAfterMs, message } = error;
+    const detail = `the pod is written, but what you took back may not hold there: ${message}`;
+    throw new GatewayRefused({ code, definite: false, retryable, retryAfterMs, detail });
+  }
+  return log.matters.length - matters.length;
 }
 
 /** Of one pod: that of the archive, of the hosts, and of its owner's records. */

@@ -5,6 +5,9 @@ import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
+import { patternShape } from '../../core/schema/consent-documents.ts';
+import { openIdentity } from '../../live/base/identity.ts';
+import { PodOwner } from '../../live/client/pod-owner.ts';
 import { startFederation, type Federation } from '../../live/pilot/federation.ts';
 import { makeFolder, metricsWhen, pilotNode, pilotOf, removeFolder } from '../live/pilot.ts';
 
@@ -65,6 +68,10 @@ describe('watershed pod, where pods come and go', function () {
     expect(readFileSync(join(folder, 'back.tree')).equals(readFileSync(join(folder, 'diary.tree')))).to.equal(
       true,
     );
+    const other = new PodOwner(openIdentity(join(folder, 'other')), []);
+    const consent = other.toJson(patternShape, other.consentTo(1, other.id, 'to read it', 1));
+    const grant = Buffer.from(JSON.stringify({ consent })).toString('base64url');
+    expect(run('export', 'diary', 'other.zip', '--grant', grant, ...at).status).to.equal(64);
     run('write', 'diary', 'mine/profile/a note.txt', ...at);
     expect(run('import', 'diary', 'diary.pod.zip', ...at)).to.deep.include({ status: 1, out: '' });
     expect(run('import', 'other', 'diary.pod.zip', ...at).err).to.equal(
@@ -101,6 +108,9 @@ describe('watershed pod, where pods come and go', function () {
     const url = `http://127.0.0.1:${await new Promise((resolve) => server.once('listening', () => resolve((server.address() as AddressInfo).port)))}/ann/`;
     server.close();
     const away = run('fetch', url, 'back.zip');
+    expect(run('fetch', `${url}#/`, 'back.zip').status).to.equal(64);
+    expect(run('carry', 'tree', url, '--web-id', 'ann.example').status).to.equal(64);
+    expect(run('carry', 'tree', url, '--web-id', url, '--reader', 'bob=bob.example').status).to.equal(64);
     expect(away.status).to.equal(1);
     expect(away.err).to.match(/^http:\/\/127\.0\.0\.1:\d+\/ann\/: /);
   });

@@ -11,6 +11,7 @@ import { contentOfTree } from '../../live/portability/pod-content.ts';
 import { exportPod, importPod } from '../../live/portability/pod-moves.ts';
 import { podOfAnn } from './portability/some-pods.ts';
 import { makeFolder, metricsWhen, pilotNode, pilotOf, removeFolder } from './pilot.ts';
+import { itLong } from '../long.ts';
 import { AT_HOME } from '../pods.ts';
 
 describe('a pod that its owner carries from one federation to another', function () {
@@ -96,6 +97,45 @@ describe('a pod that its owner carries from one federation to another', function
     expect(documents.consent.withdrawals, 'stays taken back').to.have.length(1);
   });
 
+  itLong('keeps what was taken back though somebody waits for an answer of its owner', async () => {
+    const [here, there] = [ownerAt('hal', 'france'), ownerAt('hal', 'japan')];
+    const [ida, idaThere] = [ownerAt('ida', 'france'), ownerAt('ida', 'japan')];
+    const policy = here.signPolicy(1, 1, 'eu/fr', AT_HOME);
+    await here.setPolicy(policy);
+    await here.write(policy, Buffer.from('What I wrote by the river.'));
+    const grant = here.toJson(
+      patternShape,
+      here.consentTo(1, ida.id, 'to read it', (NOW_MS + 3_600_000) * 1_000),
+    );
+    const asking = (reader: PodOwner) =>
+      reader.readingUnder(reader.fromJson(patternShape, grant, 'grant') as Pattern, ['asia-pac/japan']);
+    await here.withdraw(1);
+    await ida.say(
+      1,
+      { matters: [{ proposal: asking(ida).proposal, understood: null, decided: null }] },
+      here.id,
+    );
+    const exported = await exportPod(here, 1, { form: 'turtle', nowMs: NOW_MS });
+    const archive = await readArchive(await writeArchive(exported, here.identity, here.ids), there.ids);
+    const imported = await importPod(there, archive, TO_JAPAN).catch((error: unknown) => error);
+    const read = await idaThere.read(1, here.id, asking(idaThere)).catch((error: unknown) => error);
+    expect(read, String(imported)).to.include({ code: 'CONSENT_REQUIRED' });
+    expect(imported).to.include({ requestsLeftOut: 1 });
+  });
+
+  itLong('is said to be written if its consent could not be brought after it', async () => {
+    const [here, there] = [ownerAt('jo', 'france'), ownerAt('jo', 'japan')];
+    const policy = here.signPolicy(1, 1, 'eu/fr', AT_HOME);
+    await here.setPolicy(policy);
+    await here.write(policy, Buffer.from('What I wrote by the river.'));
+    await here.withdraw(1);
+    const archive = await exportPod(here, 1, { form: 'turtle', nowMs: NOW_MS });
+    there.say = () => Promise.reject(GatewayRefused.definitely('OVERLOADED', 'busy'));
+    const refused = await importPod(there, archive, TO_JAPAN).catch((error: unknown) => error);
+    expect(refused).to.include({ definite: false });
+    expect(String(refused)).to.include('what you took back may not hold there');
+  });
+
   it('R6.2-3: is sealed there if it was sealed here, and the same when it is opened', async () => {
     const [here, there] = [ownerAt('gus', 'france'), ownerAt('gus', 'japan')];
     const policy = here.signPolicy(1, 1, 'eu/fr', { ...AT_HOME, encryptionRequired: true });
@@ -129,6 +169,12 @@ describe('a pod that its owner carries from one federation to another', function
     expect(deleted).to.be.instanceOf(GatewayRefused).and.include({ code: 'DELETED' });
     const gone = await exportPod(there, 1, { form: 'turtle', nowMs: NOW_MS });
     const packed = await writeArchive(gone, there.identity, there.ids);
+    const waiting = ownerAt('ben', 'japan');
+    waiting.remove = async () => ({ ...(await there.remove(1)), isCertified: false, missing: ['japan/two'] });
+    const unconfirmed = await importPod(waiting, gone, TO_JAPAN).catch((error: unknown) => error);
+    expect(unconfirmed)
+      .to.be.instanceOf(GatewayRefused)
+      .and.include({ code: 'NOT_CERTIFIED', retryable: true });
     expect(await importPod(here, await readArchive(packed, here.ids), { nowMs: NOW_MS })).to.equal('deleted');
     expect((await here.where(1)).every(({ isDeleted }) => isDeleted)).to.equal(true);
   });
