@@ -10,7 +10,6 @@ import { hashBytes, signHash, type Identity, type LiveIds } from '../base/identi
 import { ArchiveFault } from './fault.ts';
 import type { Naming } from './file-names.ts';
 import { FORM_NAMES, FORMS, type FormName } from './forms.ts';
-import { MAX_MANIFEST_BYTES } from './limits.ts';
 import { documentsFromJson, documentsToJson, type OwnerDocuments } from './owner-documents.ts';
 import { packFiles, unpackFiles, WHOLE, type Files } from './packing.ts';
 import { bytesOfJson, isTree, listedSchema, readJson } from './pod-content.ts';
@@ -100,7 +99,10 @@ export function packSigned(manifest: Uint8Array, signature: string, files: Files
 
 /** The files of a tree as they are in the archive that a manifest is of. Throws ArchiveFault. */
 export async function filesAsIn(manifest: Uint8Array, tree: ResourceTree): Promise<Files> {
-  const { form, version } = readJson(manifest, MANIFEST, manifestSchema);
+  const { form, version, containers } = readJson(manifest, MANIFEST, manifestSchema);
+  // No file shows an empty container.
+  const added = tree.containers.find((one) => !containers.includes(one));
+  if (added !== undefined) throw new ArchiveFault(added, 'is there, and is not listed');
   return (await writeTreeFiles(tree, FORMS[form], NAMING[version])).files;
 }
 
@@ -112,8 +114,6 @@ export async function readArchive(bytes: Uint8Array, ids: LiveIds): Promise<PodA
   if (names[0] !== MANIFEST || names[1] !== SIGNATURE)
     throw new ArchiveFault(WHOLE, `does not begin with ${MANIFEST} and ${SIGNATURE}`);
   const signed = files.get(MANIFEST)!;
-  if (signed.length > MAX_MANIFEST_BYTES)
-    throw new ArchiveFault(MANIFEST, `has more than ${MAX_MANIFEST_BYTES} bytes`);
   const manifest = readJson(signed, MANIFEST, manifestSchema);
   const owner = ids.peerOf(manifest.owner);
   checkSignature(signed, files.get(SIGNATURE)!, owner, ids);

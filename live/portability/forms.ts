@@ -46,6 +46,10 @@ const OTHER_FORMS = [
 const MEDIA_TYPE =
   /^(application|audio|example|font|haptics|image|message|model|multipart|text|video)\/[a-z0-9][a-z0-9!#$&^_.+-]{0,126}$/;
 
+export function isRdf(mediaType: string): boolean {
+  return OTHER_FORMS.includes(mediaType) || FORM_NAMES.some((name) => FORMS[name].mediaType === mediaType);
+}
+
 /** Throws ArchiveFault when bytes of that type cannot be a resource. */
 export function checkMediaType(mediaType: string, where: string): void {
   if (!MEDIA_TYPE.test(mediaType))

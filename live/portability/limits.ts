@@ -9,7 +9,6 @@ export const MAX_RESOURCE_BYTES = 16 * 1024 * 1024;
 export const MAX_RESOURCES = 4_096;
 export const MAX_CONTAINERS = 4_096;
 export const MAX_TRIPLES_OF_RESOURCE = 100_000;
-export const MAX_MANIFEST_BYTES = 4 * 1024 * 1024;
 /** Characters. */
 export const MAX_IRI = 2_048;
 export const MAX_PATH = 512;

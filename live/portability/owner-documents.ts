@@ -126,7 +126,8 @@ function ofConsentRequest(
   const isRevoked = revokedTo(log) >= decided.version;
   if (isRevoked || isWithdrawn(log, proposedHash(ids, terms), decided.wallUs)) return [];
   const untilWallUs = Math.min(terms.untilWallUs, decided.untilWallUs, decided.wallUs + MAX_CONSENT_US);
-  const limit = terms.uses > 0 ? COUNTED : terms.regions.length > 0 ? PLACED : null;
+  // A proposal holds in the regions that it names: without any it holds nowhere.
+  const limit = terms.uses > 0 ? COUNTED : PLACED;
   return [{ id: ids.idOf(terms.proposer), untilWallUs, limit }];
 }
 

@@ -11,7 +11,7 @@ import { unpackFiles } from './packing.ts';
 import { rebase } from './rebase.ts';
 import { POD_ROOT, RESERVED_CONTAINER } from './resource-path.ts';
 import { writeAccess, writeTrial, type AccessLanguage, type SolidAccess } from './solid-access.ts';
-import { ask, askFor, linkTo, refused, SolidFault, type SolidPlace } from './solid-http.ts';
+import { ask, askFor, linkTo, refused, respell, SolidFault, type SolidPlace } from './solid-http.ts';
 import { readResources } from './solid-server.ts';
 import { createTree, type Resource, type ResourceTree } from './tree.ts';
 
@@ -49,8 +49,12 @@ export async function putOnSolidServer(
   if (!GONE.includes(there.status)) throw refused(there, place.url);
   const made: string[] = [];
   const put = async (path: string, headers: Record<string, string>, body: string | Uint8Array) => {
-    await askFor(place, 'PUT', path, { headers: { ...headers, 'if-none-match': '*' }, body });
+    // Without an answer, or with a proxy's 504, it may have been stored all the same.
     made.push(path);
+    const answer = await ask(place, 'PUT', path, { headers: { ...headers, 'if-none-match': '*' }, body });
+    if (answer.ok) return;
+    if (answer.status < 500) made.pop();
+    throw refused(answer, place.url + path);
   };
   const putContainer = (path: string) =>
     put(path, { 'content-type': 'text/turtle', link: CONTAINER_TYPE }, '');
@@ -88,8 +92,8 @@ async function writeResource(place: SolidPlace, resource: Resource): Promise<[st
  * the container, still empty, is anybody's to take away, and only its owner sees the rules.
  */
 async function checkOwner(place: SolidPlace, webId: string): Promise<void> {
-  const { url, language } = await findAccess(place, '');
-  const body = writeTrial(language, place.url, webId);
+  const { url, language, subject } = await findAccess(place, '');
+  const body = writeTrial(language, subject, webId);
   await askFor(place, 'PUT', url, { headers: { 'content-type': 'text/turtle' }, body });
   const seen = await ask(place, 'HEAD', url);
   if (!seen.ok)
@@ -100,23 +104,25 @@ async function checkOwner(place: SolidPlace, webId: string): Promise<void> {
 
 /** In the language of the server, which it names where it keeps what is said in it. */
 async function putAccess(place: SolidPlace, path: string, access: SolidAccess): Promise<void> {
-  const { url, language } = await findAccess(place, path);
-  const body = writeAccess(language, place.url + path, access);
+  const { url, language, subject } = await findAccess(place, path);
+  const body = writeAccess(language, subject, access);
   await askFor(place, 'PUT', url, { headers: { 'content-type': 'text/turtle' }, body });
 }
 
-/** Where a server keeps who may read a resource, and in which language. Throws SolidFault. */
+/** Where a server keeps who may read a container, in which language, and what it is called there. Throws SolidFault. */
 export async function findAccess(
   place: SolidPlace,
   path: string,
-): Promise<{ url: string; language: AccessLanguage }> {
+): Promise<{ url: string; language: AccessLanguage; subject: string }> {
   const at = place.url + path;
   const target = linkTo(await askFor(place, 'HEAD', path), 'acl');
   if (target === null) throw new SolidFault(`${at}: the server does not say where it keeps who may read it`);
   const url = new URL(target, at).href;
   const about = await ask(place, 'HEAD', url);
   const isAcp = (about.headers.get('link') ?? '').includes(ACP_TYPE) || url.endsWith('.acr');
-  return { url, language: isAcp ? 'acp' : 'wac' };
+  // Rules that spell its address otherwise than the server does apply to nothing, and shut out the owner, too.
+  const spelled = new URL('.', url).href;
+  return { url, language: isAcp ? 'acp' : 'wac', subject: respell(spelled) === respell(at) ? spelled : at };
 }
 
 /** Reads all of it back: a server that says that it has something may have written it anew. */
@@ -148,9 +154,12 @@ function isSame(sent: Resource, found: Resource | undefined): boolean {
 
 /** Removes what was put there, the last first. Gives the address of what is left; null: nothing is. */
 async function takeBack(place: SolidPlace, made: readonly string[]): Promise<string | null> {
+  let isGone = true;
   for (const path of made.toReversed()) {
     const answer = await ask(place, 'DELETE', path).catch(() => null);
-    if (answer === null || !(answer.ok || GONE.includes(answer.status))) return place.url + path;
+    if (answer === null) return place.url;
+    isGone = answer.ok || GONE.includes(answer.status);
   }
-  return null;
+  // The last is the pod's own container, which goes only when it is empty.
+  return isGone ? null : place.url;
 }

@@ -27,7 +27,10 @@ export async function ask(
   { url, headers }: SolidPlace,
   method: string,
   path: string,
-  more: { headers?: Record<string, string>; body?: string | Uint8Array } = {},
+  {
+    maxBytes = MAX_RESOURCE_BYTES,
+    ...more
+  }: { headers?: Record<string, string>; body?: string | Uint8Array; maxBytes?: number } = {},
 ): Promise<Answer> {
   const at = path.includes('://') ? path : url + path;
   if (new URL(at).origin !== new URL(url).origin)
@@ -40,7 +43,7 @@ export async function ask(
       headers: { ...headers, ...more.headers },
       redirect: 'manual',
     } as const;
-    return await exchange(at, request, { silentMs: SILENT_MS, maxBytes: MAX_RESOURCE_BYTES });
+    return await exchange(at, request, { silentMs: SILENT_MS, maxBytes });
   } catch (error) {
     if (!(error instanceof ExchangeFault)) throw error;
     throw new SolidFault(`${at}: ${error.message}`);
@@ -63,6 +66,18 @@ export function refused({ ok, status, statusText }: Answer, at: string): SolidFa
     412: THERE,
   };
   return new SolidFault(`${at}: ${ok ? THERE : (reasons[status] ?? `${status} ${statusText}`.trimEnd())}`);
+}
+
+/** For comparing addresses: servers differ in which characters they percent-encode, and some drop a doubled slash. Throws SolidFault. */
+export function respell(iri: string): string {
+  try {
+    return iri
+      .split(/\/+/)
+      .map((segment) => encodeURIComponent(decodeURIComponent(segment)))
+      .join('/');
+  } catch {
+    throw new SolidFault(`${iri}: what is percent-encoded is not UTF-8`);
+  }
 }
 
 const PARAMETER = /\s*;\s*([^\s=;,]+)(?:\s*=\s*(?:"((?:[^"\\]|\\.)*)"|([^\s",;]*)))?/g;

@@ -5,12 +5,12 @@
 import type { LiveIds } from '../base/identity.ts';
 import { filesAsIn, MANIFEST, packSigned, readArchive, SIGNATURE } from './archive.ts';
 import { ArchiveFault } from './fault.ts';
-import { FORMS, textOf, type FormName } from './forms.ts';
-import { MAX_CONTAINERS, MAX_RESOURCES } from './limits.ts';
+import { FORMS, isRdf, textOf, type FormName } from './forms.ts';
+import { MAX_ARCHIVE_BYTES, MAX_CONTAINERS, MAX_RESOURCE_BYTES, MAX_RESOURCES } from './limits.ts';
 import { quadsOf } from './n-quads.ts';
 import { rebase } from './rebase.ts';
 import { iriOfPath, POD_ROOT, RESERVED_CONTAINER } from './resource-path.ts';
-import { askFor, SolidFault, type SolidPlace } from './solid-http.ts';
+import { askFor, respell, SolidFault, type SolidPlace } from './solid-http.ts';
 import { createTree, type Resource, type ResourceTree } from './tree.ts';
 
 const CONTAINS = 'http://www.w3.org/ns/ldp#contains';
@@ -60,7 +60,11 @@ export async function readResources(place: SolidPlace, form: FormName): Promise<
         waiting.push(path);
         if (path !== RESERVED_CONTAINER) found.containers.push(path);
       } else if (container === RESERVED_CONTAINER) {
-        found.own.set(path.slice(container.length), (await get(place, path, '*/*')).bytes);
+        const name = path.slice(container.length);
+        // With the uses of a pod its manifest can be larger than any resource.
+        if ([MANIFEST, SIGNATURE].includes(name))
+          found.own.set(name, (await get(place, path, '*/*', MAX_ARCHIVE_BYTES)).bytes);
+        else found.notKept.push(`${path}: is left out, as ${container} is kept for the archive’s own`);
       } else {
         const { resource, charset } = await getResource(place, path, form);
         found.resources.push(resource);
@@ -95,21 +99,20 @@ async function listContainer(place: SolidPlace, container: string): Promise<stri
   const iri = place.url + container;
   const { bytes } = await get(place, container, FORMS.turtle.mediaType);
   const quads = quadsOf(await FORMS.turtle.read(textOf(bytes, iri), iri, iri));
-  const paths = quads
-    .filter(({ subject, predicate }) => subject.value === iri && predicate.value === CONTAINS)
-    .map(({ object }) => pathBelow(place, object.value));
-  return paths.sort();
+  const listed = quads.filter(({ predicate }) => predicate.value === CONTAINS);
+  const own = listed.filter(({ subject }) => respell(subject.value) === respell(iri));
+  if (own.length === 0 && listed.length > 0)
+    throw new SolidFault(
+      `${iri}: the server lists ${listed[0]!.subject.value} instead: is that its address?`,
+    );
+  return own.map(({ object }) => pathBelow(place, object.value)).sort();
 }
 
-/** Servers differ in which characters of a path they percent-encode. */
 function pathBelow({ url }: SolidPlace, iri: string): string {
-  if (!iri.startsWith(url)) throw new SolidFault(`${url}: contains ${iri}, which does not lie there`);
-  const segments = iri.slice(url.length).split('/');
-  try {
-    return segments.map((segment) => encodeURIComponent(decodeURIComponent(segment))).join('/');
-  } catch {
-    throw new SolidFault(`${iri}: what is percent-encoded is not UTF-8`);
-  }
+  const [root, whole] = [respell(url), respell(iri)];
+  if (!whole.startsWith(root) || whole === root)
+    throw new SolidFault(`${url}: contains ${iri}, which does not lie there`);
+  return whole.slice(root.length);
 }
 
 async function getResource(
@@ -118,7 +121,12 @@ async function getResource(
   formName: FormName,
 ): Promise<{ resource: Resource; charset: string }> {
   const form = FORMS[formName];
-  const { bytes, mediaType, charset } = await get(place, path, `${form.mediaType}, */*;q=0.1`);
+  // Asked for triples, Community Solid Server gives those that are embedded in HTML, Markdown or SVG, and nothing else of the file.
+  const stored = await get(place, path, '*/*');
+  const isOtherForm = isRdf(stored.mediaType) && stored.mediaType !== form.mediaType;
+  const { bytes, mediaType, charset } = isOtherForm
+    ? await get(place, path, `${form.mediaType}, */*;q=0.1`)
+    : stored;
   if (mediaType !== form.mediaType) return { resource: { kind: 'bytes', path, mediaType, bytes }, charset };
   const there = place.url + path;
   const served = await form.read(textOf(bytes, there), there, there);
@@ -131,8 +139,9 @@ async function get(
   place: SolidPlace,
   path: string,
   accept: string,
+  maxBytes = MAX_RESOURCE_BYTES,
 ): Promise<{ bytes: Uint8Array; mediaType: string; charset: string }> {
-  const { headers, bytes } = await askFor(place, 'GET', path, { headers: { accept } });
+  const { headers, bytes } = await askFor(place, 'GET', path, { headers: { accept }, maxBytes });
   const [mediaType, ...parameters] = (headers.get('content-type') ?? '').toLowerCase().split(';');
   const charset = parameters.map((one) => /^\s*charset\s*=\s*"?([^"\s]*)/.exec(one)?.[1]).find(Boolean) ?? '';
   return { bytes, mediaType: mediaType!.trim(), charset };

@@ -161,7 +161,9 @@ for (const language of LANGUAGES)
       const { url } = newPlace();
       const run = (...words: string[]): string[] => {
         const asAnn = ['--owner', join(owners.folder, 'ann'), '--header', `Authorization: WebID ${ANN}`];
-        const { stdout, stderr } = spawnSync(process.execPath, [CLI, 'pod', ...words, ...asAnn], {
+        // Bob's consent ends on a fixed day.
+        const clock = `--import=data:text/javascript,Date.now=()=>${NOW_MS}`;
+        const { stdout, stderr } = spawnSync(process.execPath, [clock, CLI, 'pod', ...words, ...asAnn], {
           encoding: 'utf8',
         });
         expect(stderr.replace(/^watershed: building once …\n/, '')).to.equal('');
@@ -186,6 +188,20 @@ for (const language of LANGUAGES)
       const thrown = await putOnSolidServer(packed, archive, place, slip).catch((error: unknown) => error);
       expect((thrown as Error).message).to.match(/is that the WebID, to its last letter\?$/);
       expect((await fetch(place.url, { headers: place.headers })).status).to.equal(404);
+    });
+
+    it('gives back pages and drawings as bytes, also at an address that it spells otherwise', async () => {
+      const bytes = Buffer.from('<svg xmlns="http://www.w3.org/2000/svg"/>');
+      const types = ['text/html', 'text/markdown', 'image/svg+xml', 'application/xml'];
+      const tree = createTree(
+        types.map((mediaType, i) => ({ kind: 'bytes', path: `${i}`, mediaType, bytes })),
+      );
+      const archive = owners.archive(ann, tree);
+      const packed = await writeArchive(archive, ann, owners.ids);
+      const place = { url: `${server.url}ann@home/`, headers: as(ANN) };
+      expect(await putOnSolidServer(packed, archive, place, access)).to.deep.equal([]);
+      expect((await readFromSolidServer(place, 'turtle', owners.ids)).tree).to.deep.equal(tree);
+      expect((await fetch(`${place.url}0`, { headers: as(EVE) })).status).to.equal(403);
     });
 
     it('R6.2-3: replaces nothing that lies there', async () => {

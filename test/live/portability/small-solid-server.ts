@@ -14,6 +14,12 @@ export interface Habits {
   readonly ofNode?: boolean;
   /** A path at which the connection breaks in the middle of what is served. */
   readonly breaksAt?: string;
+  /** A path at which the connection breaks after what was put there is stored. */
+  readonly unansweredAt?: string;
+  /** As Community Solid Server has it: whoever prefers Turtle gets the triples that are embedded in a page, here none. */
+  readonly converts?: boolean;
+  /** How it writes a path, however that was asked for. */
+  readonly spell?: (path: string) => string;
 }
 
 interface Stored {
@@ -50,7 +56,8 @@ export class SmallSolidServer {
   }
 
   private async answer(request: IncomingMessage, response: ServerResponse): Promise<void> {
-    const { method = '', url: path = '', headers } = request;
+    const { method = '', url = '', headers } = request;
+    const path = this.habits.spell?.(url) ?? url;
     const body = await buffer(request);
     const end = (status: number, bytes: Buffer | string = ''): void =>
       void response.writeHead(status).end(bytes);
@@ -63,7 +70,10 @@ export class SmallSolidServer {
     if (!modes.every((one) => this.allows(path.replace(/\.acl$/, ''), one, webId)))
       return end(webId === undefined ? 401 : 403);
     const there = this.stored.get(path);
-    if (method === 'PUT') return end(this.store(path, headers, body));
+    if (method === 'PUT') {
+      const status = this.store(path, headers, body);
+      return path === this.habits.unansweredAt ? void response.destroy() : end(status);
+    }
     if (there === undefined) return end(404);
     if (method === 'DELETE') {
       if (this.below(path).length > 0) return end(409);
@@ -75,11 +85,18 @@ export class SmallSolidServer {
       'Link',
       `<.meta>; title="a, b"; rel=describedby, <${path}.acl>; type="x"; REL="other acl"`,
     );
-    const bytes = path.endsWith('/') ? Buffer.from(this.list(path)) : there.bytes;
-    response.setHeader('Content-Type', there.type);
+    const { type, bytes } = this.represent(path, there, headers.accept);
+    response.setHeader('Content-Type', type);
     if (path !== this.habits.breaksAt || method === 'HEAD') return end(200, bytes);
     response.writeHead(200, { 'content-length': bytes.length });
     response.write(bytes.subarray(0, 1), () => response.destroy());
+  }
+
+  private represent(path: string, there: Stored, accept = ''): Stored {
+    if (path.endsWith('/')) return { type: there.type, bytes: Buffer.from(this.list(path)) };
+    const isConverted =
+      this.habits.converts && there.type === 'text/html' && accept.startsWith('text/turtle');
+    return isConverted ? { type: 'text/turtle', bytes: Buffer.of() } : there;
   }
 
   private store(path: string, headers: IncomingMessage['headers'], body: Buffer): number {

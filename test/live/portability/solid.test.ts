@@ -1,11 +1,15 @@
 import { expect } from 'chai';
-import { writeArchive } from '../../../live/portability/archive.ts';
+import { EMPTY_CONSENT_LOG, READING_USE } from '../../../core/schema/consent-documents.ts';
+import { readArchive, writeArchive } from '../../../live/portability/archive.ts';
+import { consentedIn, MAX_RECEIPTS } from '../../../live/portability/owner-documents.ts';
 import { accessOf } from '../../../live/portability/solid-access.ts';
 import { putOnSolidServer } from '../../../live/portability/solid-carry.ts';
 import { linkTo, SolidFault, type SolidPlace } from '../../../live/portability/solid-http.ts';
 import { readFromSolidServer } from '../../../live/portability/solid-server.ts';
 import { createTree, type Resource } from '../../../live/portability/tree.ts';
-import { Owners, podOfAnn } from './some-pods.ts';
+import { permit, signProposal } from '../../../sim/people/signed-consent.ts';
+import { itLong } from '../../long.ts';
+import { Owners, POD_NUMBER, podOfAnn } from './some-pods.ts';
 import { SmallSolidServer, type Habits } from './small-solid-server.ts';
 
 const ANN = 'https://ann.example/card#me';
@@ -92,6 +96,110 @@ describe('a pod on a Solid server', () => {
     server.put('/pod/new.html', 'text/html; charset=utf-8', 'x');
     const { notKept } = await readFromSolidServer(place, 'turtle', owners.ids);
     expect(notKept).to.deep.equal(['old.html: its bytes are kept, and not that they are text in iso-8859-1']);
+  });
+
+  it('comes back with its pages from a server that would turn them into triples', async () => {
+    const { place } = await serve({ converts: true });
+    const bytes = Buffer.from('<p>By the river</p>');
+    const { packed } = await carry(place, [{ kind: 'bytes', path: 'a.html', mediaType: 'text/html', bytes }]);
+    const found = await readFromSolidServer(place, 'turtle', owners.ids);
+    expect(Buffer.from(found.packed ?? []).equals(packed)).to.equal(true);
+  });
+
+  it('is not shut to its owner where the server spells its address otherwise', async () => {
+    const { server, place } = await serve({ spell: (path) => path.replace('@', '%40') });
+    expect((await carry({ ...place, url: `${server.url}/ann@home/` })).changed).to.deep.equal([]);
+  });
+
+  it('is read whole where the server spells a container otherwise', async () => {
+    const { server, place } = await serve({ spell: decodeURIComponent });
+    for (const path of ['/pod/', '/pod/a,b/', '/pod/a,b/note']) server.put(path, 'text/turtle', '');
+    const { tree } = await readFromSolidServer(place, 'turtle', owners.ids);
+    expect(tree.resources.map(({ path }) => path)).to.deep.equal(['a%2Cb/note']);
+  });
+
+  it('is not taken for empty where the server knows it by another address', async () => {
+    const { server, place } = await serve({ spell: (path) => path.replace('/pod/', '/ann/') });
+    for (const path of ['/ann/', '/ann/note']) server.put(path, 'text/turtle', '');
+    expect(await faultOf(readFromSolidServer(place, 'turtle', owners.ids))).to.include(`${server.url}/ann/`);
+  });
+
+  it('is taken back with what was stored and not confirmed', async () => {
+    const { server, place } = await serve({ unansweredAt: '/pod/profile/portrait.png' });
+    await faultOf(carry(place));
+    expect([...server.stored.keys()]).to.deep.equal([]);
+  });
+
+  it('is no longer the archive once a container was added', async () => {
+    const { server, place } = await serve();
+    await carry(place);
+    server.put('/pod/new/', 'text/turtle', '');
+    expect((await readFromSolidServer(place, 'turtle', owners.ids)).packed === null).to.equal(true);
+  });
+
+  it('is read with a word on what others have put in watershed/', async () => {
+    const { server, place } = await serve();
+    for (const path of ['/pod/', '/pod/watershed/', '/pod/watershed/map'])
+      server.put(path, 'text/turtle', '');
+    const { notKept } = await readFromSolidServer(place, 'turtle', owners.ids);
+    expect(notKept.join()).to.match(/^watershed\/map: is left out/);
+  });
+
+  itLong('goes there and back with as many uses as an archive tells of', async () => {
+    const { place } = await serve();
+    const peer = owners.ids.peerOf(ann.id);
+    const dot = { host: peer, epoch: 1, n: 1 };
+    const receipt = {
+      dot,
+      reader: peer,
+      asker: peer,
+      askerBoot: 1,
+      n: 1,
+      use: 0,
+      purpose: 'to read it',
+      authorisation: 0,
+      proposal: ann.id,
+      pattern: ann.id,
+      versions: [dot],
+      wallUs: 1,
+      permission: null,
+    };
+    const receipts = Array.from({ length: MAX_RECEIPTS }, () => receipt);
+    const archive = owners.archive(ann, createTree([]), {
+      documents: { ...owners.documents(ann), receipts },
+    });
+    const packed = await writeArchive(archive, ann, owners.ids);
+    await putOnSolidServer(
+      packed,
+      await readArchive(packed, owners.ids),
+      place,
+      accessOf([], ANN, new Map(), 0),
+    );
+    const found = await readFromSolidServer(place, 'turtle', owners.ids);
+    expect(Buffer.from(found.packed!).equals(packed)).to.equal(true);
+  });
+
+  it('gives no access by a consent that holds in no region', () => {
+    const [owner, proposer] = [owners.ids.peerOf(ann.id), owners.ids.peerOf(owners.of('bob').id)];
+    const notary = Object.assign(Object.create(owners.ids) as typeof owners.ids, { mint: () => '' });
+    const proposal = signProposal(notary, {
+      proposer,
+      number: 1,
+      round: 1,
+      use: READING_USE,
+      plan: '',
+      purpose: 'to read it',
+      pods: ['pod'],
+      writtenByWallUs: 9e9,
+      regions: [],
+      untilWallUs: 9e9,
+      uses: 0,
+      answer: '',
+    });
+    const consent = { ...EMPTY_CONSENT_LOG, matters: [permit(notary, owner, 'pod', proposal, 1)] };
+    const consented = consentedIn({ ...owners.documents(ann), consent }, owners.ids, owner, POD_NUMBER);
+    const webIds = new Map([[owners.of('bob').id, 'https://bob.example/#me']]);
+    expect(accessOf(consented, ANN, webIds, 0).readers).to.deep.equal([]);
   });
 
   it('has its links read in each form that they may have', () => {
