@@ -6,7 +6,6 @@ import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { json } from 'node:stream/consumers';
 import { expect } from 'chai';
-import { program } from '../../cli/main.ts';
 import { hashBytes, openIdentity } from '../../live/base/identity.ts';
 import { authorize } from '../../live/base/signed-request.ts';
 import { readCard } from '../../live/client/caller.ts';
@@ -23,6 +22,7 @@ import {
   until,
   type Json,
 } from './pilot.ts';
+import { runLine } from './terminal.ts';
 
 describe('questions in a name of one’s own', function () {
   this.timeout(90_000);
@@ -68,20 +68,9 @@ describe('questions in a name of one’s own', function () {
 
   /** What somebody types after `watershed`, with `~` for the folder. Returns the exit code. */
   async function type(line: string): Promise<number> {
-    const { log, error } = console;
-    said = '';
-    console.log = console.error = (told: string) => void (said += `${told.slice(0, 200)} `);
-    try {
-      await program.parseAsync([
-        'node',
-        'watershed',
-        ...line.split(' ').map((word) => word.replace('~', folder)),
-      ]);
-      return Number(process.exitCode ?? 0);
-    } finally {
-      Object.assign(console, { log, error });
-      process.exitCode = 0;
-    }
+    const ran = await runLine(line, folder);
+    said = ran.said;
+    return ran.code;
   }
 
   /** Ann asks once. The body follows the headers after `slowMs`. */

@@ -2,7 +2,6 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { program } from '../../cli/main.ts';
 import { openOf } from '../../core/governance/archive.ts';
 import { NO, YES, type Proposal, type Vote } from '../../core/governance/documents.ts';
 import { makeRoster } from '../../core/governance/entries.ts';
@@ -13,6 +12,7 @@ import { DecisionLog } from '../../live/client/decision-log.ts';
 import { bringDocument } from '../../live/client/operator.ts';
 import { startFederation, type Federation } from '../../live/pilot/federation.ts';
 import { makeFolder, pilotNode, pilotOf, readMetric, removeFolder, until } from './pilot.ts';
+import { runLine } from './terminal.ts';
 
 describe('operators of a live cluster', function () {
   this.timeout(90_000);
@@ -44,19 +44,9 @@ describe('operators of a live cluster', function () {
 
   /** What somebody types after `watershed`, with `~` for the folder. Returns the exit code. */
   async function type(line: string): Promise<number> {
-    const words = (line.match(/"[^"]*"|\S+/g) ?? []).map((word) =>
-      word.replaceAll('"', '').replace('~', folder),
-    );
-    const { log, error } = console;
-    said = '';
-    console.log = console.error = (told: string) => void (said += `${told.trim()} `);
-    try {
-      await program.parseAsync(['node', 'watershed', ...words, '--dir', folder]);
-      return Number(process.exitCode ?? 0);
-    } finally {
-      Object.assign(console, { log, error });
-      process.exitCode = 0;
-    }
+    const ran = await runLine(`${line} --dir ~`, folder);
+    said = ran.said;
+    return ran.code;
   }
 
   async function decide(height: number): Promise<void> {

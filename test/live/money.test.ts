@@ -2,7 +2,6 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { program } from '../../cli/main.ts';
 import { balanceOf } from '../../core/economy/bill.ts';
 import { LEDGER_ASKED, LEDGER_PAGE } from '../../core/economy/ledger.ts';
 import type { Records } from '../../core/economy/records.ts';
@@ -23,6 +22,7 @@ import {
   until,
   type Json,
 } from './pilot.ts';
+import { runLine } from './terminal.ts';
 
 const GATEWAYS = ['one', 'two', 'three'];
 
@@ -55,20 +55,10 @@ describe('money in a live cluster', function () {
 
   /** What somebody types after `watershed`, with `~` for the folder. Returns the exit code. */
   async function type(line: string): Promise<number> {
-    const words = (line.match(/"[^"]*"|\S+/g) ?? []).map((word) =>
-      word.replaceAll('"', '').replace('~', folder),
-    );
-    const place = /^(ask|account|bill|receipts)$/.test(words[0]!) ? '--at' : '--dir';
-    const { log, error } = console;
-    said = '';
-    console.log = console.error = (told: string) => void (said += `${told.trim()} `);
-    try {
-      await program.parseAsync(['node', 'watershed', ...words, place, folder]);
-      return Number(process.exitCode ?? 0);
-    } finally {
-      Object.assign(console, { log, error });
-      process.exitCode = 0;
-    }
+    const place = /^(ask|account|bill|receipts)\b/.test(line) ? '--at' : '--dir';
+    const ran = await runLine(`${line} ${place} ~`, folder);
+    said = ran.said;
+    return ran.code;
   }
 
   async function done(line: string): Promise<void> {

@@ -380,12 +380,15 @@ describe('graphs that are not as they should be', function () {
   });
 
   it('R6.2-3: equal graphs have one text, whatever their blank nodes are called and whatever is said twice', async () => {
-    const texts = [
+    const reading = [
       ['_:a', '_:b'],
       ['_:c14n1', '_:c14n0'],
       ['_:c14n0', '_:c14n1'],
-    ].map(([one, two]) => `<x:s> <x:p> ${one}. ${one} <x:p> ${two}, ${two}. <x:s> <x:p> ${one}.`);
-    const read2 = await Promise.all(texts.map((text) => read('turtle', text)));
+    ].flatMap(([one, two]) => [
+      read('turtle', `<x:s> <x:p> ${one}. ${one} <x:p> ${two}, ${two}. <x:s> <x:p> ${one}.`),
+      read('json-ld', JSON.stringify({ '@id': 'x:s', 'x:p': { '@id': one, 'x:p': { '@id': two } } })),
+    ]);
+    const read2 = await Promise.all(reading);
     expect(new Set(read2).size).to.equal(1);
     expect(read2[0]!.match(/\n/g)).to.have.length(2);
   });
