@@ -188,7 +188,7 @@ async function showBill(word: string | undefined, options: BillOptions): Promise
   if (file === undefined && tariff !== undefined) throw new Misused('--tariff goes with --receipts');
   if (file !== undefined && /receipts-[0-9a-f]{8}\.jsonl$/.test(file))
     throw new Misused(
-      `${file} lacks the terms of your account; watershed receipts --export FILE writes both`,
+      `${file} lacks the terms of your account; watershed receipts --export FILE writes them with the receipts`,
     );
   const ids = new LiveIds([]);
   let account: ToldAccount;

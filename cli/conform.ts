@@ -67,7 +67,7 @@ export async function conform(subject: string | undefined, options: ConformOptio
   return EXIT_CODES[report.verdict];
 }
 
-/** A node is right to refuse whom it cannot reach, and orders of who does not run it. If nothing else failed, it must not be blamed. */
+/** A fault of the test's setup that explains all failures, or null: the node cannot call back, or the key is not its operator's. */
 function findObstacle({ suites }: ConformanceReport, host: string): string | null {
   const failures = suites.flatMap(({ suite, checks }) =>
     checks.filter(({ outcome }) => outcome === 'failed').map(({ detail }) => ({ suite, detail })),

@@ -1,4 +1,4 @@
-import type { MoneyTold } from '../sim/checks/money.ts';
+import { paidOut, type MoneyTold } from '../sim/checks/money.ts';
 import type { Summary } from '../sim/record/summary.ts';
 import { alignColumns, formatNumber } from './lines.ts';
 
@@ -18,7 +18,7 @@ export function printMoney({ money, fifths = [] }: Summary, say: (line?: string)
     return [
       cluster,
       whole(sum(({ incomeMicros }) => incomeMicros)),
-      whole(sum(paidOut)),
+      whole(sum(({ spentMicros }) => paidOut(spentMicros))),
       whole(sum(({ leakageMicros }) => leakageMicros)),
       whole(months.at(-1)!.arrearsMicros),
       whole(sum(({ fromOthersMicros, toOthersMicros }) => fromOthersMicros - toOthersMicros)),
@@ -30,11 +30,6 @@ export function printMoney({ money, fifths = [] }: Summary, say: (line?: string)
   if (clusters.length > MOST_CLUSTERS) say(`  and ${clusters.length - MOST_CLUSTERS} more, in summary.json`);
   if (fifths.length > 0) printFifths(fifths, say);
   say();
-}
-
-/** A rebate is no money that goes out: so much less is owed. */
-function paidOut({ spentMicros }: MoneyTold): number {
-  return Object.values(spentMicros).reduce((all, one) => all + one, 0) - spentMicros.rebate;
 }
 
 function printFifths(fifths: NonNullable<Summary['fifths']>, say: (line?: string) => void): void {

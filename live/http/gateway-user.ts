@@ -77,7 +77,7 @@ export class GatewayUser implements LocalUser {
   private readonly keys: IdempotencyKeys;
   /** Of people with keys of their own. */
   private readonly keysOfOthers: IdempotencyKeys;
-  /** To who asks again the core repeats the very answer that it has cached, but no receipt: each stays here as long as its answer does. */
+  /** On a retry the core repeats its cached answer without the receipt. So receipts are kept here for as long as their answers. */
   private readonly receipts = new WeakMap<Answer, Use>();
   private nextN = 1;
 

@@ -14,6 +14,7 @@ import { currencyOf, readLedger, type ToldLedger } from '../client/told-ledger.t
 import { readTransfers, type Transfer } from '../client/told-settlements.ts';
 import type { RunningNode } from './federation.ts';
 import { LiveLifelines } from './live-lifelines.ts';
+import { paidOut } from '../../sim/checks/money.ts';
 
 /** So long one answer is good for all who look. */
 const FRESH_MS = 1_000;
@@ -172,10 +173,8 @@ export function tellMonths(
     .sort(([left], [right]) => left - right)
     .map(([month, { putMicros, ...sums }]) => {
       const { incomeMicros, fromOthersMicros, toOthersMicros, spentMicros } = sums;
-      const spent = Object.values(spentMicros).reduce((all, micros) => all + micros, 0);
       reserveMicros += putMicros - spentMicros.infrastructure;
-      // What is given back lowers what people owe.
-      cashMicros += incomeMicros + fromOthersMicros - toOthersMicros - (spent - spentMicros.rebate);
+      cashMicros += incomeMicros + fromOthersMicros - toOthersMicros - paidOut(spentMicros);
       const name = billing.billingMonthUs === 0 ? { name: sayMonth(billing, month) } : {};
       const fromUs = startOfMonth(billing, month) - startedWallUs;
       return { cluster, currency: currencyOf(ledger), fromUs, ...name, ...sums, reserveMicros, cashMicros };

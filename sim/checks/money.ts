@@ -148,9 +148,7 @@ function tellMonths(world: World, treasurer: Treasurer): MoneyTold[] {
     const incomeMicros = billing.paidBetween(fromUs, endUs);
     const fromOthersMicros = sumOf(settled.map(({ to, micros }) => (to === cluster ? micros : 0)));
     const toOthersMicros = sumOf(settled.map(({ from, micros }) => (from === cluster ? micros : 0)));
-    // A rebate is no money that goes out: so much less is owed.
-    const outMicros = sumOf(Object.values(spentMicros)) - spentMicros.rebate;
-    cashMicros += incomeMicros + fromOthersMicros - toOthersMicros - outMicros;
+    cashMicros += incomeMicros + fromOthersMicros - toOthersMicros - paidOut(spentMicros);
     told.push({
       cluster: clusters[cluster].name,
       currency,
@@ -174,6 +172,11 @@ function tellMonths(world: World, treasurer: Treasurer): MoneyTold[] {
     });
   }
   return told;
+}
+
+/** What has left the cash. A rebate does not: it lowers what people owe. */
+export function paidOut(spentMicros: MoneyTold['spentMicros']): number {
+  return sumOf(Object.values(spentMicros)) - spentMicros.rebate;
 }
 
 function sumOf(amounts: readonly number[]): number {

@@ -34,8 +34,8 @@ interface Known {
   /** Null: no account. */
   readonly terms: Terms | null;
   /**
-   * Requests of the same day: those of which it has a use, and all that anybody can have counted. Counting may stop where the
-   * lifelines do, or each of somebody's thousand requests would go through all the others.
+   * Requests of the same day: those of which it has a use, and all that anybody can have counted. Counting stops at the
+   * tariff's number of lifelines: more changes no verdict, and would take quadratic time.
    */
   readonly used: number;
   readonly most: number;
