@@ -24,11 +24,19 @@ const ACTING: readonly number[] = [CHANGED_PARAMETER, EXPORTED, PEERED, APPROVED
 /** R8.2-3, R8.2-4, R8.2-6, R8.2-7. */
 export class DecisionsAct extends Invariant {
   readonly name = 'decisions-act';
+  override readonly subject = 'decisions';
   readonly promise =
     'a node goes by what its cluster has decided, for the rest by what its council has, from their time to their end, and else by what its operator has told it';
-  readonly watches = { ticks: true } as const;
+  readonly watches = { steps: true, ticks: true } as const;
   /** Since when each node has held its last entries and been up, and the latest that its wall clock has shown since, by index. */
   private readonly since = new Map<number, Since>();
+
+  /** A clock that is ahead may pass the end of a decision and be put right, all between two ticks. */
+  override onStep(world: World, machine: Machine): void {
+    const since = this.since.get(machine.index);
+    if (since?.bootCount === machine.bootCount)
+      since.recentWallUs = Math.max(since.recentWallUs, world.stepper.clockOf(machine).wallUs);
+  }
 
   override onTick(world: World): void {
     for (const { machine, scope } of decidingNodes(world)) {
@@ -40,19 +48,19 @@ export class DecisionsAct extends Invariant {
       const isOfBoot = before?.bootCount === machine.bootCount;
       if (!isSame || !isOfBoot) {
         // It may have heard of them just before its clock was set back.
-        const latestWallUs = Math.max(wallUs, isOfBoot ? before.tickWallUs : 0);
+        const latestWallUs = Math.max(wallUs, isOfBoot ? before.recentWallUs : 0);
         this.since.set(machine.index, {
           bootCount: machine.bootCount,
           settled,
           atUs: world.nowUs,
           wallUs: latestWallUs,
-          tickWallUs: wallUs,
+          recentWallUs: wallUs,
         });
         continue;
       }
-      before.tickWallUs = wallUs;
-      before.wallUs = Math.max(before.wallUs, wallUs);
-      // A clock that is set back takes nothing out of force.
+      // A clock that is set back takes nothing out of force, and brings nothing back that has ended.
+      before.wallUs = Math.max(before.wallUs, before.recentWallUs, wallUs);
+      before.recentWallUs = wallUs;
       const isAtEase = easeUs(world, machine) > GRACE_US;
       if (!isAtEase || world.nowUs - before.atUs <= GRACE_US) continue;
       this.judge(world, machine, before.settled, [wallUs, before.wallUs]);
@@ -137,8 +145,8 @@ interface Since {
   readonly settled: Settled;
   readonly atUs: number;
   wallUs: number;
-  /** What that clock has shown at the last tick. */
-  tickWallUs: number;
+  /** The latest that this clock has shown, from the last tick on. */
+  recentWallUs: number;
 }
 
 function isOn({ fromWallUs, untilWallUs }: Effect, wallUs: number): boolean {
