@@ -77,10 +77,13 @@ const announces: Check = {
   rule: 'R4-3',
   isForMembers: true,
   async find({ node, wire }) {
-    if (node.beats.has(wire.target)) await until(wire, () => node.manifests.has(wire.target), 10 * SECOND_US);
+    const isAsked = node.beats.has(wire.target);
+    if (isAsked) await until(wire, () => node.manifests.has(wire.target), 10 * SECOND_US);
     const announced = node.manifests.get(wire.target);
     if (announced === undefined)
-      return untested('it has sent no heartbeat that would let an index node ask for it');
+      return isAsked
+        ? failed('it does not send it within 10 s, though it is asked at each heartbeat')
+        : untested('it has sent no heartbeat that would let an index node ask for it');
     const { manifest, version, signature } = announced;
     if (manifest.cluster !== node.cluster) return failed(`the manifest names cluster ${manifest.cluster}`);
     const isSigned = wire.pure.verify(wire.target, hashManifest(wire, manifest, version), signature);

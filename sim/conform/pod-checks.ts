@@ -87,12 +87,18 @@ function timeFor(exam: Exam, us = TIME_US): { timeLeftUs: number; notAfterWallUs
   return { timeLeftUs: us, notAfterWallUs: exam.wire.wallUs() + us };
 }
 
-async function write(exam: Exam, policy: PodPolicy, content: Ref, us = TIME_US): Promise<Heard | null> {
+async function write(
+  exam: Exam,
+  policy: PodPolicy,
+  content: Ref,
+  us = TIME_US,
+  graceUs = SECOND_US,
+): Promise<Heard | null> {
   const { by, origin } = speakerFor(exam);
   const numbers = told.get(exam) ?? new Set();
   told.set(exam, numbers.add(policy.terms.number));
   const body: PodWrite = { policy, content, context: [], opening: null, ...timeFor(exam, us) };
-  return await by.ask(POD_WRITE, body, [POD_WRITTEN], us + SECOND_US, { origin });
+  return await by.ask(POD_WRITE, body, [POD_WRITTEN], us + graceUs, { origin });
 }
 
 const refusesContradictions: Check = {
@@ -115,9 +121,12 @@ const storesNothingElsewhere: Check = {
     const obstacle = findObstacle(exam);
     if (obstacle !== null) return obstacle;
     const content = exam.wire.makeContent(POD_BYTES, 3);
-    const heard = await write(exam, signPolicy(exam, 1_002, ELSEWHERE, HOME), content, SHORT_US);
-    // A pod host that keeps silence about what it does not take has not taken it either; a gateway says so.
-    return heard?.kind === POD_WRITTEN ? failed('it has taken it') : passed(describeAnswer(heard));
+    // A pod host may keep silent about what it does not take. A gateway owes an answer, and a busy one is given time for it.
+    const isOwed = exam.is('gateway');
+    const policy = signPolicy(exam, 1_002, ELSEWHERE, HOME);
+    const heard = await write(exam, policy, content, SHORT_US, isOwed ? TIME_US : SECOND_US);
+    if (heard?.kind === POD_WRITTEN) return failed('it has taken it');
+    return heard === null && isOwed ? failed(describeAnswer(heard)) : passed(describeAnswer(heard));
   },
 };
 

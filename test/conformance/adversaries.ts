@@ -7,9 +7,11 @@ import {
   CHUNK,
   FIND,
   FOUND,
+  MANIFEST,
   MODEL,
   MODEL_NEWS,
   MODEL_STATE,
+  POD_WRITE,
   REFUSED,
   RUN,
   type Found,
@@ -25,7 +27,9 @@ import {
   type ModelOrder,
 } from '../../core/schema/model-bodies.ts';
 import { NOT_ADMITTED } from '../../core/schema/outcomes.ts';
+import type { PodWrite } from '../../core/schema/pod-records.ts';
 import type { RequestSpec } from '../../core/schema/request-spec.ts';
+import { ELSEWHERE } from '../../sim/conform/exam.ts';
 import type { ConformanceReport } from '../../sim/conform/report.ts';
 import type { Guise } from '../../sim/malice/malice.ts';
 
@@ -121,6 +125,17 @@ function credulous(): Adversary {
 /** It tells nobody how it is. */
 function mute(): Adversary {
   return new Adversary({ letsOut: ({ kind }) => kind !== BEAT });
+}
+
+/** It never says what it is. */
+export function nameless(): Guise {
+  return new Adversary({ letsOut: ({ kind }) => kind !== MANIFEST });
+}
+
+/** It says nothing when it is asked to write a pod that is to lie elsewhere. */
+export function evasive(): Guise {
+  const isElsewhere = (body: unknown): boolean => (body as PodWrite).policy.terms.homeRegion === ELSEWHERE;
+  return new Adversary({ letsIn: ({ kind, body }) => kind !== POD_WRITE || !isElsewhere(body) });
 }
 
 /** It hands out chunks that no publisher has signed. */

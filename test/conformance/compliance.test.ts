@@ -12,7 +12,7 @@ import { putTesterBeside } from '../../sim/conform/simulated.ts';
 import type { Machine } from '../../sim/world/machine.ts';
 import { loadScenarioText } from '../../sim/scenario/load.ts';
 import type { World } from '../../sim/world/world.ts';
-import { ended, ADVERSARIES } from './adversaries.ts';
+import { ended, evasive, nameless, ADVERSARIES } from './adversaries.ts';
 
 const TOWN = `scenario: town
 duration: 30min
@@ -79,6 +79,18 @@ describe('R9-1: five suites run against any node, simulated', function () {
       expect(report.verdict).to.equal('does not conform');
     });
   }
+
+  for (const [create, what, detail] of [
+    [nameless, 'declares itself in a manifest that it has signed', /^it does not send it/],
+    [evasive, 'takes no pod that may not be in its region', /^no answer$/],
+  ] as const)
+    it(`R9-1: a node that keeps silent fails the check that it ${what}`, async () => {
+      const { report } = await testNode((_, target) => (target.adversary = create()));
+      const check = report.suites.flatMap(({ checks }) => checks).find((one) => one.what === what)!;
+      expect(check.outcome, tellReport(report).join('\n')).to.equal('failed');
+      expect(check.detail).to.match(detail);
+      expect(report.verdict).to.equal('does not conform');
+    });
 
   it('R9-1: a malicious role of a scenario is found out, too', async () => {
     const malice = `malice:\n  - { node: ${TARGET}, as: lying-holder, share: 100% }\n`;
