@@ -66,7 +66,8 @@ export function openSeedPool(
   scenario: ResolvedScenario | null = null,
   { memoryMiB }: SeedLimits = LIMITS,
 ): Piscina {
-  const extension = import.meta.url.endsWith('.ts') ? 'ts' : 'js';
+  // The bundle is made by cli/bundle-seeds.ts.
+  const extension = import.meta.url.endsWith('.ts') ? 'ts' : 'bundle.js';
   return openThreads({
     filename: fileURLToPath(new URL(`./pool-worker.${extension}`, import.meta.url)),
     minThreads: scenario === null ? 0 : jobs,

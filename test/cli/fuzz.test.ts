@@ -1,9 +1,10 @@
 import { expect } from 'chai';
+import { bundleSeeds } from '../../cli/bundle-seeds.ts';
 import { spawn, spawnSync } from 'node:child_process';
 import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { fileURLToPath, pathToFileURL } from 'node:url';
 import { itLong } from '../long.ts';
 
 const HOME = fileURLToPath(new URL('../..', import.meta.url));
@@ -24,6 +25,7 @@ class Copy {
     const text = readFileSync(path, 'utf8');
     expect(text.split(right), `${right} stands once in ${file}`).to.have.length(2);
     writeFileSync(path, text.replace(right, wrong));
+    bundleSeeds(pathToFileURL(join(this.folder, 'dist/')));
   }
 
   watershed(...args: string[]) {
