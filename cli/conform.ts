@@ -4,6 +4,7 @@ import { ConformError, openLiveWire, type LiveWire } from '../live/client/confor
 import { KeyFault, openIdentity, type Identity } from '../live/base/identity.ts';
 import { readSignedReport, signReport } from '../live/client/signed-report.ts';
 import { examine } from '../sim/conform/conform.ts';
+import { DISCOVERY } from '../sim/conform/discovery-suite.ts';
 import { MODELS } from '../sim/conform/models-suite.ts';
 import { tellReport, type ConformanceReport } from '../sim/conform/report.ts';
 import { putTesterBeside } from '../sim/conform/simulated.ts';
@@ -49,7 +50,7 @@ export async function conform(subject: string | undefined, options: ConformOptio
   const report = await examine(wire, options.json === true ? undefined : showSuite).finally(() =>
     wire.close?.(),
   );
-  const obstacle = report.driver === 'live' ? findObstacle(report, options.host) : null;
+  const obstacle = findObstacle(report, options.host);
   if (obstacle !== null) {
     if (process.stderr.isTTY) process.stderr.write('\r\x1b[K');
     for (const one of report.left) complain(`left at the node: ${one}`);
@@ -67,12 +68,17 @@ export async function conform(subject: string | undefined, options: ConformOptio
   return EXIT_CODES[report.verdict];
 }
 
-/** A fault of the test's setup that explains all failures, or null: the node cannot call back, or the key is not its operator's. */
-function findObstacle({ suites }: ConformanceReport, host: string): string | null {
+/** A fault of the test's setup that explains all failures, or null. */
+function findObstacle({ suites, driver }: ConformanceReport, host: string): string | null {
   const failures = suites.flatMap(({ suite, checks }) =>
     checks.filter(({ outcome }) => outcome === 'failed').map(({ detail }) => ({ suite, detail })),
   );
-  if (failures.length === 0) return null;
+  const isNoMember = failures.some(({ detail }) =>
+    detail.includes('NOT_READY: this node is no member itself'),
+  );
+  if (isNoMember && failures.every(({ suite }) => suite === DISCOVERY.name))
+    return 'the node is no member of a cluster; test it once it has been admitted';
+  if (failures.length === 0 || driver !== 'live') return null;
   if (failures.every(({ detail }) => detail.includes('NOT_ADMITTED: not reached at the address')))
     return `the node cannot call back at ${host}; --host names an address of this machine that it can reach`;
   if (failures.every(({ suite, detail }) => suite === MODELS.name && detail.includes('NOT_ADMITTED')))

@@ -3,6 +3,8 @@ import { NODE_TYPES } from '../../core/schema/manifest.ts';
 import { SECOND_US } from '../../core/kernel/time.ts';
 import { ALIVE, bitOfType, type Member } from '../../core/membership/member.ts';
 import type { RequestSpec } from '../../core/schema/request-spec.ts';
+import { effectiveTrust } from '../../core/trust/attestation.ts';
+import { mayDo, type Operation } from '../../core/trust/operations.ts';
 import type { CheckReport, Outcome } from './report.ts';
 import { Speaker } from './speaker.ts';
 import { TestNode } from './test-node.ts';
@@ -80,6 +82,14 @@ export class Exam {
 
   is(type: NodeType): boolean {
     return this.types.includes(type);
+  }
+
+  /** R8.1-2, by the attestations that the node under test has shown: what these do not permit it may refuse. */
+  mayDo(operation: Operation): boolean {
+    const announced = this.node.manifests.get(this.wire.target);
+    if (announced === undefined) return false;
+    const now = { monoUs: 0, wallUs: this.wire.wallUs() };
+    return mayDo(effectiveTrust(now, announced.manifest, announced.attestations), operation);
   }
 
   /** Live members of a type besides the test node, as the node under test has said. */

@@ -26,7 +26,7 @@ import {
   type ModelState,
   type PageBrought,
 } from '../../core/schema/model-bodies.ts';
-import { NOT_ADMITTED, UNKNOWN_MODEL } from '../../core/schema/outcomes.ts';
+import { NO_CAPABLE_NODE, NOT_ADMITTED, UNKNOWN_MODEL } from '../../core/schema/outcomes.ts';
 import {
   failed,
   NOT_MEMBER,
@@ -92,6 +92,8 @@ const pulls: Check = {
     if (codeOf(state) === UNKNOWN_MODEL)
       return untested('it knows nothing of what this publisher has signed: is it one whom the node knows?');
     exam.left.push(`what publishers have signed of ${TEST_MODEL}, in the registry of its cluster`);
+    // Its own models may take all the memory that it may use (R7.2-3).
+    if (codeOf(state) === NO_CAPABLE_NODE) return untested(`it takes none: ${describeAnswer(state)}`);
     courses.set(exam, { first, second: null, told: null });
     return judgeState(exam, state, first);
   },
@@ -145,7 +147,9 @@ const handsOutTheTruth: Check = {
     const entry = told?.entry ?? (await findHeldEntry(exam));
     if (entry === null) return untested('it has no version of a model that moves');
     if (told !== null && !(await holds(exam, told.id)))
-      return failed(`it says that it has version ${told.version}, and to others that it has not`);
+      return exam.mayDo('seed-model')
+        ? failed(`it says that it has version ${told.version}, and to others that it has not`)
+        : untested('it has shown no attestation by which it may hand out models (R8.1-2)');
     const id = idOf(exam, entry);
     const page = await node.ask(PAGE_WANTED, { id, page: 0 }, [MODEL_PAGE, HOLDER], ANSWER_US);
     if (page?.kind !== MODEL_PAGE) return failed('it says that it has it, and hands out no list of chunks');

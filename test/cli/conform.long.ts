@@ -53,6 +53,16 @@ describe('watershed conform', function () {
     expect(failed).to.deep.equal(['pull-update-roll-back']);
   });
 
+  it('signs nothing for a node that has not been admitted', () => {
+    const { code, out, err } = conform(
+      SCENARIO.replace('bad-model', 'newcomers'),
+      '--node',
+      'france/early-1',
+    );
+    expect([code, out]).to.deep.equal([64, '']);
+    expect(err).to.include('nothing is signed: the node is no member');
+  });
+
   it('exits with 64 for what is no scenario, no node of it and no address', async () => {
     expect(conform().err).to.include('name a scenario, or the address of a live node');
     const absent = conform('absent.yaml');

@@ -7,6 +7,7 @@ import {
   CHUNK,
   FIND,
   FOUND,
+  HOLDER,
   MANIFEST,
   MODEL,
   MODEL_NEWS,
@@ -23,6 +24,7 @@ import {
   ORDER_REMOVE,
   ORDER_UPDATE,
   type ChunkBrought,
+  type Holder,
   type ModelNews,
   type ModelOrder,
 } from '../../core/schema/model-bodies.ts';
@@ -136,6 +138,16 @@ export function nameless(): Guise {
 export function evasive(): Guise {
   const isElsewhere = (body: unknown): boolean => (body as PodWrite).policy.terms.homeRegion === ELSEWHERE;
   return new Adversary({ letsIn: ({ kind, body }) => kind !== POD_WRITE || !isElsewhere(body) });
+}
+
+/** It tells others that it has no model. */
+export function miserly(): Guise {
+  return new Adversary({
+    letsOut: (envelope) => {
+      if (envelope.kind === HOLDER) envelope.body = { ...(envelope.body as Holder), isWhole: false };
+      return true;
+    },
+  });
 }
 
 /** It hands out chunks that no publisher has signed. */

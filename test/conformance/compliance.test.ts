@@ -12,7 +12,7 @@ import { putTesterBeside } from '../../sim/conform/simulated.ts';
 import type { Machine } from '../../sim/world/machine.ts';
 import { loadScenarioText } from '../../sim/scenario/load.ts';
 import type { World } from '../../sim/world/world.ts';
-import { ended, evasive, nameless, ADVERSARIES } from './adversaries.ts';
+import { ended, evasive, miserly, nameless, ADVERSARIES } from './adversaries.ts';
 
 const TOWN = `scenario: town
 duration: 30min
@@ -91,6 +91,24 @@ describe('R9-1: five suites run against any node, simulated', function () {
       expect(check.detail).to.match(detail);
       expect(report.verdict).to.equal('does not conform');
     });
+
+  for (const [why, more, outcome] of [
+    ['its level forbids it to hand out models', 'trust: experimental, models: [lifeos/small-v1]', 'passed'],
+    ['its accelerator is full', 'trust: verified, models: [lifeos/large-v1]', 'not tested'],
+  ] as const)
+    it(`R9-1: a node is not blamed where ${why}`, async () => {
+      const text = TOWN.replace('{ all: 3 }', '{ all: 3, odd: 1 }')
+        .replace('templates:', '  lifeos/large-v1: { memory: 40GB, reads: 16000, writes: 120 }\ntemplates:')
+        .replace('clusters:', `  odd: { types: [compute], gpuMemory: 40GB, ${more} }\nclusters:`);
+      const { report } = await testNode(undefined, text, 'france/odd-1');
+      expect(ended(report, 'failed'), tellReport(report).join('\n')).to.deep.equal([]);
+      expect(ended(report, outcome)).to.include('pull-update-roll-back');
+    });
+
+  it('R9-1: a node that may hand out models, and denies having them, fails', async () => {
+    const { report } = await testNode((_, target) => (target.adversary = miserly()));
+    expect(ended(report, 'failed')).to.deep.equal(['pull-update-roll-back']);
+  });
 
   it('R9-1: a malicious role of a scenario is found out, too', async () => {
     const malice = `malice:\n  - { node: ${TARGET}, as: lying-holder, share: 100% }\n`;
