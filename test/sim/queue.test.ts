@@ -10,6 +10,7 @@ import type { SeedResult } from '../../sim/explore/fuzz.ts';
 import type { Exchange } from '../../sim/queue/ask.ts';
 import { parseRedisUrl } from '../../sim/queue/redis.ts';
 import { runStudy, writeTables, type MakeParts, type Progress, type Variant } from '../../sim/study/study.ts';
+import { HOUR_US } from '../../core/kernel/time.ts';
 import { RedisServer } from '../redis-server.ts';
 import { withFaults } from './harmed-world.ts';
 import { itLong } from '../long.ts';
@@ -87,9 +88,9 @@ describe('runs on many machines', function () {
     return { place: parseRedisUrl(server.url), tell: (said) => news.push(said) };
   }
 
-  /** Asks for runs of two seeds, which are not needed when `isDone` says so. */
+  /** Asks for runs of two seeds, which are not needed when `isDone` says so. They last so long that none is over before a test has looked. */
   function ask(news: string[], isDone: () => boolean): Promise<void> {
-    const seeded = [1, 2].map((seed) => ({ ...scenario, seed }));
+    const seeded = [1, 2].map((seed) => ({ ...scenario, seed, durationUs: 24 * HOUR_US }));
     return partsByWorkers(exchange(news))(
       seeded,
       () => undefined,
