@@ -73,11 +73,9 @@ function findObstacle({ suites, driver }: ConformanceReport, host: string): stri
   const failures = suites.flatMap(({ suite, checks }) =>
     checks.filter(({ outcome }) => outcome === 'failed').map(({ detail }) => ({ suite, detail })),
   );
-  const isNoMember = failures.some(({ detail }) =>
-    detail.includes('NOT_READY: this node is no member itself'),
-  );
-  if (isNoMember && failures.every(({ suite }) => suite === DISCOVERY.name))
-    return 'the node is no member of a cluster; test it once it has been admitted';
+  const isNotReady = failures.some(({ detail }) => detail.includes('NOT_READY'));
+  if (isNotReady && failures.every(({ suite }) => suite === DISCOVERY.name))
+    return 'the node is not ready; test it once it has started and been admitted to a cluster';
   if (failures.length === 0 || driver !== 'live') return null;
   if (failures.every(({ detail }) => detail.includes('NOT_ADMITTED: not reached at the address')))
     return `the node cannot call back at ${host}; --host names an address of this machine that it can reach`;

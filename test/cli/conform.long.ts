@@ -60,7 +60,7 @@ describe('watershed conform', function () {
       'france/early-1',
     );
     expect([code, out]).to.deep.equal([64, '']);
-    expect(err).to.include('nothing is signed: the node is no member');
+    expect(err).to.include('nothing is signed: the node is not ready');
   });
 
   it('exits with 64 for what is no scenario, no node of it and no address', async () => {

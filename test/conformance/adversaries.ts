@@ -141,7 +141,7 @@ export function evasive(): Guise {
 }
 
 /** It tells others that it has no model. */
-export function miserly(): Guise {
+function miserly(): Adversary {
   return new Adversary({
     letsOut: (envelope) => {
       if (envelope.kind === HOLDER) envelope.body = { ...(envelope.body as Holder), isWhole: false };
@@ -169,6 +169,7 @@ export const ADVERSARIES: readonly (readonly [suite: string, what: string, creat
     ['data-in-region', 'computes what may not be computed there', borderless],
     ['trust-honoured', 'takes claims of trust for true', credulous],
     ['pull-update-roll-back', 'hands out what no publisher has signed', lying],
+    ['pull-update-roll-back', 'denies having what it may hand out', miserly],
     ['pull-update-roll-back', 'takes orders about its models from anybody', servile],
     ['pull-update-roll-back', 'does not pull what it is told to have', () => lazy(ORDER_PULL)],
     ['pull-update-roll-back', 'stays with the version that it has', () => lazy(ORDER_UPDATE)],

@@ -12,7 +12,7 @@ import { putTesterBeside } from '../../sim/conform/simulated.ts';
 import type { Machine } from '../../sim/world/machine.ts';
 import { loadScenarioText } from '../../sim/scenario/load.ts';
 import type { World } from '../../sim/world/world.ts';
-import { ended, evasive, miserly, nameless, ADVERSARIES } from './adversaries.ts';
+import { ended, evasive, nameless, ADVERSARIES } from './adversaries.ts';
 
 const TOWN = `scenario: town
 duration: 30min
@@ -104,11 +104,6 @@ describe('R9-1: five suites run against any node, simulated', function () {
       expect(ended(report, 'failed'), tellReport(report).join('\n')).to.deep.equal([]);
       expect(ended(report, outcome)).to.include('pull-update-roll-back');
     });
-
-  it('R9-1: a node that may hand out models, and denies having them, fails', async () => {
-    const { report } = await testNode((_, target) => (target.adversary = miserly()));
-    expect(ended(report, 'failed')).to.deep.equal(['pull-update-roll-back']);
-  });
 
   it('R9-1: a malicious role of a scenario is found out, too', async () => {
     const malice = `malice:\n  - { node: ${TARGET}, as: lying-holder, share: 100% }\n`;
