@@ -2,6 +2,7 @@
  * The accelerator of a live node: text in, embedding out, by onnxruntime in a thread of its own. It never pretends: the
  * provider asked for runs the whole model, or there is no accelerator and the error says why.
  */
+import '../base/no-telemetry.ts';
 import { Worker } from 'node:worker_threads';
 import type { WorkerReply, WorkerRequest, WorkerSettings } from './accelerator-worker.ts';
 import { findProgram } from '../base/fresh-build.ts';
