@@ -108,7 +108,7 @@ function afterCoreRooms(files, rooms, ignores = []) {
 }
 
 /** Rooms of the other folders, in the same order. */
-const NODE_ROOMS = ['base', 'devices', 'net', 'node', 'http'];
+const NODE_ROOMS = ['base', 'models', 'inference', 'upstream', 'devices', 'net', 'node', 'http'];
 const LIVE_ROOMS = [...NODE_ROOMS, 'client', 'portability', 'pilot'];
 const VIZ_ROOMS = ['words', 'data', 'why', 'page'];
 const SIM_ROOMS = [
