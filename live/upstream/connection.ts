@@ -1,0 +1,134 @@
+/** HTTP requests to one upstream server, over keep-alive connections. Redirects are never followed. */
+import http from 'node:http';
+import https from 'node:https';
+import { urlToHttpOptions } from 'node:url';
+import { errorOf, parseObject, UpstreamError } from './errors.ts';
+
+export interface Limits {
+  /** Timeout for the TCP connection. It is short, so that a request can still fail over to another node. */
+  readonly connectMs: number;
+  /** Timeout since the last byte from the server. */
+  readonly idleMs: number;
+  readonly maxResponseBytes: number;
+}
+
+export const DEFAULT_LIMITS: Limits = { connectMs: 3_000, idleMs: 120_000, maxResponseBytes: 64 << 20 };
+const MAX_ERROR_CHARACTERS = 64 << 10;
+
+/** `unsent`: the signal was aborted before the request had left, so the server did no work. */
+export type Ending = 'complete' | 'aborted' | 'unsent';
+
+export class Connection {
+  private readonly transport: typeof http | typeof https;
+  private readonly agent: http.Agent;
+  private readonly target: http.RequestOptions;
+  private readonly basePath: string;
+  private readonly limits: Limits;
+  /** A private field, so that logging the object cannot print the key. */
+  readonly #headers: http.OutgoingHttpHeaders;
+  private isClosed = false;
+
+  constructor(baseUrl: string, apiKey: string | undefined, limits: Limits) {
+    const url = new URL(baseUrl);
+    const { hostname, port } = urlToHttpOptions(url);
+    this.transport = url.protocol === 'https:' ? https : http;
+    this.agent = new this.transport.Agent({ keepAlive: true, timeout: limits.idleMs });
+    this.target = { hostname, port, method: 'POST', agent: this.agent, timeout: limits.idleMs };
+    this.basePath = url.pathname.replace(/\/$/, '');
+    this.limits = limits;
+    this.#headers = {
+      'content-type': 'application/json',
+      ...(apiKey !== undefined && { authorization: `Bearer ${apiKey}` }),
+    };
+  }
+
+  /**
+   * Posts JSON and passes the body of a successful response to `onData` as it arrives. If `onData` throws or the signal is aborted,
+   * the connection is closed, which tells the server to stop.
+   */
+  post(path: string, json: object, onData: (text: string) => void, signal?: AbortSignal): Promise<Ending> {
+    if (signal?.aborted) return Promise.resolve('unsent');
+    if (this.isClosed)
+      return Promise.reject(new UpstreamError('the connection to the upstream server is closed'));
+    const { connectMs, idleMs, maxResponseBytes } = this.limits;
+    return new Promise((resolve, reject) => {
+      const request = this.transport.request({
+        ...this.target,
+        path: this.basePath + path,
+        headers: this.#headers,
+      });
+      let isSettled = false;
+      let hasResponse = false;
+      let connectTimer: NodeJS.Timeout | undefined;
+      const settle = (result: Ending | Error | (() => Promise<Ending>)): void => {
+        if (isSettled) return;
+        isSettled = true;
+        clearTimeout(connectTimer);
+        signal?.removeEventListener('abort', onAbort);
+        if (result !== 'complete') request.destroy();
+        if (result instanceof Error) reject(result);
+        else resolve(typeof result === 'function' ? result() : result);
+      };
+      const onAbort = (): void => settle(hasResponse || request.writableFinished ? 'aborted' : 'unsent');
+      signal?.addEventListener('abort', onAbort);
+
+      request.on('socket', (socket) => {
+        if (!socket.connecting || isSettled) return;
+        connectTimer = setTimeout(() => settle(connectionError('ETIMEDOUT')), connectMs);
+        socket.once('connect', () => clearTimeout(connectTimer));
+      });
+      request.on('timeout', () =>
+        settle(new UpstreamError(`the upstream server sent nothing for ${idleMs / 1_000} s`)),
+      );
+      request.on('error', ({ code }: NodeJS.ErrnoException) => {
+        // A server may close an idle connection just as it is reused. The retries end when the pool has no more old connections.
+        const isStale = request.reusedSocket && !hasResponse && (code === 'ECONNRESET' || code === 'EPIPE');
+        settle(isStale ? () => this.post(path, json, onData, signal) : connectionError(code));
+      });
+      request.on('response', (response) => {
+        hasResponse = true;
+        const status = response.statusCode ?? 0;
+        let bytes = 0;
+        let errorBody = '';
+        response.setEncoding('utf8');
+        response.on('data', (text: string) => {
+          if (isSettled) return;
+          if (status !== 200) {
+            errorBody += text;
+            if (errorBody.length > MAX_ERROR_CHARACTERS) settle(errorOf(status, undefined));
+            return;
+          }
+          try {
+            bytes += Buffer.byteLength(text);
+            if (bytes > maxResponseBytes)
+              throw new UpstreamError(`the upstream server's response exceeds ${maxResponseBytes} bytes`);
+            onData(text);
+          } catch (error) {
+            settle(error as Error);
+          }
+        });
+        response.on('end', () =>
+          settle(status === 200 ? 'complete' : errorOf(status, parseObject(errorBody))),
+        );
+        response.on('error', () =>
+          settle(new UpstreamError('the upstream server closed the connection in mid-response')),
+        );
+      });
+      request.end(JSON.stringify(json));
+    });
+  }
+
+  /** Closes all connections. Requests in progress fail. */
+  close(): void {
+    this.isClosed = true;
+    this.agent.destroy();
+  }
+}
+
+/** Uses only the error's code, because Node's message contains the server's address. */
+function connectionError(code = 'unknown error'): UpstreamError {
+  const remedy = /CERT|TLS|SSL|VERIFY|EPROTO/.test(code)
+    ? 'check its TLS certificate (NODE_EXTRA_CA_CERTS adds a private CA)'
+    : 'check that it is running';
+  return new UpstreamError(`the connection to the upstream server failed (${code}); ${remedy}`);
+}

@@ -1,0 +1,80 @@
+/**
+ * Errors of upstream servers. Messages go to journals and clients, and a server may quote the prompt or the API key. So the server's
+ * text only selects one of the fixed messages below, and is never copied.
+ */
+import { InvalidRequest, UPSTREAM_FIELDS } from '../inference/task.ts';
+import { isObject } from './config.ts';
+
+/** A failure of the server or of the connection. The request may be retried on another node. */
+export class UpstreamError extends Error {
+  override readonly name = 'UpstreamError';
+}
+
+const PARAMETERS = [
+  ...UPSTREAM_FIELDS,
+  'messages',
+  'temperature',
+  'top_p',
+  'seed',
+  'stop',
+  'max_tokens',
+  'dimensions',
+];
+const CONTEXT_EXCEEDED = /context[ _](length|size|window)|maximum model length/i;
+/** llama.cpp reports an overlong embedding input with status 500. */
+const BATCH_EXCEEDED = /^input \(\d+ tokens\) is too large to process|^input is too large to process/;
+/** Some servers report the operator's mistakes with status 400. */
+const MISCONFIGURED =
+  /^model .{0,200}not found|^invalid model|^(invalid|incorrect) api key|^api key not valid/i;
+
+/** Converts an error response, or an error event in a stream. `body` is the parsed JSON, if there was any. */
+export function errorOf(status: number, body: unknown): Error {
+  const outer = isObject(body) ? body : {};
+  const error = isObject(outer['error']) ? outer['error'] : outer;
+  const [message = ''] = [error['message'], outer['error']].filter((one) => typeof one === 'string');
+  const labels = [error['type'], error['code'], message].filter((one) => typeof one === 'string').join(' ');
+  // The status of a stream is already 200 when an error occurs. llama.cpp and vLLM then put the real one in `code`.
+  const code = status === 200 && Number.isInteger(error['code']) ? (error['code'] as number) : status;
+  const isClientError = (code === 400 || code === 422) && !MISCONFIGURED.test(message);
+
+  if (code === 413 || (isClientError && CONTEXT_EXCEEDED.test(labels)) || BATCH_EXCEEDED.test(message))
+    return new InvalidRequest(
+      'context_length_exceeded',
+      "the request exceeds the upstream model's context length; shorten the input or lower max_tokens",
+    );
+  if (isClientError) {
+    const parameter = PARAMETERS.find((name) => name === error['param']);
+    return new InvalidRequest(
+      /not support|unsupported/i.test(labels) ? 'unsupported_parameter' : 'invalid_value',
+      `the upstream server rejected ${parameter ?? 'the request'} (HTTP ${code}); check the request's parameters`,
+    );
+  }
+  if (status === 200)
+    return new UpstreamError('the upstream server reported an error in its response; see its log');
+  return new UpstreamError(`the upstream server returned HTTP ${status}; ${remedyOf(status)}`);
+}
+
+function remedyOf(status: number): string {
+  if (status >= 300 && status < 400)
+    return 'redirects are not followed, so its operator must correct the url';
+  if (status === 401 || status === 403) return "the node's operator must check the API key";
+  if (status === 400 || status === 404)
+    return "the node's operator must check url, upstreamModel and the API key";
+  if (status === 429 || status === 503) return 'it is overloaded or still loading, so retry later';
+  if (status === 501) return "it does not offer this endpoint, so the node's operator must check its options";
+  return 'see its log';
+}
+
+export function malformed(what: string): UpstreamError {
+  return new UpstreamError(`the upstream server's response is malformed: ${what}`);
+}
+
+/** Parses JSON from the server. The parser's own error would quote the text. */
+export function parseObject(text: string): Record<string, unknown> | undefined {
+  try {
+    const value: unknown = JSON.parse(text);
+    return isObject(value) ? value : undefined;
+  } catch {
+    return undefined;
+  }
+}
