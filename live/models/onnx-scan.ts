@@ -1,0 +1,203 @@
+/**
+ * Reads the structure of an ONNX file through a small window and seeks past the weights, so memory use does not depend on the file's
+ * size. Field numbers are those of onnx.proto.
+ */
+import { open, type FileHandle } from 'node:fs/promises';
+import { posix } from 'node:path';
+import { findPathFault, MAX_FILES, ModelFault, quoteName } from './file-names.ts';
+
+export interface GraphOutline {
+  /** Names of the main graph's inputs and outputs. */
+  readonly inputs: readonly string[];
+  readonly outputs: readonly string[];
+  /** The external data files, by path from the model's folder, each with the smallest size that holds its tensors. */
+  readonly externalData: ReadonlyMap<string, number>;
+}
+
+type Kind = 'model' | 'training' | 'function' | 'graph' | 'node' | 'attribute' | 'sparse' | 'tensor';
+
+/** For each message, the fields that can contain a tensor. */
+const CHILDREN: Readonly<Record<Kind, Readonly<Record<number, Kind>>>> = {
+  model: { 7: 'graph', 20: 'training', 25: 'function' },
+  training: { 1: 'graph', 2: 'graph' },
+  function: { 7: 'node', 11: 'attribute' },
+  graph: { 1: 'node', 5: 'tensor', 15: 'sparse' },
+  node: { 5: 'attribute' },
+  attribute: { 5: 'tensor', 6: 'graph', 10: 'tensor', 11: 'graph', 22: 'sparse', 23: 'sparse' },
+  sparse: { 1: 'tensor', 2: 'tensor' },
+  tensor: {},
+};
+const GRAPH_INPUT = 11;
+const GRAPH_OUTPUT = 12;
+const TENSOR_EXTERNAL_DATA = 13;
+const WIRE = { varint: 0, fixed64: 1, bytes: 2, fixed32: 5 } as const;
+
+/** Protobuf's own limits on the size and the nesting of a message. */
+const MAX_GRAPH_BYTES = 2 ** 31 - 1;
+const MAX_DEPTH = 100;
+const WINDOW_BYTES = 64 * 1024;
+/** A field's header is a tag and a varint. */
+const MAX_HEADER_BYTES = 15;
+const MAX_TEXT_BYTES = 4_096;
+const MAX_LISTED_VALUES = 4_096;
+
+/** A length-delimited field: its number and the byte range of its content. */
+interface Field {
+  readonly number: number;
+  readonly start: number;
+  readonly end: number;
+}
+
+/**
+ * Scans the ONNX file at `path`, whose name inside the model's folder is `graph`. Throws a ModelFault if the file is not ONNX, or if an
+ * external data location is not a safe path below the graph's own folder.
+ */
+export async function scanGraph(path: string, graph: string): Promise<GraphOutline> {
+  const file = await open(path, 'r');
+  try {
+    const { size } = await file.stat();
+    if (size > MAX_GRAPH_BYTES)
+      throw new ModelFault(`${graph} exceeds ONNX's limit of 2 GiB; export it with external data`);
+    const scanner = new Scanner(file, graph);
+    await scanner.visit({ number: 0, start: 0, end: size }, 'model', 0);
+    if (!scanner.hasGraph) throw scanner.notOnnx();
+    const { inputs, outputs, externalData } = scanner;
+    return { inputs, outputs, externalData };
+  } finally {
+    await file.close();
+  }
+}
+
+/** Throws a ModelFault unless every external data file is present and long enough. `sizeOf` returns undefined for a missing file. */
+export function checkExternalData(
+  graph: string,
+  { externalData }: GraphOutline,
+  sizeOf: (name: string) => number | undefined,
+): void {
+  for (const [name, neededBytes] of externalData) {
+    const size = sizeOf(name);
+    const where = `${graph} keeps weights in ${quoteName(name)}`;
+    if (size === undefined) throw new ModelFault(`${where}, which is missing from the model's files`);
+    if (size < neededBytes)
+      throw new ModelFault(`${where}, which is truncated: it has ${size} of ${neededBytes} bytes`);
+  }
+}
+
+class Scanner {
+  readonly inputs: string[] = [];
+  readonly outputs: string[] = [];
+  readonly externalData = new Map<string, number>();
+  hasGraph = false;
+  private readonly file: FileHandle;
+  private readonly graph: string;
+  private readonly window = Buffer.alloc(WINDOW_BYTES);
+  private windowStart = 0;
+  private windowEnd = 0;
+
+  constructor(file: FileHandle, graph: string) {
+    this.file = file;
+    this.graph = graph;
+  }
+
+  notOnnx(): ModelFault {
+    return new ModelFault(`${this.graph} is not an ONNX model, or is truncated`);
+  }
+
+  async visit(message: Field, kind: Kind, depth: number): Promise<void> {
+    if (depth > MAX_DEPTH) throw new ModelFault(`${this.graph} nests graphs too deeply`);
+    if (kind === 'tensor') return this.visitTensor(message);
+    const isMainGraph = kind === 'graph' && depth === 1;
+    this.hasGraph ||= isMainGraph;
+    for await (const field of this.fieldsOf(message)) {
+      const child = CHILDREN[kind][field.number];
+      if (child !== undefined) await this.visit(field, child, depth + 1);
+      else if (isMainGraph && (field.number === GRAPH_INPUT || field.number === GRAPH_OUTPUT)) {
+        const names = field.number === GRAPH_INPUT ? this.inputs : this.outputs;
+        if (names.length < MAX_LISTED_VALUES) names.push(await this.textIn(field, 1));
+      }
+    }
+  }
+
+  /**
+   * Every `location` counts, whatever the tensor's `data_location` says. Protobuf merges a message that appears twice, so a hostile file
+   * could put the flag in one copy and the location in the other.
+   */
+  private async visitTensor(tensor: Field): Promise<void> {
+    let name: string | null = null;
+    const range = { offset: 0, length: 0 };
+    for await (const field of this.fieldsOf(tensor)) {
+      if (field.number !== TENSOR_EXTERNAL_DATA) continue;
+      const key = await this.textIn(field, 1);
+      if (key === 'location') name = this.addLocation(await this.textIn(field, 2));
+      else if (key === 'offset' || key === 'length') {
+        const value = await this.textIn(field, 2);
+        if (!/^\d{1,15}$/.test(value))
+          throw new ModelFault(`${this.graph} has an invalid external data ${key}: ${quoteName(value)}`);
+        range[key] = Number(value);
+      }
+    }
+    if (name !== null)
+      this.externalData.set(name, Math.max(this.externalData.get(name)!, range.offset + range.length));
+  }
+
+  private addLocation(location: string): string {
+    const relative = location.replace(/^(\.\/)+/, '');
+    const fault = findPathFault(relative);
+    if (fault !== null)
+      throw new ModelFault(`${this.graph} keeps weights in ${quoteName(location)}, which ${fault}`);
+    const name = posix.join(posix.dirname(this.graph), relative);
+    if (!this.externalData.has(name)) this.externalData.set(name, 0);
+    if (this.externalData.size > MAX_FILES)
+      throw new ModelFault(`${this.graph} keeps weights in more than ${MAX_FILES} files`);
+    return name;
+  }
+
+  /** Returns a string field of a message. As in protobuf, the last occurrence wins. */
+  private async textIn(message: Field, number: number): Promise<string> {
+    let text = '';
+    for await (const { number: found, start, end } of this.fieldsOf(message)) {
+      if (found !== number) continue;
+      if (end - start > MAX_TEXT_BYTES)
+        throw new ModelFault(`${this.graph} has a name of more than ${MAX_TEXT_BYTES} bytes`);
+      if (start < this.windowStart || end > this.windowEnd) await this.moveWindow(start);
+      text = this.window.toString('utf8', start - this.windowStart, end - this.windowStart);
+    }
+    return text;
+  }
+
+  /** Yields the length-delimited fields of a message. Anything that this parser cannot follow is refused, because it could hide a tensor. */
+  private async *fieldsOf({ start, end }: Field): AsyncGenerator<Field> {
+    let at = start;
+    const readVarint = (maxBytes: number): number => {
+      let value = 0;
+      for (let i = 0; i < maxBytes && at < Math.min(end, this.windowEnd); i++) {
+        const byte = this.window[at++ - this.windowStart]!;
+        value += (byte & 127) * 2 ** (7 * i);
+        if (byte < 128) return value;
+      }
+      throw this.notOnnx();
+    };
+    while (at < end) {
+      if (at < this.windowStart || Math.min(end, at + MAX_HEADER_BYTES) > this.windowEnd)
+        await this.moveWindow(at);
+      const tag = readVarint(5);
+      const wire = tag % 8;
+      if (tag < 8 || tag >= 2 ** 32) throw this.notOnnx();
+      let length = 0;
+      if (wire === WIRE.varint) readVarint(10);
+      else if (wire === WIRE.bytes) length = readVarint(5);
+      else if (wire === WIRE.fixed32) length = 4;
+      else if (wire === WIRE.fixed64) length = 8;
+      else throw this.notOnnx();
+      at += length;
+      if (at > end) throw this.notOnnx();
+      if (wire === WIRE.bytes) yield { number: Math.floor(tag / 8), start: at - length, end: at };
+    }
+  }
+
+  private async moveWindow(start: number): Promise<void> {
+    const { bytesRead } = await this.file.read(this.window, 0, WINDOW_BYTES, start);
+    this.windowStart = start;
+    this.windowEnd = start + bytesRead;
+  }
+}
