@@ -83,11 +83,12 @@ export class DocumentEncoder {
         writer.varint(content.keyId);
         return;
       }
-      case 'optional':
-        if (value === null && shape.isAdded) return;
-        if (!shape.isAdded) writer.byte(value === null ? 0 : 1);
-        if (value !== null) this.value(shape.item, value);
+      case 'optional': {
+        const isThere = value !== null && value !== undefined;
+        if (!shape.isAdded) writer.byte(isThere ? 1 : 0);
+        if (isThere) this.value(shape.item, value);
         return;
+      }
       case 'list':
         writer.varint((value as unknown[]).length);
         for (const item of value as unknown[]) this.value(shape.item, item);
@@ -116,7 +117,8 @@ function bitsOfAdded(
   fields: Record<string, unknown>,
 ): number {
   let bits = 0;
-  for (let i = 0; i < added; i++) if (fields[names[names.length - added + i]] !== null) bits += 1 << i;
+  for (let i = 0; i < added; i++)
+    if ((fields[names[names.length - added + i]] ?? null) !== null) bits += 1 << i;
   return bits;
 }
 
@@ -310,7 +312,7 @@ export function sizeOfValue(shape: Shape, value: unknown): number {
       return measureVarint(hashBytes) + hashBytes + numberBytes;
     }
     case 'optional':
-      return Number(!shape.isAdded) + (value === null ? 0 : sizeOfValue(shape.item, value));
+      return Number(!shape.isAdded) + ((value ?? null) === null ? 0 : sizeOfValue(shape.item, value));
     case 'list': {
       let sizeBytes = measureVarint((value as unknown[]).length);
       for (const item of value as unknown[]) sizeBytes += sizeOfValue(shape.item, item);

@@ -36,6 +36,9 @@ export type Shape<T = unknown> =
   | { readonly tag: 'derived'; readonly of?: T }
   | { readonly tag: 'own'; readonly make: () => Own; readonly of?: T };
 
+/** The values of a record shape, where the `late` or `added` fields K may be left out. A missing field counts as null. */
+export type WithOptional<T, K extends keyof T> = Readonly<Omit<T, K> & Partial<Pick<T, K>>>;
+
 /** The type of the values of a shape. */
 export type Of<S> = S extends Shape<infer T> ? T : never;
 
@@ -177,7 +180,7 @@ export function visitRefs(shape: Shape, value: unknown, visit: (found: Ref) => v
     case 'ref':
       return visit(value as Ref);
     case 'optional':
-      if (value !== null) visitRefs(shape.item, value, visit);
+      if (value !== null && value !== undefined) visitRefs(shape.item, value, visit);
       return;
     case 'list':
       if (mayHoldRefs(shape.item)) for (const item of value as unknown[]) visitRefs(shape.item, item, visit);

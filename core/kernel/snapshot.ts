@@ -12,7 +12,7 @@ export function cloneValue<T>(shape: Shape<T>, value: T): T {
 function clone(shape: Shape, value: unknown): unknown {
   switch (shape.tag) {
     case 'optional':
-      return value === null ? null : clone(shape.item, value);
+      return value === null || value === undefined ? null : clone(shape.item, value);
     case 'list':
       return (value as unknown[]).map((item) => clone(shape.item, item));
     case 'record': {
@@ -97,7 +97,7 @@ function fold(shape: Shape, value: unknown, digest: Digest, rank: Rank): void {
       const { names, shapes } = shape;
       const fields = value as Record<string, unknown>;
       for (let i = 0; i < names.length; i++) {
-        const field = fields[names[i]];
+        const field = fields[names[i]] ?? null;
         const ofField = shapes[i];
         // Nearly all fields are integers, or nothing: they need no call.
         if (ofField.tag === 'integer') digest.integer(field as number);
@@ -208,7 +208,7 @@ function diff(shape: Shape, left: unknown, right: unknown, path: string, say: Sa
       for (let i = 0; i < shape.names.length; i++) {
         const name = shape.names[i];
         const below = path === '' ? name : `${path}.${name}`;
-        diff(shape.shapes[i], (left as never)[name], (right as never)[name], below, say);
+        diff(shape.shapes[i], (left as never)[name] ?? null, (right as never)[name] ?? null, below, say);
       }
       return;
     case 'table': {

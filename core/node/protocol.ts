@@ -43,10 +43,13 @@ import { COPIES_ASKED, MODEL_ROWS, MODELS_FOR_MEMBERS } from '../schema/model-ki
 import { AMONG_HOSTS, POD_REQUESTS, podRows } from '../schema/pod-kinds.ts';
 import {
   answerShape,
+  cancelBody,
   crossBody,
   findBody,
   foundShape,
+  pieceBody,
   refusedShape,
+  resendBody,
   workingBody,
 } from '../schema/request-bodies.ts';
 import { LEVEL, standingRows, TESTIMONY, TESTIMONY_SUM } from '../schema/standing-kinds.ts';
@@ -90,6 +93,9 @@ import {
   AGENT,
   AGENT_STOP,
   STEP,
+  CANCEL,
+  RESEND,
+  PIECE,
   FOUND,
   OFFERED,
   WORKING,
@@ -258,6 +264,25 @@ export const KINDS: readonly (KindEntry | undefined)[] = (() => {
     '§5.3',
   );
   add(REFUSED, 'refused', 'asked → asker', refusedShape, REQUESTS, CHECK_US + 20, 'R5.3-1');
+  add(
+    PIECE,
+    'piece',
+    'ACCELERATOR → compute → asker, and back along the path',
+    pieceBody,
+    REQUESTS,
+    CHECK_US + 10,
+    'R5.3-5',
+  );
+  add(RESEND, 'resend', 'gateway → compute, along the path', resendBody, REQUESTS, CHECK_US + 10, 'R5.3-5');
+  add(
+    CANCEL,
+    'cancel',
+    'user → gateway → compute → ACCELERATOR, along the path',
+    cancelBody,
+    REQUESTS,
+    CHECK_US + 10,
+    'R5.3-6',
+  );
   add(AGENTS, 'agents', 'user → gateway → compute', record({}), REQUESTS, CHECK_US + 15, 'R4-6');
   add(AGENT, 'agent', 'user → gateway → compute', planShape, REQUESTS, CHECK_US + 200, 'R4-6');
   add(AGENT_STOP, 'agent-stop', 'user → gateway → compute', stopBody, CONTROL, CHECK_US + 15, 'R4-6');

@@ -15,6 +15,15 @@ export interface KnownModel {
   readonly requiredMemoryBytes: number;
 }
 
+/** A model that the node serves through an OpenAI-compatible server of its operator. */
+export interface Upstream {
+  readonly model: string;
+  /** Where the server runs. A request must allow both this region and the node's, and its answer names this one. */
+  readonly region: string;
+  /** Whether the server may be given pod data. Even then, it gets none unless it runs in the node's own region. */
+  readonly mayReceivePods: boolean;
+}
+
 export interface SeedBridge {
   readonly peer: Peer;
   /** Where it listens, in the words of the driver. */
@@ -89,6 +98,8 @@ export interface NodeConfig {
   readonly slots: number;
   readonly queueLimit: number;
   readonly parameters: Parameters;
+  /** The installed models that an upstream server computes. */
+  readonly upstreams?: readonly Upstream[];
   /** Never given, and only there once there is something. */
   readonly decided?: Decided;
 }
@@ -124,5 +135,6 @@ export function plainConfig(config: NodeConfig): NodeConfig {
     slots,
     queueLimit,
     parameters,
+    ...(config.upstreams === undefined ? {} : { upstreams: config.upstreams }),
   };
 }

@@ -1,10 +1,24 @@
 import { name } from './manifest.ts';
 import { ERROR_CODES, STAGES } from './outcomes.ts';
+import { INFER_FAILURES } from './infer-failures.ts';
 import { rejectedCandidates } from './request-bodies.ts';
 import { address } from './admission-documents.ts';
 import { DISK_CONDITIONS } from './disk-conditions.ts';
 import { diskEntryShape, diskKey, MAX_DISK_PAGE, storeShape } from './disk-records.ts';
-import { flag, integer, list, optional, peer, record, ref, text, upTo, type Of } from '../kernel/shape.ts';
+import {
+  flag,
+  integer,
+  late,
+  list,
+  optional,
+  peer,
+  record,
+  ref,
+  text,
+  upTo,
+  type Of,
+  type WithOptional,
+} from '../kernel/shape.ts';
 
 /** What a node says to its devices, and they to it. */
 
@@ -31,13 +45,26 @@ export const inferBody = record({
   contexts: list(ref, MAX_CONTEXTS),
   contextTokens: integer,
   maxTokens: integer,
+  /** True: send RESPONSE/piece while generating (see `pieceBody`), and INFERRED at the end as usual. */
+  isStreamed: late(flag),
+  /** The time until the job's deadline. For a stream it applies to the first piece; after that, `MAX_STREAM_US` applies. */
+  timeLeftUs: late(integer),
+  /** For an agent's step: the most tokens of prompt and output together. */
+  budgetTokens: late(integer),
 });
+/** The accelerator's one answer to each INFER, also after a CANCEL. */
 export const inferredBody = record({
+  /** The whole output, including all that pieces have carried. Null if the job failed. */
   answer: optional(ref),
   generatedTokens: integer,
   provider: text(64),
   computedUs: integer,
+  /** Why it failed. With FAILURE_INVALID, this exact text becomes the `detail` of the user's refusal. */
   error: text(256),
+  /** The prompt's tokens, with contexts and template, as the model counted them. Null: use the asker's estimate. */
+  promptTokens: late(integer),
+  /** If `answer` is null: one of the FAILURE_ constants in `infer-failures.ts`. Null means that the model or the machine failed. */
+  failure: late(upTo(INFER_FAILURES.length - 1)),
 });
 export const signBody = record({ hash: text(128) });
 export const signedBody = record({ signature: text(256) });
@@ -71,8 +98,8 @@ export type Load = Readonly<Of<typeof loadBody>>;
 export type Store = Readonly<Of<typeof storeShape>>;
 export type Loaded = Readonly<Of<typeof loadedBody>>;
 export type Stored = Readonly<Of<typeof storedBody>>;
-export type Infer = Readonly<Of<typeof inferBody>>;
-export type Inferred = Readonly<Of<typeof inferredBody>>;
+export type Infer = WithOptional<Of<typeof inferBody>, 'isStreamed' | 'timeLeftUs' | 'budgetTokens'>;
+export type Inferred = WithOptional<Of<typeof inferredBody>, 'promptTokens' | 'failure'>;
 export type Sign = Readonly<Of<typeof signBody>>;
 export type Signed = Readonly<Of<typeof signedBody>>;
 export type Dial = Readonly<Of<typeof dialBody>>;

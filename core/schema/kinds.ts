@@ -38,6 +38,9 @@ export const APPROVE = REQUEST * 32 + 5;
 export const AGENT = REQUEST * 32 + 6;
 export const AGENT_STOP = REQUEST * 32 + 7;
 export const STEP = REQUEST * 32 + 8;
+/** See `cancelBody`. It is also what a node sends its ACCELERATOR to stop a job. */
+export const CANCEL = REQUEST * 32 + 13;
+export const RESEND = REQUEST * 32 + 14;
 
 export const FOUND = RESPONSE * 32;
 export const OFFERED = RESPONSE * 32 + 1;
@@ -51,6 +54,8 @@ export const CLUSTERS = RESPONSE * 32 + 9;
 export const AGENT_STATE = RESPONSE * 32 + 10;
 export const AGENTS_FOUND = RESPONSE * 32 + 11;
 export const STEP_RESULT = RESPONSE * 32 + 12;
+/** See `pieceBody`. It is also what the ACCELERATOR sends its node while it streams. */
+export const PIECE = RESPONSE * 32 + 14;
 
 export const MEMBERS = REPLICATE * 32;
 export const ROWS = REPLICATE * 32 + 1;

@@ -16,6 +16,8 @@ export const ERROR_CODES = [
   'NOT_READY',
   'UNKNOWN_OUTCOME',
   'INTERNAL',
+  'INVALID_REQUEST',
+  'CANCELLED',
 ] as const;
 
 export type ErrorName = (typeof ERROR_CODES)[number];
@@ -34,6 +36,10 @@ export const NOT_ADMITTED = 9;
 export const NOT_READY = 10;
 export const UNKNOWN_OUTCOME = 11;
 export const INTERNAL = 12;
+/** The client's fault (R5.3-7). It is not retried, and does not count against a node or a model version. */
+export const INVALID_REQUEST = 13;
+/** The client cancelled the request before a model started on it (R5.3-6). Nothing is billed. */
+export const CANCELLED = 14;
 
 const INDEFINITE: readonly ErrorCode[] = [UNKNOWN_OUTCOME, INTERNAL];
 const RETRYABLE: readonly ErrorCode[] = [

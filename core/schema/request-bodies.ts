@@ -1,5 +1,17 @@
 import { loadShape, name } from './manifest.ts';
-import { flag, integer, late, list, peer, record, ref, text, upTo, type Of } from '../kernel/shape.ts';
+import {
+  flag,
+  integer,
+  late,
+  list,
+  peer,
+  record,
+  ref,
+  text,
+  upTo,
+  type Of,
+  type WithOptional,
+} from '../kernel/shape.ts';
 import { ERROR_CODES, STAGES, REJECTION_REASONS } from './outcomes.ts';
 import { priorityShape } from './priority.ts';
 import { requestSpecShape } from './request-spec.ts';
@@ -54,8 +66,42 @@ export const foundShape = record({
   isModelKnown: flag,
 });
 export const workingBody = record({ by: peer, ahead: integer });
+/**
+ * RESPONSE/piece: the next part of a streamed answer (R5.3-5).
+ *
+ * The ACCELERATOR sends pieces to its node under the id of the INFER, numbered from 0, at most one every `PIECE_INTERVAL_US`,
+ * and none after INFERRED. A piece may have empty text, as a keep-alive. Each hop relays it under the request's id, and the
+ * gateway sends the user pieces in order, each once. The last pieces may never arrive, and a short answer may have none: the
+ * ANSWER is always whole, so the client takes the rest from it.
+ *
+ * A stream that has begun ends with ANSWER, or with one of these refusals, and then is not billed: UNKNOWN_OUTCOME (a node or
+ * link failed), DEADLINE_EXCEEDED (`MAX_STREAM_US` or `STREAM_STALL_US`), CONSENT_REQUIRED or INVALID_REQUEST.
+ */
+export const pieceBody = record({
+  index: integer,
+  content: ref,
+  /** Who computes the stream, for response headers that precede the answer. The accelerator leaves it out; the compute node sets it on piece 0. */
+  source: late(record({ servedBy: peer, cluster: name, region: name })),
+  /** The execution provider. The accelerator may set it on piece 0, and it is relayed unchanged. */
+  provider: late(text(64)),
+});
+export type Piece = WithOptional<Of<typeof pieceBody>, 'source' | 'provider'>;
+/** REQUEST/resend: a gateway has missed pieces, and asks the compute node, hop by hop, for those from this index on. */
+export const resendBody = record({ index: integer });
+export type Resend = Readonly<Of<typeof resendBody>>;
+/**
+ * REQUEST/cancel (R5.3-6).
+ *
+ * The user sends it to the gateway under the id and `attempt` of its ASK, and the nodes pass it on until it takes effect. The user
+ * still gets one outcome: CANCELLED (not billed) if no model had started, and otherwise an ordinary ANSWER with the partial output.
+ *
+ * The compute node sends it to the ACCELERATOR under the id of the INFER (`n` names the job). The accelerator does not reply
+ * to it. It ends the job within a second and answers the INFER with the partial answer. It ignores a CANCEL for an unknown job.
+ */
+export const cancelBody = record({});
 export const answerShape = record({
   answer: ref,
+  /** The prompt's tokens as the model counted them, or the asker's estimate if it did not. */
   contextTokens: integer,
   generatedTokens: integer,
   servedBy: peer,

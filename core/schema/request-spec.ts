@@ -1,11 +1,32 @@
 import type { Now } from '../kernel/time.ts';
-import { integer, late, list, optional, peer, record, ref, text, upTo, type Of } from '../kernel/shape.ts';
+import {
+  added,
+  flag,
+  integer,
+  late,
+  list,
+  optional,
+  peer,
+  record,
+  ref,
+  text,
+  upTo,
+  type Of,
+  type Shape,
+  type WithOptional,
+} from '../kernel/shape.ts';
 import { name } from './manifest.ts';
 import { permissionShape } from './consent-documents.ts';
 import { priorityShape } from './priority.ts';
 
 /** No request lives longer (R5.3-3). */
 export const MAX_DEADLINE_US = 60_000_000;
+/** A stream may continue for this long after its first piece (R5.3-5). */
+export const MAX_STREAM_US = 600_000_000;
+/** The accelerator sends at most one piece of a job in this interval. */
+export const PIECE_INTERVAL_US = 100_000;
+/** A stream that has begun is broken if the user can be sent no new piece for this long. */
+export const STREAM_STALL_US = 60_000_000;
 /** Wall clocks are assumed to differ by no more than this (R5.3-3). */
 export const WALL_SKEW_BOUND_US = 30_000_000;
 
@@ -24,7 +45,9 @@ export type PodOfRequest = Readonly<Of<typeof podOfRequestShape>>;
 const terms = {
   model: name,
   prompt: ref,
+  /** The asker's estimate of the prompt's tokens. The model's own count replaces it in the answer. */
   contextTokens: integer,
+  /** The most tokens to generate; 0 means no limit but the model's. */
   maxTokens: integer,
   /** The least effective trust of a node that may see the prompt, 1 … 4. */
   minTrust: upTo(4),
@@ -36,12 +59,21 @@ const terms = {
   timeLeftUs: upTo(MAX_DEADLINE_US),
   notAfterWallUs: integer,
 };
+/**
+ * `isStreamed: true` asks for the answer in pieces (see `pieceBody`). Leave it out otherwise.
+ *
+ * Once a piece has left the gateway, the request's id (its key) is used up until two minutes after the stream ends (R5.3-5).
+ * An ASK with that id and the same envelope `attempt` is a retransmission, and gets WORKING or the same outcome. An ASK with
+ * ANOTHER `attempt` is a new call that reuses the key, and is refused with INVALID_REQUEST under that attempt. So a client
+ * must give each call that repeats a key a new `attempt`.
+ */
+const specWithStream = record({ ...terms, isStreamed: added(flag) });
 /** What is asked for: an answer of a model to a prompt, and what whoever computes it must be. */
-export const requestSpecShape = record(terms);
-export type RequestSpec = Readonly<Of<typeof requestSpecShape>>;
+export const requestSpecShape: Shape<RequestSpec> = specWithStream;
+export type RequestSpec = WithOptional<Of<typeof specWithStream>, 'isStreamed'>;
 
 /** The same for who is to compute it: gateways say how well it is protected, and people cannot. */
-export const runShape = record({ ...terms, priority: late(priorityShape) });
+export const runShape = record({ ...terms, priority: late(priorityShape), isStreamed: added(flag) });
 export type Run = RequestSpec & Partial<Pick<Of<typeof runShape>, 'priority'>>;
 
 /** Whether no clock that is within the assumed bound could still show that there is time (R5.3-3). */

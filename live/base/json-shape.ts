@@ -12,7 +12,7 @@ function write(shape: Shape, value: unknown, nameOf: (peer: Peer) => string): un
     case 'peer':
       return nameOf(value as Peer);
     case 'optional':
-      return value === null ? null : write(shape.item, value, nameOf);
+      return value === null || value === undefined ? null : write(shape.item, value, nameOf);
     case 'list':
       return (value as unknown[]).map((item) => write(shape.item, item, nameOf));
     case 'record': {

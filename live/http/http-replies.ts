@@ -26,6 +26,8 @@ const STATUS: Readonly<Record<ErrorName, number>> = {
   NOT_READY: 503,
   UNKNOWN_OUTCOME: 504,
   INTERNAL: 500,
+  INVALID_REQUEST: 400,
+  CANCELLED: 499,
 };
 
 /** Answers with an error of the protocol. `more` names what was asked about. */

@@ -46,7 +46,7 @@ function termOf(shape: Shape, value: string, call: Call): string {
     case 'ref':
       return `${call(sizeOfText, `${value}.hash`)} + varint(${value}.sizeBytes) + varint(${value}.keyId)`;
     case 'optional':
-      return `${Number(!shape.isAdded)} + (${value} === null ? 0 : ${call(measureOf(shape.item), value)})`;
+      return `${Number(!shape.isAdded)} + (${value} == null ? 0 : ${call(measureOf(shape.item), value)})`;
     case 'list':
       return call(measureOf(shape), value);
     case 'record':

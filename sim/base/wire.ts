@@ -112,7 +112,7 @@ function renumberValue(shape: Shape, value: unknown, own: (peer: Peer) => Peer):
     case 'peer':
       return own(value as Peer);
     case 'optional':
-      return value === null ? null : renumberValue(shape.item, value, own);
+      return value === null || value === undefined ? null : renumberValue(shape.item, value, own);
     case 'list':
       return (value as unknown[]).map((item) => renumberValue(shape.item, item, own));
     case 'record': {

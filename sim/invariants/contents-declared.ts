@@ -58,7 +58,7 @@ export class ContentsDeclared extends Invariant {
         return;
       }
       case 'optional':
-        if (value !== null) this.compare(world, shape.item, value, say);
+        if (value !== null && value !== undefined) this.compare(world, shape.item, value, say);
         return;
       case 'list':
         for (const item of value as unknown[]) this.compare(world, shape.item, item, say);

@@ -305,6 +305,8 @@ describe('§5.3 Requests', () => {
       ['NOT_READY', 10, true, true],
       ['UNKNOWN_OUTCOME', 11, false, true],
       ['INTERNAL', 12, false, true],
+      ['INVALID_REQUEST', 13, true, false],
+      ['CANCELLED', 14, true, false],
     ];
     for (const [name, code, isDefinite, isRetryable] of errors) {
       const [effect, again] = [isDefinite ? 'definite' : 'indefinite', isRetryable ? 'retryable' : 'final'];

@@ -25,6 +25,8 @@ const REASONS: Readonly<Record<string, string>> = {
   NOT_READY: 'the cluster was not ready to answer',
   UNKNOWN_OUTCOME: 'whoever held it fell silent, so nobody can say what became of it',
   INTERNAL: 'something broke inside',
+  INVALID_REQUEST: 'the request was invalid, for example too long for the model',
+  CANCELLED: 'the user cancelled it before a model started on it',
 };
 
 export function reasonOf(outcome: string): string {
