@@ -1,0 +1,229 @@
+/**
+ * One repository in the cache that Hugging Face's libraries share:
+ *
+ *     models--OWNER--NAME/refs/REVISION            the commit that a branch or tag last pointed at
+ *                         blobs/HASH[.incomplete]  file contents
+ *                         snapshots/COMMIT/NAME    links to blobs
+ *                         watershed/               our own: file listings, and link-free copies for the runtime
+ */
+import { createHash, randomUUID, type Hash } from 'node:crypto';
+import * as fs from 'node:fs';
+import { open } from 'node:fs/promises';
+import { basename, dirname, join, relative, sep } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { writeDurably } from '../base/durable-file.ts';
+import { BLOB_HASH, COMMIT, HubClient, HubFault, HubUnavailable } from './hub-client.ts';
+import type { HubFile, Listing } from './hub-client.ts';
+import { MODEL_CARD } from './hub-layout.ts';
+import type { HubSettings, HubSource } from './hub-settings.ts';
+import { readModelCard } from './model-card.ts';
+
+/** A download is abandoned after this many attempts in a row that brought no new bytes. */
+const MAX_ATTEMPTS = 3;
+const RETRY_MS = 250;
+
+export class CachedRepository {
+  readonly listing: Listing;
+  /** Why the listing comes from the cache; null if the hub was asked, or did not need to be. */
+  readonly offlineReason: string | null;
+  readonly folder: string;
+  private readonly client: HubClient;
+  private readonly signal: AbortSignal | undefined;
+
+  /** Lists the revision's files. If the hub is unavailable, the commit that was last seen is used. */
+  static async open(
+    settings: HubSettings,
+    source: HubSource,
+    signal?: AbortSignal,
+  ): Promise<CachedRepository> {
+    const { repository, revision } = source;
+    const folder = join(settings.cache, `models--${repository.replace('/', '--')}`);
+    const client = new HubClient(settings, source, signal);
+    let offlineReason = 'HF_HUB_OFFLINE is set';
+    if (!settings.isOffline)
+      try {
+        return new CachedRepository(folder, client, await client.list(), null, signal);
+      } catch (error) {
+        if (!(error instanceof HubUnavailable)) throw error;
+        offlineReason = error.message;
+      }
+    const listing = readListing(folder, revision);
+    if (listing === null)
+      throw new HubUnavailable(
+        `${offlineReason}, and ${repository} is not in the cache at ${settings.cache}`,
+      );
+    return new CachedRepository(folder, client, listing, offlineReason, signal);
+  }
+
+  private constructor(
+    folder: string,
+    client: HubClient,
+    listing: Listing,
+    offlineReason: string | null,
+    signal: AbortSignal | undefined,
+  ) {
+    this.folder = folder;
+    this.client = client;
+    this.listing = listing;
+    this.offlineReason = offlineReason;
+    this.signal = signal;
+  }
+
+  get snapshot(): string {
+    return join(this.folder, 'snapshots', this.listing.commit);
+  }
+
+  /** The number of bytes of a file that still have to be downloaded. */
+  missingBytes(file: HubFile): number {
+    const blob = this.blobOf(file);
+    return sizeOf(blob) === file.size ? 0 : Math.max(0, file.size - (sizeOf(`${blob}.incomplete`) ?? 0));
+  }
+
+  /** Records the revision for offline use. This is done last, so that an interrupted update leaves the previous commit usable. */
+  remember(revision: string): void {
+    if (this.offlineReason !== null) return;
+    const { commit } = this.listing;
+    writeIfChanged(join(this.folder, 'watershed', `${commit}.json`), JSON.stringify(this.listing));
+    if (revision !== commit) writeIfChanged(join(this.folder, 'refs', revision), commit);
+  }
+
+  /** Puts a verified file into the snapshot. A cached blob is verified too. `onBytes` receives the number of the file's bytes that are on disk. */
+  async fetch(file: HubFile, onBytes: (bytes: number) => void): Promise<void> {
+    const blob = this.blobOf(file);
+    if (!(await this.isIntact(blob, file))) {
+      if (this.offlineReason !== null)
+        throw new HubUnavailable(`${this.offlineReason}, and the cache has no intact copy of ${file.name}`);
+      await this.download(file, onBytes);
+    }
+    const path = join(this.snapshot, file.name);
+    if (fs.existsSync(path) && fs.realpathSync(path) === fs.realpathSync(blob)) return;
+    fs.mkdirSync(dirname(path), { recursive: true });
+    const draft = join(dirname(path), `.${randomUUID()}`);
+    try {
+      fs.symlinkSync(relative(dirname(path), blob), draft);
+    } catch {
+      // Windows and some file systems have no symbolic links.
+      fs.copyFileSync(blob, draft);
+    }
+    fs.renameSync(draft, path);
+  }
+
+  private blobOf({ hash }: HubFile): string {
+    return join(this.folder, 'blobs', hash);
+  }
+
+  private async isIntact(path: string, file: HubFile): Promise<boolean> {
+    if (sizeOf(path) !== file.size) return false;
+    return (await this.hashStart(path, file, file.size)).digest('hex') === file.hash;
+  }
+
+  /** Starts the file's hash, and feeds it the first `count` bytes at `path`. */
+  private async hashStart(path: string, { hash, size }: HubFile, count: number): Promise<Hash> {
+    const state = hash.length === 64 ? createHash('sha256') : createHash('sha1').update(`blob ${size}\0`);
+    if (count === 0) return state;
+    for await (const piece of fs.createReadStream(path, { end: count - 1, highWaterMark: 1 << 20 })) {
+      this.signal?.throwIfAborted();
+      state.update(piece as Buffer);
+    }
+    return state;
+  }
+
+  private async download(file: HubFile, onBytes: (bytes: number) => void): Promise<void> {
+    const blob = this.blobOf(file);
+    const partial = `${blob}.incomplete`;
+    fs.mkdirSync(dirname(blob), { recursive: true });
+    if ((sizeOf(partial) ?? 0) > file.size) fs.rmSync(partial, { force: true });
+    let mayRestart = true;
+    for (let failures = 0; ;) {
+      const offset = sizeOf(partial) ?? 0;
+      try {
+        if (await this.downloadFrom(offset, file, partial, onBytes)) break;
+      } catch (error) {
+        if (!(error instanceof HubUnavailable)) throw error;
+        failures = (sizeOf(partial) ?? 0) > offset ? 0 : failures + 1;
+        if (failures === MAX_ATTEMPTS)
+          throw new HubUnavailable(`${file.name}: ${error.message}. Run the command again to resume.`);
+        await sleep(RETRY_MS * failures);
+        continue;
+      }
+      fs.rmSync(partial, { force: true });
+      // The damage may be in the bytes from an earlier attempt, so start once more from the beginning.
+      if (offset === 0 || !mayRestart)
+        throw new HubFault(
+          `${file.name} does not match the hash that the hub lists; the download was discarded`,
+        );
+      mayRestart = false;
+    }
+    try {
+      fs.renameSync(partial, blob);
+    } catch (error) {
+      // Another process may have finished the same download first.
+      if (!(await this.isIntact(blob, file))) throw error;
+    }
+  }
+
+  /**
+   * Completes the partial file, and returns whether it matches its hash. Bytes are written at their own positions, so two processes that
+   * download the same file do not disturb each other.
+   */
+  private async downloadFrom(
+    offset: number,
+    file: HubFile,
+    partial: string,
+    onBytes: (bytes: number) => void,
+  ): Promise<boolean> {
+    const target = await open(partial, fs.constants.O_WRONLY | fs.constants.O_CREAT);
+    try {
+      let hash = await this.hashStart(partial, file, offset);
+      let at = offset;
+      if (at < file.size) {
+        const { status, body } = await this.client.download(this.listing.commit, file.name, offset);
+        if (status !== 206) [hash, at] = [await this.hashStart(partial, file, 0), 0];
+        for await (const piece of body) {
+          if (at + piece.length > file.size) return false;
+          for (let done = 0; done < piece.length;)
+            done += (await target.write(piece, done, piece.length - done, at + done)).bytesWritten;
+          hash.update(piece);
+          onBytes((at += piece.length));
+        }
+      }
+      if (at < file.size) throw new HubUnavailable('the download ended early');
+      return hash.digest('hex') === file.hash;
+    } finally {
+      await target.close();
+    }
+  }
+}
+
+/** Returns the stored listing of a revision. For a snapshot that another library downloaded, the listing is rebuilt from its links. */
+function readListing(folder: string, revision: string): Listing | null {
+  const commit = COMMIT.test(revision) ? revision : (readText(join(folder, 'refs', revision))?.trim() ?? '');
+  const snapshot = join(folder, 'snapshots', commit);
+  if (!COMMIT.test(commit) || !fs.existsSync(snapshot)) return null;
+  const stored = readText(join(folder, 'watershed', `${commit}.json`));
+  if (stored !== undefined) return JSON.parse(stored) as Listing;
+  const files = fs.readdirSync(snapshot, { recursive: true, encoding: 'utf8' }).flatMap((name) => {
+    const path = join(snapshot, name);
+    if (!fs.lstatSync(path).isSymbolicLink()) return [];
+    const [hash, size] = [basename(fs.readlinkSync(path)), sizeOf(path)];
+    return BLOB_HASH.test(hash) && size !== undefined
+      ? [{ name: name.replaceAll(sep, '/'), size, hash }]
+      : [];
+  });
+  return { commit, files, ...readModelCard(join(snapshot, MODEL_CARD)) };
+}
+
+function writeIfChanged(path: string, text: string): void {
+  if (readText(path) === text) return;
+  fs.mkdirSync(dirname(path), { recursive: true });
+  writeDurably(path, text);
+}
+
+function readText(path: string): string | undefined {
+  return sizeOf(path) === undefined ? undefined : fs.readFileSync(path, 'utf8');
+}
+
+function sizeOf(path: string): number | undefined {
+  const stats = fs.statSync(path, { throwIfNoEntry: false });
+  return stats?.isFile() === true ? stats.size : undefined;
+}

@@ -1,0 +1,202 @@
+/** HTTP calls to the Hugging Face hub. Everything that it returns is validated before it is used as a path or a hash. */
+import { findPathFault } from './file-names.ts';
+import type { HubSettings, HubSource } from './hub-settings.ts';
+import { parseCardData, type ModelCard } from './model-card.ts';
+
+export interface HubFile {
+  readonly name: string;
+  readonly size: number;
+  /** SHA-256 of an LFS file (64 digits), or the git blob SHA-1 of any other (40 digits). It is also the blob's name in the cache. */
+  readonly hash: string;
+}
+
+/** One commit of a repository. */
+export interface Listing extends ModelCard {
+  readonly commit: string;
+  readonly files: readonly HubFile[];
+}
+
+/** The hub refused a request, or sent something invalid. */
+export class HubFault extends Error {
+  override readonly name: string = 'HubFault';
+}
+
+/** The hub could not be reached or is overloaded. A retry may succeed, and a cached copy may be used instead. */
+export class HubUnavailable extends HubFault {
+  override readonly name = 'HubUnavailable';
+}
+
+export interface HubResponse {
+  readonly status: number;
+  readonly headers: Headers;
+  readonly body: AsyncIterable<Uint8Array>;
+}
+
+export const COMMIT = /^[0-9a-f]{40}$/;
+export const BLOB_HASH = /^([0-9a-f]{40}|[0-9a-f]{64})$/;
+const MAX_REDIRECTS = 8;
+const MAX_JSON_BYTES = 16 * 1024 * 1024;
+const MAX_LISTING_PAGES = 50;
+
+export class HubClient {
+  private readonly settings: HubSettings;
+  private readonly source: HubSource;
+  private readonly signal: AbortSignal | undefined;
+
+  constructor(settings: HubSettings, source: HubSource, signal?: AbortSignal) {
+    this.settings = settings;
+    this.source = source;
+    this.signal = signal;
+  }
+
+  /** Resolves the revision to a commit and lists that commit's files. Files with unsafe names are left out. */
+  async list(): Promise<Listing> {
+    const api = `${this.settings.endpoint}/api/models/${this.source.repository}`;
+    const info = await this.readJson(
+      await this.get(`${api}/revision/${encodeURIComponent(this.source.revision)}`),
+    );
+    const { sha: commit, cardData, gated } = (info ?? {}) as Record<string, unknown>;
+    if (typeof commit !== 'string' || !COMMIT.test(commit)) throw this.invalid('it names no commit');
+    if (COMMIT.test(this.source.revision) && commit !== this.source.revision)
+      throw this.invalid('it names a different commit');
+    const files: HubFile[] = [];
+    let url: string | undefined = `${api}/tree/${commit}?recursive=true`;
+    for (let page = 0; url !== undefined; page++) {
+      if (page === MAX_LISTING_PAGES) throw this.invalid('its list of files is too long');
+      const response = await this.get(url);
+      const entries = await this.readJson(response);
+      if (!Array.isArray(entries)) throw this.invalid('it has no list of files');
+      for (const entry of entries) files.push(...this.parseEntry(entry, Boolean(gated)));
+      url = /<([^>]+)>;\s*rel="next"/.exec(response.headers.get('link') ?? '')?.[1];
+    }
+    return { commit, files, ...parseCardData(cardData) };
+  }
+
+  /** Requests a file from byte `offset` on. The status is 206 if the server honoured the offset. */
+  download(commit: string, name: string, offset: number): Promise<HubResponse> {
+    const path = name.split('/').map(encodeURIComponent).join('/');
+    const url = `${this.settings.endpoint}/${this.source.repository}/resolve/${commit}/${path}`;
+    return this.get(url, { 'accept-encoding': 'identity', ...(offset > 0 && { range: `bytes=${offset}-` }) });
+  }
+
+  private parseEntry(entry: unknown, isGated: boolean): HubFile[] {
+    const { type, path: name, size, oid, lfs } = (entry ?? {}) as Record<string, unknown>;
+    if (type !== 'file' || typeof name !== 'string' || findPathFault(name) !== null) return [];
+    const hash = (lfs as { oid?: unknown } | null | undefined)?.oid ?? oid;
+    // The hub masks the hashes of a gated repository for users who have no access.
+    if (typeof hash !== 'string' || !BLOB_HASH.test(hash))
+      throw isGated ? this.gated() : this.invalid(`${name} has no hash`);
+    if (typeof size !== 'number' || !Number.isSafeInteger(size) || size < 0)
+      throw this.invalid(`${name} has no size`);
+    return [{ name, size, hash }];
+  }
+
+  /** Follows redirects by hand, so that the token is sent only to the endpoint's own origin. */
+  private async get(address: string, headers: Record<string, string> = {}): Promise<HubResponse> {
+    const { endpoint, token } = this.settings;
+    const home = new URL(endpoint);
+    let url = URL.parse(address, endpoint);
+    let isHome = true;
+    for (let redirects = 0; redirects <= MAX_REDIRECTS; redirects++) {
+      if (url === null || (url.protocol !== 'https:' && url.protocol !== home.protocol))
+        throw this.invalid('it redirects to an invalid or insecure URL');
+      isHome &&= url.origin === home.origin;
+      const authorization = isHome && token !== undefined && { authorization: `Bearer ${token}` };
+      const response = await this.send(url, { 'user-agent': 'watershed', ...headers, ...authorization });
+      if (response.status === 200 || response.status === 206) return response;
+      response.cancel();
+      const location = response.headers.get('location');
+      if (location === null || Math.floor(response.status / 100) !== 3)
+        throw this.refusal(response, url, isHome);
+      url = URL.parse(location, url.href);
+    }
+    throw this.invalid('it redirects too often');
+  }
+
+  private async send(url: URL, headers: Record<string, string>): Promise<HubResponse & { cancel(): void }> {
+    const { signal, settings } = this;
+    const request = new AbortController();
+    const cancel = (): void => request.abort();
+    /** Waits for one network step, and turns a failure or a stall into HubUnavailable. */
+    const step = async <T>(act: () => Promise<T>): Promise<T> => {
+      signal?.throwIfAborted();
+      signal?.addEventListener('abort', cancel);
+      const timer = setTimeout(cancel, settings.timeoutMs);
+      try {
+        return await act();
+      } catch (error) {
+        signal?.throwIfAborted();
+        const { message, code } = ((error as Error).cause ?? error) as NodeJS.ErrnoException;
+        const reason = request.signal.aborted
+          ? `no data for ${settings.timeoutMs / 1_000} s`
+          : message || code;
+        throw new HubUnavailable(`the connection to ${url.host} failed (${reason})`);
+      } finally {
+        clearTimeout(timer);
+        signal?.removeEventListener('abort', cancel);
+      }
+    };
+    const response = await step(() => fetch(url, { headers, redirect: 'manual', signal: request.signal }));
+    async function* readBody(): AsyncGenerator<Uint8Array> {
+      const reader = response.body!.getReader();
+      try {
+        for (;;) {
+          const piece = await step(() => reader.read());
+          if (piece.done) return;
+          yield piece.value as Uint8Array;
+        }
+      } finally {
+        cancel();
+      }
+    }
+    return { status: response.status, headers: response.headers, body: readBody(), cancel };
+  }
+
+  private async readJson({ body }: HubResponse): Promise<unknown> {
+    const pieces: Uint8Array[] = [];
+    let size = 0;
+    for await (const piece of body) {
+      if ((size += piece.length) > MAX_JSON_BYTES) throw this.invalid('it is too large');
+      pieces.push(piece);
+    }
+    try {
+      return JSON.parse(Buffer.concat(pieces).toString());
+    } catch {
+      throw this.invalid('it is not JSON');
+    }
+  }
+
+  private refusal({ status, headers }: HubResponse, url: URL, isHome: boolean): HubFault {
+    const { repository, revision } = this.source;
+    const code = headers.get('x-error-code');
+    if (status === 429 || status >= 500)
+      return new HubUnavailable(`${url.host} answered with HTTP ${status}`);
+    if (code === 'GatedRepo') return this.gated();
+    if (code === 'RevisionNotFound')
+      return new HubFault(`${repository} has no branch, tag or commit ${revision}`);
+    if (!isHome || code === 'EntryNotFound' || ![401, 403, 404].includes(status))
+      return new HubFault(`${url.host} answered with HTTP ${status} for a file of ${repository}`);
+    const name = revision === 'main' ? repository : `${repository}@${revision}`;
+    return new HubFault(
+      `${name} was not found at ${url.host}, or is private (HTTP ${status}). Check the name. For a private repository, ${this.tokenRemedy()}.`,
+    );
+  }
+
+  private gated(): HubFault {
+    const { repository } = this.source;
+    return new HubFault(
+      `${repository} is gated. Accept its terms at ${this.settings.endpoint}/${repository} and ${this.tokenRemedy()}.`,
+    );
+  }
+
+  private tokenRemedy(): string {
+    return this.settings.token === undefined
+      ? 'set HF_TOKEN to an access token'
+      : 'check that your access token is valid and may read it';
+  }
+
+  private invalid(reason: string): HubFault {
+    const { endpoint } = this.settings;
+    return new HubFault(`the answer of ${endpoint} about ${this.source.repository} is invalid: ${reason}`);
+  }
+}

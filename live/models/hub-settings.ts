@@ -1,0 +1,82 @@
+/** What the user says about the Hugging Face hub: `hf:` sources, and the environment variables of the `huggingface_hub` library. */
+import { readFileSync } from 'node:fs';
+import { homedir } from 'node:os';
+import { join, resolve } from 'node:path';
+import { findPathFault, ModelFault } from './file-names.ts';
+
+export interface HubSource {
+  /** OWNER/NAME. */
+  readonly repository: string;
+  /** A branch, a tag or a commit. */
+  readonly revision: string;
+}
+
+export interface HubSettings {
+  /** Without a trailing slash. */
+  readonly endpoint: string;
+  readonly token: string | undefined;
+  readonly cache: string;
+  readonly isOffline: boolean;
+  /** A request fails after this long without data. */
+  readonly timeoutMs: number;
+}
+
+const DEFAULT_ENDPOINT = 'https://huggingface.co';
+const DEFAULT_TIMEOUT_SECONDS = 20;
+const MAX_TIMEOUT_SECONDS = 3_600;
+
+export function isHubSource(text: string): boolean {
+  return text.startsWith('hf:');
+}
+
+/** The cache joins owner and name with `--`, so the hub allows neither `--` nor `..` in them. */
+export function isRepositoryId(text: string): boolean {
+  return /^\w[\w.-]{0,95}\/\w[\w.-]{0,95}$/.test(text) && !/--|\.\./.test(text);
+}
+
+/** Parses `hf:OWNER/NAME[@REVISION]`. Throws a ModelFault. */
+export function parseHubSource(text: string): HubSource {
+  const [, repository = '', revision = 'main'] = /^hf:(?:\/\/)?([^@]*?)\/?(?:@(.*))?$/.exec(text) ?? [];
+  if (!isRepositoryId(repository) || findPathFault(revision) !== null)
+    throw new ModelFault(`${text}: expected hf:OWNER/NAME[@REVISION], e.g. hf:Xenova/all-MiniLM-L6-v2`);
+  return { repository, revision };
+}
+
+/** Throws a ModelFault, which never quotes the token. */
+export function readHubSettings(environment: NodeJS.ProcessEnv = process.env): HubSettings {
+  const read = (name: string): string | undefined => environment[name]?.trim() || undefined;
+  const readPath = (name: string): string | undefined => read(name)?.replace(/^~(?=$|[/\\])/, homedir());
+  const home =
+    readPath('HF_HOME') ?? join(readPath('XDG_CACHE_HOME') ?? join(homedir(), '.cache'), 'huggingface');
+  const url = URL.parse(read('HF_ENDPOINT') ?? DEFAULT_ENDPOINT);
+  if (url === null || !/^https?:$/.test(url.protocol) || url.username + url.password + url.search !== '')
+    throw new ModelFault(
+      `HF_ENDPOINT must be a URL without credentials or a query, e.g. ${DEFAULT_ENDPOINT}`,
+    );
+  const tokenFile = readPath('HF_TOKEN_PATH') ?? join(home, 'token');
+  const givenToken = read('HF_TOKEN') ?? read('HUGGING_FACE_HUB_TOKEN');
+  const token = givenToken ?? readTokenFile(tokenFile);
+  if (token !== undefined && !/^[\x21-\x7e]+$/.test(token))
+    throw new ModelFault(
+      `${givenToken === undefined ? tokenFile : 'HF_TOKEN'} must hold only the access token, without spaces`,
+    );
+  const seconds = Number(read('HF_HUB_DOWNLOAD_TIMEOUT'));
+  return {
+    endpoint: url.origin + url.pathname.replace(/\/+$/, ''),
+    token,
+    cache: resolve(readPath('HF_HUB_CACHE') ?? readPath('HUGGINGFACE_HUB_CACHE') ?? join(home, 'hub')),
+    isOffline: /^(1|on|yes|true)$/i.test(read('HF_HUB_OFFLINE') ?? ''),
+    timeoutMs: 1_000 * (seconds > 0 ? Math.min(seconds, MAX_TIMEOUT_SECONDS) : DEFAULT_TIMEOUT_SECONDS),
+  };
+}
+
+function readTokenFile(path: string): string | undefined {
+  try {
+    const bytes = readFileSync(path);
+    // Windows PowerShell writes UTF-16. `trim` removes a byte-order mark too.
+    return bytes.toString(bytes[0] === 0xff ? 'utf16le' : 'utf8').trim() || undefined;
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
+    throw new ModelFault(`cannot read the token file ${path}; check its permissions, or set HF_TOKEN`);
+  }
+}

@@ -1,0 +1,45 @@
+/** Reads the licence and the base model from a model card's metadata, which the hub calls `cardData`. */
+import { readFileSync, statSync } from 'node:fs';
+import { parseDocument } from 'yaml';
+
+export interface ModelCard {
+  readonly licence?: string;
+  /** The repository that this model was converted or fine-tuned from. */
+  readonly baseModel?: string;
+}
+
+const MAX_CARD_BYTES = 4 * 1024 * 1024;
+const PRINTABLE = /^[^\p{C}]{1,120}$/u;
+
+export function parseCardData(data: unknown): ModelCard {
+  const fields = (data ?? {}) as Record<string, unknown>;
+  const textsOf = (key: string): string[] =>
+    [fields[key]].flat().filter((one): one is string => typeof one === 'string' && PRINTABLE.test(one));
+  const named = textsOf('license').join(', ');
+  // A licence that is not on the hub's list is written as `license: other` with a `license_name`.
+  const licence = named === 'other' ? (textsOf('license_name')[0] ?? named) : named;
+  const [baseModel, ...merged] = textsOf('base_model');
+  return {
+    ...(PRINTABLE.test(licence) && { licence }),
+    ...(baseModel !== undefined && merged.length === 0 && { baseModel }),
+  };
+}
+
+/** Reads the YAML front matter of a README.md. A card that is missing or malformed says nothing. */
+export function readModelCard(path: string): ModelCard {
+  const stats = statSync(path, { throwIfNoEntry: false });
+  if (stats?.isFile() !== true || stats.size > MAX_CARD_BYTES) return {};
+  const bytes = readFileSync(path);
+  const mark = bytes.toString('hex', 0, 2);
+  const text = new TextDecoder(mark === 'fffe' ? 'utf-16le' : mark === 'feff' ? 'utf-16be' : 'utf-8').decode(
+    bytes,
+  );
+  const lines = text.trimStart().split(/\r\n?|\n/);
+  const end = lines.findIndex((line, i) => i > 0 && line.trimEnd() === '---');
+  if (lines[0]!.trimEnd() !== '---' || end < 0) return {};
+  try {
+    return parseCardData(parseDocument(lines.slice(1, end).join('\n')).toJS());
+  } catch {
+    return {};
+  }
+}
