@@ -23,6 +23,8 @@ const PARAMETERS = [
 const CONTEXT_EXCEEDED = /context[ _](length|size|window)|maximum model length/i;
 /** llama.cpp reports an overlong embedding input with status 500. */
 const BATCH_EXCEEDED = /^input \(\d+ tokens\) is too large to process|^input is too large to process/;
+/** llama.cpp also uses status 500 for malformed tools, and for messages that the chat template rejects. */
+const UNPARSABLE = /^Failed to parse (tools|tool call arguments|messages)|Jinja Exception: /;
 /** Some servers report the operator's mistakes with status 400. */
 const MISCONFIGURED =
   /^model .{0,200}not found|^invalid model|^(invalid|incorrect) api key|^api key not valid/i;
@@ -42,7 +44,7 @@ export function errorOf(status: number, body: unknown): Error {
       'context_length_exceeded',
       "the request exceeds the upstream model's context length; shorten the input or lower max_tokens",
     );
-  if (isClientError) {
+  if (isClientError || (code === 500 && UNPARSABLE.test(message))) {
     const parameter = PARAMETERS.find((name) => name === error['param']);
     return new InvalidRequest(
       /not support|unsupported/i.test(labels) ? 'unsupported_parameter' : 'invalid_value',

@@ -9,6 +9,7 @@ import {
   type InferenceResult,
   type Output,
   type Task,
+  type UpstreamFields,
 } from '../inference/task.ts';
 import { CompletionStream, isCount, type TokenCounts } from './completion-stream.ts';
 import { isObject, readApiKey, type UpstreamConfig } from './config.ts';
@@ -126,6 +127,9 @@ export class Upstream implements Backend {
 
   /** Always streams, so that a cancelled job has its text and a token count. */
   private async generate(task: GenerateTask, { maxTokens, signal, onText }: InferenceJob): Promise<Result> {
+    // llama.cpp answers an empty prompt with the token counts of the previous request.
+    if (task.kind === 'complete' && task.prompt === '')
+      throw new InvalidRequest('invalid_value', 'the prompt is empty');
     const stream = new CompletionStream(onText);
     const path = task.kind === 'chat' ? '/chat/completions' : '/completions';
     const request = requestOf(task, maxTokens, this.config);
@@ -174,9 +178,23 @@ function requestOf(task: GenerateTask, maxTokens: number, { upstreamModel, serve
   }
   for (const field of UPSTREAM_FIELDS) request[field] = task.upstream[field];
   // A shared prompt cache would let one client detect another client's prompt by the response time.
-  if (server === 'llama.cpp') Object.assign(request, { cache_prompt: false, timings_per_token: true });
+  if (server === 'llama.cpp')
+    Object.assign(request, { cache_prompt: false, timings_per_token: true }, forcedTool(task.upstream));
   if (server === 'vllm') request['cache_salt'] = randomUUID();
   return request;
+}
+
+/** llama.cpp ignores a `tool_choice` that names a function. Offering only that function, and requiring a call, has the same effect. */
+function forcedTool({ tools, tool_choice: choice }: UpstreamFields): UpstreamFields {
+  if (!isObject(choice)) return {};
+  const nameOf = (tool: unknown): unknown =>
+    isObject(tool) && isObject(tool['function']) ? tool['function']['name'] : undefined;
+  const name = nameOf(choice);
+  const named =
+    Array.isArray(tools) && name !== undefined ? tools.filter((tool) => nameOf(tool) === name) : [];
+  if (named.length === 0)
+    throw new InvalidRequest('invalid_value', 'tool_choice must name a function in tools');
+  return { tools: named, tool_choice: 'required', parallel_tool_calls: false };
 }
 
 function messageOf({ role, content, name, toolCalls, toolCallId }: ChatMessage): object {
