@@ -1,26 +1,35 @@
-import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { ClusterWatch } from '../live/pilot/cluster-watch.ts';
-import { startFederation, type Federation } from '../live/pilot/federation.ts';
+import { startFederation, type Federation, type FederationOptions } from '../live/pilot/federation.ts';
 import { findLeftBehind } from '../live/pilot/left-behind.ts';
 import type { Provider } from '../live/devices/accelerator.ts';
 import { JOURNAL_ROOM } from '../live/devices/journal-ring.ts';
+import { ModelFault } from '../live/models/file-names.ts';
+import { HubFault } from '../live/models/hub-client.ts';
+import { readUpstreamsFile, UpstreamConfigError } from '../live/upstream/config.ts';
 import type { ResolvedScenario } from '../sim/scenario/resolved.ts';
 import { findSinglePoints } from '../sim/base/topology.ts';
 import { PortTaken, serveView, type ServedView } from '../viz/server.ts';
 import { ViewError } from '../viz/data/view.ts';
 import { loadForCli } from './errors.ts';
 import { complain, counted, say } from './lines.ts';
-import { findFileFault } from './model-file.ts';
-import { USAGE } from './usage.ts';
+import { prepareLiveModels } from './live-models.ts';
+import { sayCommand } from './model-hints.ts';
+import { Misused, USAGE } from './usage.ts';
 
 export interface RunLiveOptions {
   /** Of the page. Absent: the usual one, or any if that is taken. */
   readonly port?: number;
   readonly provider?: string;
   readonly dir?: string;
-  /** Models of the user's own, `name=path`. */
+  /** The user's own models: NAME=SOURCE. */
   readonly model?: readonly string[];
+  /** The path of the operator's upstreams file. */
+  readonly upstreams?: string;
+  /** Download models without asking. */
+  readonly yes?: boolean;
+  /** CPU threads for models, per compute node. */
+  readonly threads?: number;
   /** A node whose process has ended is started again. */
   readonly restart?: boolean;
   /** What the journals of each node may take, in MB; 0: it keeps none. */
@@ -35,6 +44,7 @@ const UNAVAILABLE = 69;
 const DEFAULT_PORT = 4173;
 const WATCH_MS = 1_000;
 const RESTART_MS = 2_000;
+const STOP_SIGNALS = ['SIGINT', 'SIGTERM'] as const;
 
 /** `watershed live`: runs a scenario's nodes as processes until Ctrl-C. Returns the exit code. */
 export async function runLive(file: string, options: RunLiveOptions): Promise<number> {
@@ -45,17 +55,25 @@ export async function runLive(file: string, options: RunLiveOptions): Promise<nu
     complain(`--provider ${provider}: one of ${PROVIDERS.join(', ')} is expected`);
     return USAGE;
   }
-  const modelFiles = parseModels(options.model ?? [], scenario);
-  if (modelFiles === null) return USAGE;
-  const fault = provider === 'cpu' ? await findModelFault(modelFiles) : null;
-  if (fault !== null) {
-    complain(`--model ${fault}`);
-    return USAGE;
-  }
   const folder = options.dir ?? join('runs', `live-${scenario.name}`);
   const stopped = new AbortController();
   const stop = (): void => stopped.abort();
-  for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, stop);
+  for (const name of STOP_SIGNALS) process.on(name, stop);
+  const { signal } = stopped;
+  let models: Pick<FederationOptions, 'modelFiles' | 'upstreams'>;
+  try {
+    const upstreams = options.upstreams === undefined ? [] : readUpstreamsFile(options.upstreams);
+    const choices = { pairs: options.model ?? [], yes: options.yes === true, isOnCpu: provider === 'cpu' };
+    models = { upstreams, modelFiles: await prepareLiveModels(scenario, { ...choices, upstreams, signal }) };
+    signal.throwIfAborted();
+  } catch (error) {
+    for (const name of STOP_SIGNALS) process.off(name, stop);
+    if (signal.aborted) return 0;
+    const isMisuse = [Misused, ModelFault, UpstreamConfigError].some((kind) => error instanceof kind);
+    if (!isMisuse && !(error instanceof HubFault)) throw error;
+    complain((error as Error).message);
+    return isMisuse ? USAGE : UNAVAILABLE;
+  }
   // The terminal may go: the nodes run on.
   process.on('SIGHUP', () => undefined);
   for (const line of findLeftBehind(scenario, folder)) complain(`warning: ${line}`);
@@ -65,8 +83,9 @@ export async function runLive(file: string, options: RunLiveOptions): Promise<nu
     federation = await startFederation(scenario, {
       folder,
       provider: provider as Provider,
-      modelFiles,
-      signal: stopped.signal,
+      ...models,
+      ...(options.threads !== undefined && { cpuThreads: options.threads }),
+      signal,
       ...(options.journals === undefined
         ? {}
         : { journals: { ...JOURNAL_ROOM, bytes: options.journals * 1_000_000 } }),
@@ -80,7 +99,7 @@ export async function runLive(file: string, options: RunLiveOptions): Promise<nu
     return UNAVAILABLE;
   }
   const page = options.page === false ? null : await openPage(federation, options.port);
-  report(scenario, federation, folder, page);
+  report(scenario, federation, folder, page, options.dir);
   const endWatch = watch(federation);
   if (!stopped.signal.aborted)
     await new Promise((resolve) => stopped.signal.addEventListener('abort', resolve));
@@ -88,38 +107,6 @@ export async function runLive(file: string, options: RunLiveOptions): Promise<nu
   console.log('stopping …');
   await Promise.all([federation.stop(), page?.close()]);
   return 0;
-}
-
-/** Paths by name of model, or null if one cannot be meant; that is told. */
-function parseModels(
-  pairs: readonly string[],
-  scenario: ResolvedScenario,
-): Readonly<Record<string, string>> | null {
-  const files: Record<string, string> = {};
-  for (const pair of pairs) {
-    const at = pair.indexOf('=');
-    const name = pair.slice(0, at);
-    if (at <= 0 || at === pair.length - 1) {
-      complain(`--model ${pair}: a name and a path are expected, as lifeos/sense-maker-v1=model.onnx`);
-      return null;
-    }
-    if (!scenario.models.some((model) => model.name === name)) {
-      const known = scenario.models.map((model) => model.name).join(', ');
-      complain(`--model ${pair}: ${scenario.name} knows no model ${name}; it knows ${known}`);
-      return null;
-    }
-    files[name] = pair.slice(at + 1);
-  }
-  return files;
-}
-
-/** What is wrong with the first model that no node could run, before any is started; null: nothing. */
-async function findModelFault(files: Readonly<Record<string, string>>): Promise<string | null> {
-  for (const [name, path] of Object.entries(files)) {
-    const fault = existsSync(path) ? await findFileFault(path, path) : `${path}: there is no such file`;
-    if (fault !== null) return `${name}=${fault}`;
-  }
-  return null;
 }
 
 /** The nodes run without a page too: why there is none is told. */
@@ -148,6 +135,7 @@ function report(
   federation: Federation,
   folder: string,
   page: ServedView | null,
+  dir: string | undefined,
 ): void {
   const { nodes, gatewayUrls } = federation;
   const width = Math.max(...nodes.map(({ name }) => name.length)) + 2;
@@ -158,13 +146,24 @@ function report(
   console.log();
   const [gateway] = gatewayUrls;
   if (gateway !== undefined && scenario.models.length > 0) {
-    const regions = [...new Set(scenario.regions.map(({ path }) => path.split('/')[0]))];
-    const question = { model: scenario.models[0]?.name ?? '', text: 'Where does the water go?', regions };
+    const regions = [...new Set(scenario.regions.map(({ path }) => path.split('/')[0]!))];
+    const installed = scenario.models.find(({ name }) =>
+      scenario.nodes.some((node) => node.installedModels.includes(name)),
+    );
+    const { name: model } = installed ?? scenario.models[0]!;
+    const question = { model, text: 'Where does the water go?', regions };
     console.log('  Ask:');
+    const flags = { model, region: regions, ...(dir !== undefined && { at: dir }) };
+    sayCommand(['watershed ask', `"${question.text}"`], flags);
+    console.log();
     console.log(`  curl -s ${gateway}/v1/ask -H 'content-type: application/json' \\`);
     const fields = Object.entries(question).map(([key, value]) => `"${key}": ${JSON.stringify(value)}`);
     // A field a line fits a narrow window, and can be pasted as it is.
     console.log(`    -d '{${fields.join(',\n         ')}}'`);
+    console.log();
+    console.log(`  OpenAI base URL   ${gateway}/openai/v1`);
+    console.log("  Requests stay in the gateway's region unless a header allows more:");
+    console.log(`    Watershed-Regions: ${regions.join(', ')}`);
     console.log();
   }
   if (nodes.some(({ types }) => types.includes('pod-host'))) {

@@ -241,7 +241,13 @@ program
   .option('--port <n>', 'port of the page (default: 4173, or a free one)', portNumber)
   .option('--provider <name>', 'what runs the models: cpu, webgpu or cuda', 'cpu')
   .option('--dir <dir>', 'instead of runs/live-<scenario>')
-  .option('--model <name=path...>', 'a model of your own, ONNX, for a name in the scenario')
+  .option('--threads <n>', 'CPU threads for models on each compute node (default: 1)', oneOrMore)
+  .option(
+    '--model <name=source...>',
+    "replace a scenario's model with a folder, an .onnx file or hf:OWNER/NAME",
+  )
+  .option('--upstreams <file>', 'serve models from OpenAI-compatible servers listed in this file')
+  .option('-y, --yes', 'download models without asking')
   .option('--restart', 'start a node again whose process has ended')
   .option('--journals <MB>', 'what the journals of each node may take; 0: it keeps none', wholeNumber, 64)
   .action(async (file: string, options: object) => {

@@ -25,10 +25,20 @@ export function addModelCommands(program: Command): void {
     process.exitCode = await runModelVerb(verb, where, words);
   };
 
-  add('publish <file>', 'sign a model, bring it to a node, and point at it')
-    .requiredOption('--name <name>', 'as lifeos/sense-maker-v1')
+  add('publish', 'sign a model, upload it to a node, and make it the stable version')
+    .argument('<source>', 'a folder, an .onnx file, or hf:OWNER/NAME[@REVISION]')
+    .option('--name <name>', "e.g. lifeos/sense-maker-v1 (default: the repository's name in lower case)")
+    .option('--file <variant>', 'the graph to use if there are several, e.g. q4 or onnx/model_q4.onnx')
+    .addOption(
+      new Option('--pooling <method>', 'how an embedding model combines its token vectors').choices([
+        'mean',
+        'cls',
+        'last',
+      ]),
+    )
+    .option('--test-load', 'load the model before signing even if it is larger than 1 GiB')
     .option('--version <n>', 'its number; one more than the newest, by default', wholeNumber)
-    .option('--licence <text>', 'under which it may be used', 'unknown')
+    .option('--licence <text>', "its licence (default: the model card's, or unknown)")
     .option('--purpose <text>', 'what it is for', '')
     .option('--memory <MB>', 'memory that it needs; twice its size by default', wholeNumber)
     .option('--regions <region...>', "where copies may be; the node's by default")

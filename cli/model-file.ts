@@ -1,17 +1,40 @@
-/** What is looked into before a model is signed: nobody takes a signature back. */
-import { mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { basename, join } from 'node:path';
+/** Checks of a model and its description before it is signed. A signed version cannot be changed. */
 import type { ModelEntry } from '../core/schema/model-documents.ts';
 import { coversRegion, isRegionAllowed } from '../core/schema/regions.ts';
-import { Accelerator, AcceleratorError } from '../live/devices/accelerator.ts';
-import { ModelFault, writeWhole } from '../live/devices/whole-model.ts';
 import type { ListedVersion } from '../live/http/models-http.ts';
-import { complain } from './lines.ts';
+import { packModel, type ModelFiles } from '../live/models/model-files.ts';
 import { MODEL, REGION } from '../sim/scenario/fields.ts';
+import { complain } from './lines.ts';
+import { describeDownload, MAX_TEST_LOAD_BYTES, openSource, testLoad, withCopy } from './model-source.ts';
+import type { SourceOptions } from './model-source.ts';
 
-/** A Git LFS pointer file is smaller than this. */
-const LFS_POINTER_BYTES = 1_024;
+/** The signed entry has no field for a version's origin, so the origin is the last line of its purpose. */
+const SOURCE_LINE = /(?:^|\n)source: (hf:\S+@[0-9a-f]{40})$/;
+
+export function purposeWithSource(purpose: string, { origin }: ModelFiles): string {
+  if (origin === undefined) return purpose;
+  return `${purpose}${purpose === '' ? '' : '\n'}source: hf:${origin.repository}@${origin.commit}`;
+}
+
+export function splitPurpose(text: string): { purpose: string; source: string | undefined } {
+  return { purpose: text.replace(SOURCE_LINE, ''), source: SOURCE_LINE.exec(text)?.[1] };
+}
+
+/** Opens or downloads a model and checks that compute nodes can run it. `testLoad` loads it even if it is large. */
+export async function prepareModel(
+  source: string,
+  options: SourceOptions & { readonly testLoad?: boolean | undefined },
+): Promise<ModelFiles> {
+  const model = await openSource(source, { ...options, confirm: (plan) => complain(describeDownload(plan)) });
+  if (packModel(model).sizeBytes > MAX_TEST_LOAD_BYTES && options.testLoad !== true) {
+    complain(
+      'note: the model is larger than 1 GiB, so its files were checked but it was not loaded. Add --test-load to load it before signing.',
+    );
+    return model;
+  }
+  await withCopy(model, options.signal, (copy) => testLoad(source, copy));
+  return model;
+}
 
 /** What is wrong with how a model is to be called, or where it may be; or null. */
 export function findNameFault(name: string, regions: readonly string[]): string | null {
@@ -43,52 +66,4 @@ export function findWarnings(
 /** Regions in which no node is that is known. */
 export function findEmptyRegions(regions: readonly string[], known: readonly string[]): string[] {
   return regions.filter((region) => !known.some((one) => coversRegion(region, one)));
-}
-
-/**
- * Hands over the one file that travels: the model itself, or, if its weights lie in files beside it, all of it in a file that is erased
- * afterwards. Returns what is wrong with the model, or null.
- */
-export async function withWholeFile(
-  path: string,
-  act: (whole: string) => Promise<void>,
-): Promise<string | null> {
-  const stats = statSync(path);
-  if (!stats.isFile()) return `${path}: no file`;
-  if (stats.size === 0) return `${path} is empty`;
-  if (stats.size < LFS_POINTER_BYTES && readFileSync(path, 'utf8').startsWith('version https://git-lfs.'))
-    return `${path} only points at a model that Git LFS keeps: git lfs pull fetches it`;
-  const folder = mkdtempSync(join(tmpdir(), 'watershed-model-'));
-  try {
-    const made = join(folder, basename(path));
-    const whole = writeWhole(path, made) ? made : path;
-    const fault = await findFileFault(path, whole);
-    if (fault === null) await act(whole);
-    return fault;
-  } catch (error) {
-    if (error instanceof ModelFault) return error.message;
-    throw error;
-  } finally {
-    rmSync(folder, { recursive: true, force: true });
-  }
-}
-
-/** Why compute nodes could not run the file, or null: it is loaded, and run once, as they do that. */
-export async function findFileFault(shown: string, path: string): Promise<string | null> {
-  try {
-    const accelerator = await Accelerator.create({ models: [{ name: 'tried', path }], provider: 'cpu' });
-    await accelerator.close();
-    return null;
-  } catch (error) {
-    if (!(error instanceof AcceleratorError)) throw error;
-    // Whoever only publishes need not be able to run models.
-    if (error.code === 'RUNTIME_MISSING') {
-      complain(`warning: ${shown} is not looked into, for onnxruntime-node is not installed here`);
-      return null;
-    }
-    return error.message
-      .replace(`model tried (${path})`, shown)
-      .replace('model tried', shown)
-      .replaceAll(path, shown);
-  }
 }

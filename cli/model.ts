@@ -1,6 +1,5 @@
-import { existsSync } from 'node:fs';
-import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { MODEL, MODEL_STATE } from '../core/node/kinds.ts';
 import { isRegionAllowed } from '../core/schema/regions.ts';
 import { MODEL_ORDERS, type ModelOrder, type ModelState } from '../core/schema/model-bodies.ts';
@@ -10,11 +9,25 @@ import { PUBLISHER_FOLDER } from '../live/pilot/layout.ts';
 import { KeyFault, readIdentity } from '../live/base/identity.ts';
 import type { ListedModel, ListedVersion } from '../live/http/models-http.ts';
 import { listModelsAt, Publisher } from '../live/client/publisher.ts';
+import { ModelFault } from '../live/models/file-names.ts';
+import { HubFault, HubUnavailable } from '../live/models/hub-client.ts';
+import { isHubSource, parseHubSource } from '../live/models/hub-settings.ts';
+import { packModel, type ModelFiles } from '../live/models/model-files.ts';
+import type { Pooling } from '../live/models/pooling-files.ts';
 import { addressOf } from '../sim/conform/model-sync.ts';
 import { complain, counted, quoted, say } from './lines.ts';
-import { findWarnings, findEmptyRegions, findNameFault, withWholeFile } from './model-file.ts';
+import { sayCommand } from './model-hints.ts';
+import {
+  findWarnings,
+  findEmptyRegions,
+  findNameFault,
+  prepareModel,
+  purposeWithSource,
+  splitPurpose,
+} from './model-file.ts';
+import { ProgressBar } from './model-progress.ts';
 import { awaitedOf, awaitOrder, describeWait, type Wait } from './model-wait.ts';
-import { USAGE } from './usage.ts';
+import { AGAIN, Misused, USAGE } from './usage.ts';
 
 export interface ModelWhere {
   readonly dir?: string;
@@ -23,9 +36,12 @@ export interface ModelWhere {
 }
 
 interface PublishOptions {
-  readonly name: string;
+  readonly name?: string;
+  readonly file?: string;
+  readonly pooling?: Pooling;
+  readonly testLoad?: boolean;
   readonly version?: number;
-  readonly licence: string;
+  readonly licence?: string;
   readonly purpose: string;
   readonly memory?: number;
   readonly regions?: string[];
@@ -40,6 +56,11 @@ const REFUSED = 1;
 const MB = 1_000_000;
 /** A pull of a large model, and a trial, take their time. */
 const ORDER_MS = 24 * 3_600_000;
+/** How long `pull` and `update` wait for news of a release to reach the node, and how often they check. */
+const NEWS_MS = 30_000;
+const NEWS_POLL_MS = 200;
+/** The shell's exit code for Ctrl-C. */
+const INTERRUPTED = 130;
 
 /** `watershed model VERB`: returns the exit code. */
 export async function runModelVerb(
@@ -56,15 +77,15 @@ export async function runModelVerb(
     }
     return 0;
   } catch (error) {
-    const isMisuse = error instanceof Misused || error instanceof KeyFault;
-    if (!(isMisuse || error instanceof CallFailed || error instanceof RangeError)) throw error;
-    complain(error.message);
-    return isMisuse ? USAGE : REFUSED;
+    if (error instanceof Error && error.name === 'AbortError') {
+      complain('Interrupted; nothing was published. Run the command again to resume.');
+      return INTERRUPTED;
+    }
+    const isMisuse = [Misused, KeyFault, ModelFault].some((kind) => error instanceof kind);
+    if (!isMisuse && ![CallFailed, HubFault, RangeError].some((kind) => error instanceof kind)) throw error;
+    complain((error as Error).message);
+    return isMisuse ? USAGE : error instanceof HubUnavailable ? AGAIN : REFUSED;
   }
-}
-
-class Misused extends Error {
-  override readonly name = 'Misused';
 }
 
 /** What a publisher or an operator does at the terminal: one method a verb. */
@@ -85,48 +106,75 @@ class ModelCommands {
     this.nodes = isElsewhere ? [{ name: where.node!, types: ['compute'], url: where.node! }] : nodes!;
   }
 
-  async publish(file: string, options: PublishOptions): Promise<void> {
-    if (!existsSync(file)) throw new Misused(`there is no file ${file}`);
-    const fault =
-      findNameFault(options.name, [...(options.regions ?? []), ...(options.keptIn ?? [])]) ??
-      (await withWholeFile(file, (whole) => this.release(whole, options)));
-    if (fault !== null) throw new Misused(fault);
+  async publish(source: string, options: PublishOptions): Promise<void> {
+    const { keptIn = [], file, pooling, testLoad } = options;
+    const places = [...(options.regions ?? []), ...keptIn];
+    const nameOf = (repository: string | undefined): string => {
+      const name = options.name ?? repository?.toLowerCase();
+      if (name === undefined) throw new Misused('a local model needs --name, e.g. --name my/model');
+      const fault = findNameFault(name, places);
+      if (fault !== null) throw new Misused(fault);
+      return name;
+    };
+    // Everything that can be checked without the model is checked before a long download.
+    if (isHubSource(source) || options.name !== undefined)
+      nameOf(isHubSource(source) ? parseHubSource(source).repository : undefined);
+    const { url } = this.target();
+    const { name: node, region } = await readCard(url);
+    readIdentity(await this.keyFolder('publisher', url));
+    const regions = options.regions ?? [region];
+    // The node would refuse the file but keep the signed entry, and the number would be spent.
+    if (!isRegionAllowed(regions, region))
+      throw new CallFailed(
+        `NO_ELIGIBLE_NODE: ${options.name ?? source} may not be in ${region}, where ${node} is: name another with --node`,
+      );
+    await this.warnOfRegions(places);
+    const model = await untilInterrupted((signal) =>
+      prepareModel(source, { file, pooling, testLoad, signal }),
+    );
+    await this.release(model, nameOf(model.origin?.repository), regions, options);
   }
 
-  private async release(file: string, options: PublishOptions): Promise<void> {
-    const { keptIn = [] } = options;
-    const { size } = await stat(file);
-    await this.warnOfRegions([...(options.regions ?? []), ...keptIn]);
+  private async release(
+    model: ModelFiles,
+    name: string,
+    regions: string[],
+    options: PublishOptions,
+  ): Promise<void> {
+    const packed = packModel(model);
     await this.speak('publisher', async (caller) => {
-      const { name, region } = caller.card;
-      const regions = options.regions ?? [region];
-      // The node would refuse the file but keep the signed entry, and the number would be spent.
-      if (!isRegionAllowed(regions, region))
-        throw new CallFailed(
-          `NO_ELIGIBLE_NODE: ${options.name} may not be in ${region}, where ${name} is: name another with --node`,
-        );
       const publisher = new Publisher(caller);
-      const known = (await publisher.list()).find((model) => model.name === options.name);
-      const newest = known?.versions[0]?.version ?? 0;
-      const release = await publisher.release(file, {
-        name: options.name,
-        version: options.version ?? newest + 1,
-        licence: options.licence,
-        purpose: options.purpose,
+      const known = (await publisher.list()).find((one) => one.name === name);
+      const description = {
+        name,
+        version: options.version ?? (known?.versions[0]?.version ?? 0) + 1,
+        licence: options.licence ?? model.licence ?? 'unknown',
+        purpose: purposeWithSource(options.purpose, model),
         approvals: options.approvedBy ?? [],
-        requiredMemoryBytes: options.memory === undefined ? 2 * size : options.memory * MB,
+        requiredMemoryBytes: options.memory === undefined ? 2 * packed.sizeBytes : options.memory * MB,
         regions,
-        keptIn,
-      });
+        keptIn: options.keptIn ?? [],
+      };
+      const [hashing, uploading] = [new ProgressBar('hashing'), new ProgressBar('uploading')];
+      const release = await publisher
+        .release(packed, description, hashing.show)
+        .finally(() => hashing.clear());
       const earlier = known?.versions.filter(({ id }) => id !== release.id) ?? [];
       for (const warning of findWarnings(release.entry, earlier, options.regions !== undefined))
         complain(`warning: ${warning}`);
-      await publisher.bring(release, (done, all) => this.progress(`chunk ${done} of ${all}`, done === all));
-      if (options.point) publisher.point(options.name, release.id, known?.stable ?? null);
-      await publisher.listed(options.name, release.id, options.point);
-      say(`${addressOf(options.name, release.id)} is version ${release.entry.version}, at ${name}`);
-      if (!options.point)
-        say(`Nobody runs it yet: watershed model point ${options.name} ${release.entry.version}`);
+      await publisher.bring(release, uploading.show).finally(() => uploading.clear());
+      if (options.point) publisher.point(name, release.id, known?.stable ?? null);
+      await publisher.listed(name, release.id, options.point);
+      const { version } = release.entry;
+      say(`${addressOf(name, release.id)} is version ${version}, at ${caller.card.name}`);
+      if (!options.point) {
+        say('Nobody runs it yet. To make it the stable version:');
+        return sayCommand(['watershed model point', `${name} ${version}`], this.flags());
+      }
+      if (earlier.length > 0) say('Nodes that run the model now try this version, one per cluster first.');
+      say(`To run it on a compute node in ${regions.join(', ')}:`);
+      const { dir, node = this.target().name } = this.where;
+      sayCommand(['watershed model pull', name], dir === undefined ? { node } : { node, dir });
     });
   }
 
@@ -164,10 +212,12 @@ class ModelCommands {
       ];
       console.log(`${version.version}  ${addressOf(name, version.id)}`);
       if (marks.length > 0) say(`   ${marks.join('; ')}`);
-      const { sizeBytes, requiredMemoryBytes, licence, purpose, regions, approvals } = version;
+      const { sizeBytes, requiredMemoryBytes, licence, regions, approvals } = version;
+      const { purpose, source } = splitPurpose(version.purpose);
       say(
         `   ${megabytes(sizeBytes)} in ${counted(version.chunks, 'chunk')}, ${megabytes(requiredMemoryBytes)} of memory; licence ${licence}; in ${regions.join(', ')}`,
       );
+      if (source !== undefined) say(`   from ${quoted(source)}`);
       if (purpose !== '') say(`   ${quoted(purpose)}`);
       if (approvals.length > 0) say(`   approved by ${approvals.join(', ')}`);
     }
@@ -205,13 +255,14 @@ class ModelCommands {
   }
 
   async order(verb: string, name: string): Promise<void> {
+    const isLong = verb === 'pull' || verb === 'update';
+    if (isLong) await this.awaitNews(name);
     await this.speak('operator', async (caller) => {
       const body: ModelOrder = {
         order: MODEL_ORDERS.indexOf(verb as (typeof MODEL_ORDERS)[number]),
         model: name,
       };
       const asked = caller.ask<ModelState>(MODEL, body, MODEL_STATE, [], ORDER_MS);
-      const isLong = verb === 'pull' || verb === 'update';
       const tell = (text: string): void => complain(`${caller.card.name}: ${text}`);
       const { installed, latest, isLoaded } = isLong
         ? await awaitOrder(asked, () => this.lookFor(name), tell)
@@ -230,7 +281,41 @@ class ModelCommands {
       say(`${caller.card.name} ${what} of ${name}; ${newest}`);
       if (installed === null && latest === null)
         complain('That is about published versions: a model that the scenario installs runs all the same.');
+      if (verb !== 'pull' || installed === null) return;
+      say(isLoaded ? 'To use it:' : 'To use it, once it is loaded:');
+      const { dir } = this.where;
+      const flags = { model: name, region: caller.card.region, ...(dir !== undefined && { at: dir }) };
+      sayCommand(['watershed ask', '"Where does the water go?"'], flags);
     });
+  }
+
+  /** A release reaches other nodes by gossip. Waits until the target node knows the newest stable version that any node knows. */
+  private async awaitNews(name: string): Promise<void> {
+    if (this.nodes.length === 1) return;
+    const target = this.target();
+    const sequenceIn = (models: readonly ListedModel[]): number =>
+      models.find((model) => model.name === name)?.stable?.sequence ?? 0;
+    const [lists] = await this.listAll();
+    const newest = Math.max(...lists.map(({ models }) => sequenceIn(models)));
+    const endMs = performance.now() + NEWS_MS;
+    for (let polls = 0; sequenceIn(await listModelsAt(target.url)) < newest; polls++) {
+      if (polls === 0) complain(`${target.name}: waiting for news of the release`);
+      if (performance.now() > endMs)
+        return complain(
+          `warning: the newest release has not reached ${target.name}. Check that its cluster has a peering with the publishing cluster, and that the model is exported to it.`,
+        );
+      await sleep(NEWS_POLL_MS);
+    }
+  }
+
+  /** The options that a suggested command needs to reach the same node with the same key. */
+  private flags(): Record<string, string> {
+    const { dir, node, key } = this.where;
+    return {
+      ...(dir !== undefined && { dir }),
+      ...(node !== undefined && { node }),
+      ...(key !== undefined && { key }),
+    };
   }
 
   private async lookFor(name: string): Promise<Wait> {
@@ -310,9 +395,19 @@ class ModelCommands {
     const { cluster } = await readCard(url);
     return join(this.folder, 'operators', cluster, '1');
   }
+}
 
-  private progress(text: string, isLast: boolean): void {
-    if (process.stderr.isTTY) process.stderr.write(`\r${text}${isLast ? '\n' : ''}`);
+/** Runs `act` with a signal that Ctrl-C aborts, so that it can remove its temporary files. */
+async function untilInterrupted<T>(act: (signal: AbortSignal) => Promise<T>): Promise<T> {
+  const interrupt = new AbortController();
+  const abort = (): void => interrupt.abort();
+  process.once('SIGINT', abort).once('SIGTERM', abort);
+  try {
+    const result = await act(interrupt.signal);
+    interrupt.signal.throwIfAborted();
+    return result;
+  } finally {
+    process.off('SIGINT', abort).off('SIGTERM', abort);
   }
 }
 

@@ -1,5 +1,4 @@
-/** What a publisher does with a model: cuts a file into chunks, signs what it is, brings it to a node, points at it, withdraws it. */
-import { open } from 'node:fs/promises';
+/** A publisher's operations: sign a packed model, upload it to a node, point the stable channel at it, and withdraw it. */
 import type { Ref } from '../../core/kernel/shape.ts';
 import { HOLDER, MODEL_NEWS, MODEL_STOCK } from '../../core/node/kinds.ts';
 import {
@@ -27,6 +26,7 @@ import { signUpload } from '../node/content-upload.ts';
 import { APART_BYTES, isApart } from '../net/content-carrier.ts';
 import { hashBytes, signHash } from '../base/identity.ts';
 import type { ListedModel } from '../http/models-http.ts';
+import type { PackedModel } from '../models/model-files.ts';
 
 /** Until a node must have taken in what it was told, and between two looks. */
 const LISTED_MS = 5_000;
@@ -42,9 +42,11 @@ export type Description = Omit<EntryTerms, 'publisher' | 'sizeBytes' | 'chunkByt
 export interface Release {
   readonly id: string;
   readonly entry: ModelEntry;
-  readonly path: string;
+  readonly model: PackedModel;
   readonly chunks: readonly Ref[];
 }
+
+type OnProgress = (doneBytes: number, totalBytes: number) => void;
 
 export class Publisher {
   private readonly caller: Caller;
@@ -54,17 +56,22 @@ export class Publisher {
     this.caller = caller;
   }
 
-  /** Reads the file of a version and signs what it is. Rejects if there is no file, or what is said of it is not sound. */
-  async release(path: string, { chunkBytes = MAX_CHUNK_BYTES, ...described }: Description): Promise<Release> {
+  /** Hashes a version's chunks and signs its entry. Rejects with a RangeError if the description is invalid. */
+  async release(
+    model: PackedModel,
+    { chunkBytes = MAX_CHUNK_BYTES, ...described }: Description,
+    onProgress: OnProgress = () => undefined,
+  ): Promise<Release> {
     const { ids, identity } = this.caller;
     if (chunkBytes <= APART_BYTES || chunkBytes > MAX_CHUNK_BYTES)
       throw new RangeError(`a chunk has more than ${APART_BYTES} and at most ${MAX_CHUNK_BYTES} bytes`);
+    const { sizeBytes } = model;
+    if (sizeBytes > chunkBytes * MAX_PAGE * MAX_PAGES)
+      throw new RangeError(`${described.name} has more than the limit of ${MAX_PAGE * MAX_PAGES} chunks`);
     const hashes: string[] = [];
-    let sizeBytes = 0;
-    for await (const chunk of readChunks(path, chunkBytes)) {
+    for await (const chunk of model.chunks(chunkBytes)) {
       hashes.push(hashBytes(chunk));
-      sizeBytes += chunk.length;
-      if (hashes.length > MAX_PAGE * MAX_PAGES) throw new RangeError(`${path} is too large for a model`);
+      onProgress(Math.min(sizeBytes, hashes.length * chunkBytes), sizeBytes);
     }
     const terms: EntryTerms = {
       ...described,
@@ -74,26 +81,23 @@ export class Publisher {
       pages: pagesOf(hashes).map((page) => hashOfPage(ids, page)),
     };
     const fault = findEntryFault(terms);
-    if (fault !== null) throw new RangeError(`${path}: ${fault}`);
+    if (fault !== null) throw new RangeError(`${described.name}: ${fault}`);
     const id = idOfEntry(ids, terms);
     const entry: ModelEntry = { ...terms, signature: signHash(identity, id) };
     const chunks = hashes.map((hash, i) => refOfChunk(entry, Math.floor(i / MAX_PAGE), i % MAX_PAGE, hash));
-    return { id, entry, path, chunks };
+    return { id, entry, model, chunks };
   }
 
-  /** Brings a version to the node, whole. `onChunk` is told after each. */
-  async bring(
-    release: Release,
-    onChunk: (done: number, all: number) => void = () => undefined,
-  ): Promise<void> {
-    const { entry, path, chunks } = release;
+  /** Uploads a version to the node, one chunk at a time. */
+  async bring(release: Release, onProgress: OnProgress = () => undefined): Promise<void> {
+    const { entry, model, chunks } = release;
     let place = 0;
     let small: Uint8Array[] = [];
-    for await (const bytes of readChunks(path, entry.chunkBytes)) {
+    for await (const bytes of model.chunks(entry.chunkBytes)) {
       const content = chunks[place++]!;
       if (isApart(MODEL_STOCK, content)) await this.put(content, bytes);
       else small.push(Uint8Array.from(bytes));
-      onChunk(place, chunks.length);
+      onProgress(Math.min(entry.sizeBytes, place * entry.chunkBytes), entry.sizeBytes);
       if (place % MAX_PAGE !== 0 && place !== chunks.length) continue;
       const page = Math.floor((place - 1) / MAX_PAGE);
       await this.stock(release, page, small);
@@ -196,25 +200,4 @@ export async function listModelsAt(url: string): Promise<readonly ListedModel[]>
   const { models, detail } = await readFrom(url, '/v1/models');
   if (!Array.isArray(models)) throw new CallFailed(`${url}: ${String(detail ?? 'it lists no models')}`);
   return models as readonly ListedModel[];
-}
-
-/** The chunks of a file in order; each is good until the next is asked for. */
-async function* readChunks(path: string, chunkBytes: number): AsyncGenerator<Uint8Array> {
-  const file = await open(path, 'r');
-  try {
-    const buffer = Buffer.alloc(chunkBytes);
-    for (;;) {
-      let filled = 0;
-      while (filled < chunkBytes) {
-        const { bytesRead } = await file.read(buffer, filled, chunkBytes - filled);
-        if (bytesRead === 0) break;
-        filled += bytesRead;
-      }
-      if (filled === 0) return;
-      yield buffer.subarray(0, filled);
-      if (filled < chunkBytes) return;
-    }
-  } finally {
-    await file.close();
-  }
 }

@@ -15,7 +15,8 @@ import { FRAME_PERIOD_MS, LiveRecorder } from './live-recorder.ts';
 import { openLog } from '../base/log.ts';
 import { NodeChild } from './node-child.ts';
 import type { NodeView } from '../node/node-view.ts';
-import { findModels, foldersOf, layOut, writeConfig, type LaidOut, type LayoutOptions } from './layout.ts';
+import { foldersOf, layOut, writeConfig, type LaidOut, type LayoutOptions } from './layout.ts';
+import { locateModels } from './model-locations.ts';
 import { findPorts, HOST } from './ports.ts';
 import { keepReserve, withReserve } from '../devices/reserve.ts';
 import type { NodeReport } from './process-messages.ts';
@@ -134,7 +135,7 @@ class LiveFederation implements Federation {
     release: () => void,
   ): Promise<LiveFederation> {
     const folder = resolve(options.folder);
-    const models = await findModels(scenario, folder, options.modelFiles ?? {});
+    const models = await locateModels(scenario, folder, options);
     const ports = await findPorts(foldersOf(scenario, folder), options.basePort);
     const members = layOut(scenario, folder, options, models, ports).map((one): Member => ({
       ...one,

@@ -1,8 +1,6 @@
 /** What the nodes of a scenario are given before they are started: folders, keys, documents and configurations. */
-import { existsSync, mkdirSync } from 'node:fs';
-import { join, resolve } from 'node:path';
+import { join } from 'node:path';
 import type { Peer } from '../../core/kernel/peers.ts';
-import { hasType } from '../../core/schema/manifest.ts';
 import { Encoder } from '../../core/node/codec.ts';
 import type { NodeConfig } from '../../core/schema/config.ts';
 import { attestationBytes } from '../../core/trust/attestation.ts';
@@ -13,7 +11,6 @@ import type { ModelFile, Provider } from '../devices/accelerator.ts';
 import { CONFIG_FILE, writeNodeConfig, type LiveConfig } from '../node/config.ts';
 import { MAX_POD_BYTES } from '../devices/contents.ts';
 import { writeDurably } from '../base/durable-file.ts';
-import { hashFnv1a32, writeEmbeddingModel } from '../devices/embedding-model.ts';
 import {
   idOfConsole,
   LiveIds,
@@ -24,6 +21,9 @@ import {
   type RosterEntry,
 } from '../base/identity.ts';
 import { JOURNAL_ROOM, type JournalRoom } from '../devices/journal-ring.ts';
+import type { ModelLocation } from '../models/archive.ts';
+import type { UpstreamEntry } from '../upstream/config.ts';
+import { localModelsOf, upstreamsOf } from './model-locations.ts';
 import { HOST } from './ports.ts';
 import { withReserve } from '../devices/reserve.ts';
 
@@ -39,8 +39,15 @@ export interface LayoutOptions {
   readonly provider?: Provider;
   /** What the journals of each node may take; 64 MB by default. */
   readonly journals?: JournalRoom;
-  /** ONNX files by the name of the model; models that are not named run the built-in embedding. */
-  readonly modelFiles?: Readonly<Record<string, string>>;
+  /** Threads that each compute node gives to a model on the CPU. Default 1. */
+  readonly cpuThreads?: number;
+  /**
+   * By model name, an ONNX file, a folder in the hub's layout, or the result of `fetchHubModel`. A model with a `source` needs an entry
+   * here or an upstream. Any other model defaults to the built-in n-gram embedding.
+   */
+  readonly modelFiles?: Readonly<Record<string, string | ModelLocation>>;
+  /** OpenAI-compatible servers that compute some models, as `readUpstreamsFile` returns them. */
+  readonly upstreams?: readonly UpstreamEntry[];
 }
 
 /** A node that can be started. */
@@ -69,7 +76,7 @@ export function layOut(
   scenario: ResolvedScenario,
   folder: string,
   options: LayoutOptions,
-  models: ReadonlyMap<string, string>,
+  models: ReadonlyMap<string, ModelLocation>,
   ports: readonly number[] = scenario.nodes.map(() => 0),
 ): LaidOut[] {
   const folders = foldersOf(scenario, folder);
@@ -97,18 +104,21 @@ export function layOut(
   ];
   const ids = new LiveIds(roster);
   const configs = configureLive(scenario, ids, keys, attestors, operators, publisher, options.basePort);
+  const assigned = upstreamsOf(scenario, options.upstreams);
   return scenario.nodes.map((spec, i): LaidOut => {
+    const upstreams = assigned.get(spec.name) ?? [];
+    const routed = upstreams.map(({ model, region, mayReceivePods }) => ({ model, region, mayReceivePods }));
     const config: LiveConfig = {
       format: 1,
       name: spec.name,
       host: HOST,
       port: ports[i]!,
       provider: options.provider ?? 'cpu',
-      models: hasType(configs[i]!.manifest, 'compute')
-        ? spec.installedModels.map((name): ModelFile => ({ name, path: models.get(name)! }))
-        : [],
+      ...(options.cpuThreads !== undefined && { cpuThreads: options.cpuThreads }),
+      models: localModelsOf(spec, upstreams).map((name): ModelFile => ({ name, ...models.get(name)! })),
+      ...(upstreams.length > 0 && { upstreams }),
       roster,
-      node: writeNodeConfig(configs[i]!, ids),
+      node: writeNodeConfig({ ...configs[i]!, ...(routed.length > 0 && { upstreams: routed }) }, ids),
       journals: options.journals ?? JOURNAL_ROOM,
     };
     writeConfig(folders[i]!, config);
@@ -192,26 +202,4 @@ function entryOf({ id, publicKey }: Identity, name: string, cluster: string): Ro
 export function writeConfig(folder: string, config: LiveConfig): void {
   const text = `${JSON.stringify(config, null, 1)}\n`;
   withReserve(folder, () => writeDurably(join(folder, CONFIG_FILE), text));
-}
-
-/** The file of each model; built-in embeddings, with weights drawn by the name of the model, are written here. */
-export async function findModels(
-  scenario: ResolvedScenario,
-  folder: string,
-  files: Readonly<Record<string, string>>,
-): Promise<Map<string, string>> {
-  const names = scenario.models.map(({ name }) => name);
-  const stray = Object.keys(files).find((name) => !names.includes(name));
-  if (stray !== undefined) throw new Error(`model ${stray}: the scenario has no such model`);
-  const found = new Map<string, string>();
-  mkdirSync(join(folder, 'models'), { recursive: true });
-  for (const name of names) {
-    const given = files[name];
-    if (given !== undefined && !existsSync(given))
-      throw new Error(`model ${name}: there is no file ${given}`);
-    const path = resolve(given ?? join(folder, 'models', `${name.replaceAll(/[^\w.-]/g, '_')}.onnx`));
-    if (given === undefined) await writeEmbeddingModel(path, hashFnv1a32(name));
-    found.set(name, path);
-  }
-  return found;
 }

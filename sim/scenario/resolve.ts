@@ -259,7 +259,7 @@ function resolveModel(
   everywhere: readonly string[],
   isIncluded: boolean,
 ): ResolvedModel {
-  const { memory, reads, writes, perRequest } = model;
+  const { memory, reads, writes, perRequest, source, file } = model;
   const moves = movesOf(model, everywhere);
   const rates = { readTokensPerSecond: reads, writeTokensPerSecond: writes };
   return {
@@ -268,6 +268,8 @@ function resolveModel(
     ...rates,
     ...(perRequest === undefined ? {} : { requestUs: perRequest }),
     ...(moves === null ? {} : { moves: isIncluded ? { ...moves, isIncluded } : moves }),
+    ...(source === undefined ? {} : { source }),
+    ...(file === undefined ? {} : { file }),
   };
 }
 

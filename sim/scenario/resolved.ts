@@ -119,6 +119,9 @@ export interface ResolvedModel {
   readonly requestUs?: number;
   /** How it moves between nodes; absent: it lies where it is installed, for good. */
   readonly moves?: MovingModel;
+  /** The `hf:` source that live mode downloads, and the graph to use from it. */
+  readonly source?: string;
+  readonly file?: string;
 }
 
 export interface MovingModel {

@@ -72,6 +72,12 @@ export const networkSchema = mapField('What the network does when no fault acts.
 const rate = (about: string) => countField(about, 1, 1_000_000_000);
 export const modelSchema = mapField('A model of the registry.', {
   about: text('What it is for.').optional(),
+  source: wordField(
+    'The Hugging Face repository that `watershed live` downloads it from. The simulator ignores it.',
+    /^hf:[\w.-]+\/[\w.-]+(@[\w./-]+)?$/,
+    'hf:OWNER/NAME or hf:OWNER/NAME@REVISION',
+  ).optional(),
+  file: text('The graph to use if the source has several, e.g. onnx/model_q4.onnx.').optional(),
   memory: sizeField('Memory that it needs on an accelerator.', 1),
   reads: rate('Tokens of a prompt read a second, for one request.'),
   writes: rate('Tokens of an answer written a second, for one request.'),

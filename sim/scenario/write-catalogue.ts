@@ -45,11 +45,14 @@ function writeHeld({ stockedModels = [], wantedModels, publishedModels }: Resolv
 }
 
 function writeModel(model: ResolvedModel): Written {
-  const { requiredMemoryBytes, readTokensPerSecond, writeTokensPerSecond, requestUs, moves } = model;
+  const { requiredMemoryBytes, readTokensPerSecond, writeTokensPerSecond, requestUs, moves, source, file } =
+    model;
   const { chunkBytes, licence, purpose, regions, keptIn, versions } = moves!;
   return {
     ...(purpose === '' ? {} : { about: purpose }),
     ...(licence === '' ? {} : { licence }),
+    ...(source === undefined ? {} : { source }),
+    ...(file === undefined ? {} : { file }),
     memory: writeSize(requiredMemoryBytes),
     reads: readTokensPerSecond,
     writes: writeTokensPerSecond,

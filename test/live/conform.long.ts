@@ -41,7 +41,7 @@ async function openTown(names: readonly string[], create: Disguise | null): Prom
   const scenario = { ...pilot, parameters: { ...pilot.parameters, trialUs: TRIAL_US } };
   const path = join(folder, 'model.onnx');
   await writeEmbeddingModel(path, 1);
-  const models = new Map([[MODEL, path]]);
+  const models = new Map([[MODEL, { path }]]);
   const nodes: LiveNode[] = [];
   for (const { folder: own, config } of layOut(scenario, folder, { folder }, models)) {
     const failed = (error: unknown): never => {

@@ -1,4 +1,4 @@
-import { existsSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { runModelVerb } from '../../cli/model.ts';
@@ -52,7 +52,7 @@ describe('watershed model', function () {
     writeModel(town.path('one.onnx'), 3e6);
     expect(await type('publish', 'one', PUBLISHER_FOLDER, town.path('one.onnx'), published)).to.equal(0);
     expect(said.join(' ')).to.match(
-      /^lifeos\/sense-maker-v1@sha256:[0-9a-f]{64} is version 1, at france\/one$/,
+      /^lifeos\/sense-maker-v1@sha256:[0-9a-f]{64} is version 1, at france\/one To run it .* watershed model pull lifeos\/sense-maker-v1 --node http/,
     );
     expect(await type('versions', 'one', PUBLISHER_FOLDER, MODEL)).to.equal(0);
     expect(said[0]).to.match(/^1 {2}lifeos\/sense-maker-v1@sha256:[0-9a-f]{64}$/);
@@ -66,6 +66,7 @@ describe('watershed model', function () {
   it('R7.2-1: pull, check, a second version, update, remove: each says what came of it', async () => {
     expect(await type('pull', 'one', OPERATOR, MODEL)).to.equal(0);
     expect(said.join(' ')).to.match(/france\/one (runs|has) version 1/);
+    expect(said.join(' ')).to.match(/watershed ask ".*" --model lifeos\/sense-maker-v1 .*--region eu\/fr$/);
     // The other node hears of it with the next round of news.
     const heardBy = Date.now() + 15_000;
     while ((await type('pull', 'two', OPERATOR, MODEL)) !== 0) expect(Date.now()).to.be.below(heardBy);
@@ -98,14 +99,14 @@ describe('watershed model', function () {
   });
 
   it('brings a model whole whose weights lie in a file beside it, or says which file is missing', async () => {
-    const inOne = writeSplitModel(town.folder, 'split.onnx');
+    writeSplitModel(town.folder, 'split.onnx');
     const held = { ...published, name: 'my/split-v1', point: false };
     expect(await type('publish', 'one', PUBLISHER_FOLDER, town.path('split.onnx'), held)).to.equal(0);
     const [model] = (await listModelsAt(town.node('one').url)).filter(({ name }) => name === held.name);
-    expect(model!.versions[0]!.sizeBytes).to.equal(inOne.length);
+    expect(model!.versions[0]!.sizeBytes).to.be.above(statSync(town.path('split.onnx.data')).size);
     rmSync(town.path('split.onnx.data'));
     expect(await type('publish', 'one', PUBLISHER_FOLDER, town.path('split.onnx'), held)).to.equal(64);
-    expect(said.join(' ')).to.match(/split\.onnx keeps weights in \S+split\.onnx\.data, and there is no/);
+    expect(said.join(' ')).to.match(/split\.onnx keeps weights in "split\.onnx\.data", which is missing/);
   });
 
   it('signs no file that no node could run, and no odd name', async () => {
@@ -113,7 +114,7 @@ describe('watershed model', function () {
       type('publish', 'one', PUBLISHER_FOLDER, file, { ...published, version: 9, ...changes });
     writeFileSync(town.path('text.onnx'), '# No model\n');
     expect(await publish(town.path('text.onnx'), {})).to.equal(64);
-    expect(said.join(' ')).to.match(/^\S+text\.onnx: onnxruntime cannot load it/);
+    expect(said.join(' ')).to.match(/^text\.onnx is not an ONNX model/);
     writeModel(town.path('own.onnx'), 1e6, 3);
     expect(await publish(town.path('own.onnx'), { name: 'bad name!' })).to.equal(64);
     expect(said.join(' ')).to.equal('--name bad name!: a name as lifeos/sense-maker-v1 is expected');

@@ -7,6 +7,8 @@ import type { Parameters } from '../../core/schema/parameters.ts';
 import { Caller } from '../../live/client/caller.ts';
 import { LiveConsole } from '../../live/pilot/cluster-discovery.ts';
 import { FEATURE_COUNT, INPUT_NAME } from '../../live/devices/embedding-model.ts';
+import { openLocalModel } from '../../live/models/local-model.ts';
+import { packModel } from '../../live/models/model-files.ts';
 import { layOut, PUBLISHER_FOLDER, type LaidOut } from '../../live/pilot/layout.ts';
 import { GatewayUser } from '../../live/http/gateway-user.ts';
 import { createHttp } from '../../live/http/http.ts';
@@ -213,7 +215,7 @@ export class ModelTown {
     const caller = await Caller.open(this.node(to).url, openIdentity(this.path(PUBLISHER_FOLDER)));
     try {
       const publisher = new Publisher(caller);
-      const release = await publisher.release(path, described);
+      const release = await publisher.release(packModel(await openLocalModel(path)), described);
       await publisher.bring(release);
       if (isPointed) publisher.point(described.name, release.id, before);
       // What is said without an answer leaves before the connection ends.
