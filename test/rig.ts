@@ -48,6 +48,7 @@ export interface NodeSpec {
   readonly vouches?: readonly VouchSpec[];
   readonly slots?: number;
   readonly queueLimit?: number;
+  readonly upstreams?: NodeConfig['upstreams'];
   readonly exports?: readonly string[];
   /** Names of the bridges of other clusters that a peering names. */
   readonly peered?: readonly string[];
@@ -511,6 +512,7 @@ export function configOf(cast: Cast, specs: readonly NodeSpec[], spec: NodeSpec)
     slots: spec.slots ?? 2,
     queueLimit: spec.queueLimit ?? 4,
     parameters: { ...DEFAULT_PARAMETERS, ...spec.parameters },
+    ...(spec.upstreams === undefined ? {} : { upstreams: spec.upstreams }),
   };
 }
 

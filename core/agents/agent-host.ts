@@ -30,6 +30,7 @@ import {
   NO_ELIGIBLE_NODE,
   OK,
   OVERLOADED,
+  REJECTED_UPSTREAM,
   type ErrorCode,
 } from '../schema/outcomes.ts';
 import { MAX_DEADLINE_US, WALL_SKEW_BOUND_US, type RequestSpec } from '../schema/request-spec.ts';
@@ -46,7 +47,7 @@ import {
   type Plan,
   type StopAgent,
 } from '../schema/agent-plan.ts';
-import { FIRST_ATTEMPT } from '../schema/agent-plan.ts';
+import { FIRST_ATTEMPT, isStep } from '../schema/agent-plan.ts';
 import { agentKey, findPlanFault, podsOfStep } from '../consent/agent-proposal.ts';
 import {
   agentOfRecord,
@@ -54,12 +55,17 @@ import {
   findAgent,
   hostOf,
   leftOf,
+  notePromptTokens,
+  promptTokensOf,
   recordOfAgent,
   resultOf,
   stateOf,
   type Agent,
 } from './agent-state.ts';
-import { dropWaiting, findJob } from '../inference/jobs.ts';
+import { findJob } from '../inference/jobs.ts';
+import { discardJob } from '../inference/stopping.ts';
+import { findPlanUpstreamFault } from '../inference/upstreams.ts';
+import { OVER_BUDGET } from '../schema/infer-failures.ts';
 import { findPodsFault } from '../consent/pods-of-request.ts';
 import { diskFault } from '../pods/pod-faults.ts';
 
@@ -81,6 +87,17 @@ export function onAgent(node: Node, now: Now, out: Outbox, envelope: Envelope): 
     refuse(node, out, envelope, fault.code, fault.detail);
     return;
   }
+  const upstream = findPlanUpstreamFault(node.config, plan.plan);
+  if (upstream !== null) {
+    const struck = [{ peer: node.self, cluster: node.config.manifest.cluster, reason: REJECTED_UPSTREAM }];
+    reply(node, out, envelope, REFUSED, {
+      code: NO_ELIGIBLE_NODE,
+      retryAfterUs: 0,
+      detail: upstream,
+      struck,
+    });
+    return;
+  }
   const agent = createAgent(agents.takeKey(), envelope, plan, now);
   agent.waiting.push({ asker, attempt });
   agents.add(agent, now.monoUs + agent.leftUs);
@@ -94,7 +111,7 @@ export function onAsked(node: Node, now: Now, out: Outbox, envelope: Envelope): 
   else onStep(node, now, out, envelope);
 }
 
-/** The owner stops an agent or withdraws the consent: no further step begins, and what is at work is not used. */
+/** The owner stops an agent or withdraws the consent: no further step begins, and a running step is stopped. */
 function onStop(node: Node, now: Now, out: Outbox, envelope: Envelope): void {
   const agent = findAgent(node, envelope);
   if (agent === undefined) {
@@ -128,6 +145,12 @@ export function isWanted(node: Node, envelope: Envelope): boolean {
   return envelope.attempt < FIRST_ATTEMPT || findAgent(node, envelope)?.attempt === envelope.attempt;
 }
 
+/** The tokens that an agent has left, if this RUN is one of its steps. */
+export function budgetOfStep(node: Node, envelope: Envelope): number | null {
+  const agent = isStep(node, envelope.from, envelope.attempt) ? findAgent(node, envelope) : undefined;
+  return agent === undefined ? null : Math.max(0, agent.plan.plan.budgetTokens - agent.spentTokens);
+}
+
 /** Of what a node says to itself: how a step went. False if no agent waits for it. */
 export function onStepAnswered(node: Node, now: Now, out: Outbox, envelope: Envelope): boolean {
   const agent = findAgent(node, envelope);
@@ -141,6 +164,7 @@ export function onStepAnswered(node: Node, now: Now, out: Outbox, envelope: Enve
   agent.attempt = 0;
   if (envelope.kind === ANSWER) {
     const { answer, contextTokens, generatedTokens } = envelope.body as Answer;
+    notePromptTokens(agent, contextTokens);
     agent.results.push({ answer, generatedTokens });
     agent.spentTokens += contextTokens + generatedTokens;
     agent.tries = 0;
@@ -151,6 +175,7 @@ export function onStepAnswered(node: Node, now: Now, out: Outbox, envelope: Enve
     const isHopeless = !isRetryable(code) || agent.tries > node.config.parameters.retries;
     // The owner of a pod that it is given has withdrawn the consent: it ends as if its own had.
     if (code === CONSENT_REQUIRED) end(node, agent, now, out, AGENT_REVOKED, code, detail);
+    else if (detail === OVER_BUDGET) end(node, agent, now, out, AGENT_EXHAUSTED, OK);
     else if (isHopeless) end(node, agent, now, out, AGENT_FAILED, code, detail);
     else setDue(node, agent, now.monoUs + RETRY_US);
   }
@@ -186,7 +211,7 @@ export function onAgentsAlarm(node: Node, now: Now, out: Outbox): void {
           setDue(node, agent, now.monoUs + node.config.parameters.silenceUs);
           continue;
         }
-        dropWaiting(node.compute, agent, agent.attempt);
+        discardStep(node, agent, out);
       }
       agent.attempt = 0;
       proceed(node, agent, now, out);
@@ -226,6 +251,12 @@ function proceed(node: Node, agent: Agent, now: Now, out: Outbox): void {
   const shut = findPlanFault(node.pure, now, agent.plan, agent.origin);
   if (shut !== null) {
     end(node, agent, now, out, AGENT_REVOKED, CONSENT_REQUIRED, shut);
+    return;
+  }
+  // The node may have been restarted with other upstream servers since it took the agent on.
+  const upstream = findPlanUpstreamFault(node.config, plan);
+  if (upstream !== null) {
+    end(node, agent, now, out, AGENT_FAILED, NO_ELIGIBLE_NODE, upstream);
     return;
   }
   const isExhausted =
@@ -313,7 +344,7 @@ function end(
   detail = '',
 ): void {
   // A step that waits for its turn would still be given what it is no longer to have.
-  if (agent.attempt !== 0 && node.compute !== null) dropWaiting(node.compute, agent, agent.attempt);
+  if (agent.attempt !== 0) discardStep(node, agent, out);
   // Whoever has ended uses no more time: what was left is worked out before.
   agent.leftUs = leftOf(agent, now);
   agent.detail = detail;
@@ -321,6 +352,13 @@ function end(
   agent.code = code;
   agent.attempt = 0;
   save(node, agent, now, out);
+}
+
+/** Removes the agent's current step from the queue, or stops it at the accelerator. */
+function discardStep(node: Node, agent: Agent, out: Outbox): void {
+  const jobs = node.compute?.jobs ?? [];
+  const job = findJob(jobs, agent, agent.attempt);
+  if (job !== undefined) discardJob(node, jobs, out, job);
 }
 
 /** Writes the checkpoint; while one is being written, once more after it. */
@@ -371,7 +409,7 @@ function release(node: Node, agent: Agent, now: Now, out: Outbox): void {
 
 function sayDone(node: Node, agent: Agent, now: Now, out: Outbox, step: number): void {
   const { origin: owner, originBoot: ownerBoot, n, plan, results } = agent;
-  const { contextTokens } = plan.plan.steps[step];
+  const contextTokens = promptTokensOf(agent, step);
   const { generatedTokens } = results[step];
   const { beginByWallUs } = plan;
   node.hooks.onStepDone(node, now, out, {

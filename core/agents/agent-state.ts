@@ -2,7 +2,20 @@ import type { Now } from '../kernel/time.ts';
 import type { Envelope } from '../kernel/envelope.ts';
 import type { Node } from './node.ts';
 import { RequestTable } from '../kernel/request-table.ts';
-import { flag, integer, list, own, peer, record, ref, shared, text, upTo, type Of } from '../kernel/shape.ts';
+import {
+  added,
+  flag,
+  integer,
+  list,
+  own,
+  peer,
+  record,
+  ref,
+  shared,
+  text,
+  upTo,
+  type Of,
+} from '../kernel/shape.ts';
 import { ERROR_CODES, OK } from '../schema/outcomes.ts';
 import { MAX_DETAIL } from '../schema/request-bodies.ts';
 import {
@@ -46,6 +59,8 @@ const entryShape = record({
   released: integer,
   /** Who waits to be told how it does, once that is on disk. */
   waiting: list(record({ asker: peer, attempt: integer }), 4),
+  /** As in the agent's record. The list is replaced, never changed. */
+  promptTokens: added(shared(list(integer, MAX_STEPS))),
 });
 export type Agent = Of<typeof entryShape>;
 
@@ -85,6 +100,7 @@ export function createAgent(key: number, envelope: Envelope, plan: Plan, now: No
     isOnDisk: false,
     released: 0,
     waiting: [],
+    promptTokens: null,
   };
 }
 
@@ -114,14 +130,26 @@ export function agentOfRecord(key: number, kept: AgentRecord): Agent {
     // Whether the owner was sent the last one nobody knows: it comes again, the same.
     released: Math.max(0, kept.results.length - 1),
     waiting: [],
+    promptTokens: kept.promptTokens ?? null,
   };
 }
 
 export function recordOfAgent(agent: Agent): AgentRecord {
   const { origin: owner, originBoot: ownerBoot, n, desk, plan, state, code, detail } = agent;
-  const { spentTokens, leftUs } = agent;
+  const { spentTokens, leftUs, promptTokens } = agent;
   const results = agent.results.slice();
-  return { owner, ownerBoot, n, desk, plan, state, code, detail, results, spentTokens, leftUs };
+  return { owner, ownerBoot, n, desk, plan, state, code, detail, results, spentTokens, leftUs, promptTokens };
+}
+
+/** The prompt tokens of a finished step. */
+export function promptTokensOf({ promptTokens, plan }: Agent, step: number): number {
+  return promptTokens?.[step] ?? plan.plan.steps[step].contextTokens;
+}
+
+/** Records the prompt tokens of the step that is finishing. Call it before adding the step's result. */
+export function notePromptTokens(agent: Agent, tokens: number): void {
+  if (agent.promptTokens === null && tokens === promptTokensOf(agent, agent.results.length)) return;
+  agent.promptTokens = [...agent.results.map((_, step) => promptTokensOf(agent, step)), tokens];
 }
 
 export function findAgent(node: Node, { origin, originBoot, n }: Envelope): Agent | undefined {
@@ -138,7 +166,7 @@ export function stateOf(node: Node, agent: Agent, now: Now | null): AgentState {
   const { steps } = agent.plan.plan;
   const spentTokens = results
     .slice(0, step)
-    .reduce((sum, { generatedTokens }, i) => sum + steps[i].contextTokens + generatedTokens, 0);
+    .reduce((sum, { generatedTokens }, i) => sum + promptTokensOf(agent, i) + generatedTokens, 0);
   const told = { owner, ownerBoot, n, host: node.self, state, code, detail, step, spentTokens, leftUs };
   return { ...told, steps: steps.length };
 }

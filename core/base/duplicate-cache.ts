@@ -5,7 +5,7 @@ import type { Parameters } from '../schema/parameters.ts';
 import { RequestTable } from '../kernel/request-table.ts';
 import { agentStateShape } from '../schema/agent-plan.ts';
 import type { Outcome } from './ending.ts';
-import { integer, list, optional, own, peer, record, shared, type Of } from '../kernel/shape.ts';
+import { added, integer, list, optional, own, peer, record, shared, type Of } from '../kernel/shape.ts';
 
 const MAX_ASKERS = 8;
 
@@ -21,6 +21,8 @@ const cachedOutcomeShape = shared(
     answer: optional(shared(answerShape)),
     refused: optional(shared(refusedShape)),
     agent: optional(shared(agentStateShape)),
+    /** If a stream had begun: the attempt that received it. Only that attempt is told the outcome again (R5.3-5). */
+    streamAttempt: added(integer),
   }),
 );
 export type CachedOutcome = Of<typeof cachedOutcomeShape>;
@@ -49,6 +51,7 @@ export function cacheOutcome(
   { origin, originBoot, n }: RequestId,
   asker: Peer,
   { answer, refused, agent }: Outcome,
+  streamAttempt: number | null = null,
 ): void {
   forgetDue(cache, now);
   if (maxRemembered === 0) return;
@@ -57,7 +60,7 @@ export function cacheOutcome(
   if (known === undefined) {
     if (cache.size >= maxRemembered) cache.delete(cache.first()!);
     const key = cache.takeKey();
-    cache.add({ key, origin, originBoot, n, askers: [asker], answer, refused, agent }, dueUs);
+    cache.add({ key, origin, originBoot, n, askers: [asker], answer, refused, agent, streamAttempt }, dueUs);
   } else if (known.askers.length < MAX_ASKERS && !known.askers.includes(asker)) {
     cache.delete(known);
     cache.add({ ...known, askers: [...known.askers, asker] }, dueUs);

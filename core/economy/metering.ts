@@ -7,8 +7,8 @@ import { REPLICATION, REQUESTS } from '../schema/message-classes.ts';
 import type { Answer } from '../schema/request-bodies.ts';
 import { useShape, type Use } from './documents.ts';
 import { subscriptionOf, tariffAt } from './accounts.ts';
-import { nameOf, nameOfRequest, nameOfStep } from './names.ts';
-import { rankRequest } from './quotas.ts';
+import { nameOf, nameOfStep } from './names.ts';
+import { idOfUse, rankRequest } from './quotas.ts';
 import { tokensOf } from './records.ts';
 import {
   broughtShape,
@@ -156,11 +156,12 @@ function countStep(step: UsageStep, done: StepDone): void {
   countUse(step, { id, subscriber, wallUs, contextTokens, generatedTokens, mibHours: null });
 }
 
-function useOf({ node }: UsageStep, request: AnsweredRequest, answer: Answer): Use {
+function useOf(step: UsageStep, request: AnsweredRequest, answer: Answer): Use {
+  const { node } = step;
   const { origin, want } = request;
   const { contextTokens, generatedTokens, cluster } = answer;
   return {
-    id: nameOfRequest(node.pure, request),
+    id: idOfUse(step, request),
     subscriber: origin,
     wallUs: want.notAfterWallUs,
     contextTokens,

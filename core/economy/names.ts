@@ -49,6 +49,13 @@ export function nameOfStep(pure: Pure, { owner, ownerBoot, n, step, beginByWallU
   return hashDocument(pure, stepShape, names);
 }
 
+const streamShape = record({ sort: text(16), request: text(128), gateway: peer });
+
+/** The id of the use for a stream that has begun. It includes the gateway, so another gateway counts a new use (R5.3-5). */
+export function nameOfStream(pure: Pure, request: string, gateway: Peer): string {
+  return hashDocument(pure, streamShape, { sort: 'stream', request, gateway });
+}
+
 /** R2-7: whoever asks again for the same has the same use, through whichever gateway. */
 export function nameOfRequest(
   pure: Pure,

@@ -1,6 +1,6 @@
 import type { Peer } from '../kernel/peers.ts';
 import type { AnsweredRequest, Ranking } from '../requests/node.ts';
-import type { Search } from '../requests/search-state.ts';
+import { hasBegun, type Search } from '../requests/search-state.ts';
 import { refusal } from '../base/ending.ts';
 import { DEADLINE_EXCEEDED, OVERLOADED } from '../schema/outcomes.ts';
 import { ARREARS, LIFELINE, NO_ACCOUNT, PAID } from '../schema/priority.ts';
@@ -8,7 +8,7 @@ import { MAX_DEADLINE_US, WALL_SKEW_BOUND_US, type RequestSpec } from '../schema
 import { dayOf, startOfDay } from './calendar.ts';
 import { subscriptionOf, tariffAt } from './accounts.ts';
 import { balanceOf } from './bill.ts';
-import { nameOfRequest } from './names.ts';
+import { nameOfRequest, nameOfStream } from './names.ts';
 import {
   accountOf,
   findMonth,
@@ -43,14 +43,21 @@ export function rankRequest(step: UsageStep, request: AnsweredRequest): Ranking 
   return { priority: isInArrears(step, origin, account) ? ARREARS : PAID, refused: null };
 }
 
+/** The id of a request's use. A request that this gateway has billed before keeps its id, whether or not it streams this time. */
+export function idOfUse(step: UsageStep, request: AnsweredRequest): string {
+  const { pure, self } = step.node;
+  const plain = nameOfRequest(pure, request);
+  if (request.want.isStreamed !== true) return plain;
+  const streamed = nameOfStream(pure, plain, self);
+  const month = findMonth(step, { subscriber: request.origin, wallUs: request.want.notAfterWallUs });
+  return [plain, streamed].find((id) => month?.has(id) === true) ?? (hasBegun(request) ? streamed : plain);
+}
+
 /** Whether the same has been answered before, and counts: who asks again after a crash is not to lose another lifeline. */
-function hasUse(
-  step: UsageStep,
-  request: Pick<AnsweredRequest, 'origin' | 'originBoot' | 'n' | 'want'>,
-): boolean {
+function hasUse(step: UsageStep, request: AnsweredRequest): boolean {
   const { origin, want } = request;
   const month = findMonth(step, { subscriber: origin, wallUs: want.notAfterWallUs });
-  const use = month?.get(nameOfRequest(step.node.pure, request));
+  const use = month?.get(idOfUse(step, request));
   return use !== undefined && requestsOf(use) > 0;
 }
 

@@ -3,10 +3,10 @@ import { NEVER_US, type Now } from '../kernel/time.ts';
 import { isDeparting } from '../membership/affiliation.ts';
 import { MAX_MODELS, type Load } from '../schema/manifest.ts';
 import type { Envelope, Outbox } from '../kernel/envelope.ts';
-import { ANSWER, INFER, REFUSED, WORKING, type Answer, type Inferred } from '../schema/kinds.ts';
+import { ANSWER, INFER, REFUSED, WORKING, type Answer, type Infer, type Inferred } from '../schema/kinds.ts';
 import type { Node } from './node.ts';
 import { countRefusal, REFUSAL_LATE } from '../base/refusals.ts';
-import { integer, list, record, type Of } from '../kernel/shape.ts';
+import { added, integer, list, record, type Of } from '../kernel/shape.ts';
 import { reply } from '../base/speech.ts';
 import { countJob, findVersion, isReadyToRun, movingModels } from '../models/model-host.ts';
 import { freeBytes } from '../models/loading.ts';
@@ -21,12 +21,14 @@ import {
 import {
   CONSENT_REQUIRED,
   DEADLINE_EXCEEDED,
+  INVALID_REQUEST,
   isRetryable,
   NO_CAPABLE_NODE,
   NO_ELIGIBLE_NODE,
   NOT_ADMITTED,
   NOT_READY,
   OVERLOADED,
+  REJECTED_UPSTREAM,
   STAGE_CLUSTER,
   TRUST_TOO_LOW,
   type ErrorCode,
@@ -34,7 +36,24 @@ import {
 import { isTooLate, type RequestSpec, type Run } from '../schema/request-spec.ts';
 import { ownTrust, TRUST_LEVELS } from '../trust/attestation.ts';
 import { isStep } from '../schema/agent-plan.ts';
-import { isSame, jobShape, leastProtected, mayTakePlace, placeFor, type Job } from './jobs.ts';
+import {
+  isSame,
+  jobShape,
+  leastProtected,
+  mayTakePlace,
+  placeFor,
+  sendRefusal,
+  STOP_AND_DISCARD,
+} from './jobs.ts';
+import {
+  FAILURE_INVALID,
+  FAILURE_OVER_BUDGET,
+  FAILURE_TIMED_OUT,
+  OVER_BUDGET,
+} from '../schema/infer-failures.ts';
+import { onConsentAlarm, watchConsent } from './consent-watch.ts';
+import { runIdOf } from './job-pieces.ts';
+import { findUpstreamFault, regionOfModel } from './upstreams.ts';
 import { createFetches, hasPods, takePod } from './pod-context.ts';
 import { findPodsFault } from '../consent/pods-of-request.ts';
 import { isRateLimited, leastTrust, mayDo, servingOf } from '../trust/operations.ts';
@@ -52,6 +71,8 @@ export const computeShape = record({
   answered: duplicateCacheShape,
   /** When the public inference of which the rate is limited would be evenly spaced again. */
   evenUs: integer,
+  /** When to check the consent for running jobs next; null while none of them has pods. */
+  nextCheckUs: added(integer),
 });
 export type Compute = Of<typeof computeShape>;
 
@@ -64,6 +85,7 @@ function createCompute(): Compute {
     nextWorkingUs: NEVER_US,
     answered: createDuplicateCache(),
     evenUs: 0,
+    nextCheckUs: null,
   };
 }
 
@@ -79,7 +101,15 @@ function ownCompute(node: Node, compute: Compute): Compute {
   return compute === NO_WORK ? (node.compute = createCompute()) : compute;
 }
 
-export function onRun(node: Node, compute: Compute, now: Now, out: Outbox, envelope: Envelope): void {
+/** @param budgetTokens for an agent's step, the tokens that the agent has left */
+export function onRun(
+  node: Node,
+  compute: Compute,
+  now: Now,
+  out: Outbox,
+  envelope: Envelope,
+  budgetTokens: number | null,
+): void {
   const want = envelope.body as Run;
   if (compute.jobs.some((job) => isSame(job, envelope))) {
     reply(node, out, envelope, WORKING, { by: node.self, ahead: 0 });
@@ -94,10 +124,18 @@ export function onRun(node: Node, compute: Compute, now: Now, out: Outbox, envel
   }
   const fault = findReason(node, compute, now, want) ?? findConsentReason(node, now, envelope, want);
   if (fault !== null) refuse(node, compute, out, envelope, fault);
-  else accept(node, ownCompute(node, compute), now, out, envelope, want);
+  else accept(node, ownCompute(node, compute), now, out, envelope, budgetTokens);
 }
 
-function accept(node: Node, compute: Compute, now: Now, out: Outbox, envelope: Envelope, want: Run): void {
+function accept(
+  node: Node,
+  compute: Compute,
+  now: Now,
+  out: Outbox,
+  envelope: Envelope,
+  budgetTokens: number | null,
+): void {
+  const want = envelope.body as Run;
   const { priority = null } = want;
   const place = findDisplaced(node, compute, now, want);
   // The rate has counted the displaced job, which will not run: this one has its turn.
@@ -120,6 +158,9 @@ function accept(node: Node, compute: Compute, now: Now, out: Outbox, envelope: E
     startedUs: 0,
     fetches: createFetches(want),
     priority,
+    budgetTokens,
+    pieces: null,
+    stop: null,
   });
   reply(node, out, envelope, WORKING, { by: node.self, ahead });
   if (compute.nextWorkingUs === NEVER_US)
@@ -154,24 +195,33 @@ export function onInferred(node: Node, compute: Compute, now: Now, out: Outbox, 
   compute.running--;
   const inferred = envelope.body as Inferred;
   const { computedUs, generatedTokens } = inferred;
-  countJob(node, job.version, inferred.answer !== null, computedUs, job.want.contextTokens, generatedTokens);
+  const contextTokens = inferred.promptTokens ?? job.want.contextTokens;
+  // A job that was stopped, was invalid or ran out of time says nothing about the model version (R5.3-7).
+  if (job.stop === null && (inferred.failure ?? null) === null)
+    countJob(node, job.version, inferred.answer !== null, computedUs, contextTokens, generatedTokens);
+  if (job.stop === STOP_AND_DISCARD) {
+    startJobs(node, compute, now, out);
+    return;
+  }
   if (inferred.answer === null) {
-    sendRefusal(node, out, job, NO_CAPABLE_NODE, 0, `accelerator: ${inferred.error}`);
+    const { code, detail } = reasonOfFailure(inferred);
+    sendRefusal(node, out, job, code, 0, detail);
   } else {
     const tookUs = now.monoUs - job.startedUs;
     compute.serviceUs =
       compute.serviceUs === 0 ? tookUs : compute.serviceUs + Math.round((tookUs - compute.serviceUs) / 8);
     const answer: Answer = {
       answer: inferred.answer,
-      contextTokens: job.want.contextTokens,
+      contextTokens,
       generatedTokens: inferred.generatedTokens,
       servedBy: node.self,
       cluster: node.config.manifest.cluster,
-      region: node.config.manifest.region,
+      region: regionOfModel(node.config, job.want.model),
       stage: STAGE_CLUSTER,
       provider: inferred.provider,
       queuedUs: job.startedUs - job.acceptedUs,
       computedUs: inferred.computedUs,
+      run: job.want.isStreamed === true ? runIdOf(node, job) : null,
     };
     out.send(ANSWER, node.self, job.asker, job.origin, job.originBoot, job.n, job.attempt, answer);
     // Requests to itself do not cross the network, so they are not duplicated.
@@ -185,7 +235,16 @@ export function onInferred(node: Node, compute: Compute, now: Now, out: Outbox, 
   startJobs(node, compute, now, out);
 }
 
+function reasonOfFailure({ failure, error }: Inferred): Reason {
+  if (failure === FAILURE_INVALID) return { code: INVALID_REQUEST, detail: error };
+  if (failure === FAILURE_OVER_BUDGET) return { code: INVALID_REQUEST, detail: OVER_BUDGET };
+  if (failure === FAILURE_TIMED_OUT)
+    return { code: DEADLINE_EXCEEDED, detail: 'the model did not finish in time' };
+  return { code: NO_CAPABLE_NODE, detail: `accelerator: ${error}` };
+}
+
 export function onComputeAlarm(node: Node, compute: Compute, now: Now, out: Outbox): void {
+  onConsentAlarm(node, now, out);
   // What waits for a model to be loaded is looked at when it may have been, and what waits too long now and then.
   if (node.models !== null || now.monoUs >= compute.nextWorkingUs) startJobs(node, compute, now, out);
   if (now.monoUs < compute.nextWorkingUs) return;
@@ -195,6 +254,7 @@ export function onComputeAlarm(node: Node, compute: Compute, now: Now, out: Outb
   }
   compute.nextWorkingUs = now.monoUs + node.config.parameters.workingUs;
   compute.jobs.forEach((job, ahead) => {
+    if (job.stop === STOP_AND_DISCARD) return;
     const body = { by: node.self, ahead };
     out.send(WORKING, node.self, job.asker, job.origin, job.originBoot, job.n, job.attempt, body);
   });
@@ -252,6 +312,8 @@ interface Reason {
   readonly detail: string;
   /** When the reason may be gone, if not with the first job that ends. */
   readonly afterUs?: number;
+  /** True if the model's upstream server is the obstacle, which the asker could not have known. */
+  readonly isOfUpstream?: boolean;
 }
 
 /** A compute node checks for itself what the asker should have checked: it fails closed (R5.3-4). */
@@ -263,6 +325,8 @@ function findReason(node: Node, compute: Compute, now: Now, want: Run): Reason |
     return { code: NO_ELIGIBLE_NODE, detail: 'the request may not be computed on in this region' };
   if (findVersion(node, want.model, now) === null)
     return { code: NO_CAPABLE_NODE, detail: 'the model is not installed here' };
+  const upstream = findUpstreamFault(node.config, want.model, want.allowedRegions, want.pods.length > 0);
+  if (upstream !== null) return { code: NO_ELIGIBLE_NODE, detail: upstream, isOfUpstream: true };
   const level = ownTrust(node, now);
   const minTrust = leastTrust(want.minTrust, want.pods.length > 0);
   const operation = servingOf(minTrust);
@@ -354,7 +418,18 @@ function startJobs(node: Node, compute: Compute, now: Now, out: Outbox): void {
       compute.running++;
       const { model, prompt, contextTokens, maxTokens } = job.want;
       const contexts = job.fetches.flatMap(({ contents }) => contents);
-      const body = { model, version, prompt, contexts, contextTokens, maxTokens };
+      const body: Infer = {
+        model,
+        version,
+        prompt,
+        contexts,
+        contextTokens,
+        maxTokens,
+        isStreamed: job.want.isStreamed === true,
+        timeLeftUs: job.deadlineUs - now.monoUs,
+        budgetTokens: job.budgetTokens,
+      };
+      watchConsent(node, now, job);
       out.send(INFER, node.self, ACCELERATOR, node.self, node.bootCount, job.number, 0, body);
       i++;
     }
@@ -366,11 +441,13 @@ function refuse(
   compute: Compute,
   out: Outbox,
   envelope: Envelope,
-  { code, detail, afterUs }: Reason,
+  { code, detail, afterUs, isOfUpstream = false }: Reason,
 ): void {
   const soonestUs = afterUs ?? roomAfterUs(node, compute);
   const retryAfterUs = isRetryable(code) ? Math.max(LEAST_RETRY_US, soonestUs) : 0;
-  reply(node, out, envelope, REFUSED, { code, retryAfterUs, detail, struck: [] });
+  const { cluster } = node.config.manifest;
+  const struck = isOfUpstream ? [{ peer: node.self, cluster, reason: REJECTED_UPSTREAM }] : [];
+  reply(node, out, envelope, REFUSED, { code, retryAfterUs, detail, struck });
 }
 
 /** A node that has not served yet knows no better. */
@@ -379,16 +456,4 @@ const LEAST_RETRY_US = 100_000;
 /** Until one of the jobs at work can be expected to have ended. */
 function roomAfterUs(node: Node, compute: Compute): number {
   return Math.ceil(compute.serviceUs / Math.max(1, node.config.slots));
-}
-
-function sendRefusal(
-  node: Node,
-  out: Outbox,
-  job: Job,
-  code: ErrorCode,
-  retryAfterUs: number,
-  detail: string,
-): void {
-  const body = { code, retryAfterUs, detail, struck: [] };
-  out.send(REFUSED, node.self, job.asker, job.origin, job.originBoot, job.n, job.attempt, body);
 }

@@ -1,8 +1,15 @@
-import type { Envelope } from '../kernel/envelope.ts';
-import { added, flag, integer, peer, record, shared, text, type Of } from '../kernel/shape.ts';
+import type { Envelope, Outbox } from '../kernel/envelope.ts';
+import { added, flag, integer, list, peer, record, shared, text, upTo, type Of } from '../kernel/shape.ts';
 import { orderOf, priorityShape, type Priority } from '../schema/priority.ts';
 import { requestSpecShape } from '../schema/request-spec.ts';
+import { MAX_KEPT_PIECES, pieceBody, REFUSED } from '../schema/kinds.ts';
+import type { ErrorCode } from '../schema/outcomes.ts';
+import type { Node } from './node.ts';
 import { fetchesShape } from './pod-context.ts';
+
+/** Why the accelerator was told to stop a job: the user cancelled and gets the partial answer, or the output is no longer wanted. */
+export const STOP_AND_ANSWER = 0;
+export const STOP_AND_DISCARD = 1;
 
 /** A request to run a model, from acceptance to its answer. */
 export const jobShape = record({
@@ -23,16 +30,23 @@ export const jobShape = record({
   /** What it is given of pods, by pod. */
   fetches: fetchesShape,
   priority: added(priorityShape),
+  /** For an agent's step: the tokens that the agent has left. */
+  budgetTokens: added(integer),
+  /** The latest pieces of a stream. */
+  pieces: added(list(shared(pieceBody), MAX_KEPT_PIECES)),
+  stop: added(upTo(STOP_AND_DISCARD)),
 });
 export type Job = Of<typeof jobShape>;
 
+/** Whether the envelope is about this job. A discarded job matches nothing, so asking again starts a new one. */
 export function isSame(job: Job, envelope: Envelope): boolean {
   return (
     job.n === envelope.n &&
     job.origin === envelope.origin &&
     job.originBoot === envelope.originBoot &&
     job.asker === envelope.from &&
-    job.attempt === envelope.attempt
+    job.attempt === envelope.attempt &&
+    job.stop !== STOP_AND_DISCARD
   );
 }
 
@@ -64,10 +78,16 @@ export function findJob(
   );
 }
 
-/** Forgets a job that nobody wants any more, if it has not been started. */
-export function dropWaiting({ jobs }: { readonly jobs: Job[] }, id: RequestId, attempt: number): void {
-  const job = findJob(jobs, id, attempt);
-  if (job?.isStarted === false) jobs.splice(jobs.indexOf(job), 1);
+export function sendRefusal(
+  node: Node,
+  out: Outbox,
+  job: Job,
+  code: ErrorCode,
+  retryAfterUs: number,
+  detail: string,
+): void {
+  const body = { code, retryAfterUs, detail, struck: [] };
+  out.send(REFUSED, node.self, job.asker, job.origin, job.originBoot, job.n, job.attempt, body);
 }
 
 type RequestId = Pick<Envelope, 'origin' | 'originBoot' | 'n'>;

@@ -32,6 +32,7 @@ import {
   onAnswer,
   onBegun,
   onFound,
+  onPiece,
   onRefused,
   onUnreached,
   onWorking,
@@ -43,6 +44,9 @@ import * as kinds from '../schema/kinds.ts';
 import { onSigned, onStored } from './device-answers.ts';
 import { LOADING, READY, type Node } from './node-state.ts';
 import { countRefusal, NO_REFUSALS, REFUSAL_IMPOSTOR, REFUSAL_LATE } from '../base/refusals.ts';
+import { onJobPiece } from '../inference/job-pieces.ts';
+import { abandonSender } from '../requests/cancellation.ts';
+import { receiveCancel, receiveResend } from './streams.ts';
 import { refusalOfKind } from './protocol.ts';
 import { askDiskAgain, load, receiveWhileStarting } from './startup.ts';
 
@@ -125,7 +129,19 @@ function receiveByRole(node: Node, now: Now, envelope: Envelope, out: Outbox): b
     case kinds.RUN:
       if (compute === null) return false;
       if (envelope.from === node.self && !agents.isWanted(node, envelope)) countRefusal(node, REFUSAL_LATE);
-      else computes.onRun(node, compute, now, out, envelope);
+      else computes.onRun(node, compute, now, out, envelope, agents.budgetOfStep(node, envelope));
+      return true;
+    case kinds.CANCEL:
+      receiveCancel(node, now, out, envelope);
+      return true;
+    case kinds.RESEND:
+      receiveResend(node, out, envelope);
+      return true;
+    case kinds.PIECE:
+      if (envelope.from >= 0) receivePiece(node, now, envelope, out);
+      else if (compute !== null && envelope.from === ACCELERATOR)
+        onJobPiece(node, compute.jobs, out, envelope);
+      else return false;
       return true;
     case kinds.CROSS:
       if (bridge === null) return false;
@@ -264,16 +280,30 @@ function onConnectionRefused({ gateway, bridge, podClient }: Node, now: Now, pee
 
 /** Finds the search that waits for this; one that nothing waits for comes too late and changes nothing. */
 function receiveAnswer(node: Node, now: Now, envelope: Envelope, out: Outbox): void {
-  const { gateway, bridge } = node;
   if (envelope.from === node.self && agents.onStepAnswered(node, now, out, envelope)) return;
   if (receivePodRefusal(node, now, out, envelope)) return;
   if (node.compute !== null && computes.onPodGiven(node, node.compute, now, out, envelope)) return;
+  if (receiveForSearch(node, now, envelope, out)) return;
+  if (envelope.kind === kinds.WORKING) abandonSender(node, out, envelope);
+  const isOfAgent = envelope.kind === kinds.AGENT_STATE && node.gateway !== null;
+  if (!isOfAgent || !relay.onSaidToOwner(node, out, envelope)) countRefusal(node, REFUSAL_LATE);
+}
+
+function receivePiece(node: Node, now: Now, envelope: Envelope, out: Outbox): void {
+  if (receiveForSearch(node, now, envelope, out)) return;
+  abandonSender(node, out, envelope);
+  countRefusal(node, REFUSAL_LATE);
+}
+
+/** Returns false if no search is waiting for this envelope. */
+function receiveForSearch(node: Node, now: Now, envelope: Envelope, out: Outbox): boolean {
+  const { gateway, bridge } = node;
   if (gateway !== null) {
     const search = findAwaiting(gateway.searcher, envelope);
     if (search !== null) {
       const outcome = outcomeOf(node, gateway.searcher, search, now, envelope, out);
       gateways.endSearch(node, gateway, now, out, search, outcome);
-      return;
+      return true;
     }
   }
   if (bridge !== null) {
@@ -282,11 +312,10 @@ function receiveAnswer(node: Node, now: Now, envelope: Envelope, out: Outbox): v
       if (search === null) continue;
       const outcome = outcomeOf(node, searcher, search, now, envelope, out);
       bridges.endCrossing(node, bridge, now, searcher, search, out, outcome, envelope.from);
-      return;
+      return true;
     }
   }
-  const isOfAgent = envelope.kind === kinds.AGENT_STATE && gateway !== null;
-  if (!isOfAgent || !relay.onSaidToOwner(node, out, envelope)) countRefusal(node, REFUSAL_LATE);
+  return false;
 }
 
 function outcomeOf(
@@ -301,8 +330,10 @@ function outcomeOf(
     case kinds.FOUND:
       return onFound(node, searcher, search, now, out, envelope);
     case kinds.WORKING:
-      onWorking(node, searcher, search, now);
+      onWorking(node, searcher, search, now, out);
       return null;
+    case kinds.PIECE:
+      return onPiece(node, searcher, search, now, out, envelope);
     case kinds.ANSWER:
       return onAnswer(searcher, search, now, envelope);
     case kinds.AGENT_STATE:
@@ -324,7 +355,7 @@ function setAlarm(node: Node): void {
     nextUs = Math.min(nextUs, nextOf(gateway.searcher));
   }
   if (index !== null) nextUs = Math.min(nextUs, indexes.nextIndexAlarm(index));
-  if (compute !== null) nextUs = Math.min(nextUs, compute.nextWorkingUs);
+  if (compute !== null) nextUs = Math.min(nextUs, compute.nextWorkingUs, compute.nextCheckUs ?? NEVER_US);
   if (bridge !== null) {
     nextUs = Math.min(nextUs, bridge.sessions.nextBeatUs, bridge.nextOffersUs);
     nextUs = Math.min(nextUs, bridge.directory.nextNewsUs, bridge.directory.nextRoundUs);

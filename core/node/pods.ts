@@ -4,6 +4,8 @@ import {
   POD_REQUESTS,
   isReadForModel,
   LEASED,
+  POD_CHECK,
+  POD_CHECKED,
   POD_FOUND,
   POD_KEY_GIVEN,
   POD_READ,
@@ -20,6 +22,11 @@ import {
 } from '../pods/pod-client.ts';
 import { createPodClient } from '../pods/pod-client-state.ts';
 import { onPodGiven } from '../inference/compute.ts';
+import { reply } from '../base/speech.ts';
+import { onConsentChecked } from '../inference/consent-watch.ts';
+import { hasMemberType } from '../membership/members.ts';
+import { checkRunningUse } from '../pods/pod-giving.ts';
+import type { PodCheck } from '../schema/pod-records.ts';
 import { nextPodHostUs, onPodHostAlarm, onPodKeys, onPods } from '../pods/pod-host.ts';
 
 /** Both sides of pods in a node: the gateway's client, and the host. */
@@ -28,6 +35,13 @@ import { nextPodHostUs, onPodHostAlarm, onPodKeys, onPods } from '../pods/pod-ho
 export function receivePods(node: Node, now: Now, out: Outbox, envelope: Envelope): boolean {
   const { pods, gateway, podClient } = node;
   const { kind, from, origin } = envelope;
+  if (kind === POD_CHECKED) return onConsentChecked(node, now, out, envelope);
+  if (kind === POD_CHECK) {
+    if (pods === null || from !== origin || !hasMemberType(node, from, 'compute')) return false;
+    const checked = checkRunningUse(node, pods, now, envelope.body as PodCheck, origin);
+    if (checked !== null) reply(node, out, envelope, POD_CHECKED, checked);
+    return true;
+  }
   // A compute node that reads for its models has been its own gateway: it asks this node as a pod host.
   const isPodRequest =
     from === node.self ? isOwnReading(node, envelope) : gateway !== null && !isReadForModel(envelope);

@@ -42,7 +42,7 @@ import {
 import { COPIES_ASKED, MODEL_ROWS, MODELS_FOR_MEMBERS } from '../schema/model-kinds.ts';
 import { AMONG_HOSTS, POD_REQUESTS, podRows } from '../schema/pod-kinds.ts';
 import {
-  answerShape,
+  answerBody,
   cancelBody,
   crossBody,
   findBody,
@@ -258,7 +258,7 @@ export const KINDS: readonly (KindEntry | undefined)[] = (() => {
     ANSWER,
     'answer',
     'compute → asker, and back along the path',
-    answerShape,
+    answerBody,
     REQUESTS,
     CHECK_US + 15,
     '§5.3',

@@ -30,7 +30,15 @@ import { isOver } from './pod-metadata.ts';
 import { numberReceipt } from './pod-past.ts';
 import { sharersOf } from './pod-placement.ts';
 import { canCount, hasRoom, shareOf, spentAt } from './pod-receipts.ts';
-import type { PodConsented, PodCopy, PodFound, PodRead, Receipt } from '../schema/pod-records.ts';
+import type {
+  PodCheck,
+  PodChecked,
+  PodConsented,
+  PodCopy,
+  PodFound,
+  PodRead,
+  Receipt,
+} from '../schema/pod-records.ts';
 import { ruleOf, type PodEntry, type PodHost } from './pod-state.ts';
 import { lastOf, type Version } from '../schema/pod-version.ts';
 
@@ -42,7 +50,7 @@ export interface Asker {
 }
 
 /** Nodes ask on behalf of whoever has work done there: the proposer of what the owner has consented to. */
-function readerOf(node: Node, { use, permission }: PodRead, origin: Peer): Peer {
+function readerOf(node: Node, { use, permission }: PodCheck, origin: Peer): Peer {
   // A node knows what it is itself, also while it is in no cluster.
   const isCompute =
     origin === node.self ? hasType(node.config.manifest, 'compute') : hasMemberType(node, origin, 'compute');
@@ -55,7 +63,7 @@ function judgeUse(
   node: Node,
   now: Now,
   entry: PodEntry | undefined,
-  read: PodRead,
+  read: PodCheck,
   origin: Peer,
   isCounted: boolean,
 ): UseVerdict {
@@ -92,6 +100,22 @@ function findStrangerFault(
   if (judgeUse(node, now, entry, { ...read, region }, origin, true).shut === 0) return null;
   if (!hasLease(node, pods, now)) return UNSURE;
   return shutFault(judgeUse(node, now, entry, read, origin, true));
+}
+
+/** Whether a running job may continue to use a pod. Returns null if this host cannot be sure, because it holds no lease. */
+export function checkRunningUse(
+  node: Node,
+  pods: PodHost,
+  now: Now,
+  check: PodCheck,
+  origin: Peer,
+): PodChecked | null {
+  const entry = pods.entries.get(podIdOf(node.pure, check.owner, check.number));
+  const shut = shutFault(judgeUse(node, now, entry, check, origin, true));
+  if (shut !== null) return { refusal: shut.detail };
+  if (entry === undefined) return null;
+  if (isOver(entry, now)) return { refusal: GONE.detail };
+  return hasLease(node, pods, now) ? { refusal: null } : null;
 }
 
 const UNSURE = fault(NOT_READY, 'this host cannot be sure of what the owner has said just now');

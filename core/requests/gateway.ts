@@ -10,6 +10,7 @@ import { isDeparting } from '../membership/affiliation.ts';
 import {
   CONSENT_REQUIRED,
   DEADLINE_EXCEEDED,
+  INVALID_REQUEST,
   NOT_ADMITTED,
   NOT_READY,
   OK,
@@ -20,12 +21,21 @@ import {
 } from '../schema/outcomes.ts';
 import { refusal, replyOutcome, type Outcome } from '../base/ending.ts';
 import { closeSearch, onSearchDue, onSearcherAlarm, openSearch } from './search.ts';
-import { createSearcher, SCOPE_AGENT, SCOPE_ALL, searcherShape, type Search } from './search-state.ts';
+import { cancelled, cancelSearch, findAsked } from './cancellation.ts';
+import {
+  createSearcher,
+  hasBegun,
+  SCOPE_AGENT,
+  SCOPE_ALL,
+  searcherShape,
+  type Search,
+} from './search-state.ts';
 import {
   createDuplicateCache,
   findCachedOutcome,
   duplicateCacheShape,
   cacheOutcome,
+  type CachedOutcome,
 } from '../base/duplicate-cache.ts';
 import type { RequestSpec } from '../schema/request-spec.ts';
 import { findFull, fullPlacesShape, noteFull } from './shedding.ts';
@@ -73,6 +83,10 @@ function takeUp(
   plan: Plan | null,
 ): void {
   const known = findCachedOutcome(gateway.remembered, now, envelope);
+  if (envelope.from === envelope.origin && reusesStreamKey(gateway, envelope, known)) {
+    replyOutcome(node, out, envelope, refusal(INVALID_REQUEST, KEY_IN_USE, []));
+    return;
+  }
   if (known !== undefined && envelope.from === envelope.origin) {
     // The same answer to the same request: no second effect, and no second run (R5.3-2).
     replyOutcome(node, out, envelope, known as Outcome);
@@ -93,6 +107,35 @@ function takeUp(
     if (search !== undefined) endSearch(node, gateway, now, out, search, early);
     else settle(node, gateway, now, out, envelope, spec, early);
   }
+}
+
+const KEY_IN_USE = 'a stream has already begun under this idempotency key; send the request with a new key';
+
+/** Whether a new call repeats the key of a stream that is open or is still remembered (R5.3-5). */
+function reusesStreamKey(gateway: Gateway, envelope: Envelope, known: CachedOutcome | undefined): boolean {
+  const open = gateway.searcher.searches.get(envelope.origin, envelope.originBoot, envelope.n);
+  const attempt = open === undefined ? (known?.streamAttempt ?? null) : streamAttemptOf(open);
+  return attempt !== null && attempt !== envelope.attempt;
+}
+
+function streamAttemptOf(search: Search): number | null {
+  return hasBegun(search) ? search.askerAttempt : null;
+}
+
+/** A user cancels a request of their own (R5.3-6). */
+export function onUserCancel(node: Node, gateway: Gateway, now: Now, out: Outbox, envelope: Envelope): void {
+  const { searcher, remembered } = gateway;
+  const search = findAsked(searcher, envelope);
+  if (search !== null) {
+    endSearch(node, gateway, now, out, search, cancelSearch(node, search, out));
+    return;
+  }
+  const isOpen = searcher.searches.holds(envelope.origin, envelope.originBoot, envelope.n);
+  if (isOpen || findCachedOutcome(remembered, now, envelope) !== undefined) return;
+  // The CANCEL has overtaken its ASK, which will get this outcome too.
+  const outcome = cancelled([]);
+  replyOutcome(node, out, envelope, outcome);
+  keep(node, gateway, now, envelope, outcome);
 }
 
 /** Ends a search if `outcome` says so. */
@@ -136,7 +179,7 @@ function heldTooLong({ struck }: Search): Outcome {
 function finish(node: Node, gateway: Gateway, now: Now, out: Outbox, search: Search, outcome: Outcome): void {
   if (outcome.refused?.code === OVERLOADED) gateway.full = noteFull(gateway.full, now, search);
   closeSearch(node, gateway.searcher, search, out, outcome);
-  keep(node, gateway, now, search, outcome);
+  keep(node, gateway, now, search, outcome, streamAttemptOf(search));
   if (outcome.answer !== null) node.hooks.onAnswer(node, now, out, search, outcome.answer);
   noteOutcome(node, out, search, search.want, outcome);
 }
@@ -224,8 +267,10 @@ function keep(
   now: Now,
   request: Pick<RequestId, 'origin' | 'originBoot' | 'n'>,
   outcome: Outcome,
+  streamAttempt: number | null = null,
 ): void {
-  cacheOutcome(gateway.remembered, now, node.config.parameters, request, request.origin, outcome);
+  const { parameters } = node.config;
+  cacheOutcome(gateway.remembered, now, parameters, request, request.origin, outcome, streamAttempt);
 }
 
 function noteOutcome(node: Node, out: Outbox, request: RequestId, spec: RequestSpec, outcome: Outcome): void {

@@ -9,6 +9,7 @@ import type { Answer } from '../schema/request-bodies.ts';
 import type { RequestSpec } from '../schema/request-spec.ts';
 import type { Bridge } from './bridge.ts';
 import type { Gateway } from './gateway.ts';
+import type { Stream } from './search-state.ts';
 
 /** A node that may take requests, and get them answered. */
 export interface Node extends inference.Node {
@@ -55,6 +56,7 @@ export interface AnsweredRequest {
   readonly originBoot: number;
   readonly n: number;
   readonly want: RequestSpec;
+  readonly stream?: Stream | null;
 }
 
 export interface Ranking {

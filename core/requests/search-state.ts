@@ -6,10 +6,13 @@ import {
   candidateShape,
   MAX_BRIDGES,
   MAX_CANDIDATES,
+  MAX_KEPT_PIECES,
   MAX_REJECTED,
+  pieceBody,
   rejectedCandidateShape,
   type RejectedCandidate,
 } from '../schema/kinds.ts';
+import type { Outbox } from '../kernel/envelope.ts';
 import { RequestTable } from '../kernel/request-table.ts';
 import {
   added,
@@ -38,6 +41,19 @@ export const SCOPE_OUTWARD = 1;
 export const SCOPE_INWARD = 2;
 /** A gateway's for somebody of its own cluster to take on an agent. */
 export const SCOPE_AGENT = 3;
+
+/** The state of a stream, from the first piece that reaches this node. */
+const streamShape = record({
+  /** The run that the pieces belong to. */
+  run: integer,
+  /** When the stream must end. It is null until a piece has been forwarded to the asker. */
+  untilUs: optional(integer),
+  /** At a gateway: the index of the next piece for the user, the pieces that arrived early, and when a RESEND is allowed again. */
+  next: integer,
+  early: list(shared(pieceBody), MAX_KEPT_PIECES),
+  resendUs: integer,
+});
+export type Stream = Of<typeof streamShape>;
 
 /** A request that this node has been asked to get answered, while it waits. */
 export const searchShape = record({
@@ -82,6 +98,9 @@ export const searchShape = record({
   priority: added(priorityShape),
   /** The answer, while a feature holds it back. */
   held: added(shared(answerShape)),
+  stream: added(streamShape),
+  /** True once the asker has cancelled. */
+  isCancelled: added(flag),
 });
 export type Search = Of<typeof searchShape>;
 
@@ -118,6 +137,22 @@ export function reject(search: Search, rejected: readonly RejectedCandidate[]): 
     const isKnown = search.struck.some(({ peer, reason }) => peer === entry.peer && reason === entry.reason);
     if (!isKnown && search.struck.length < MAX_REJECTED) search.struck = [...search.struck, entry];
   }
+}
+
+/** Whether a piece has been forwarded to the asker. From then on the request is not retried (R5.3-5). */
+export function hasBegun({ stream }: { readonly stream?: Stream | null }): boolean {
+  return (stream?.untilUs ?? null) !== null;
+}
+
+/** Sends a message about the request to the peer that the search is waiting for. */
+export function sendToAsked(
+  node: { readonly self: Peer },
+  out: Outbox,
+  search: Search,
+  kind: number,
+  body: unknown,
+): void {
+  out.send(kind, node.self, search.asked, search.origin, search.originBoot, search.n, search.attempt, body);
 }
 
 /** Starts to wait for a peer, for at most `timeoutUs`. */

@@ -4,6 +4,7 @@ import { sessionWith } from '../peering/sessions.ts';
 import type { Envelope, Outbox } from '../kernel/envelope.ts';
 import {
   CROSS,
+  MAX_CANDIDATES,
   NOTE_EJECTED,
   NOTE_OPENED,
   NOTE_REJECTED,
@@ -11,6 +12,7 @@ import {
   type Answer,
   type Cross,
   type Found,
+  type Piece,
   type Refused,
   type RejectedCandidate,
 } from '../schema/kinds.ts';
@@ -26,6 +28,7 @@ import {
   CONSENT_REQUIRED,
   DEADLINE_EXCEEDED,
   INTERNAL,
+  INVALID_REQUEST,
   NO_CAPABLE_NODE,
   NO_ELIGIBLE_NODE,
   NOT_READY,
@@ -38,11 +41,13 @@ import {
   REJECTED_SILENT,
   REJECTED_TRUST,
   REJECTED_UNREACHABLE,
+  REJECTED_UPSTREAM,
   TRUST_TOO_LOW,
   UNKNOWN_OUTCOME,
   type ErrorCode,
 } from '../schema/outcomes.ts';
 import {
+  hasBegun,
   prolongWait,
   releasePeer,
   SCOPE_ALL,
@@ -55,7 +60,10 @@ import { comeHome, isAway } from './leaving.ts';
 import { keepAnswer, noteSilence } from './index-cache.ts';
 import { advance, isPast, roomAfterUs } from './stages.ts';
 import { roomFor, type Priority } from '../schema/priority.ts';
-import type { RequestSpec } from '../schema/request-spec.ts';
+import { STREAM_STALL_US, type RequestSpec } from '../schema/request-spec.ts';
+import { abandonAsked, cancelled, repeatCancel } from './cancellation.ts';
+import { ANOTHER_RUN, brokenStream, expiredStream, takePiece } from './streams.ts';
+import { boundGeneratedTokens, boundPromptTokens } from './token-bounds.ts';
 
 /** Takes up a request. Returns the outcome if it has one at once, or null while the search goes on. */
 export function openSearch(
@@ -116,6 +124,8 @@ export function openSearch(
     struck: [],
     priority,
     held: null,
+    stream: null,
+    isCancelled: null,
   };
   searches.add(search, search.deadlineUs);
   if (searcher.nextWorkingUs === NEVER_US)
@@ -151,11 +161,34 @@ export function onFound(
   return advance(node, searcher, search, now, out);
 }
 
-export function onWorking(node: Node, searcher: Searcher, search: Search, now: Now): void {
+export function onWorking(node: Node, searcher: Searcher, search: Search, now: Now, out: Outbox): void {
   if (search.isFinding) return;
+  repeatCancel(node, search, out);
   if (search.askedUs > 0) noteRoundTrip(searcher.targets, search.asked, now.monoUs - search.askedUs);
   search.askedUs = 0;
   prolongWait(searcher, search, now, node.config.parameters.silenceUs);
+}
+
+export function onPiece(
+  node: Node,
+  searcher: Searcher,
+  search: Search,
+  now: Now,
+  out: Outbox,
+  envelope: Envelope,
+): Outcome | null {
+  if (search.isFinding || search.want.isStreamed !== true) return null;
+  if (isPast(search, now)) return tooLate(search, now, 'the first piece came after the deadline');
+  const outcome = takePiece(node, search, now, out, envelope.body as Piece);
+  if (outcome !== null) return outcome;
+  // A piece is a sign of life, but its delay is no round trip.
+  search.askedUs = 0;
+  onWorking(node, searcher, search, now, out);
+  return null;
+}
+
+function tooLate(search: Search, now: Now, detail: string): Outcome {
+  return hasBegun(search) ? expiredStream(search, now) : refusal(DEADLINE_EXCEEDED, detail, search.struck);
 }
 
 export function onAnswer(searcher: Searcher, search: Search, now: Now, envelope: Envelope): Outcome | null {
@@ -164,17 +197,21 @@ export function onAnswer(searcher: Searcher, search: Search, now: Now, envelope:
   noteSuccess(searcher.targets, search.asked);
   releasePeer(searcher, search);
   // A node that was frozen hears what waited for it before its alarm rings.
-  if (isPast(search, now))
-    return refusal(DEADLINE_EXCEEDED, 'the answer came after the deadline', search.struck);
-  return { answer: withStage(answer, search.stage), refused: null, agent: null };
+  if (isPast(search, now)) return tooLate(search, now, 'the answer came after the deadline');
+  if (hasBegun(search)) {
+    if ((answer.run ?? 0) !== search.stream!.run) return brokenStream(search, ANOTHER_RUN);
+    // The usage record has yet to be stored, even if the stream ended just before its limit.
+    search.deadlineUs = now.monoUs + STREAM_STALL_US;
+  }
+  return { answer: passedOn(answer, search), refused: null, agent: null };
 }
 
 /** Field by field: V8 gives the result of a spread a layout of its own, which slows down all that reads answers. */
-function withStage(told: Answer, stage: number): Answer {
+function passedOn(told: Answer, { want, stage }: Search): Answer {
   return {
     answer: told.answer,
-    contextTokens: told.contextTokens,
-    generatedTokens: told.generatedTokens,
+    contextTokens: boundPromptTokens(want, told),
+    generatedTokens: boundGeneratedTokens(want, told),
     servedBy: told.servedBy,
     cluster: told.cluster,
     region: told.region,
@@ -182,6 +219,7 @@ function withStage(told: Answer, stage: number): Answer {
     provider: told.provider,
     queuedUs: told.queuedUs,
     computedUs: told.computedUs,
+    run: told.run ?? null,
   };
 }
 
@@ -208,12 +246,22 @@ export function onRefused(
   if (code === OVERLOADED && retryAfterUs > 0)
     search.retryAfterUs = Math.min(search.retryAfterUs || retryAfterUs, retryAfterUs);
   if (isFinding) return advance(node, searcher, search, now, out);
+  if (code === INVALID_REQUEST) return refusal(code, detail, search.struck);
+  if (hasBegun(search)) return endOfStream(search, code, detail);
+  if (search.isCancelled === true) return cancelled(search.struck);
+  // The index does not know where upstream servers run, so asking such a node must not use up a try.
+  const isOfUpstream = code === NO_ELIGIBLE_NODE && struck.some(({ reason }) => reason === REJECTED_UPSTREAM);
+  if (isOfUpstream && !isAway(search) && search.tried.length < MAX_CANDIDATES) search.tries--;
   if (isAway(search)) {
     noteRejected(node, out, search, envelope.from, code, struck);
     comeHome(search);
     return advance(node, searcher, search, now, out);
   }
-  const own = { peer: envelope.from, cluster: clusterOf(node, envelope.from), reason: rejectionOfCode(code) };
+  const own = {
+    peer: envelope.from,
+    cluster: clusterOf(node, envelope.from),
+    reason: isOfUpstream ? REJECTED_UPSTREAM : rejectionOfCode(code),
+  };
   if (search.stage === STAGE_FEDERATION) {
     // If nobody there offers the model, keep the rejections at home that came nearer to success.
     const isOfferedNowhere = code === NO_CAPABLE_NODE && struck.length === 0;
@@ -232,6 +280,12 @@ export function onRefused(
   if (code === DEADLINE_EXCEEDED || code === CONSENT_REQUIRED) return refusal(code, detail, search.struck);
   noteRejected(node, out, search, envelope.from, code);
   return advance(node, searcher, search, now, out);
+}
+
+/** The outcome of a stream that has begun, and that the next hop has ended with a refusal. */
+function endOfStream(search: Search, code: ErrorCode, detail: string): Outcome {
+  const isPassedOn = [DEADLINE_EXCEEDED, CONSENT_REQUIRED, UNKNOWN_OUTCOME].includes(code);
+  return isPassedOn ? refusal(code, detail, search.struck) : brokenStream(search, detail);
 }
 
 /** Nobody listens where a peer was: whoever waits for it need not wait until that counts as silence. */
@@ -261,6 +315,7 @@ export function onSearchDue(
     // Whoever was asked may have begun it, and another would begin it a second time (R5.3-2).
     if (!isFinding && search.plan !== null)
       return refusal(UNKNOWN_OUTCOME, 'who was to take the agent on is silent', search.struck);
+    if (hasBegun(search)) return brokenStream(search, 'the node that was sending it has stopped responding');
     if (isFinding) noteSilence(node, searcher.recall, now, silent);
     else {
       // Who is silent in one role is so in the other.
@@ -270,6 +325,7 @@ export function onSearchDue(
       comeHome(search);
     }
   }
+  if (hasBegun(search)) return expiredStream(search, now);
   return advance(node, searcher, search, now, out);
 }
 
@@ -294,6 +350,7 @@ export function closeSearch(
   out: Outbox,
   outcome: Outcome,
 ): void {
+  abandonAsked(node, search, out);
   releasePeer(searcher, search);
   searcher.searches.delete(search);
   const { asker, origin, originBoot, n, askerAttempt } = search;

@@ -37,7 +37,16 @@ import {
   REJECTED_UNREACHABLE,
   type RejectionReason,
 } from '../schema/outcomes.ts';
-import { awaitPeer, SCOPE_ALL, SCOPE_OUTWARD, reject, type Search, type Searcher } from './search-state.ts';
+import { cancelled } from './cancellation.ts';
+import {
+  awaitPeer,
+  hasBegun,
+  SCOPE_ALL,
+  SCOPE_OUTWARD,
+  reject,
+  type Search,
+  type Searcher,
+} from './search-state.ts';
 import { chooseOrLeave, comeHome, isAway } from './leaving.ts';
 import { findAnswer, nextIndex } from './index-cache.ts';
 import { isTooLate, type RequestSpec, type Run } from '../schema/request-spec.ts';
@@ -50,6 +59,7 @@ export function advance(
   now: Now,
   out: Outbox,
 ): Outcome | null {
+  if (search.isCancelled === true) return cancelled(search.struck);
   if (isPast(search, now))
     return refusal(DEADLINE_EXCEEDED, 'the deadline passed before an answer came', search.struck);
   if (search.stage === STAGE_LOCAL) {
@@ -81,7 +91,7 @@ export function advance(
 
 /** Whether what comes now comes too late, by either clock (R5.3-3). */
 export function isPast(search: Search, now: Now): boolean {
-  return now.monoUs >= search.deadlineUs || isTooLate(search.want, now);
+  return now.monoUs >= search.deadlineUs || (isTooLate(search.want, now) && !hasBegun(search));
 }
 
 /** Asks the next index node who offers the model. False when all were asked in vain, or were silent a moment ago. */
@@ -273,6 +283,7 @@ function runOf(search: Search, now: Now): Run {
     timeLeftUs: want.timeLeftUs,
     notAfterWallUs: want.notAfterWallUs,
     priority: search.priority,
+    isStreamed: want.isStreamed ?? null,
   };
 }
 

@@ -1,6 +1,20 @@
 import { name } from './manifest.ts';
 import type { Peer } from '../kernel/peers.ts';
-import { flag, integer, list, optional, peer, record, ref, text, upTo, type Of } from '../kernel/shape.ts';
+import {
+  added,
+  flag,
+  integer,
+  list,
+  optional,
+  peer,
+  record,
+  ref,
+  text,
+  upTo,
+  type Of,
+  type Shape,
+  type WithOptional,
+} from '../kernel/shape.ts';
 import { hash, permissionShape } from './consent-documents.ts';
 import { consentShape } from './authorisations.ts';
 import { podId } from './pod-terms.ts';
@@ -95,7 +109,7 @@ export const stepResultShape = record({
 export type StepResult = Readonly<Of<typeof stepResultShape>>;
 
 /** What its host must know of an agent to go on after a crash. */
-export const agentRecordShape = record({
+const agentRecordFields = record({
   owner: peer,
   ownerBoot: integer,
   n: integer,
@@ -109,8 +123,11 @@ export const agentRecordShape = record({
   results: list(record({ answer: ref, generatedTokens: integer }), MAX_STEPS),
   spentTokens: integer,
   leftUs: integer,
+  /** The prompt tokens of each finished step, as the model counted them. Null if they all equal the plan's estimates. */
+  promptTokens: added(list(integer, MAX_STEPS)),
 });
-export type AgentRecord = Readonly<Of<typeof agentRecordShape>>;
+export type AgentRecord = WithOptional<Of<typeof agentRecordFields>, 'promptTokens'>;
+export const agentRecordShape: Shape<AgentRecord> = agentRecordFields;
 
 /** Bodies of what is said of agents. */
 export const stopBody = record({ host: peer, isRevoked: flag });

@@ -100,6 +100,11 @@ export interface NodeConfig {
   readonly parameters: Parameters;
   /** The installed models that an upstream server computes. */
   readonly upstreams?: readonly Upstream[];
+  /**
+   * True if accelerators run each job to its end. The node then neither stops jobs that nobody waits for nor rechecks consent while
+   * a job runs. Only the simulator sets it, for scenarios without streams and cancellations.
+   */
+  readonly hasAtomicJobs?: boolean;
   /** Never given, and only there once there is something. */
   readonly decided?: Decided;
 }
@@ -136,5 +141,6 @@ export function plainConfig(config: NodeConfig): NodeConfig {
     queueLimit,
     parameters,
     ...(config.upstreams === undefined ? {} : { upstreams: config.upstreams }),
+    ...(config.hasAtomicJobs === true ? { hasAtomicJobs: true } : {}),
   };
 }

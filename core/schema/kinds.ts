@@ -55,7 +55,7 @@ export const AGENT_STATE = RESPONSE * 32 + 10;
 export const AGENTS_FOUND = RESPONSE * 32 + 11;
 export const STEP_RESULT = RESPONSE * 32 + 12;
 /** See `pieceBody`. It is also what the ACCELERATOR sends its node while it streams. */
-export const PIECE = RESPONSE * 32 + 14;
+export const PIECE = RESPONSE * 32 + 21;
 
 export const MEMBERS = REPLICATE * 32;
 export const ROWS = REPLICATE * 32 + 1;

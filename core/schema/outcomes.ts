@@ -75,6 +75,7 @@ export const REJECTION_REASONS = [
   'accelerator failed',
   'not an answer for this node type',
   'failed too often of late',
+  'upstream server not allowed',
 ] as const;
 
 export type RejectionReason = number;
@@ -91,6 +92,7 @@ export const REJECTED_UNREACHABLE = 9;
 export const REJECTED_ACCELERATOR = 10;
 export const REJECTED_TYPE = 11;
 export const REJECTED_EJECTED = 12;
+export const REJECTED_UPSTREAM = 13;
 
 /** Where a request was answered, in the order in which it is tried (§5.3). */
 export const STAGES = ['local', 'cluster', 'federation'] as const;

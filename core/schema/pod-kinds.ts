@@ -1,11 +1,14 @@
 import type { Envelope } from '../kernel/envelope.ts';
 import { AGENT_USE, COMPUTE_USE } from './consent-documents.ts';
 import { CONTROL, REPLICATION, REQUESTS } from './message-classes.ts';
-import { DISCOVER, REPLICATE, REQUEST, RESPONSE, type KindRow } from './message-types.ts';
+import { ANNOUNCE, DISCOVER, REPLICATE, REQUEST, RESPONSE, type KindRow } from './message-types.ts';
 import * as pods from './pod-records.ts';
 
 /** Operations 16 … 23 of each type are about pods. */
 export const LEASE = DISCOVER * 32 + 16;
+/** A compute node asks whether the consent for a running job still holds. */
+export const POD_CHECK = DISCOVER * 32 + 17;
+export const POD_CHECKED = ANNOUNCE * 32 + 17;
 export const POD_WRITE = REQUEST * 32 + 16;
 export const POD_READ = REQUEST * 32 + 17;
 export const POD_DELETE = REQUEST * 32 + 18;
@@ -33,6 +36,8 @@ export const AMONG_HOSTS: readonly number[] = [
   ...[
     LEASE,
     LEASED,
+    POD_CHECK,
+    POD_CHECKED,
     POD_COPY,
     POD_OFFER,
     POD_KEPT,
@@ -55,7 +60,8 @@ export function isReadForModel({ kind, body }: Pick<Envelope, 'kind' | 'body'>):
 }
 
 export function isOfPods(kind: number): boolean {
-  return kind <= POD_KEY_COPY && kind % 32 >= 16 && kind % 32 <= 23;
+  // RESPONSE 21 is a piece of a stream.
+  return kind <= POD_KEY_COPY && kind % 32 >= 16 && kind % 32 <= 23 && kind !== RESPONSE * 32 + 21;
 }
 
 /** What is said of pods, for the protocol table. */
@@ -64,6 +70,8 @@ export function podRows(checkUs: number): readonly KindRow[] {
   return [
     [LEASE, 'lease', 'pod host or gateway → pod host', pods.leaseBody, CONTROL, checkUs + 15, 'R6.1-3'],
     [LEASED, 'lease', 'pod host → asker', pods.leasedBody, CONTROL, checkUs + 4 * policyUs, 'R6.1-3'],
+    [POD_CHECK, 'pod-check', 'compute → pod host', pods.podCheckBody, CONTROL, checkUs + 30, 'R6.2-4'],
+    [POD_CHECKED, 'pod-check', 'pod host → compute', pods.podCheckedBody, CONTROL, checkUs + 5, 'R6.2-4'],
     [
       POD_WRITE,
       'pod-write',

@@ -145,6 +145,19 @@ export const podReadBody = record({
   agreement: agreementKey,
   ...time,
 });
+/** The use of a pod by a running job, with the same fields as the read that began it. */
+export const podCheckBody = record({
+  owner: peer,
+  number: integer,
+  permission: optional(permissionShape),
+  use: upTo(USES.length - 1),
+  plan: text(128),
+  region: name,
+});
+export type PodCheck = Readonly<Of<typeof podCheckBody>>;
+/** `refusal` says why the use is no longer allowed, and is null if it still is. */
+export const podCheckedBody = record({ refusal: optional(text(256)) });
+export type PodChecked = Readonly<Of<typeof podCheckedBody>>;
 /** Somebody says something of consent to uses of a pod, or, saying nothing, asks how it stands (R6.2-4). */
 export const podConsentBody = record({
   owner: peer,

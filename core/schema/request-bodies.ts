@@ -1,5 +1,6 @@
 import { loadShape, name } from './manifest.ts';
 import {
+  added,
   flag,
   integer,
   late,
@@ -10,6 +11,7 @@ import {
   text,
   upTo,
   type Of,
+  type Shape,
   type WithOptional,
 } from '../kernel/shape.ts';
 import { ERROR_CODES, STAGES, REJECTION_REASONS } from './outcomes.ts';
@@ -77,15 +79,20 @@ export const workingBody = record({ by: peer, ahead: integer });
  * A stream that has begun ends with ANSWER, or with one of these refusals, and then is not billed: UNKNOWN_OUTCOME (a node or
  * link failed), DEADLINE_EXCEEDED (`MAX_STREAM_US` or `STREAM_STALL_US`), CONSENT_REQUIRED or INVALID_REQUEST.
  */
-export const pieceBody = record({
+const pieceFields = record({
   index: integer,
   content: ref,
   /** Who computes the stream, for response headers that precede the answer. The accelerator leaves it out; the compute node sets it on piece 0. */
   source: late(record({ servedBy: peer, cluster: name, region: name })),
   /** The execution provider. The accelerator may set it on piece 0, and it is relayed unchanged. */
   provider: late(text(64)),
+  /** Identifies the run of the model. The compute node sets it, here and in the answer. */
+  run: late(integer),
 });
-export type Piece = WithOptional<Of<typeof pieceBody>, 'source' | 'provider'>;
+export type Piece = WithOptional<Of<typeof pieceFields>, 'source' | 'provider' | 'run'>;
+export const pieceBody: Shape<Piece> = pieceFields;
+/** A compute node keeps this many pieces of a job for a RESEND, and a gateway buffers this many. */
+export const MAX_KEPT_PIECES = 128;
 /** REQUEST/resend: a gateway has missed pieces, and asks the compute node, hop by hop, for those from this index on. */
 export const resendBody = record({ index: integer });
 export type Resend = Readonly<Of<typeof resendBody>>;
@@ -93,13 +100,17 @@ export type Resend = Readonly<Of<typeof resendBody>>;
  * REQUEST/cancel (R5.3-6).
  *
  * The user sends it to the gateway under the id and `attempt` of its ASK, and the nodes pass it on until it takes effect. The user
- * still gets one outcome: CANCELLED (not billed) if no model had started, and otherwise an ordinary ANSWER with the partial output.
+ * still gets one outcome: an ordinary ANSWER with the partial output if a model had started, and otherwise CANCELLED (not billed).
  *
  * The compute node sends it to the ACCELERATOR under the id of the INFER (`n` names the job). The accelerator does not reply
  * to it. It ends the job within a second and answers the INFER with the partial answer. It ignores a CANCEL for an unknown job.
  */
-export const cancelBody = record({});
-export const answerShape = record({
+export const cancelBody = record({
+  /** Between nodes only: the sender has stopped waiting, so the output is discarded. A gateway ignores it in a user's CANCEL. */
+  isAbandoned: late(flag),
+});
+export type Cancel = WithOptional<Of<typeof cancelBody>, 'isAbandoned'>;
+const answerTerms = {
   answer: ref,
   /** The prompt's tokens as the model counted them, or the asker's estimate if it did not. */
   contextTokens: integer,
@@ -112,7 +123,12 @@ export const answerShape = record({
   provider: text(64),
   queuedUs: integer,
   computedUs: integer,
-});
+};
+/** `run` is set for a streamed request, and identifies the run that produced the answer and its pieces. */
+const answerFields = record({ ...answerTerms, run: late(integer) });
+export const answerBody: Shape<Answer> = answerFields;
+/** An answer in a node's state, where only an `added` field leaves digests unchanged. */
+export const answerShape: Shape<Answer> = record({ ...answerTerms, run: added(integer) });
 /** A sentence that may name three regions, models or the like, each as long as a name can be. */
 export const MAX_DETAIL = 512;
 export const refusedShape = record({
@@ -124,5 +140,5 @@ export const refusedShape = record({
 
 export type Found = Readonly<Of<typeof foundShape>>;
 export type Working = Readonly<Of<typeof workingBody>>;
-export type Answer = Readonly<Of<typeof answerShape>>;
+export type Answer = WithOptional<Of<typeof answerFields>, 'run'>;
 export type Refused = Readonly<Of<typeof refusedShape>>;

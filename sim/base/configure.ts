@@ -25,6 +25,8 @@ const NONE: never[] = [];
 
 /** Who stands where: the numbers of nodes, in the order of the scenario, and of attestor and operators of each cluster. */
 export interface Cast {
+  /** See `NodeConfig.hasAtomicJobs`. Live nodes never have it. */
+  readonly hasAtomicJobs?: boolean;
   readonly nodes: readonly Peer[];
   readonly attestors: ReadonlyMap<string, Peer>;
   readonly operators: ReadonlyMap<string, readonly Peer[]>;
@@ -78,6 +80,7 @@ export function configureNodes(
           models,
           publishers: cast.publishers ?? NONE,
           parameters: parametersFor(scenario, operators),
+          hasAtomicJobs: cast.hasAtomicJobs === true,
           office,
         },
       ],

@@ -33,6 +33,7 @@ type Alike = Pick<
   | 'models'
   | 'publishers'
   | 'parameters'
+  | 'hasAtomicJobs'
 >;
 
 /** What all nodes of a cluster are told alike, and who writes the rest. */
@@ -147,6 +148,10 @@ export class SharedConfig implements NodeConfig {
 
   get models(): NodeConfig['models'] {
     return this.cluster.models;
+  }
+
+  get hasAtomicJobs(): boolean {
+    return this.cluster.hasAtomicJobs === true;
   }
 
   get parameters(): NodeConfig['parameters'] {

@@ -16,6 +16,7 @@ const TOLD = [
   kinds.RUN,
   kinds.ANSWER,
   kinds.INFER,
+  kinds.CANCEL,
   kinds.REFUSED,
 ];
 
@@ -59,7 +60,7 @@ describe('plays of agents', () => {
     play.act('She stops it', [...TOLD, kinds.STORE]);
     infer(host.name);
     rig.advance(5 * SECOND_US);
-    play.act('What was at work is not used, and no step begins', TOLD);
+    play.act('The output of the running step is discarded, and no step begins', TOLD);
     expect(host.inferring).to.deep.equal([]);
     play.compare('an-agent-stopped-in-mid-work');
   });

@@ -22,6 +22,8 @@ function run(rig: Rig, n: number, changes: Partial<Run> = {}): Envelope[] {
     n,
     attempt: 2,
   });
+  // The gateway in whose name the test asks knows nothing of the request, and would have the job dropped.
+  rig.drops = ({ kind }) => kind === kinds.CANCEL;
   return rig.deliver(envelope);
 }
 
@@ -38,7 +40,17 @@ describe('a compute node', () => {
     expect([infer.kind, infer.to, infer.body]).to.deep.equal([
       kinds.INFER,
       ACCELERATOR,
-      { model: 'a', version: '', prompt: rig.want().prompt, contexts: [], contextTokens: 100, maxTokens: 10 },
+      {
+        model: 'a',
+        version: '',
+        prompt: rig.want().prompt,
+        contexts: [],
+        contextTokens: 100,
+        maxTokens: 10,
+        isStreamed: false,
+        timeLeftUs: 30 * SECOND_US,
+        budgetTokens: null,
+      },
     ]);
     const waiting = run(rig, 2);
     expect(waiting.map(({ kind, body }) => [kind, (body as kinds.Working).ahead])).to.deep.equal([

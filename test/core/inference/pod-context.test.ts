@@ -26,6 +26,7 @@ import { permit, signWithdrawal } from '../../../sim/people/signed-consent.ts';
 import { consentTo, planOf } from '../../agent-plans.ts';
 import { podCluster, PodOwner, propose, signPolicy } from '../../pods.ts';
 import { envelopeOf, Rig, SECOND_US } from '../../rig.ts';
+import { Call, stopsOf } from '../../streaming-rig.ts';
 
 /** Ann has two pods in France, where a node runs models; Ben has an agent, or asks for himself. */
 function stage(slots = 1, region = 'eu/fr', hosts = podCluster(['eu/fr', 'eu/fr', 'eu/fr'])) {
@@ -161,23 +162,68 @@ describe('what a model is given of pods', () => {
     expect(asked, 'nothing is asked for').to.deep.equal([]);
   });
 
-  it('R6.2-4: when the owner of a pod withdraws, what is at work ends before its next step', () => {
+  it('R6.2-4: when the owner of a pod withdraws, a running step is stopped within a second', () => {
     const play = stage();
     const { rig, ann, wallUs, inferred, infer } = play;
     const { plan } = beginAgent(play, 1);
     const target = proposedHash(rig.cast, plan.permissions[0]!.permission.proposal.terms);
     const withdrawal = signWithdrawal(rig.cast, ann.peer, ann.podId(2), target, wallUs());
-    ann.consent({ withdrawals: [withdrawal] }, ann.peer, { number: 2 });
-    expect(inferred()).to.have.length(1);
+    const withdrawnUs = rig.nowUs;
+    ann.consent({ withdrawals: [withdrawal] }, ann.peer, { number: 2 }, 0);
+    rig.advance(withdrawnUs + SECOND_US - rig.nowUs);
+    expect([inferred().length, stopsOf(rig).length, rig.nowUs - withdrawnUs]).to.deep.equal([
+      1,
+      1,
+      SECOND_US,
+    ]);
     infer();
     rig.advance(2 * SECOND_US);
     expect(stateOf(play, 1)).to.include({
       state: AGENT_REVOKED,
       code: CONSENT_REQUIRED,
       detail: 'the second lock is shut: the owner has withdrawn it',
-      step: 1,
+      step: 0,
     });
     expect(inferred()).to.have.length(1);
+  });
+
+  /** Ann streams an answer about a pod of her own, and has received pieces for twenty seconds. */
+  function streamPod({ rig, ann, wallUs, pods, rest }: Stage): Call {
+    const proposal = propose(rig.cast, ann.peer, pods, { use: COMPUTE_USE, plan: 'a' });
+    const permission = permit(rig.cast, ann.peer, ann.podId(1), proposal, wallUs());
+    const call = new Call(
+      rig,
+      { pods: [{ owner: ann.peer, number: 1, plan: 'a', permission }] } as RequestSpec,
+      99,
+    );
+    rest();
+    call.emit(20, SECOND_US);
+    expect([call.indexes.length, call.outcomes]).to.deep.equal([20, []]);
+    return call;
+  }
+
+  it('R5.3-5, R6.2-4: withdrawing consent stops a stream, whose checks leave no receipts', () => {
+    const play = stage();
+    const { rig, ann, wallUs } = play;
+    const call = streamPod(play);
+    ann.consent({ all: signWithdrawal(rig.cast, ann.peer, ann.podId(), '', wallUs()) });
+    rig.advance(SECOND_US);
+    call.emit();
+    call.finish();
+    expect([call.indexes.length, call.outcomes, stopsOf(rig).length]).to.deep.equal([
+      20,
+      ['CONSENT_REQUIRED'],
+      1,
+    ]);
+    expect((ann.consent()!.body as PodConsented).receipts).to.have.length(1);
+  });
+
+  it('R5.3-5, R6.2-4: a stream stops when no pod host has confirmed the consent for a lease', () => {
+    const play = stage();
+    const call = streamPod(play);
+    play.rig.drops = ({ kind }) => kind === kinds.POD_CHECK;
+    call.emit(6, SECOND_US);
+    expect([call.outcomes, stopsOf(play.rig).length]).to.deep.equal([['UNKNOWN_OUTCOME'], 1]);
   });
 
   it('R6.2-4: what waits for its turn is asked for again if a lease has passed, and is not run if it was withdrawn', () => {

@@ -4,6 +4,7 @@ import * as kinds from '../../../core/node/kinds.ts';
 import { previousOf } from '../../../core/schema/model-documents.ts';
 import { ORDER_CHECK, ORDER_PULL, ORDER_REMOVE, ORDER_UPDATE } from '../../../core/schema/model-bodies.ts';
 import { LOADED } from '../../../core/models/model-state.ts';
+import { FAILURE_INVALID, FAILURE_TIMED_OUT } from '../../../core/schema/infer-failures.ts';
 import { ERROR_CODES } from '../../../core/schema/outcomes.ts';
 import {
   createCluster,
@@ -17,6 +18,7 @@ import {
   type Release,
 } from '../../publisher.ts';
 import { envelopeOf, SECOND_US, type NodeSpec, type Rig } from '../../rig.ts';
+import { Call } from '../../streaming-rig.ts';
 
 const NODES = ['c1', 'c2', 'c3'];
 
@@ -95,6 +97,23 @@ describe('rolling out a version', () => {
       const { registry } = rig.node(name).models!;
       expect(registry.verdicts.get(second.id)!.isGood, name).to.equal(false);
     }
+  });
+
+  it('R5.3-7: does not count invalid, timed-out and cancelled requests against a version on trial', () => {
+    const cluster = start();
+    const { rig, second } = cluster;
+    releaseSecond(cluster);
+    rig.advance(15 * SECOND_US);
+    const [canary] = trials(rig);
+    for (const name of NODES) if (name !== canary) rig.crash(name);
+    const failures = [FAILURE_INVALID, FAILURE_TIMED_OUT, null];
+    failures.forEach((failure, n) => {
+      const call = new Call(rig, { model: 'm' }, n + 1);
+      while (rig.station(canary).inferring.length === 0) rig.advance(SECOND_US);
+      if (failure === null) call.cancel();
+      call.finish({ answer: null, failure });
+    });
+    expect(rig.node(canary).models!.tallies.get(second.id)).to.include({ jobs: 0, failures: 0 });
   });
 
   it('R8.2-3: where operators have approved a version, the next one waits until they approve it, too', () => {

@@ -16,6 +16,9 @@ function cross(
   const body = { want: rig.want({ model: 'b', ...changes }), path };
   const id = { origin: rig.peer('ann'), n: 1, attempt };
   const envelope = envelopeOf(kinds.CROSS, rig.peer(from), rig.peer(to), body, id);
+  // The node in whose name the test asks knows nothing of the request, and would have it dropped.
+  const { drops } = rig;
+  rig.drops = (sent) => sent.kind === kinds.CANCEL || drops(sent);
   return rig.deliver(envelope).filter(({ to }) => to !== OBSERVER);
 }
 

@@ -43,6 +43,7 @@ describe('a gateway', () => {
       provider: 'rig',
       queuedUs: 0,
       computedUs: 1,
+      run: null,
     };
     const { origin, originBoot, n, attempt } = run;
     const id = { origin, originBoot, n, attempt };

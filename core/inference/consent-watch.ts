@@ -1,0 +1,81 @@
+import type { Envelope, Outbox } from '../kernel/envelope.ts';
+import { NEVER_US, type Now } from '../kernel/time.ts';
+import { hasMemberType, liveMembersOf } from '../membership/members.ts';
+import { isStep } from '../schema/agent-plan.ts';
+import { AGENT_USE, COMPUTE_USE } from '../schema/consent-documents.ts';
+import { POD_CHECK } from '../schema/kinds.ts';
+import { CONSENT_REQUIRED, NOT_READY, type ErrorCode } from '../schema/outcomes.ts';
+import type { PodCheck, PodChecked } from '../schema/pod-records.ts';
+import { sendRefusal, STOP_AND_DISCARD, type Job } from './jobs.ts';
+import type { Node } from './node.ts';
+import { discardJob } from './stopping.ts';
+
+/**
+ * While a job runs on pod data, the compute node asks pod hosts twice a second whether the consent still holds (R6.2-4). The job
+ * stops when one host says that it does not. It also stops when no host has confirmed it for the length of a policy lease, so a
+ * network partition cannot hide a withdrawal. A check reads no data and leaves no receipt.
+ */
+
+const CHECK_EVERY_US = 500_000;
+/** Each check goes to this many pod hosts, taken in turn. */
+const HOSTS_ASKED = 3;
+
+/** Starts watching a job that has just begun, if it has pods. */
+export function watchConsent(node: Node, now: Now, job: Job): void {
+  if (job.fetches.length === 0 || node.config.hasAtomicJobs === true) return;
+  for (const fetch of job.fetches) fetch.freshUntilUs = confirmedUntilUs(node, now);
+  node.compute!.nextCheckUs ??= now.monoUs + CHECK_EVERY_US;
+}
+
+function confirmedUntilUs({ config: { parameters } }: Node, now: Now): number {
+  return now.monoUs + Math.max(parameters.podLeaseUs, parameters.silenceUs);
+}
+
+export function onConsentAlarm(node: Node, now: Now, out: Outbox): void {
+  const compute = node.compute!;
+  if (now.monoUs < (compute.nextCheckUs ?? NEVER_US)) return;
+  const watched = compute.jobs.filter(isWatched);
+  compute.nextCheckUs = watched.length === 0 ? null : now.monoUs + CHECK_EVERY_US;
+  for (const job of watched) {
+    if (job.fetches.every(({ freshUntilUs }) => now.monoUs < freshUntilUs)) askHosts(node, now, out, job);
+    else endJob(node, out, job, NOT_READY, 'no pod host confirms that the consent still holds');
+  }
+}
+
+function isWatched({ isStarted, fetches, stop }: Job): boolean {
+  return isStarted && fetches.length > 0 && stop !== STOP_AND_DISCARD;
+}
+
+function askHosts(node: Node, now: Now, out: Outbox, job: Job): void {
+  const hosts = liveMembersOf(node, 'pod-host');
+  const first = Math.floor(now.monoUs / CHECK_EVERY_US) * HOSTS_ASKED;
+  const use = isStep(node, job.asker, job.attempt) ? AGENT_USE : COMPUTE_USE;
+  const { region } = node.config.manifest;
+  // The envelope's `n` names the job, and its `attempt` names the pod.
+  job.want.pods.forEach(({ owner, number, plan, permission }, pod) => {
+    const body: PodCheck = { owner, number, permission, use, plan, region };
+    for (let i = 0; i < Math.min(HOSTS_ASKED, hosts.length); i++) {
+      const host = hosts[(first + i) % hosts.length];
+      out.send(POD_CHECK, node.self, host, node.self, node.bootCount, job.number, pod, body);
+    }
+  });
+}
+
+/** Handles a pod host's reply. Returns false if the sender is no pod host. */
+export function onConsentChecked(node: Node, now: Now, out: Outbox, envelope: Envelope): boolean {
+  const { from, origin, originBoot, n, attempt, body } = envelope;
+  if (node.compute === null || !hasMemberType(node, from, 'pod-host')) return false;
+  const job = node.compute.jobs.find((one) => one.number === n && isWatched(one));
+  const fetch = job?.fetches.at(attempt);
+  if (job === undefined || fetch === undefined || origin !== node.self || originBoot !== node.bootCount)
+    return true;
+  const { refusal } = body as PodChecked;
+  if (refusal === null) fetch.freshUntilUs = confirmedUntilUs(node, now);
+  else endJob(node, out, job, CONSENT_REQUIRED, refusal);
+  return true;
+}
+
+function endJob(node: Node, out: Outbox, job: Job, code: ErrorCode, detail: string): void {
+  discardJob(node, node.compute!.jobs, out, job);
+  sendRefusal(node, out, job, code, 0, detail);
+}

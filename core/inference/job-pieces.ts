@@ -1,0 +1,48 @@
+import { countRefusal, REFUSAL_LATE } from '../base/refusals.ts';
+import { Digest } from '../kernel/digest.ts';
+import type { Envelope, Outbox } from '../kernel/envelope.ts';
+import { MAX_KEPT_PIECES, PIECE, type Piece, type Resend } from '../schema/kinds.ts';
+import { isSame, STOP_AND_DISCARD, type Job } from './jobs.ts';
+import type { Node } from './node.ts';
+import { regionOfModel } from './upstreams.ts';
+
+/** A compute node's part of a stream (R5.3-5): it forwards the accelerator's pieces, and keeps the latest for a RESEND. */
+
+/** A number that identifies one run of a model, so that a gateway never mixes the output of two runs. */
+export function runIdOf(node: Node, job: Job): number {
+  return new Digest().text(node.pure.idOf(node.self)).integer(node.bootCount).integer(job.number).low >>> 0;
+}
+
+export function onJobPiece(node: Node, jobs: readonly Job[], out: Outbox, envelope: Envelope): void {
+  const job = jobs.find(({ isStarted, number }) => isStarted && number === envelope.n);
+  const isWanted = job?.want.isStreamed === true && job.stop !== STOP_AND_DISCARD;
+  if (!isWanted || envelope.originBoot !== node.bootCount) {
+    countRefusal(node, REFUSAL_LATE);
+    return;
+  }
+  const { index, content, provider = null } = envelope.body as Piece;
+  const { config, self } = node;
+  const source =
+    index === 0
+      ? { servedBy: self, cluster: config.manifest.cluster, region: regionOfModel(config, job.want.model) }
+      : null;
+  const piece: Piece = { index, content, source, provider, run: runIdOf(node, job) };
+  job.pieces ??= [];
+  if (job.pieces.push(piece) > MAX_KEPT_PIECES) job.pieces.shift();
+  sendPiece(node, out, job, piece);
+}
+
+/** Handles a RESEND. Returns false if its sender has no such job here. */
+export function onResendPieces(node: Node, jobs: readonly Job[], out: Outbox, envelope: Envelope): boolean {
+  const job = jobs.find((one) => isSame(one, envelope));
+  if (job === undefined) return false;
+  const pieces = job.pieces ?? [];
+  const first = pieces.findIndex(({ index }) => index === (envelope.body as Resend).index);
+  // Without the missing piece, the later ones are of no use to the gateway.
+  if (first >= 0) for (const piece of pieces.slice(first)) sendPiece(node, out, job, piece);
+  return true;
+}
+
+function sendPiece(node: Node, out: Outbox, job: Job, piece: Piece): void {
+  out.send(PIECE, node.self, job.asker, job.origin, job.originBoot, job.n, job.attempt, piece);
+}

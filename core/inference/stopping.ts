@@ -1,0 +1,37 @@
+import type { Envelope, Outbox } from '../kernel/envelope.ts';
+import { ACCELERATOR } from '../kernel/peers.ts';
+import { CANCEL, type Cancel } from '../schema/kinds.ts';
+import { CANCELLED, NOT_READY } from '../schema/outcomes.ts';
+import { isSame, sendRefusal, STOP_AND_ANSWER, STOP_AND_DISCARD, type Job } from './jobs.ts';
+import type { Node } from './node.ts';
+
+/** Ending jobs early on a compute node (R5.3-6). A running job keeps its slot until the accelerator has answered. */
+
+/** Handles a CANCEL. Returns false if its sender has no such job here. */
+export function onCancelJob(node: Node, jobs: Job[], out: Outbox, envelope: Envelope): boolean {
+  const job = jobs.find((one) => isSame(one, envelope));
+  if (job === undefined) return false;
+  if ((envelope.body as Cancel).isAbandoned === true) {
+    discardJob(node, jobs, out, job);
+    // The CANCEL may have been delayed, and the asker may be waiting again under the same attempt.
+    sendRefusal(node, out, job, NOT_READY, 0, 'the job was dropped because its asker had stopped waiting');
+  } else if (job.isStarted) interrupt(node, out, job, STOP_AND_ANSWER);
+  else {
+    discardJob(node, jobs, out, job);
+    sendRefusal(node, out, job, CANCELLED, 0, 'the request was cancelled in the queue');
+  }
+  return true;
+}
+
+/** Removes a waiting job, or stops a running one and discards its output. */
+export function discardJob(node: Node, jobs: Job[], out: Outbox, job: Job): void {
+  if (job.isStarted) interrupt(node, out, job, STOP_AND_DISCARD);
+  else jobs.splice(jobs.indexOf(job), 1);
+}
+
+function interrupt(node: Node, out: Outbox, job: Job, stop: number): void {
+  if (node.config.hasAtomicJobs === true) return;
+  if (job.stop === null)
+    out.send(CANCEL, node.self, ACCELERATOR, node.self, node.bootCount, job.number, 0, {});
+  job.stop = stop;
+}

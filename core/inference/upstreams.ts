@@ -1,0 +1,41 @@
+import type { NodeConfig, Upstream } from '../schema/config.ts';
+import type { ProposedPlan } from '../schema/agent-plan.ts';
+import { isRegionAllowed } from '../schema/regions.ts';
+
+/** Residency rules for models that an upstream server computes (R5.3-4). The caller checks the node's own region. */
+
+function upstreamOf({ upstreams }: NodeConfig, model: string): Upstream | undefined {
+  return upstreams?.find((upstream) => upstream.model === model);
+}
+
+/** The region in which this node has the model computed. */
+export function regionOfModel(config: NodeConfig, model: string): string {
+  return upstreamOf(config, model)?.region ?? config.manifest.region;
+}
+
+/** Returns why the model's upstream server may not be given this input, or null if it may or if the model is local. */
+export function findUpstreamFault(
+  config: NodeConfig,
+  model: string,
+  allowedRegions: readonly string[],
+  hasPodData: boolean,
+): string | null {
+  const upstream = upstreamOf(config, model);
+  if (upstream === undefined) return null;
+  if (!isRegionAllowed(allowedRegions, upstream.region))
+    return `the upstream server runs in ${upstream.region}, which the request does not allow`;
+  if (hasPodData && !(upstream.mayReceivePods && upstream.region === config.manifest.region))
+    return 'the upstream server may not receive pod data';
+  return null;
+}
+
+/** The same check for every step of an agent. A step that reads the previous step's output inherits its pod data. */
+export function findPlanUpstreamFault(config: NodeConfig, plan: ProposedPlan): string | null {
+  let hasPodData = false;
+  for (const { model, prompt, pods } of plan.steps) {
+    hasPodData = pods.length > 0 || (prompt === null && hasPodData);
+    const fault = findUpstreamFault(config, model, plan.allowedRegions, hasPodData);
+    if (fault !== null) return fault;
+  }
+  return null;
+}

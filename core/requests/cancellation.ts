@@ -1,0 +1,60 @@
+import { refusal, type Outcome } from '../base/ending.ts';
+import { reply } from '../base/speech.ts';
+import type { Envelope, Outbox } from '../kernel/envelope.ts';
+import { NOBODY } from '../kernel/peers.ts';
+import { CANCEL, type Cancel } from '../schema/kinds.ts';
+import { CANCELLED, NOT_READY } from '../schema/outcomes.ts';
+import type { Node } from './node.ts';
+import { sendToAsked, type Search, type Searcher } from './search-state.ts';
+
+/**
+ * Cancellation at gateways and bridges (R5.3-6).
+ *
+ * A user's CANCEL follows the request to the compute node, and the partial answer comes back as usual. Each hop repeats the CANCEL
+ * whenever the next hop shows that it is still working, which covers loss and reordering.
+ *
+ * A node that has stopped waiting sends a CANCEL with `isAbandoned` instead. The work is then discarded, so that no partial answer
+ * is cached and later given to a retry that did not cancel.
+ */
+
+const ABANDONED: Cancel = { isAbandoned: true };
+
+/** The search that the sender of a CANCEL or RESEND has opened here, if any. */
+export function findAsked({ searches }: Searcher, envelope: Envelope): Search | null {
+  const search = searches.get(envelope.origin, envelope.originBoot, envelope.n);
+  const isOwn = search?.asker === envelope.from && search.askerAttempt === envelope.attempt;
+  return isOwn && search.plan === null ? search : null;
+}
+
+/** Cancels a search. Returns its outcome if no other node is working on it. */
+export function cancelSearch(node: Node, search: Search, out: Outbox): Outcome | null {
+  if (search.held !== null) return null;
+  search.isCancelled = true;
+  if (search.asked === NOBODY || search.isFinding) return cancelled(search.struck);
+  repeatCancel(node, search, out);
+  return null;
+}
+
+export function repeatCancel(node: Node, search: Search, out: Outbox): void {
+  if (search.isCancelled === true) sendToAsked(node, out, search, CANCEL, {});
+}
+
+export function cancelled(struck: Search['struck']): Outcome {
+  return refusal(CANCELLED, 'the request was cancelled', struck);
+}
+
+/** The outcome of an abandoned search. It can be retried, in case the asker is waiting again by the time it arrives. */
+export function abandoned({ struck }: Search): Outcome {
+  return refusal(NOT_READY, 'the request was dropped because its asker had stopped waiting', struck);
+}
+
+/** Tells the peer that a search is waiting for, if there is one, to discard the work. */
+export function abandonAsked(node: Node, search: Search, out: Outbox): void {
+  if (search.asked === NOBODY || search.isFinding || search.plan !== null) return;
+  if (node.config.hasAtomicJobs !== true) sendToAsked(node, out, search, CANCEL, ABANDONED);
+}
+
+/** Replies to a WORKING or a PIECE that no search is waiting for, for example after a restart or a retry elsewhere. */
+export function abandonSender(node: Node, out: Outbox, envelope: Envelope): void {
+  if (node.config.hasAtomicJobs !== true) reply(node, out, envelope, CANCEL, ABANDONED);
+}

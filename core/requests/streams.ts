@@ -1,0 +1,61 @@
+import { refusal, type Outcome } from '../base/ending.ts';
+import type { Outbox } from '../kernel/envelope.ts';
+import type { Now } from '../kernel/time.ts';
+import { MAX_KEPT_PIECES, PIECE, RESEND, type Piece } from '../schema/kinds.ts';
+import { DEADLINE_EXCEEDED, UNKNOWN_OUTCOME } from '../schema/outcomes.ts';
+import { MAX_STREAM_US, STREAM_STALL_US } from '../schema/request-spec.ts';
+import type { Node } from './node.ts';
+import { hasBegun, SCOPE_ALL, sendToAsked, type Search, type Stream } from './search-state.ts';
+
+/**
+ * Streams at gateways and bridges (R5.3-5). A bridge forwards each piece as it arrives. A gateway puts pieces in order, drops
+ * duplicates and asks again for missing ones. Once a node has forwarded a piece, it does not retry the request.
+ */
+
+/** The shortest time between two RESENDs for one stream. */
+const RESEND_EVERY_US = 500_000;
+
+/** Handles a piece from the peer that the search is waiting for. Returns an outcome if the piece breaks the stream. */
+export function takePiece(node: Node, search: Search, now: Now, out: Outbox, piece: Piece): Outcome | null {
+  const run = piece.run ?? 0;
+  if (search.stream?.run !== run) {
+    if (hasBegun(search)) return brokenStream(search, ANOTHER_RUN);
+    search.stream = { run, untilUs: null, next: 0, early: [], resendUs: 0 };
+  }
+  const { stream } = search;
+  const ready = search.scope === SCOPE_ALL ? putInOrder(stream, piece) : [piece];
+  const { asker, origin, originBoot, n, askerAttempt } = search;
+  for (const one of ready) out.send(PIECE, node.self, asker, origin, originBoot, n, askerAttempt, one);
+  if (ready.length > 0) stream.untilUs ??= now.monoUs + MAX_STREAM_US;
+  if (stream.untilUs !== null) search.deadlineUs = Math.min(stream.untilUs, now.monoUs + STREAM_STALL_US);
+  if (stream.early.length > 0 && now.monoUs >= stream.resendUs) {
+    stream.resendUs = now.monoUs + RESEND_EVERY_US;
+    sendToAsked(node, out, search, RESEND, { index: stream.next });
+  }
+  return null;
+}
+
+/** Returns the pieces that can be sent to the user now, and buffers a piece that has arrived early. */
+function putInOrder(stream: Stream, piece: Piece): Piece[] {
+  const { early } = stream;
+  if (piece.index < stream.next || piece.index >= stream.next + MAX_KEPT_PIECES) return [];
+  const place = early.findLastIndex(({ index }) => index <= piece.index);
+  if (place < 0 || early[place].index < piece.index) early.splice(place + 1, 0, piece);
+  const ready: Piece[] = [];
+  for (; early.at(0)?.index === stream.next; stream.next++) ready.push(early.shift()!);
+  return ready;
+}
+
+export const ANOTHER_RUN = 'the model was started a second time';
+
+/** The outcome of a stream that has begun and cannot be completed. It is indefinite, because the user has part of the answer. */
+export function brokenStream(search: Search, cause: string): Outcome {
+  return refusal(UNKNOWN_OUTCOME, `the stream broke: ${cause.slice(0, 120)}`, search.struck);
+}
+
+/** The outcome of a stream that has begun and has reached one of its two time limits. */
+export function expiredStream(search: Search, now: Now): Outcome {
+  const isTooLong = now.monoUs >= search.stream!.untilUs!;
+  const detail = isTooLong ? 'the stream reached its limit of 10 minutes' : 'no piece arrived for a minute';
+  return refusal(DEADLINE_EXCEEDED, detail, search.struck);
+}

@@ -1,0 +1,69 @@
+import { expect } from 'chai';
+import type { Use } from '../../../core/economy/documents.ts';
+import { USES_BROUGHT } from '../../../core/economy/use-keeping.ts';
+import * as kinds from '../../../core/node/kinds.ts';
+import {
+  AGENT_DONE,
+  AGENT_EXHAUSTED,
+  AGENT_STOPPED,
+  type AgentState,
+} from '../../../core/schema/agent-plan.ts';
+import { FAILURE_OVER_BUDGET } from '../../../core/schema/infer-failures.ts';
+import { planOf } from '../../agent-plans.ts';
+import { envelopeOf, SECOND_US } from '../../rig.ts';
+import { finishJob, infersOf, stopsOf } from '../../streaming-rig.ts';
+import { startMetered } from '../economy/metered-rig.ts';
+
+/** Ann's agent of three steps has a budget of 1,000 tokens, and its first step is running. */
+function begin() {
+  const rig = startMetered();
+  rig.isInferring = false;
+  const say = (kind: number, body: unknown): void => {
+    rig.wire.push(envelopeOf(kind, rig.peer('ann'), rig.peer('front'), body));
+    rig.pump();
+  };
+  say(kinds.AGENT, planOf(rig, 'ann'));
+  const finish = (changes: Partial<kinds.Inferred>): void => {
+    finishJob(rig, infersOf(rig).at(-1)!, changes);
+    rig.pump();
+  };
+  const state = () => rig.mail.findLast(({ kind }) => kind === kinds.AGENT_STATE)!.body as AgentState;
+  return { rig, say, finish, state, host: infersOf(rig)[0].from };
+}
+
+describe('the tokens of an agent', () => {
+  it('R4-6, R7.1-2: are those that the model counted, in the budget and in uses, also after a restart', () => {
+    const { rig, finish, state, host } = begin();
+    finish({ promptTokens: 100 });
+    rig.advance(2 * SECOND_US);
+    rig.crash(rig.cast.nameOf(host));
+    rig.boot(rig.cast.nameOf(host));
+    rig.advance(5 * SECOND_US);
+    finish({ promptTokens: 200 });
+    finish({ promptTokens: 300 });
+    rig.advance(5 * SECOND_US);
+    expect(infersOf(rig).map(({ body }) => (body as kinds.Infer).budgetTokens)).to.deep.equal([
+      1_000, 893, 893, 686,
+    ]);
+    expect(state()).to.include({ state: AGENT_DONE, spentTokens: 621 });
+    const brought = rig.sent.flatMap(({ kind, body }) =>
+      kind === USES_BROUGHT ? (body as { uses: Use[] }).uses : [],
+    );
+    expect([...new Set(brought.map(({ contextTokens }) => contextTokens))]).to.have.members([100, 200, 300]);
+  });
+
+  it('R4-6: end it as exhausted when a prompt does not fit', () => {
+    const { rig, finish, state } = begin();
+    finish({ answer: null, failure: FAILURE_OVER_BUDGET, error: 'too long' });
+    expect([state().state, infersOf(rig).length]).to.deep.equal([AGENT_EXHAUSTED, 1]);
+  });
+
+  for (const isRevoked of [false, true])
+    it(`R4-6: are not spent on a running step after ${isRevoked ? 'a revocation' : 'a stop'}`, () => {
+      const { rig, say, finish, state, host } = begin();
+      say(kinds.AGENT_STOP, { host, isRevoked });
+      expect(stopsOf(rig).map(({ n }) => n)).to.deep.equal([infersOf(rig)[0].n]);
+      finish({});
+      expect(state()).to.include({ state: AGENT_STOPPED + Number(isRevoked), step: 0, spentTokens: 0 });
+    });
+});

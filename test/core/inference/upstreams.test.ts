@@ -1,0 +1,71 @@
+import { expect } from 'chai';
+import { findPlanUpstreamFault, findUpstreamFault } from '../../../core/inference/upstreams.ts';
+import * as kinds from '../../../core/node/kinds.ts';
+import type { Upstream } from '../../../core/schema/config.ts';
+import { planOf } from '../../agent-plans.ts';
+import { envelopeOf, FEDERATION, Rig, type NodeSpec } from '../../rig.ts';
+import { Call, infersOf } from '../../streaming-rig.ts';
+
+const ABROAD: Upstream = { model: 'a', region: 'americas/us', mayReceivePods: true };
+
+/** France, with this many compute nodes that forward model `a` to an upstream server, and perhaps one that runs it itself. */
+function start(count: number, upstream: Upstream, hasLocal = false): Rig {
+  const forwarding = Array.from({ length: count }, (_, i): NodeSpec => ({
+    ...FEDERATION[1],
+    name: `proxy-${i}`,
+    upstreams: [upstream],
+  }));
+  return new Rig([FEDERATION[0], ...forwarding, ...(hasLocal ? [FEDERATION[1]] : [])]).start();
+}
+
+describe('a model on an upstream server', () => {
+  it('R5.3-4: runs only if both regions are allowed, and the answer names the region of the server', () => {
+    const rig = start(1, ABROAD);
+    expect(new Call(rig, { allowedRegions: ['eu'] }, 1).outcomes).to.deep.equal(['NO_ELIGIBLE_NODE']);
+    expect(new Call(rig, { allowedRegions: ['americas'] }, 2).outcomes).to.deep.equal(['NO_ELIGIBLE_NODE']);
+    expect(infersOf(rig)).to.deep.equal([]);
+    const call = new Call(rig, {}, 3);
+    call.emit();
+    call.finish();
+    expect([call.pieces[0].source!.region, call.answer.region]).to.deep.equal(['americas/us', 'americas/us']);
+  });
+
+  it('does not use up the retries that an eligible node needs', () => {
+    const rig = start(8, ABROAD, true);
+    for (let n = 1; n <= 10; n++) {
+      const call = new Call(rig, { allowedRegions: ['eu'] }, n);
+      call.finish();
+      expect([call.outcomes, call.server]).to.deep.equal([['OK'], 'compute-1']);
+    }
+    expect(rig.sent.filter(({ kind }) => kind === kinds.RUN).length).to.be.above(30);
+  });
+
+  it('gets pod data only with permission, and only in the region of its node', () => {
+    const faultOf = (upstream: Upstream) =>
+      findUpstreamFault(start(1, upstream).node('proxy-0').config, 'a', ['eu', 'americas'], true);
+    expect(faultOf({ ...ABROAD, region: 'eu/fr' })).to.equal(null);
+    expect(faultOf(ABROAD)).to.equal('the upstream server may not receive pod data');
+    expect(faultOf({ model: 'a', region: 'eu/fr', mayReceivePods: false })).to.equal(faultOf(ABROAD));
+  });
+
+  it('gets no step of an agent whose input derives from a pod', () => {
+    const rig = start(1, { model: 'a', region: 'eu/fr', mayReceivePods: false });
+    const { plan } = planOf(rig, 'ann');
+    const [given, derived] = plan.steps;
+    const reading = { ...given, model: 'b', pods: [{ owner: rig.peer('ann'), number: 1 }] };
+    const faultOf = (...steps: typeof plan.steps) =>
+      findPlanUpstreamFault(rig.node('proxy-0').config, { ...plan, steps });
+    expect(faultOf(reading, { ...derived, model: 'b' }, derived)).to.equal(
+      'the upstream server may not receive pod data',
+    );
+    expect(faultOf(reading, given, derived)).to.equal(null);
+  });
+
+  it('makes a host decline an agent that may not use the server, which another host then takes on', () => {
+    const rig = start(8, ABROAD, true);
+    rig.wire.push(envelopeOf(kinds.AGENT, rig.peer('ann'), rig.peer('front'), planOf(rig, 'ann')));
+    rig.pump();
+    expect(rig.sent.some(({ kind }) => kind === kinds.REFUSED)).to.equal(true);
+    expect(infersOf(rig).map(({ from }) => rig.cast.nameOf(from))).to.deep.equal(Array(3).fill('compute-1'));
+  });
+});
