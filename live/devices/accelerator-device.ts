@@ -102,10 +102,17 @@ export class AcceleratorDevice implements Device {
     // What it is given of pods comes first, each on lines of its own, and then what is asked of it.
     const text = [...contexts, prompt].map((content) => this.textOf(content)).join('\n');
     contexts.forEach(this.onUsed);
-    const timeoutMs = MAX_DEADLINE_US / 1_000;
+    const signal = AbortSignal.timeout(MAX_DEADLINE_US / 1_000);
     const name = version === '' ? model : nameOf(version);
-    const { output, provider, computeUs } = await this.accelerator.infer({ model: name, text, timeoutMs });
-    const content = JSON.stringify({ model, embedding: [...output] });
+    const { output, provider, computeUs } = await this.accelerator.run({
+      model: name,
+      task: { kind: 'text', text },
+      maxTokens: 0,
+      signal,
+    });
+    if (output.kind !== 'embeddings' || output.vectors.length === 0)
+      throw new Error('the model gave no embedding');
+    const content = JSON.stringify({ model, embedding: [...output.vectors[0]] });
     const answer = this.contents.put(Buffer.from(content));
     if (answer === null) throw new Error('there is no room for the answer');
     // An embedding is read off, not written token by token.

@@ -1,63 +1,47 @@
-/**
- * The accelerator of a live node: text in, embedding out, by onnxruntime in a thread of its own. It never pretends: the
- * provider asked for runs the whole model, or there is no accelerator and the error says why.
- */
+/** Runs a live node's ONNX models with onnxruntime, in a worker thread. See docs/accelerators.md. */
 import '../base/no-telemetry.ts';
 import { Worker } from 'node:worker_threads';
-import type { WorkerReply, WorkerRequest, WorkerSettings } from './accelerator-worker.ts';
 import { findProgram } from '../base/fresh-build.ts';
+import { DEFAULT_TOKENIZER_LIMITS, type TokenizerLimits } from '../inference/isolated-tokenizer.ts';
+import type { FolderSettings } from '../inference/load-folder.ts';
+import { describeError, type ModelDescription, type Provider } from '../inference/model.ts';
+import { InvalidRequest } from '../inference/task.ts';
+import type { Backend, FinishReason, InferenceJob, InferenceResult } from '../inference/task.ts';
+import type { WorkerReply, WorkerRequest } from './accelerator-worker.ts';
 
-/** Where a model runs: the processor, any GPU that Dawn drives (Vulkan, Metal, Direct3D), or an NVIDIA GPU. */
-export type Provider = 'cpu' | 'webgpu' | 'cuda';
+export type { ModelDescription, Provider };
 
-/** A model and the name by which it is asked for. The input is `features`, float32 [N, 512], with N free or 1. */
 export interface ModelFile {
+  /** The name that jobs use. */
   readonly name: string;
+  /** A folder in the Hugging Face hub's layout, or one .onnx file whose input is `features`, float32 [N, 512]. */
   readonly path: string;
+  /** The relative path of the .onnx file in a folder. The default is onnx/model.onnx, or else model.onnx. */
+  readonly graph?: string;
 }
 
 export interface AcceleratorOptions {
   readonly models: readonly ModelFile[];
   readonly provider: Provider;
-  /** Threads for kernels on the CPU, ≥ 1; 1 by default, for the other cores have a node to run. */
+  /** Threads for CPU kernels. The default is 1, which leaves the other cores to the node. */
   readonly cpuThreads?: number;
-  /** Another thread to start in place of accelerator-worker, speaking the same messages. */
+  readonly tokenizerLimits?: TokenizerLimits;
+  /** A replacement for accelerator-worker that uses the same messages. */
   readonly workerUrl?: URL;
 }
 
-export interface InferRequest {
-  readonly model: string;
-  readonly text: string;
-  /** How long to wait for the answer, in milliseconds, > 0; without it, for as long as it takes. */
-  readonly timeoutMs?: number;
-}
-
-export interface InferResult {
-  /** The model's first output for this one text; for the embedding model 64 numbers, of length 1 (or all 0). */
-  readonly output: Float32Array;
-  /** The provider that really runs the model, every node of it. */
-  readonly provider: Provider;
-  /** From text to output, within the thread, without the wait for earlier texts. Integer µs. */
-  readonly computeUs: number;
-  /** How many character 3-grams the text was cut into: its code points, lower-cased and in NFC. */
-  readonly inputTokens: number;
-}
-
-/**
- * PROVIDER_UNAVAILABLE the machine has no such provider · MODEL_MISSING no such file · MODEL_REFUSED a file that is no
- * model, or a model that the provider cannot run in whole · MODEL_SIGNATURE other inputs or outputs than expected ·
- * BAD_REQUEST a request that contradicts its own rules · UNKNOWN_MODEL a name not given to `create` · TIMED_OUT ·
- * INFERENCE_FAILED the run failed, others may succeed · WORKER_DIED the thread is gone, with all it had to do · CLOSED.
- */
 export type AcceleratorErrorCode =
   | 'RUNTIME_MISSING'
   | 'PROVIDER_UNAVAILABLE'
   | 'MODEL_MISSING'
+  /** The files are not a supported model, or the provider cannot run it. */
   | 'MODEL_REFUSED'
+  /** The graph has unsupported inputs or outputs. */
   | 'MODEL_SIGNATURE'
+  /** The options are invalid, or a name is used twice. */
   | 'BAD_REQUEST'
   | 'UNKNOWN_MODEL'
-  | 'TIMED_OUT'
+  /** This job failed. Others may succeed. */
   | 'INFERENCE_FAILED'
   | 'WORKER_DIED'
   | 'CLOSED';
@@ -72,58 +56,47 @@ export class AcceleratorError extends Error {
   }
 }
 
-interface PendingInference {
-  readonly resolve: (result: InferResult) => void;
-  readonly reject: (error: AcceleratorError) => void;
-  readonly timer: NodeJS.Timeout | null;
+/** A request that the thread has not finished. */
+interface Pending {
+  readonly onReply: (reply: Extract<WorkerReply, { type: 'progress' | 'changed' }>) => void;
+  readonly reject: (error: unknown) => void;
 }
 
-/** A model that is being loaded or freed. */
-interface PendingChange {
-  readonly resolve: () => void;
-  readonly reject: (error: AcceleratorError) => void;
-}
-
-export class Accelerator {
-  /** The provider that runs every model. */
+export class Accelerator implements Backend {
   readonly provider: Provider;
-  /** The names that `infer` knows. */
-  readonly #modelNames: Set<string>;
+  readonly #models = new Map<string, ModelDescription>();
+  readonly #loading = new Set<string>();
   readonly #worker: Worker;
   readonly #exited: Promise<void>;
-  readonly #pending = new Map<number, PendingInference>();
-  readonly #changes = new Map<number, PendingChange>();
+  readonly #pending = new Map<number, Pending>();
   #nextId = 1;
-  /** Why no further text is taken; null while the thread works. */
+  /** Why no more requests are accepted, or null. */
   #ended: AcceleratorError | null = null;
 
-  /**
-   * Starts the thread, loads every model and runs each once. Rejects with an AcceleratorError (PROVIDER_UNAVAILABLE,
-   * MODEL_MISSING, MODEL_REFUSED, MODEL_SIGNATURE, BAD_REQUEST or WORKER_DIED), and leaves no thread behind.
-   */
+  /** Starts the thread and loads the models. Rejects with an AcceleratorError, and then leaves no thread behind. */
   static async create(options: AcceleratorOptions): Promise<Accelerator> {
-    const modelNames = options.models.map((model) => model.name);
-    const repeated = modelNames.find((name, index) => modelNames.indexOf(name) !== index);
-    if (repeated !== undefined) {
-      throw new AcceleratorError('BAD_REQUEST', `model ${repeated} is given twice`);
-    }
-    const { models, provider, cpuThreads = 1 } = options;
-    if (!Number.isSafeInteger(cpuThreads) || cpuThreads < 1) {
+    const { models, provider, cpuThreads = 1, tokenizerLimits = DEFAULT_TOKENIZER_LIMITS } = options;
+    const names = models.map((model) => model.name);
+    const repeated = names.find((name, index) => names.indexOf(name) !== index);
+    if (repeated !== undefined) throw new AcceleratorError('BAD_REQUEST', `model ${repeated} is given twice`);
+    if (!Number.isSafeInteger(cpuThreads) || cpuThreads < 1)
       throw new AcceleratorError('BAD_REQUEST', `cpuThreads is an integer of 1 or more, found ${cpuThreads}`);
-    }
-    const worker = startWorker(options.workerUrl ?? findProgram('devices/accelerator-worker'), {
-      models,
-      provider,
-      cpuThreads,
-    });
+    const url = options.workerUrl ?? findProgram('devices/accelerator-worker');
+    const worker = startWorker(url, { provider, cpuThreads, tokenizerLimits });
     await waitUntilReady(worker);
-    return new Accelerator(worker, provider, modelNames);
+    const accelerator = new Accelerator(worker, provider);
+    try {
+      for (const model of models) await accelerator.load(model);
+      return accelerator;
+    } catch (error) {
+      await accelerator.close();
+      throw error;
+    }
   }
 
-  private constructor(worker: Worker, provider: Provider, modelNames: readonly string[]) {
+  private constructor(worker: Worker, provider: Provider) {
     this.#worker = worker;
     this.provider = provider;
-    this.#modelNames = new Set(modelNames);
     worker.on('message', (reply: WorkerReply) => this.#onReply(reply));
     worker.on('error', (error: unknown) => this.#end(createDeathError(describeError(error))));
     this.#exited = new Promise((resolve) => {
@@ -134,58 +107,94 @@ export class Accelerator {
     });
   }
 
-  /**
-   * Embeds one text. Texts are answered one at a time, in the order asked. Rejects with an AcceleratorError: BAD_REQUEST,
-   * UNKNOWN_MODEL, TIMED_OUT (a run once begun is not broken off: only its answer is dropped), INFERENCE_FAILED,
-   * WORKER_DIED or CLOSED.
-   */
-  infer(request: InferRequest): Promise<InferResult> {
-    const refusal = this.#refuse(request);
-    if (refusal !== null) return Promise.reject(refusal);
-    const { model, text, timeoutMs } = request;
-    const id = this.#nextId++;
-    return new Promise((resolve, reject) => {
-      const timer =
-        timeoutMs === undefined ? null : setTimeout(() => this.#expire(id, model, timeoutMs), timeoutMs);
-      this.#pending.set(id, { resolve, reject, timer });
-      this.#send({ type: 'infer', id, model, text });
-    });
-  }
-
   get modelNames(): readonly string[] {
-    return [...this.#modelNames];
+    return [...this.#models.keys()];
+  }
+
+  /** Throws UNKNOWN_MODEL if the model is not loaded. */
+  describe(name: string): ModelDescription {
+    const description = this.#models.get(name);
+    if (description !== undefined) return description;
+    const known = this.modelNames.join(', ') || 'none';
+    throw new AcceleratorError('UNKNOWN_MODEL', `model ${name} is not known; known are ${known}`);
   }
 
   /**
-   * Loads one more model, tried as `create` tries those that it is given. Rejects as that does, and with CLOSED or WORKER_DIED;
-   * then the model is not there, and all others are.
+   * Rejects with InvalidRequest, or with an AcceleratorError: UNKNOWN_MODEL, INFERENCE_FAILED, WORKER_DIED or CLOSED.
+   *
+   * The output is collected in this thread, so an aborted job resolves at once, even while the worker is inside a run of
+   * the graph. That run is the job's last, and is not counted.
    */
-  async load(model: ModelFile): Promise<void> {
-    if (this.#modelNames.has(model.name))
-      throw new AcceleratorError('BAD_REQUEST', `model ${model.name} is loaded`);
-    await this.#change((id) => ({ type: 'load', id, model }));
-    this.#modelNames.add(model.name);
-  }
-
-  /** Frees a model, after what was asked of it before. One that is not loaded is as good as freed. */
-  async unload(name: string): Promise<void> {
-    if (!this.#modelNames.delete(name)) return;
-    await this.#change((id) => ({ type: 'unload', id, name }));
-  }
-
-  #change(requestOf: (id: number) => WorkerRequest): Promise<void> {
-    if (this.#ended !== null)
-      return Promise.reject(new AcceleratorError(this.#ended.code, this.#ended.message));
+  async run({
+    model,
+    task,
+    maxTokens,
+    budgetTokens,
+    signal,
+    onText,
+  }: InferenceJob): Promise<InferenceResult> {
+    this.#checkOpen();
+    const generates = this.describe(model).task === 'generation';
+    const counts = { promptTokens: 0, generatedTokens: 0, computeUs: 0 };
+    const vectors: Float32Array[] = [];
+    let text = '';
+    let finishReason: FinishReason = 'cancelled';
     const id = this.#nextId++;
-    return new Promise((resolve, reject) => {
-      this.#changes.set(id, { resolve, reject });
-      this.#send(requestOf(id));
-    });
+    let onAbort = (): void => undefined;
+    try {
+      await new Promise<void>((resolve, reject) => {
+        if (signal?.aborted) return resolve();
+        onAbort = () => resolve(this.#cancel(id));
+        signal?.addEventListener('abort', onAbort);
+        const onReply: Pending['onReply'] = (reply) => {
+          if (reply.type !== 'progress') return;
+          const { progress } = reply;
+          counts.promptTokens += progress.promptTokens;
+          counts.generatedTokens += progress.generatedTokens;
+          counts.computeUs = reply.computeUs;
+          if (progress.vector !== undefined) vectors.push(progress.vector);
+          text += progress.text ?? '';
+          if (progress.finishReason !== undefined) {
+            finishReason = progress.finishReason;
+            this.#pending.delete(id);
+          }
+          if (progress.text) onText?.(progress.text);
+          if (progress.finishReason !== undefined) resolve();
+        };
+        this.#pending.set(id, { onReply, reject });
+        const job = { task, maxTokens, ...(budgetTokens === undefined ? {} : { budgetTokens }) };
+        this.#send({ type: 'run', id, model, job });
+      });
+    } finally {
+      signal?.removeEventListener('abort', onAbort);
+    }
+    const output = generates
+      ? ({ kind: 'text', text, finishReason } as const)
+      : ({ kind: 'embeddings', vectors } as const);
+    return { output, ...counts, provider: this.provider };
+  }
+
+  /** Loads a model and runs it once. If this rejects with an AcceleratorError, the other models are unaffected. */
+  async load(model: ModelFile): Promise<void> {
+    const { name } = model;
+    if (this.#models.has(name) || this.#loading.has(name))
+      throw new AcceleratorError('BAD_REQUEST', `model ${name} is loaded`);
+    this.#loading.add(name);
+    try {
+      this.#models.set(name, (await this.#change((id) => ({ type: 'load', id, model })))!);
+    } finally {
+      this.#loading.delete(name);
+    }
+  }
+
+  /** Frees a model after its running jobs have ended. Does nothing if the model is not loaded. */
+  async unload(name: string): Promise<void> {
+    if (this.#models.delete(name)) await this.#change((id) => ({ type: 'unload', id, name }));
   }
 
   /**
-   * Ends the thread and frees its models; what is pending rejects with CLOSED. Resolves when the thread is gone, which
-   * is after the run in progress, for onnxruntime cannot break one off. Calling it again waits for the same end.
+   * Frees all models and ends the thread. Pending requests reject with CLOSED. Resolves when the thread has exited, which
+   * is after the current run of a graph, because onnxruntime cannot interrupt one.
    */
   async close(): Promise<void> {
     if (this.#ended === null) {
@@ -195,65 +204,47 @@ export class Accelerator {
     await this.#exited;
   }
 
-  #refuse(request: InferRequest): AcceleratorError | null {
-    if (this.#ended !== null) return new AcceleratorError(this.#ended.code, this.#ended.message);
-    if (!this.#modelNames.has(request.model)) {
-      const known = this.modelNames.length === 0 ? 'none' : this.modelNames.join(', ');
-      return new AcceleratorError('UNKNOWN_MODEL', `model ${request.model} is not known; known are ${known}`);
-    }
-    const { timeoutMs } = request;
-    if (timeoutMs !== undefined && !(timeoutMs > 0 && timeoutMs <= MAX_TIMEOUT_MS)) {
-      return new AcceleratorError(
-        'BAD_REQUEST',
-        `timeoutMs is above 0 and at most ${MAX_TIMEOUT_MS}, found ${timeoutMs}`,
-      );
-    }
-    return null;
+  #change(requestOf: (id: number) => WorkerRequest): Promise<ModelDescription | null> {
+    this.#checkOpen();
+    const id = this.#nextId++;
+    return new Promise((resolve, reject) => {
+      const onReply: Pending['onReply'] = (reply) => {
+        this.#pending.delete(id);
+        if (reply.type === 'changed') resolve(reply.description);
+      };
+      this.#pending.set(id, { onReply, reject });
+      this.#send(requestOf(id));
+    });
+  }
+
+  #checkOpen(): void {
+    if (this.#ended !== null) throw new AcceleratorError(this.#ended.code, this.#ended.message);
+  }
+
+  #cancel(id: number): void {
+    if (this.#pending.delete(id)) this.#send({ type: 'cancel', id });
   }
 
   #onReply(reply: WorkerReply): void {
-    if (reply.type === 'ready' || reply.type === 'refused') return;
-    if (reply.type === 'changed') {
-      const change = this.#changes.get(reply.id);
-      this.#changes.delete(reply.id);
-      if (reply.error === null) change?.resolve();
-      else change?.reject(new AcceleratorError(reply.error.code, reply.error.message));
-      return;
+    if (!('id' in reply)) return;
+    const pending = this.#pending.get(reply.id);
+    if (pending === undefined) return; // The job was cancelled.
+    try {
+      if (reply.type === 'invalid') throw new InvalidRequest(reply.code, reply.message);
+      if (reply.type === 'failed') throw new AcceleratorError(reply.code, reply.message);
+      // This calls the job's `onText`, which may throw too.
+      pending.onReply(reply);
+    } catch (error) {
+      this.#cancel(reply.id);
+      pending.reject(error);
     }
-    const pending = this.#take(reply.id);
-    if (pending === null) return; // Answered after its timeout.
-    if (reply.type === 'failed') {
-      pending.reject(new AcceleratorError('INFERENCE_FAILED', reply.message));
-      return;
-    }
-    const { output, provider, computeUs, inputTokens } = reply;
-    pending.resolve({ output, provider, computeUs, inputTokens });
   }
 
-  #expire(id: number, model: string, timeoutMs: number): void {
-    const pending = this.#take(id);
-    if (pending === null) return;
-    this.#send({ type: 'cancel', id });
-    pending.reject(new AcceleratorError('TIMED_OUT', `model ${model}: no answer within ${timeoutMs} ms`));
-  }
-
-  #take(id: number): PendingInference | null {
-    const pending = this.#pending.get(id);
-    if (pending === undefined) return null;
-    this.#pending.delete(id);
-    if (pending.timer !== null) clearTimeout(pending.timer);
-    return pending;
-  }
-
-  /** Takes no further text and rejects all that wait; the first reason given stands. */
+  /** Rejects all pending requests and all later ones, with the first reason given. */
   #end(reason: AcceleratorError): void {
-    this.#ended ??= reason;
-    for (const { reject } of this.#changes.values())
-      reject(new AcceleratorError(this.#ended.code, this.#ended.message));
-    this.#changes.clear();
-    for (const id of [...this.#pending.keys()]) {
-      this.#take(id)?.reject(new AcceleratorError(this.#ended.code, this.#ended.message));
-    }
+    const { code, message } = (this.#ended ??= reason);
+    for (const { reject } of this.#pending.values()) reject(new AcceleratorError(code, message));
+    this.#pending.clear();
   }
 
   #send(request: WorkerRequest): void {
@@ -261,14 +252,8 @@ export class Accelerator {
   }
 }
 
-/** The longest wait that `setTimeout` keeps; it turns anything longer into 1 ms. */
-const MAX_TIMEOUT_MS = 2 ** 31 - 1;
-
-/**
- * Compiled, the thread is its file. From sources it needs tsx, and on Node 20 tsx registers itself in a process's main
- * thread only, whatever flags a thread inherits; so the thread registers it first and imports its file then.
- */
-function startWorker(url: URL, workerData: WorkerSettings): Worker {
+/** On Node 20, tsx registers itself only in the main thread. A thread that runs from sources must register it first. */
+function startWorker(url: URL, workerData: FolderSettings): Worker {
   const name = 'accelerator';
   if (url.pathname.endsWith('.js') || !import.meta.url.endsWith('.ts'))
     return new Worker(url, { workerData, name });
@@ -278,12 +263,12 @@ function startWorker(url: URL, workerData: WorkerSettings): Worker {
   return new Worker(script, { workerData, name, eval: true, execArgv: [] });
 }
 
-/** Resolves at `ready`; rejects, once the thread is gone, when it refuses or dies before. */
+/** Resolves when the thread is ready. If it refuses or dies first, rejects after it has exited. */
 function waitUntilReady(worker: Worker): Promise<void> {
   return new Promise((resolve, reject) => {
     let reason: AcceleratorError | null = null;
     const onReply = (reply: WorkerReply): void => {
-      if (reply.type === 'refused') reason ??= new AcceleratorError(reply.code, reply.message);
+      if (reply.type === 'refused') reason ??= new AcceleratorError('PROVIDER_UNAVAILABLE', reply.message);
       if (reply.type !== 'ready') return;
       worker.off('message', onReply).off('error', onError).off('exit', onExit);
       resolve();
@@ -298,7 +283,7 @@ function waitUntilReady(worker: Worker): Promise<void> {
   });
 }
 
-/** The package is optional: npm passes over in silence what does not install, and so does the simulator. */
+/** npm does not report an optional package that failed to install. */
 const RUNTIME_MISSING =
   'onnxruntime-node is not installed, and compute nodes run their models with it. It is an optional package, so npm goes on ' +
   'without it where it does not install: run `npm install onnxruntime-node` in the folder of node_modules and read what it ' +
@@ -312,8 +297,4 @@ function isRuntimeMissing(error: unknown): boolean {
 
 function createDeathError(reason: string): AcceleratorError {
   return new AcceleratorError('WORKER_DIED', `the accelerator's thread died: ${reason}`);
-}
-
-function describeError(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
 }

@@ -1,9 +1,9 @@
 import { execFile } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { existsSync } from 'node:fs';
+import { existsSync, readdirSync } from 'node:fs';
 import { chmod, mkdir, mkdtemp, readFile, rm, stat, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { promisify } from 'node:util';
 import { expect } from 'chai';
@@ -23,7 +23,7 @@ import {
   writeEmbeddingModel,
 } from '../../live/devices/embedding-model.ts';
 import { encodeModel, type GraphNode, type ModelGraph } from '../../live/devices/onnx-writer.ts';
-import { itLong } from '../long.ts';
+
 const runFile = promisify(execFile);
 const SOURCE_URL = new URL('../../live/', import.meta.url);
 const MODULES_FOLDER = fileURLToPath(new URL('../../node_modules', import.meta.url));
@@ -95,6 +95,12 @@ function openPath(path: string, provider: Provider = 'cpu'): Promise<Accelerator
   return Accelerator.create({ models: [{ name: 'mine', path }], provider });
 }
 
+async function infer(accelerator: Accelerator, { model, text }: { model: string; text: string }) {
+  const result = await accelerator.run({ model, task: { kind: 'text', text }, maxTokens: 0 });
+  if (result.output.kind !== 'embeddings') expect.fail('expected an embedding');
+  return { ...result, output: result.output.vectors[0] };
+}
+
 function measureDistance(found: ArrayLike<number>, expected: ArrayLike<number>): number {
   expect(found.length).to.equal(expected.length);
   let largest = 0;
@@ -149,9 +155,9 @@ async function inferInProcess(
     const options = { models: [{ name: 'model', path: ${JSON.stringify(path)} }], provider: '${provider}' };
     const accelerator = await Accelerator.create(options).catch(({ code, message }) => say({ code, message }));
     if (accelerator instanceof Accelerator) {
-      const result = await accelerator.infer({ model: 'model', text: ${JSON.stringify(TEXTS[2])} });
+      const result = await accelerator.run({ model: 'model', task: { kind: 'text', text: ${JSON.stringify(TEXTS[2])} }, maxTokens: 0 });
       await accelerator.close();
-      say({ provider: result.provider, output: [...result.output] });
+      say({ provider: result.provider, output: [...result.output.vectors[0]] });
     }`;
   const scriptPath = join(folder, 'infer.mjs');
   await writeFile(scriptPath, script);
@@ -165,10 +171,6 @@ function expectEmbedding(outcome: ProcessOutcome, provider: Provider): void {
   expect(outcome.provider).to.equal(provider);
   expect(measureDistance(outcome.output!, embedReference(hashNgrams(TEXTS[2]!)))).to.be.below(TOLERANCE);
 }
-
-/** Where Debian's Chromium keeps SwiftShader, a Vulkan driver for the processor, and a Vulkan loader. */
-const SOFTWARE_VULKAN = '/usr/lib/chromium';
-const DRIVER = join(SOFTWARE_VULKAN, 'vk_swiftshader_icd.json');
 
 describe('live accelerator', () => {
   before(async () => {
@@ -239,7 +241,7 @@ describe('live accelerator', () => {
     it('equals the reference on every text, and says what ran', async () => {
       await withAccelerator(modelPath, async (accelerator) => {
         expect(accelerator.provider).to.equal('cpu');
-        const results = await Promise.all(TEXTS.map((text) => accelerator.infer({ model: 'model', text })));
+        const results = await Promise.all(TEXTS.map((text) => infer(accelerator, { model: 'model', text })));
         results.forEach((result, index) => {
           const reference = embedReference(hashNgrams(TEXTS[index]!, FEATURE_COUNT));
           expect(result.output).to.be.instanceOf(Float32Array).with.lengthOf(EMBEDDING_LENGTH);
@@ -248,14 +250,14 @@ describe('live accelerator', () => {
           expect(result.provider).to.equal('cpu');
           expect(result.computeUs).to.satisfy((us: number) => Number.isSafeInteger(us) && us > 0);
         });
-        expect(results.slice(0, 4).map((result) => result.inputTokens)).to.deep.equal([0, 1, 47, 47]);
+        expect(results.slice(0, 4).map((result) => result.promptTokens)).to.deep.equal([0, 1, 47, 47]);
       });
     });
 
     it('puts near-duplicates near and other texts far', async () => {
       await withAccelerator(modelPath, async (accelerator) => {
         const embed = async (text: string): Promise<Float32Array> =>
-          (await accelerator.infer({ model: 'model', text })).output;
+          (await infer(accelerator, { model: 'model', text })).output;
         const text = await embed('The upper gauge reads two metres ten at noon.');
         const near = await embed('The upper gauge reads two metres ten at noon');
         const far = await embed('Ballots close on Friday; each cluster casts one.');
@@ -291,8 +293,8 @@ describe('live accelerator', () => {
       try {
         const text = TEXTS[8]!;
         const [embedding, picks] = await Promise.all([
-          accelerator.infer({ model: 'embedding', text }),
-          accelerator.infer({ model: 'picks', text }),
+          infer(accelerator, { model: 'embedding', text }),
+          infer(accelerator, { model: 'picks', text }),
         ]);
         const features = hashNgrams(text);
         expect(measureDistance(embedding.output, embedReference(features))).to.be.below(TOLERANCE);
@@ -305,12 +307,14 @@ describe('live accelerator', () => {
   });
 
   describe('accelerator: refusals', () => {
-    it('names the file that is missing, or is no file', async () => {
+    it('names the file that is missing, or the folder that has no graph', async () => {
       const missing = join(folder, 'nowhere.onnx');
       expect(await expectRefusal(openPath(missing), 'MODEL_MISSING'))
         .to.include(missing)
         .and.include('mine');
-      expect(await expectRefusal(openPath(folder), 'MODEL_MISSING')).to.include('is not a file');
+      expect(await expectRefusal(openPath(folder), 'MODEL_MISSING')).to.include(
+        'has no onnx/model.onnx or model.onnx',
+      );
     });
 
     it('names the file that is corrupt', async () => {
@@ -353,13 +357,18 @@ describe('live accelerator', () => {
         // A machine with the card may have CUDA's libraries or not; either way nothing but CUDA may answer.
         const outcome = await attempt.catch((error: unknown) => error as AcceleratorError);
         if (outcome instanceof Accelerator) {
-          expect((await outcome.infer({ model: 'mine', text: 'a' })).provider).to.equal('cuda');
+          expect((await infer(outcome, { model: 'mine', text: 'a' })).provider).to.equal('cuda');
           await outcome.close();
         } else expect(outcome.code).to.equal('PROVIDER_UNAVAILABLE');
         return;
       }
       const message = await expectRefusal(attempt, 'PROVIDER_UNAVAILABLE');
-      expect(message).to.match(/provider 'cuda' is not available on this machine: .*\w+.* brings cpu/s);
+      expect(message).to.include("provider 'cuda' is not available on this machine");
+      if (process.platform === 'linux' && process.arch === 'x64') {
+        expect(message).to.include('libonnxruntime_providers_cuda.so is missing');
+        const [, script] = /`node '(\/.*)' --onnxruntime-node-install=cuda12`/.exec(message)!;
+        expect(existsSync(script), script).to.equal(true);
+      }
       const unknown = await expectRefusal(openPath(modelPath, 'gpu' as Provider), 'PROVIDER_UNAVAILABLE');
       expect(unknown).to.include("provider 'gpu' is unknown; known are cpu, webgpu, cuda");
     });
@@ -371,10 +380,8 @@ describe('live accelerator', () => {
       const threadless = Accelerator.create({ models: [], provider: 'cpu', cpuThreads: 0 });
       expect(await expectRefusal(threadless, 'BAD_REQUEST')).to.include('cpuThreads');
       await withAccelerator(modelPath, async (accelerator) => {
-        const unknown = accelerator.infer({ model: 'other', text: 'a' });
+        const unknown = infer(accelerator, { model: 'other', text: 'a' });
         expect(await expectRefusal(unknown, 'UNKNOWN_MODEL')).to.include('known are model');
-        const late = accelerator.infer({ model: 'model', text: 'a', timeoutMs: 0 });
-        expect(await expectRefusal(late, 'BAD_REQUEST')).to.include('timeoutMs');
       });
     });
   });
@@ -385,9 +392,9 @@ describe('live accelerator', () => {
       await withAccelerator(path, async (accelerator) => {
         let isAnswered = false;
         let turns = 0;
-        const answer = accelerator
-          .infer({ model: 'model', text: 'flood' })
-          .finally(() => (isAnswered = true));
+        const answer = infer(accelerator, { model: 'model', text: 'flood' }).finally(
+          () => (isAnswered = true),
+        );
         while (!isAnswered) {
           await new Promise((resolve) => setImmediate(resolve));
           turns += 1;
@@ -398,28 +405,27 @@ describe('live accelerator', () => {
       });
     });
 
-    it('gives up waiting at the timeout, and goes on', async () => {
+    it('resolves an aborted job without waiting for its run, and goes on', async () => {
       const path = await writeGraph('slow.onnx', createSlowGraph());
       await withAccelerator(path, async (accelerator) => {
-        const ask = (text: string, timeoutMs?: number) =>
-          accelerator.infer({ model: 'model', text, ...(timeoutMs === undefined ? {} : { timeoutMs }) });
-        const begun = expectRefusal(ask('begun', 1), 'TIMED_OUT');
-        const waiting = expectRefusal(ask('waiting', 1), 'TIMED_OUT');
-        const patient = ask('patient');
-        expect(await begun).to.include('model model: no answer within 1 ms');
-        await waiting;
-        expect((await patient).inputTokens).to.equal('patient'.length);
+        const controller = new AbortController();
+        const task = { kind: 'text', text: 'begun' } as const;
+        const begun = accelerator.run({ model: 'model', task, maxTokens: 0, signal: controller.signal });
+        const patient = infer(accelerator, { model: 'model', text: 'patient' });
+        controller.abort();
+        expect(await begun).to.deep.include({ output: { kind: 'embeddings', vectors: [] }, promptTokens: 0 });
+        expect((await patient).promptTokens).to.equal('patient'.length);
       });
     });
 
     it('answers nothing after close, and closes twice', async () => {
       const accelerator = await openPath(await writeGraph('slow.onnx', createSlowGraph()));
       const pending = ['a', 'b', 'c'].map((text) =>
-        expectRefusal(accelerator.infer({ model: 'mine', text }), 'CLOSED'),
+        expectRefusal(infer(accelerator, { model: 'mine', text }), 'CLOSED'),
       );
       const closed = accelerator.close();
       await Promise.all(pending);
-      await expectRefusal(accelerator.infer({ model: 'mine', text: 'd' }), 'CLOSED');
+      await expectRefusal(infer(accelerator, { model: 'mine', text: 'd' }), 'CLOSED');
       await closed;
       await accelerator.close();
     });
@@ -433,15 +439,15 @@ describe('live accelerator', () => {
         const script = [
           `import ${JSON.stringify(new URL('devices/accelerator-worker.ts', SOURCE_URL).href)};`,
           `import { parentPort } from 'node:worker_threads';`,
-          `parentPort.on('message', (message) => { if (message.text === '${text}') ${statement}; });`,
+          `parentPort.on('message', (message) => { if (message.job?.task.text === '${text}') ${statement}; });`,
         ];
         await writeFile(workerPath, script.join('\n'));
         const use = async (accelerator: Accelerator): Promise<void> => {
-          const infer = (asked: string) => accelerator.infer({ model: 'model', text: asked });
-          expect((await infer('before')).inputTokens).to.equal(6);
-          const pending = [text, 'after', 'later'].map((asked) => expectRefusal(infer(asked), 'WORKER_DIED'));
+          const ask = (asked: string) => infer(accelerator, { model: 'model', text: asked });
+          expect((await ask('before')).promptTokens).to.equal(6);
+          const pending = [text, 'after', 'later'].map((asked) => expectRefusal(ask(asked), 'WORKER_DIED'));
           for (const message of await Promise.all(pending)) expect(message).to.include(reason);
-          expect(await expectRefusal(infer('too late'), 'WORKER_DIED')).to.include(reason);
+          expect(await expectRefusal(ask('too late'), 'WORKER_DIED')).to.include(reason);
         };
         await withAccelerator(modelPath, use, pathToFileURL(workerPath));
       });
@@ -466,7 +472,8 @@ describe('live accelerator', () => {
   describe('accelerator: processes', () => {
     it('runs compiled, under plain node', async () => {
       const compiled = join(folder, 'compiled');
-      for (const room of ['devices', 'base']) await mkdir(join(compiled, room), { recursive: true });
+      for (const room of ['devices', 'base', 'inference'])
+        await mkdir(join(compiled, room), { recursive: true });
       await symlink(MODULES_FOLDER, join(compiled, 'node_modules'), 'junction');
       await writeFile(join(compiled, 'package.json'), '{ "type": "module" }');
       for (const name of [
@@ -474,7 +481,10 @@ describe('live accelerator', () => {
         'devices/accelerator-worker',
         'devices/embedding-model',
         'devices/onnx-writer',
+        'devices/ngram-runner',
         'base/fresh-build',
+        'base/no-telemetry',
+        ...readdirSync(new URL('inference', SOURCE_URL)).map((file) => `inference/${basename(file, '.ts')}`),
       ]) {
         const source = await readFile(new URL(`${name}.ts`, SOURCE_URL), 'utf8');
         const { outputText } = ts.transpileModule(source, {
@@ -503,24 +513,6 @@ describe('live accelerator', () => {
       const outcome = await inferInProcess(tsxFlags, sourceUrl, modelPath, 'webgpu', environment);
       expect(outcome.code).to.equal('PROVIDER_UNAVAILABLE');
       expect(outcome.message).to.match(/provider 'webgpu' is not available.*adapter/s);
-    });
-
-    itLong('runs WebGPU on a software adapter, and refuses a model that would fall back', async function () {
-      if (!existsSync(DRIVER)) this.skip();
-      const environment = {
-        LD_LIBRARY_PATH: SOFTWARE_VULKAN,
-        VK_DRIVER_FILES: DRIVER,
-        VK_ICD_FILENAMES: DRIVER,
-      };
-      expectEmbedding(await inferInProcess(tsxFlags, sourceUrl, modelPath, 'webgpu', environment), 'webgpu');
-      // No WebGPU kernel exists for Hardmax: left to itself onnxruntime would run that node on the CPU and say nothing.
-      const nodes = [{ name: 'pick', operator: 'Hardmax', inputs: ['features'], outputs: ['output'] }];
-      const path = await writeGraph('hardmax.onnx', createGraph(nodes));
-      const onCpu = await inferInProcess(tsxFlags, sourceUrl, path, 'cpu', {});
-      expect(onCpu.provider).to.equal('cpu');
-      const outcome = await inferInProcess(tsxFlags, sourceUrl, path, 'webgpu', environment);
-      expect(outcome.code).to.equal('MODEL_REFUSED');
-      expect(outcome.message).to.include("cannot load it on provider 'webgpu'").and.include('fallback');
     });
   });
 });

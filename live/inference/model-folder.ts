@@ -1,0 +1,93 @@
+/** Reads the configuration files of a model folder in the Hugging Face hub's layout. All of them are untrusted input. */
+import { readFileSync, statSync } from 'node:fs';
+import { isAbsolute, join, relative, sep } from 'node:path';
+import { UnsupportedModel, describeError, exportCommand } from './model.ts';
+
+export type Config = Readonly<Record<string, unknown>>;
+
+const MAX_CONFIG_MIB = 16;
+const DEFAULT_GRAPHS = ['onnx/model.onnx', 'model.onnx'];
+
+export function isFile(path: string): boolean {
+  try {
+    return statSync(path).isFile();
+  } catch {
+    return false;
+  }
+}
+
+/** Joins a path that the model supplied to the model's folder, and refuses one that leaves the folder. */
+function resolveInside(folder: string, name: string): string {
+  const path = join(folder, name);
+  if (isAbsolute(name) || relative(folder, path).split(sep)[0] === '..')
+    throw new UnsupportedModel(`${name} is outside the model's folder; use a relative path inside it`);
+  return path;
+}
+
+export function findGraph(folder: string, graph: string | undefined): string {
+  const names = graph === undefined ? DEFAULT_GRAPHS : [graph];
+  const found = names.map((name) => resolveInside(folder, name)).find(isFile);
+  if (found !== undefined) return found;
+  throw new UnsupportedModel(
+    `the folder has no ${names.join(' or ')}; name another .onnx file in it, or export the model with ` +
+      exportCommand('text-generation-with-past'),
+    'MODEL_MISSING',
+  );
+}
+
+/** Returns null if the file is absent. */
+export function readText(folder: string, name: string, maxMib = MAX_CONFIG_MIB): string | null {
+  const path = resolveInside(folder, name);
+  if (!isFile(path)) return null;
+  if (statSync(path).size > maxMib * 2 ** 20)
+    throw new UnsupportedModel(`${name} is larger than ${maxMib} MiB; use the model's original file`);
+  return readFileSync(path, 'utf8').replace(/^\uFEFF/, '');
+}
+
+/** Returns null if the file is absent. */
+export function readJson(folder: string, name: string, maxMib = MAX_CONFIG_MIB): unknown {
+  const text = readText(folder, name, maxMib);
+  try {
+    // Python writes NaN and Infinity, which are not JSON. They occur only in settings that we do not read.
+    return text === null ? null : parseLeniently(text);
+  } catch (error) {
+    throw new UnsupportedModel(`${name} is not valid JSON (${describeError(error)}); download it again`);
+  }
+}
+
+function parseLeniently(text: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch {
+    return JSON.parse(text.replace(/(?<=[\s:,[])(?:NaN|-?Infinity)(?=[\s,\]}])/g, 'null'));
+  }
+}
+
+/** Returns an empty object if the file is absent. */
+export function readConfig(folder: string, name: string): Config {
+  return asConfig(readJson(folder, name));
+}
+
+export function asConfig(value: unknown): Config {
+  return typeof value === 'object' && value !== null ? (value as Config) : {};
+}
+
+/** Reads config.json. A multimodal model keeps the settings of its language model in `text_config`. */
+export function readModelConfig(folder: string): Config {
+  if (!isFile(join(folder, 'config.json')))
+    throw new UnsupportedModel("the folder has no config.json; copy it from the model's repository");
+  const config = readConfig(folder, 'config.json');
+  return { ...asConfig(config['text_config']), ...config };
+}
+
+/** Returns the first of these settings that is a positive integer. */
+export function findCount(config: Config, ...keys: string[]): number | undefined {
+  return keys.map((key) => config[key]).find((value) => Number.isSafeInteger(value) && Number(value) > 0) as
+    | number
+    | undefined;
+}
+
+/** The number of positions that the model was built for. */
+export function findPositions(config: Config): number | undefined {
+  return findCount(config, 'max_position_embeddings', 'n_positions', 'n_ctx', 'max_seq_len', 'seq_length');
+}

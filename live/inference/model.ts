@@ -1,0 +1,59 @@
+/** The interface between the accelerator's thread and a loaded ONNX model. */
+import type { FinishReason, InferenceJob } from './task.ts';
+
+/** Where a model runs: the CPU, any GPU that Dawn drives (Vulkan, Metal, Direct3D), or an NVIDIA GPU. */
+export type Provider = 'cpu' | 'webgpu' | 'cuda';
+
+/** How token vectors become one vector. `graph` means that the ONNX graph does it. */
+export type Pooling = 'mean' | 'cls' | 'max' | 'lasttoken' | 'graph';
+
+export interface ModelDescription {
+  readonly task: 'embedding' | 'generation';
+  /** The most tokens of one input, or of a prompt and its output together. `Infinity` for an n-gram model. */
+  readonly contextTokens: number;
+  readonly hasChatTemplate: boolean;
+  /** Null for a language model. */
+  readonly pooling: Pooling | null;
+  /** Sentences for the operator, such as assumptions about the model or operators that run on the CPU. */
+  readonly notes: readonly string[];
+}
+
+/** The work done since the previous report. Token counts are increments. */
+export interface Progress {
+  readonly promptTokens: number;
+  readonly generatedTokens: number;
+  readonly text?: string;
+  readonly vector?: Float32Array;
+  /** Present in a job's last report, and only there. */
+  readonly finishReason?: FinishReason;
+}
+
+/** The part of a job that can be sent to another thread. */
+export type ModelJob = Pick<InferenceJob, 'task' | 'maxTokens' | 'budgetTokens'>;
+
+export interface LoadedModel {
+  readonly description: ModelDescription;
+  /** Yields after each run of the graph. The caller cancels a job by not asking for the next report. */
+  run(job: ModelJob): AsyncGenerator<Progress, void>;
+  release(): Promise<void>;
+}
+
+/** A model that cannot be loaded. The message names the cause and the remedy. */
+export class UnsupportedModel extends Error {
+  override readonly name = 'UnsupportedModel';
+  readonly code: 'MODEL_MISSING' | 'MODEL_REFUSED' | 'MODEL_SIGNATURE';
+
+  constructor(message: string, code: UnsupportedModel['code'] = 'MODEL_REFUSED') {
+    super(message);
+    this.code = code;
+  }
+}
+
+export function describeError(error: unknown): string {
+  return (error instanceof Error ? error.message : String(error)).trim();
+}
+
+/** The command that converts a model with safetensors weights to ONNX. */
+export function exportCommand(task: 'text-generation-with-past' | 'feature-extraction'): string {
+  return `\`optimum-cli export onnx --model OWNER/NAME --task ${task} FOLDER\``;
+}

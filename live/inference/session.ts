@@ -1,0 +1,166 @@
+/** Creates onnxruntime sessions, and proves from a profile that a GPU runs a graph's heavy operators. */
+import { mkdtemp, readdir, readFile, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { InferenceSession } from 'onnxruntime-node';
+import { UnsupportedModel, describeError, type Provider } from './model.ts';
+
+export interface SessionSettings {
+  readonly provider: Provider;
+  readonly cpuThreads: number;
+}
+
+/** The name of each provider in onnxruntime's profile. */
+export const PROFILE_NAMES: Readonly<Record<Provider, string>> = {
+  cpu: 'CPUExecutionProvider',
+  webgpu: 'WebGpuExecutionProvider',
+  cuda: 'CUDAExecutionProvider',
+};
+
+/** Matches the fused and quantised variants too, such as `MatMulInteger`, `QLinearConv` and `GroupQueryAttention`. */
+const HEAVY_OPERATOR = /MatMul|Gemm|Conv|Attention|Einsum|MoE|LSTM|GRU|RNN/;
+const QUANTISED_OPERATOR = /Integer|NBits|Bnb4|Quantize|^Q[A-Z]/;
+/**
+ * The largest accepted distance between a GPU's output and the CPU's, relative to the output's length. The limits leave
+ * room for NVIDIA's TF32 arithmetic, and for fp16 and quantised kernels, which round differently on each provider.
+ */
+const TOLERANCE = { full: 0.01, reduced: 0.1 };
+
+/** Runs a model on a fixed input and returns its output. */
+export type Trial = (session: InferenceSession) => Promise<Float32Array>;
+
+export interface OpenSession {
+  readonly session: InferenceSession;
+  readonly notes: string[];
+  /** The index of the first trial whose output agrees with the CPU's. */
+  readonly passedTrial: number;
+}
+
+/**
+ * Loads a graph and runs the first trial. onnxruntime moves unsupported operators to the CPU without saying so. It
+ * decides that when the session is created, so the profile of the trial holds for all later runs.
+ *
+ * @param trials alternative ways of computing one output. On a GPU, one of them must agree with the CPU.
+ */
+export async function openSession(
+  source: string | Uint8Array,
+  settings: SessionSettings,
+  trials: readonly Trial[],
+): Promise<OpenSession> {
+  const { provider } = settings;
+  const profile = provider === 'cpu' ? null : await mkdtemp(join(tmpdir(), 'watershed-profile-'));
+  let session: InferenceSession | undefined;
+  try {
+    session = await createSession(source, settings, profile);
+    let output: Float32Array;
+    try {
+      output = await trials[0](session);
+    } finally {
+      if (profile !== null) session.endProfiling();
+    }
+    if (profile === null) return { session, notes: [], passedTrial: 0 };
+
+    const operators = await readProfile(profile);
+    const notes = checkPlacement(operators, provider);
+    const isReduced = operators.some(({ type, isHalf }) => isHalf || QUANTISED_OPERATOR.test(type));
+    const cpu = await createSession(source, { ...settings, provider: 'cpu' }, null);
+    const expected = await trials[0](cpu).finally(() => cpu.release());
+    for (let index = 0; ; output = await trials[index](session)) {
+      const error = relativeError(output, expected);
+      if (error <= (isReduced ? TOLERANCE.reduced : TOLERANCE.full))
+        return { session, notes, passedTrial: index };
+      if (++index === trials.length)
+        throw new UnsupportedModel(
+          `its output on provider '${provider}' differs from the CPU's by ${(error * 100).toFixed(1)}%; ` +
+            'use another export of the model, or the cpu provider',
+        );
+    }
+  } catch (error) {
+    await session?.release();
+    if (error instanceof UnsupportedModel) throw error;
+    throw new UnsupportedModel(`the trial run failed: ${describeError(error)}`);
+  } finally {
+    if (profile !== null) await rm(profile, { recursive: true, force: true });
+  }
+}
+
+async function createSession(
+  source: string | Uint8Array,
+  { provider, cpuThreads }: SessionSettings,
+  profileFolder: string | null,
+): Promise<InferenceSession> {
+  const options: InferenceSession.SessionOptions = {
+    executionProviders: [provider],
+    intraOpNumThreads: cpuThreads,
+    interOpNumThreads: 1,
+    // Errors are thrown. onnxruntime's own log would repeat them, with token ids of the request.
+    logSeverityLevel: 4,
+    ...(profileFolder === null
+      ? {}
+      : { enableProfiling: true, profileFilePrefix: join(profileFolder, 'trial') }),
+  };
+  try {
+    return typeof source === 'string'
+      ? await InferenceSession.create(source, options)
+      : await InferenceSession.create(source, options);
+  } catch (error) {
+    throw new UnsupportedModel(
+      `onnxruntime cannot load it on provider '${provider}': ${describeError(error)}`,
+    );
+  }
+}
+
+interface ProfiledOperator {
+  readonly type: string;
+  readonly provider: string;
+  readonly isHalf: boolean;
+}
+
+async function readProfile(folder: string): Promise<ProfiledOperator[]> {
+  const operators = new Map<string, ProfiledOperator>();
+  for (const file of await readdir(folder)) {
+    const events = JSON.parse(await readFile(join(folder, file), 'utf8')) as readonly {
+      name: string;
+      cat?: string;
+      args?: { provider?: string; op_name?: string; output_type_shape?: object[] };
+    }[];
+    for (const { name, cat, args } of events) {
+      if (cat !== 'Node' || args?.provider === undefined) continue;
+      const isHalf = args.output_type_shape?.some((output) => 'float16' in output) ?? false;
+      operators.set(name, { type: args.op_name ?? '', provider: args.provider, isHalf });
+    }
+  }
+  return [...operators.values()].filter(({ type }) => !type.startsWith('Memcpy'));
+}
+
+/** Returns a note on the operators that run on the CPU. */
+function checkPlacement(operators: readonly ProfiledOperator[], provider: Provider): string[] {
+  const onCpu = operators.filter((operator) => operator.provider !== PROFILE_NAMES[provider]);
+  const heavy = onCpu.filter(({ type }) => HEAVY_OPERATOR.test(type));
+  if (heavy.length > 0 || onCpu.length === operators.length)
+    throw new UnsupportedModel(
+      `provider '${provider}' would leave its main work to the CPU (${countTypes(heavy.length > 0 ? heavy : onCpu)}); ` +
+        'use another export of the model, such as the unquantised one, or the cpu provider',
+    );
+  if (onCpu.length === 0) return [];
+  return [`${onCpu.length} of ${operators.length} operators run on the CPU: ${countTypes(onCpu)}.`];
+}
+
+function countTypes(operators: readonly ProfiledOperator[]): string {
+  const counts = new Map<string, number>();
+  for (const { type } of operators) counts.set(type, (counts.get(type) ?? 0) + 1);
+  return [...counts]
+    .sort((a, b) => b[1] - a[1])
+    .map(([type, count]) => `${count} ${type}`)
+    .join(', ');
+}
+
+function relativeError(found: Float32Array, expected: Float32Array): number {
+  let difference = 0;
+  let length = 0;
+  expected.forEach((value, i) => {
+    difference += (found[i] - value) ** 2;
+    length += value ** 2;
+  });
+  return difference === 0 ? 0 : Math.sqrt(difference / length);
+}
