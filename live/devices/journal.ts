@@ -7,10 +7,11 @@
  * carries the SHA-256 of the chain before it and of itself, so that a changed, missing or moved line shows at its
  * place; the seal carries the node's signature, so that nobody else can write another chain to its end.
  */
+import { hash } from 'node:crypto';
 import { closeSync, openSync, writeSync } from 'node:fs';
 import type { Now } from '../../core/kernel/time.ts';
 import type { Boot } from '../../core/node/node.ts';
-import { hashBytes, type RosterEntry } from '../base/identity.ts';
+import type { RosterEntry } from '../base/identity.ts';
 import type { NodeSnapshot } from './node-snapshot.ts';
 
 export const JOURNAL_FORMAT = 1;
@@ -64,7 +65,7 @@ const FLUSH_CHARACTERS = 1 << 16;
 
 /** The chain after a line. */
 export function chainOf(before: string, text: string): string {
-  return hashBytes(`${before}\n${text}`);
+  return hash('sha256', `${before}\n${text}`);
 }
 
 /** A line with its chain, which comes last so that the rest of the text can be told from it. */

@@ -11,6 +11,7 @@ import {
   type Parcel,
 } from '../base/frames.ts';
 import { idOfPublicKey, type LiveIds } from '../base/identity.ts';
+import type { Session, SessionOpening } from './session.ts';
 
 /** Parcels that wait for a connection: at most so many a peer, and none older than this; old ones go first. */
 const MAX_QUEUED = 256;
@@ -35,6 +36,8 @@ interface QueuedParcel {
 export interface LinkEvents {
   /** Signs what is about to be said. */
   seal(parcel: Parcel, place: FramePlace): FrameArguments;
+  /** Opens a session with the key that the peer offered. Returns null if it offered none. */
+  openSession(nonce: Uint8Array, offered: unknown): { session: Session; opening: SessionOpening } | null;
   /** The peer has proved to listen there. */
   onMet(address: string): void;
   /** What was taken to be sent never left. */
@@ -60,6 +63,7 @@ export class Link {
   private hearer = new Hearer();
   /** Null until the other side has given its nonce, and proved who it is. */
   private speaker: Speaker | null = null;
+  private session: Session | null = null;
   private queue: QueuedParcel[] = [];
   private timer: NodeJS.Timeout | undefined;
   /** Attempts in vain since the peer was last met. */
@@ -104,6 +108,7 @@ export class Link {
     clearTimeout(this.timer);
     const { socket } = this;
     this.speaker = null;
+    this.session = null;
     this.socket = null;
     socket?.removeAllListeners();
     socket?.disconnect();
@@ -119,7 +124,7 @@ export class Link {
     this.socket = socket;
     socket.once('connect_error', (error) => this.openNext(isRefusal(error)));
     socket.once('disconnect', () => this.openNext());
-    socket.once('nonce', (sent: unknown) => this.meet(socket, sent));
+    socket.once('nonce', (sent: unknown, offered: unknown) => this.meet(socket, sent, offered));
     socket.on('envelope', (...frame: unknown[]) => this.events.onFrame(frame, this.hearer));
     this.timer = setTimeout(() => this.openNext(), DIAL_TIMEOUT_MS);
   }
@@ -146,7 +151,7 @@ export class Link {
     this.timer = setTimeout(() => this.open(this.next), Math.max(0, delayMs));
   }
 
-  private meet(socket: Socket, sent: unknown): void {
+  private meet(socket: Socket, sent: unknown, offered: unknown): void {
     const nonce = readNonce(sent);
     if (nonce === null) return this.openNext();
     askWho(socket, this.ids, (id) => {
@@ -155,6 +160,9 @@ export class Link {
       clearTimeout(this.timer);
       this.failures = 0;
       this.speaker = new Speaker(nonce);
+      const opened = this.events.openSession(nonce, offered);
+      if (opened !== null) socket.emit('session', ...opened.opening);
+      this.session = opened?.session ?? null;
       this.events.onMet(this.address);
       this.sayWhatWaits(this.speaker);
     });
@@ -173,7 +181,10 @@ export class Link {
   private emit(parcel: Parcel, speaker: Speaker): boolean {
     const socket = this.socket!;
     if (isStalled(socket.io.engine)) return false;
-    socket.emit('envelope', ...this.events.seal(parcel, speaker.nextPlace()));
+    const place = speaker.nextPlace();
+    const frame = this.session?.seal(parcel, place.n) ?? null;
+    if (frame === null) socket.emit('envelope', ...this.events.seal(parcel, place));
+    else socket.emit('frame', ...frame);
     return true;
   }
 }

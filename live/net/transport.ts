@@ -1,7 +1,7 @@
 /**
  * Envelopes between live nodes, over socket.io. Each goes as one frame: who sends it, its place in the order, its bytes, the
- * sender's signature over them (see frames.ts), and the contents that it names. What cannot be trusted is refused with a reason and counted;
- * nothing that a peer sends can throw here.
+ * sender's signature over them (see frames.ts), and the contents that it names. Small frames carry an HMAC instead (see session.ts).
+ * What cannot be trusted is refused with a reason and counted; nothing that a peer sends can throw here.
  */
 import type { Server as HttpServer } from 'node:http';
 import { Server, type Socket } from 'socket.io';
@@ -31,6 +31,7 @@ import {
   type LiveIds,
 } from '../base/identity.ts';
 import { hrefOf, isStalled, Link, urlOf } from './link.ts';
+import { createExchange, Session } from './session.ts';
 
 /** One frame: an envelope and the contents it names. */
 const MAX_FRAME_BYTES = MAX_ENVELOPE_BYTES + MAX_POD_BYTES;
@@ -72,6 +73,14 @@ interface Return {
   readonly speaker: Speaker | null;
 }
 
+/** A frame whose sender has been verified. */
+interface AuthenticFrame {
+  readonly from: string;
+  readonly n: number;
+  readonly bytes: Uint8Array;
+  readonly contents: readonly unknown[];
+}
+
 export class Transport {
   /** Frames that came and were not delivered, by reason. */
   readonly refused = new Map<string, number>();
@@ -83,6 +92,7 @@ export class Transport {
   readonly carrier: ContentCarrier;
   private readonly options: TransportOptions;
   private readonly server: Server;
+  private readonly exchange = createExchange();
   private readonly links = new Map<string, Link>();
   /** Where others may listen: URLs by id. First stands where one was last met, or what was told first. */
   private readonly routes = new Map<string, readonly string[]>();
@@ -103,8 +113,17 @@ export class Transport {
       const hearer = new Hearer();
       const nonce = readNonce(socket.handshake.auth['nonce']);
       const back = { socket, speaker: nonce === null ? null : new Speaker(nonce) };
-      socket.on('envelope', (...frame: unknown[]) => this.receive(frame, hearer, back));
-      socket.emit('nonce', hearer.nonce);
+      let session: Session | null = null;
+      socket.once('session', (...opening: unknown[]) => {
+        session = Session.accept(options.ids, this.exchange, hearer.nonce, opening);
+      });
+      socket.on('frame', (...frame: unknown[]) =>
+        this.receive(readSessionFrame(frame, session), hearer, back),
+      );
+      socket.on('envelope', (...frame: unknown[]) =>
+        this.receive(this.readSignedFrame(frame, hearer), hearer, back),
+      );
+      socket.emit('nonce', hearer.nonce, this.exchange.getPublicKey());
       socket.conn.on('close', (_reason, cause) => {
         if (isOversize(cause)) increment(this.refused, 'frame too large');
       });
@@ -196,10 +215,11 @@ export class Transport {
     if (link === undefined) {
       link = new Link(id, this.options.ids, () => this.addressesOf(id), {
         seal: (parcel, place) => this.seal(parcel, place),
+        openSession: (nonce, offered) => Session.open(this.options.identity, nonce, offered),
         onMet: (address) => this.route(id, address, true),
         onLost: (reason) => this.countLost(id, reason),
         onUnreached: () => this.options.onUnreached?.(id),
-        onFrame: (frame, hearer) => this.receive(frame, hearer, null),
+        onFrame: (frame, hearer) => this.receive(this.readSignedFrame(frame, hearer), hearer, null),
       });
       this.links.set(id, link);
     }
@@ -226,7 +246,24 @@ export class Transport {
     increment(this.unsent, reason);
   }
 
-  private receive(frame: unknown[], hearer: Hearer, back: Return | null): void {
+  /** Returns the reason if the frame is refused. */
+  private readSignedFrame(frame: unknown[], hearer: Hearer): AuthenticFrame | string {
+    const [publicKey, n, bytes, signature, marks, run] = frame;
+    const contents = splitContents(marks, run);
+    if (
+      typeof publicKey !== 'string' ||
+      !isPlace(n) ||
+      !(bytes instanceof Uint8Array) ||
+      !(signature instanceof Uint8Array) ||
+      contents === null
+    )
+      return 'malformed frame';
+    if (!this.options.ids.verifyFrame(publicKey, hearer.placeOf(n), bytes, signature)) return 'bad signature';
+    return { from: idOfPublicKey(publicKey), n, bytes, contents };
+  }
+
+  private receive(frame: AuthenticFrame | string, hearer: Hearer, back: Return | null): void {
+    if (typeof frame === 'string') return this.count(frame);
     let reason: string | null | undefined;
     try {
       reason = this.tryReceive(frame, hearer, back);
@@ -243,21 +280,10 @@ export class Transport {
   }
 
   /** Null if the envelope was delivered, or why it was refused; undefined: it waits for contents. */
-  private tryReceive(frame: unknown[], hearer: Hearer, back: Return | null): string | null | undefined {
-    const [publicKey, n, bytes, signature, marks, run] = frame;
-    const contents = splitContents(marks, run);
-    if (
-      typeof publicKey !== 'string' ||
-      !isPlace(n) ||
-      !(bytes instanceof Uint8Array) ||
-      !(signature instanceof Uint8Array) ||
-      contents === null
-    )
-      return 'malformed frame';
+  private tryReceive(frame: AuthenticFrame, hearer: Hearer, back: Return | null): string | null | undefined {
+    const { from, n, bytes, contents } = frame;
     const { ids, identity } = this.options;
-    if (!ids.verifyFrame(publicKey, hearer.placeOf(n), bytes, signature)) return 'bad signature';
     if (!hearer.admits(n)) return 'said before';
-    const from = idOfPublicKey(publicKey);
     const [address] = this.addressesOf(from);
     const isKnown = ids.knows(from) || address !== undefined;
     const envelope = new Envelope();
@@ -288,6 +314,19 @@ export class Transport {
     this.returns.set(from, back);
     if (this.returns.size > MAX_RETURNS) this.returns.delete(this.returns.keys().next().value!);
   }
+}
+
+/** Returns the reason if the frame is refused. */
+function readSessionFrame(frame: unknown[], session: Session | null): AuthenticFrame | string {
+  const [n, encoded, mac, marks, run] = frame;
+  if (!isPlace(n) || typeof encoded !== 'string' || typeof mac !== 'string' || typeof run !== 'string')
+    return 'malformed frame';
+  // Contents are stored, so they must not keep a slice of Node's shared buffer pool alive.
+  const contents = splitContents(marks, new Uint8Array(Buffer.from(run, 'base64')));
+  if (contents === null) return 'malformed frame';
+  const bytes = Buffer.from(encoded, 'base64');
+  if (!session?.verify(n, bytes, Buffer.from(mac, 'base64'))) return 'bad signature';
+  return { from: session.from, n, bytes, contents };
 }
 
 /** The different contents that an envelope names. */

@@ -26,6 +26,8 @@ import { DecisionReports } from './decision-reports.ts';
 import type { FromNode, ToNode } from './process-messages.ts';
 
 const REPORT_MS = 1_000;
+/** Messages about requests wait this long, so that the launcher wakes up once for many of them. */
+const BATCH_MS = 50;
 const DAY_MS = 24 * 3_600_000;
 /** So long before its admission runs out a node warns of that each day. */
 const WARN_DAYS = 60;
@@ -42,6 +44,7 @@ let live: LiveNode | null = null;
 let user: GatewayUser | null = null;
 let decided: DecisionReports | null = null;
 let isStopping = false;
+const batch: FromNode[] = [];
 /** What was reported as sent and as dropped, by id of the other node. */
 const lastSent = new Map<string, [number, number]>();
 
@@ -123,7 +126,7 @@ function onNoted(envelope: Envelope, wallUs: number): void {
     log.error('its admission has run out: it is in no cluster until its operators renew it');
   if (live === null || noted.note > NOTE_OUTCOME) return;
   const node = live;
-  tell({
+  tellLater({
     type: 'note',
     request: `${node.ids.idOf(envelope.origin)}/${envelope.originBoot}/${envelope.n}`,
     step: {
@@ -153,7 +156,7 @@ function onEnded(ending: Ending): void {
   const { model } = question;
   const computedUs = answer?.computedUs ?? null;
   const story = { request, askedWallUs, endedWallUs, model, outcome, servedBy, server, detail };
-  tell({ type: 'ended', story, priority, computedUs });
+  tellLater({ type: 'ended', story, priority, computedUs });
   log.info({ request: requestIdOf(live, ending), model, outcome, servedBy, server }, 'question ended');
 }
 
@@ -184,7 +187,16 @@ function report(): void {
 }
 
 function tell(message: FromNode): void {
-  if (process.connected) process.send!(message);
+  batch.push(message);
+  sendBatch();
+}
+
+function tellLater(message: FromNode): void {
+  if (batch.push(message) === 1) setTimeout(sendBatch, BATCH_MS).unref();
+}
+
+function sendBatch(): void {
+  for (const message of batch.splice(0)) if (process.connected) process.send!(message);
 }
 
 function fail(error: Error): void {
@@ -203,6 +215,7 @@ async function stop(reason: string, exitCode: number): Promise<void> {
     await live?.stop();
     log.info('stopped');
   } finally {
+    sendBatch();
     process.exit(exitCode);
   }
 }
