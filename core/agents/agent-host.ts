@@ -62,7 +62,7 @@ import {
   stateOf,
   type Agent,
 } from './agent-state.ts';
-import { findJob } from '../inference/jobs.ts';
+import { findJob, type StepTerms } from '../inference/jobs.ts';
 import { discardJob } from '../inference/stopping.ts';
 import { findPlanUpstreamFault } from '../inference/upstreams.ts';
 import { OVER_BUDGET } from '../schema/infer-failures.ts';
@@ -145,10 +145,12 @@ export function isWanted(node: Node, envelope: Envelope): boolean {
   return envelope.attempt < FIRST_ATTEMPT || findAgent(node, envelope)?.attempt === envelope.attempt;
 }
 
-/** The tokens that an agent has left, if this RUN is one of its steps. */
-export function budgetOfStep(node: Node, envelope: Envelope): number | null {
+/** Returns the agent's remaining tokens and its result key, if this RUN is one of its steps. */
+export function termsOfStep(node: Node, envelope: Envelope): StepTerms | null {
   const agent = isStep(node, envelope.from, envelope.attempt) ? findAgent(node, envelope) : undefined;
-  return agent === undefined ? null : Math.max(0, agent.plan.plan.budgetTokens - agent.spentTokens);
+  if (agent === undefined) return null;
+  const { budgetTokens, resultKey = null } = agent.plan.plan;
+  return { budgetTokens: Math.max(0, budgetTokens - agent.spentTokens), resultKey };
 }
 
 /** Of what a node says to itself: how a step went. False if no agent waits for it. */

@@ -44,6 +44,7 @@ import {
   placeFor,
   sendRefusal,
   STOP_AND_DISCARD,
+  type StepTerms,
 } from './jobs.ts';
 import {
   FAILURE_INVALID,
@@ -101,14 +102,14 @@ function ownCompute(node: Node, compute: Compute): Compute {
   return compute === NO_WORK ? (node.compute = createCompute()) : compute;
 }
 
-/** @param budgetTokens for an agent's step, the tokens that the agent has left */
+/** @param step null unless the request is an agent's step */
 export function onRun(
   node: Node,
   compute: Compute,
   now: Now,
   out: Outbox,
   envelope: Envelope,
-  budgetTokens: number | null,
+  step: StepTerms | null,
 ): void {
   const want = envelope.body as Run;
   if (compute.jobs.some((job) => isSame(job, envelope))) {
@@ -124,7 +125,7 @@ export function onRun(
   }
   const fault = findReason(node, compute, now, want) ?? findConsentReason(node, now, envelope, want);
   if (fault !== null) refuse(node, compute, out, envelope, fault);
-  else accept(node, ownCompute(node, compute), now, out, envelope, budgetTokens);
+  else accept(node, ownCompute(node, compute), now, out, envelope, step);
 }
 
 function accept(
@@ -133,7 +134,7 @@ function accept(
   now: Now,
   out: Outbox,
   envelope: Envelope,
-  budgetTokens: number | null,
+  step: StepTerms | null,
 ): void {
   const want = envelope.body as Run;
   const { priority = null } = want;
@@ -158,7 +159,8 @@ function accept(
     startedUs: 0,
     fetches: createFetches(want),
     priority,
-    budgetTokens,
+    budgetTokens: step?.budgetTokens ?? null,
+    resultKey: step?.resultKey ?? null,
     pieces: null,
     stop: null,
   });
@@ -428,6 +430,7 @@ function startJobs(node: Node, compute: Compute, now: Now, out: Outbox): void {
         isStreamed: job.want.isStreamed === true,
         timeLeftUs: job.deadlineUs - now.monoUs,
         budgetTokens: job.budgetTokens,
+        resultKey: job.resultKey,
       };
       watchConsent(node, now, job);
       out.send(INFER, node.self, ACCELERATOR, node.self, node.bootCount, job.number, 0, body);

@@ -3,6 +3,7 @@ import { added, flag, integer, list, peer, record, shared, text, upTo, type Of }
 import { orderOf, priorityShape, type Priority } from '../schema/priority.ts';
 import { requestSpecShape } from '../schema/request-spec.ts';
 import { MAX_KEPT_PIECES, pieceBody, REFUSED } from '../schema/kinds.ts';
+import { agreementKey } from '../schema/key-kinds.ts';
 import type { ErrorCode } from '../schema/outcomes.ts';
 import type { Node } from './node.ts';
 import { fetchesShape } from './pod-context.ts';
@@ -35,8 +36,12 @@ export const jobShape = record({
   /** The latest pieces of a stream. */
   pieces: added(list(shared(pieceBody), MAX_KEPT_PIECES)),
   stop: added(upTo(STOP_AND_DISCARD)),
+  /** For an agent's step: the key for which its result is encrypted. */
+  resultKey: added(agreementKey),
 });
 export type Job = Of<typeof jobShape>;
+/** The terms that an agent's plan adds to the job of one of its steps. */
+export type StepTerms = Readonly<Pick<Job, 'budgetTokens' | 'resultKey'>>;
 
 /** Whether the envelope is about this job. A discarded job matches nothing, so asking again starts a new one. */
 export function isSame(job: Job, envelope: Envelope): boolean {

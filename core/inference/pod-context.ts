@@ -43,6 +43,7 @@ interface Job {
   readonly want: RequestSpec;
   readonly deadlineUs: number;
   readonly fetches: Fetch[];
+  readonly resultKey: string | null;
 }
 
 /** Whether a job has all that it is given of pods, and may begin with it now; what it has not, or no longer, is asked for. */
@@ -60,7 +61,7 @@ function askForPod(
   node: Node,
   now: Now,
   out: Outbox,
-  { asker, attempt, want, deadlineUs, fetches }: Job,
+  { asker, attempt, want, deadlineUs, fetches, resultKey }: Job,
   i: number,
 ): void {
   const { owner, number, plan, permission } = want.pods[i];
@@ -77,6 +78,7 @@ function askForPod(
     region: node.config.manifest.region,
     timeLeftUs,
     notAfterWallUs: now.wallUs + timeLeftUs,
+    isResultEncrypted: resultKey === null ? null : true,
   };
   // To its own client, which finds out who holds it.
   const n = send(node, out, POD_READ, node.self, body);

@@ -143,6 +143,7 @@ function markBefore(first: Shape): number {
       return markBefore(first.shapes[0]);
     case 'shared':
       return markBefore(first.shape);
+    case 'ref':
     case 'text':
     case 'list':
       // What begins with it is longer than 254.

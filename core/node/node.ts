@@ -129,7 +129,7 @@ function receiveByRole(node: Node, now: Now, envelope: Envelope, out: Outbox): b
     case kinds.RUN:
       if (compute === null) return false;
       if (envelope.from === node.self && !agents.isWanted(node, envelope)) countRefusal(node, REFUSAL_LATE);
-      else computes.onRun(node, compute, now, out, envelope, agents.budgetOfStep(node, envelope));
+      else computes.onRun(node, compute, now, out, envelope, agents.termsOfStep(node, envelope));
       return true;
     case kinds.CANCEL:
       receiveCancel(node, now, out, envelope);

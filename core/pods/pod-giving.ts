@@ -173,7 +173,8 @@ function decideKnown(
   if (origin === owner) return null;
   const verdict = judgeUse(node, now, entry, read, origin, isCounted);
   if (verdict.shut !== 0) return shutFault(verdict);
-  if (read.use === AGENT_USE && hasSealed(entry.copy)) return fault(NO_ELIGIBLE_NODE, SEALED_FROM_AGENTS);
+  const isExposed = read.use === AGENT_USE && read.isResultEncrypted !== true;
+  if (isExposed && hasSealed(entry.copy)) return fault(NO_ELIGIBLE_NODE, SEALED_FROM_AGENTS);
   if (!hasLease(node, pods, now)) return UNSURE;
   if (isCounted && isWrittenOver(entry.wanted, node.self, asker))
     return fault(NOT_READY, 'what its receipt names has been written over meanwhile: ask for it anew');

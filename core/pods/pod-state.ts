@@ -28,7 +28,7 @@ import {
   MAX_SPENT,
   podCopyShape,
   podLawShape,
-  podReadBody,
+  storedPodReadShape,
   spentShape,
   wrappedKeyShape,
   type PodCopy,
@@ -173,7 +173,7 @@ const operationShape = record({
   /** What is to come into force: the version of a policy, or a hash of what is said of consent; '': nothing. */
   said: text(128),
   /** Somebody else reads: what was asked. */
-  read: optional(shared(podReadBody)),
+  read: optional(shared(storedPodReadShape)),
   /** Who has confirmed, this host apart. */
   heard: list(peer, MAX_KNOWN_HOSTS),
   /** The version of the policy that is to hold; of what is said of consent, up to where metadata is to be known elsewhere. */
@@ -212,7 +212,7 @@ const keyAskShape = record({
   /** FINDING: those that have been wrapped for it. */
   wrapped: list(wrappedKeyShape, MAX_POD_KEYS),
   /** FINDING: what was asked. */
-  read: optional(shared(podReadBody)),
+  read: optional(shared(storedPodReadShape)),
 });
 export type KeyAsk = Of<typeof keyAskShape>;
 

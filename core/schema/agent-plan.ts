@@ -17,6 +17,7 @@ import {
 } from '../kernel/shape.ts';
 import { hash, permissionShape } from './consent-documents.ts';
 import { consentShape } from './authorisations.ts';
+import { agreementKey } from './key-kinds.ts';
 import { podId } from './pod-terms.ts';
 import { ERROR_CODES } from './outcomes.ts';
 import { MAX_DETAIL } from './request-bodies.ts';
@@ -41,7 +42,7 @@ const stepShape = record({
 export type AgentStep = Readonly<Of<typeof stepShape>>;
 
 /** All that an agent will do (R4-6): what its owner is asked about, and consents to. */
-export const proposedShape = record({
+const proposedFields = record({
   /** In words, for the owner: what will happen, why, and what it touches. */
   proposal: ref,
   steps: list(stepShape, MAX_STEPS),
@@ -51,8 +52,11 @@ export const proposedShape = record({
   /** How long it may be at work, and when it ends in any case. */
   budgetUs: upTo(MAX_BUDGET_US),
   untilWallUs: integer,
+  /** The owner's X25519 public key. If it is set, the host encrypts each step's result for it. Encrypted pods require it (R6.1-4). */
+  resultKey: added(agreementKey),
 });
-export type ProposedPlan = Readonly<Of<typeof proposedShape>>;
+export type ProposedPlan = WithOptional<Of<typeof proposedFields>, 'resultKey'>;
+export const proposedShape: Shape<ProposedPlan> = proposedFields;
 
 export const planShape = record({
   plan: proposedShape,

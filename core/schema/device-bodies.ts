@@ -1,3 +1,4 @@
+import { agreementKey } from './key-kinds.ts';
 import { name } from './manifest.ts';
 import { ERROR_CODES, STAGES } from './outcomes.ts';
 import { INFER_FAILURES } from './infer-failures.ts';
@@ -51,6 +52,8 @@ export const inferBody = record({
   timeLeftUs: late(integer),
   /** For an agent's step: the most tokens of prompt and output together. */
   budgetTokens: late(integer),
+  /** For an agent's step: the public key for which the accelerator encrypts the answer. */
+  resultKey: late(agreementKey),
 });
 /** The accelerator's one answer to each INFER, also after a CANCEL. */
 export const inferredBody = record({
@@ -98,7 +101,10 @@ export type Load = Readonly<Of<typeof loadBody>>;
 export type Store = Readonly<Of<typeof storeShape>>;
 export type Loaded = Readonly<Of<typeof loadedBody>>;
 export type Stored = Readonly<Of<typeof storedBody>>;
-export type Infer = WithOptional<Of<typeof inferBody>, 'isStreamed' | 'timeLeftUs' | 'budgetTokens'>;
+export type Infer = WithOptional<
+  Of<typeof inferBody>,
+  'isStreamed' | 'timeLeftUs' | 'budgetTokens' | 'resultKey'
+>;
 export type Inferred = WithOptional<Of<typeof inferredBody>, 'promptTokens' | 'failure'>;
 export type Sign = Readonly<Of<typeof signBody>>;
 export type Signed = Readonly<Of<typeof signedBody>>;

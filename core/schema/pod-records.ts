@@ -1,5 +1,6 @@
 import { attestationShape, MAX_ATTESTATIONS, name } from './manifest.ts';
 import {
+  added,
   flag,
   integer,
   late,
@@ -11,6 +12,8 @@ import {
   text,
   upTo,
   type Of,
+  type Shape,
+  type WithOptional,
 } from '../kernel/shape.ts';
 import { agreementKey, MAX_POD_KEYS } from './key-kinds.ts';
 import { consentLogShape, permissionShape, USES } from './consent-documents.ts';
@@ -131,7 +134,7 @@ export const podWriteBody = record({
 });
 /** The plan of an owner who wants to see also what was written over, and is kept by a legal hold. */
 export const ALL_VERSIONS = 'all versions';
-export const podReadBody = record({
+const podReadTerms = {
   owner: peer,
   number: integer,
   /** Of the owner, where somebody else reads, and what for. */
@@ -144,7 +147,12 @@ export const podReadBody = record({
   opening: optional(consentShape),
   agreement: agreementKey,
   ...time,
-});
+};
+/** `isResultEncrypted` is true if an agent's step reads the pod, and its result will be encrypted for the agent's owner (R6.1-4). */
+export const podReadBody: Shape<PodRead> = record({ ...podReadTerms, isResultEncrypted: late(flag) });
+/** The same request in a node's state, where an absent flag leaves the digest unchanged. */
+const podReadState = record({ ...podReadTerms, isResultEncrypted: added(flag) });
+export const storedPodReadShape: Shape<PodRead> = podReadState;
 /** The use of a pod by a running job, with the same fields as the read that began it. */
 export const podCheckBody = record({
   owner: peer,
@@ -280,7 +288,7 @@ export type Leased = Readonly<Of<typeof leasedBody>>;
 export type PodWrite = Readonly<Of<typeof podWriteBody>>;
 export type PodConsent = Readonly<Of<typeof podConsentBody>>;
 export type PodConsented = Readonly<Of<typeof podConsentedBody>>;
-export type PodRead = Readonly<Of<typeof podReadBody>>;
+export type PodRead = WithOptional<Of<typeof podReadState>, 'isResultEncrypted'>;
 export type PodDelete = Readonly<Of<typeof podDeleteBody>>;
 export type PodRule = Readonly<Of<typeof podPolicyBody>>;
 export type PodWritten = Readonly<Of<typeof podWrittenBody>>;
