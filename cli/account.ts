@@ -1,12 +1,13 @@
 /** What whoever has an account types: to ask, and to see what that has cost. */
 import { randomUUID } from 'node:crypto';
+import { existsSync } from 'node:fs';
 import type { Bill } from '../core/economy/bill.ts';
 import { monthOf } from '../core/economy/calendar.ts';
 import { useShape, type Use } from '../core/economy/documents.ts';
 import { tokensOf } from '../core/economy/records.ts';
 import { findTariff } from '../core/economy/tariffs.ts';
 import { isRegionAllowed } from '../core/schema/regions.ts';
-import { KeyFault, LiveIds, type Identity } from '../live/base/identity.ts';
+import { KeyFault, LiveIds, passingIdentity, type Identity } from '../live/base/identity.ts';
 import { fieldsOf, JsonFault, toJson } from '../live/base/json-shape.ts';
 import { readMonth, sayMonth } from '../live/base/months.ts';
 import { sayAmount } from '../live/client/amount-words.ts';
@@ -18,15 +19,17 @@ import {
   type Difference,
   type ToldAccount,
 } from '../live/client/bill-check.ts';
-import { GatewayCalls, GatewayRefused, type Gateway } from '../live/client/gateway-calls.ts';
+import { GatewayCalls, GatewayRefused, type Call, type Gateway } from '../live/client/gateway-calls.ts';
 import { readReceipt, Receipts } from '../live/client/receipts.ts';
+import { askStreamed } from '../live/client/streamed-answer.ts';
 import { currencyOf, readToldMoney, type ToldMoney } from '../live/client/told-ledger.ts';
+import { AnswerPrinter } from './answer-printer.ts';
 import { sayTime } from './decision-words.ts';
 import { alignColumns, COLUMNS, complain, counted, formatNumber, quoted, say } from './lines.ts';
 import { checkOutput, describeFileFault, readJsonInput, writeOutput } from './pod-files.ts';
 import { AN_ADDRESS, gatewaysAt, identityFor } from './pod-who.ts';
 import { describePrices } from './prices.ts';
-import { Misused, USAGE } from './usage.ts';
+import { DEFAULT_OWNER, Misused, USAGE } from './usage.ts';
 
 export interface AccountWhere {
   readonly at?: string;
@@ -67,8 +70,8 @@ class Subscriber {
   readonly identity: Identity;
   private readonly calls: GatewayCalls;
 
-  constructor({ at, owner }: AccountWhere) {
-    this.identity = identityFor('account', owner);
+  constructor({ at, owner }: AccountWhere, identity = identityFor('account', owner)) {
+    this.identity = identity;
     this.calls = new GatewayCalls(this.identity, gatewaysAt(at));
   }
 
@@ -112,36 +115,45 @@ class Subscriber {
   }
 
   /** Under one key and until one time, so that it is one use, whichever gateway answers in the end (R2-7). */
-  async ask(question: object, findFault: GatewayFault): Promise<Record<string, unknown>> {
+  ask(
+    question: object,
+    findFault: GatewayFault,
+    onText: (text: string) => void,
+  ): Promise<Record<string, unknown>> {
     const body = { ...question, deadlineMs: DEADLINE_MS, untilMs: Date.now() + DEADLINE_MS };
-    const answer = await this.calls.ask({
+    const call: Call = {
       ...{ method: 'POST', path: '/v1/ask', key: randomUUID() },
       ...{ patienceMs: DEADLINE_MS, waitMs: DEADLINE_MS, isRefusalCached: true },
       body: Buffer.from(JSON.stringify(body)),
       findFault,
-    });
-    return fieldsOf(JSON.parse(Buffer.from(answer).toString('utf8')), 'answer');
+    };
+    return askStreamed(this.calls, call, onText);
   }
 }
 
 export interface AskOptions extends AccountWhere {
   readonly model: string;
   readonly region?: readonly string[];
+  readonly maxTokens?: number;
+  readonly json?: boolean;
 }
 
 async function ask(text: string, options: AskOptions): Promise<number> {
-  const subscriber = new Subscriber(options);
-  const { model, region: regions } = options;
-  const question = { model, text, ...(regions === undefined ? {} : { regions }) };
+  // A user who has not made a key yet asks anonymously. A mistyped --owner is still an error.
+  const isAnonymous = options.owner === DEFAULT_OWNER && !existsSync(DEFAULT_OWNER);
+  const subscriber = new Subscriber(options, isAnonymous ? passingIdentity() : undefined);
+  const { model, region: regions, maxTokens, json = false } = options;
   const home = await subscriber.home();
   const findFault = await subscriber.limitGateways(home, options);
-  const { answer, receipt, cluster } = await subscriber.ask(question, findFault);
-  // For programs, and whole: whoever wants to know more reads the other lines.
-  console.log(JSON.stringify(answer));
+  const printer = new AnswerPrinter(json);
+  const { answer, receipt, cluster } = await subscriber
+    .ask({ model, text, regions, maxTokens, stream: true }, findFault, (piece) => printer.write(piece))
+    .finally(() => printer.endLine());
+  printer.finish(fieldsOf(answer, 'answer'));
   if (receipt === undefined) {
     const why =
       home === null ? 'you have no account in that cluster' : 'no tariff or account of yours is in force';
-    complain(`There is no receipt: ${why}.`);
+    complain(`Computed in ${quoted(String(cluster))}. There is no receipt: ${why}.`);
     return 0;
   }
   const use = readReceipt(receipt, subscriber.ids, 'receipt');

@@ -1,6 +1,7 @@
 /** What operators of a live cluster, and people with an account there, type about money, for the one table of commands. */
-import { Option, type Command } from 'commander';
+import { InvalidArgumentError, Option, type Command } from 'commander';
 import type { AccountVerb } from './account.ts';
+import { DEFAULT_OWNER } from './usage.ts';
 import { keyed, run, together } from './operator-commands.ts';
 
 export function addMoneyCommands(program: Command): void {
@@ -18,6 +19,12 @@ function passOn(ledger: Command, verb: Command): void {
       ledger.error(`error: option '--${name}' does not go with '${verb.name()}'`);
     verb.setOptionValueWithSource(name, value, 'cli');
   }
+}
+
+function parseTokens(text: string): number {
+  if (!/^[1-9]\d{0,5}$/.test(text))
+    throw new InvalidArgumentError('Expected a whole number from 1 to 999999.');
+  return Number(text);
 }
 
 function addLedgerCommands(program: Command): void {
@@ -94,7 +101,7 @@ function addAccountCommands(program: Command): void {
       .addOption(
         new Option('--owner <dir>', 'where your key and your receipts are')
           .env('WATERSHED_OWNER')
-          .default('runs/owner'),
+          .default(DEFAULT_OWNER),
       )
       .addOption(
         new Option(
@@ -102,9 +109,11 @@ function addAccountCommands(program: Command): void {
           'gateways, as URLs with commas, or the folder of a live federation; else the newest in runs/',
         ).env('WATERSHED_AT'),
       );
-  add('ask <text>', 'ask a live cluster in your own name, and keep the receipt')
+  add('ask <text>', 'send an inference request, stream the answer and store the receipt')
     .requiredOption('--model <name>', 'which model is to answer')
     .option('--region <region...>', 'where it may be computed; else in the region of the gateway')
+    .option('--max-tokens <n>', 'the most tokens to generate (default: 512)', parseTokens)
+    .option('--json', 'print generated text as JSON, once it is complete')
     .action(runOwn('ask'));
   add('account', 'your balance, what is free today, and what use costs').action(runOwn('account'));
   add(

@@ -1,5 +1,6 @@
 /** The verbs of `watershed pod`, for the one table of commands. */
 import { InvalidArgumentError, Option, type Command } from 'commander';
+import { DEFAULT_OWNER } from './usage.ts';
 
 /** Here rather than imported, so that no other command loads libraries of RDF. */
 const FORM_NAMES = ['turtle', 'json-ld', 'n-quads'];
@@ -24,7 +25,7 @@ export function addPodCommands(program: Command): void {
       .addOption(
         new Option('--owner <dir>', 'where your key and your book of pods are')
           .env('WATERSHED_OWNER')
-          .default('runs/owner'),
+          .default(DEFAULT_OWNER),
       );
   const add = (usage: string, description: string): Command =>
     alone(usage, description).addOption(

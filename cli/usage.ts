@@ -13,3 +13,6 @@ export class Misused extends Error {
 
 /** The exit code of what may succeed another time (EX_TEMPFAIL). */
 export const AGAIN = 75;
+
+/** The default folder of a user's key and receipts. */
+export const DEFAULT_OWNER = 'runs/owner';

@@ -13,6 +13,8 @@ export interface Patience {
   readonly silentMs: number;
   /** Of the answer. */
   readonly maxBytes?: number;
+  /** Receives the body of a successful response as it arrives. */
+  readonly onData?: ((data: Uint8Array) => void) | undefined;
 }
 
 /** No answer came, or not all of one. */
@@ -37,7 +39,7 @@ const LEAST_RATE = 16;
 export async function exchange(
   url: string,
   request: Omit<RequestInit, 'body' | 'signal'> & { readonly body?: string | Uint8Array },
-  { silentMs, maxBytes = Infinity }: Patience,
+  { silentMs, maxBytes = Infinity, onData }: Patience,
 ): Promise<Answer> {
   const silence = new AbortController();
   const waitFor = (ms: number): NodeJS.Timeout =>
@@ -57,6 +59,7 @@ export async function exchange(
       pieces.push(piece as Uint8Array);
       length += (piece as Uint8Array).length;
       if (length > maxBytes) throw new ExchangeFault(`has more than ${maxBytes} bytes`);
+      if (ok) onData?.(piece as Uint8Array);
     }
     return { ok, status, statusText, headers, bytes: Buffer.concat(pieces) };
   } catch (error) {

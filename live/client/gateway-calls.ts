@@ -1,6 +1,6 @@
 /** Asks gateways over HTTP in a name of one's own: one after the other, until one has done it or said that it will not. */
 import { ALLOWS_NOTHING } from '../../core/schema/location-policy.ts';
-import { exchange, ExchangeFault, type Answer } from '../base/exchange.ts';
+import { exchange, ExchangeFault, type Answer, type Patience } from '../base/exchange.ts';
 import { authorize, MAX_CLOCK_ERROR_MS } from '../base/signed-request.ts';
 import { hashBytes, type Identity } from '../base/identity.ts';
 import { fieldsOf } from '../base/json-shape.ts';
@@ -56,6 +56,8 @@ export interface Call {
   readonly waitMs?: number;
   /** A gateway that was too busy says so again to the same key, even once it has room. */
   readonly isRefusalCached?: boolean;
+  /** Receives the response's body as it arrives. After the first data, the call is never retried. */
+  readonly onData?: (data: Uint8Array) => void;
   /** Why a gateway is not to be asked, or null. */
   readonly findFault?: (gateway: Gateway) => string | null;
 }
@@ -92,14 +94,19 @@ export class GatewayCalls {
     const endMs = performance.now() + call.patienceMs;
     const absentMs = performance.now() + ABSENT_MS;
     let isDoubtful = false;
+    let hasData = false;
+    const onData = (data: Uint8Array): void => {
+      hasData ||= call.onData !== undefined;
+      call.onData?.(data);
+    };
     for (;;) {
       let last = GatewayRefused.definitely('NO_GATEWAY', 'no gateway was named');
       let isAnybodyThere = false;
       for (const url of this.urls) {
         try {
-          return await this.askOne(url, call, endMs);
+          return await this.askOne(url, { ...call, onData }, endMs);
         } catch (error) {
-          if (!(error instanceof GatewayRefused)) throw error;
+          if (!(error instanceof GatewayRefused) || hasData) throw error;
           if (error.definite && !error.retryable && !isOfPlace(error)) throw error;
           isDoubtful ||= !error.definite;
           isAnybodyThere ||= error.code !== 'UNREACHABLE';
@@ -154,11 +161,16 @@ export class GatewayCalls {
       ok,
       status,
       bytes: answer,
-    } = await reach(url, `${url}${target}`, waitMs + WAY_MS, {
-      method: call.method,
-      headers,
-      ...(call.body === undefined ? {} : { body: call.body }),
-    });
+    } = await reach(
+      url,
+      `${url}${target}`,
+      { silentMs: waitMs + WAY_MS, onData: call.onData },
+      {
+        method: call.method,
+        headers,
+        ...(call.body === undefined ? {} : { body: call.body }),
+      },
+    );
     if (ok) return answer;
     // Another node may listen there by now.
     if (status === 401) this.known.delete(url);
@@ -172,7 +184,12 @@ export class GatewayCalls {
   private async meet(url: string, withinMs: number): Promise<Gateway> {
     const met = this.known.get(url);
     if (met !== undefined) return met;
-    const { bytes: answer } = await reach(url, `${url}/v1/node`, Math.ceil(withinMs), { method: 'GET' });
+    const { bytes: answer } = await reach(
+      url,
+      `${url}/v1/node`,
+      { silentMs: Math.ceil(withinMs) },
+      { method: 'GET' },
+    );
     const gateway = gatewayOf(url, answer);
     if (gateway === null)
       throw GatewayRefused.definitely(
@@ -199,11 +216,11 @@ function worse(last: GatewayRefused, next: GatewayRefused): GatewayRefused {
 async function reach(
   url: string,
   target: string,
-  silentMs: number,
+  patience: Patience,
   request: Parameters<typeof exchange>[1],
 ): Promise<Answer> {
   try {
-    return await exchange(target, request, { silentMs });
+    return await exchange(target, request, patience);
   } catch (error) {
     if (!(error instanceof ExchangeFault)) throw error;
     throw new GatewayRefused({
@@ -228,7 +245,7 @@ function gatewayOf(url: string, answer: Uint8Array): Gateway | null {
   }
 }
 
-function refusalOf({ name }: Gateway, answer: Uint8Array): GatewayRefused {
+export function refusalOf({ name }: Pick<Gateway, 'name'>, answer: Uint8Array): GatewayRefused {
   let said: Record<string, unknown> = {};
   try {
     said = fieldsOf(JSON.parse(Buffer.from(answer).toString('utf8')), 'answer');

@@ -1,9 +1,11 @@
 /** Agents of somebody with a key and pods (R4-6): signs what they will do and what they are given, and asks a gateway for it over HTTP. */
 import { randomUUID } from 'node:crypto';
-import { planShape, type Plan } from '../../core/schema/agent-plan.ts';
+import { planShape } from '../../core/schema/agent-plan.ts';
 import { proposedHash } from '../../core/consent/consent-hashes.ts';
+import { decodeResult, decryptPayload } from '../devices/payloads.ts';
+import { deriveAgreement } from '../devices/sealing.ts';
 import { readAgentRequest } from '../http/agent-request.ts';
-import { signPlan, textsOf } from '../http/agent-documents.ts';
+import { signPlan, type SignedPlan } from '../http/agent-documents.ts';
 import { GatewayCalls, GatewayRefused, type Call } from './gateway-calls.ts';
 import type { PodOwner } from './pod-owner.ts';
 
@@ -71,7 +73,7 @@ export class PodAgents {
   }
 
   /** What is signed of an order, and the texts that go with it. */
-  async sign(order: unknown): Promise<{ readonly plan: Plan; readonly texts: readonly string[] }> {
+  async sign(order: unknown): Promise<SignedPlan> {
     const { ids, identity, peer } = this.owner;
     const { region } = await this.all.first(LOOK_MS);
     const asked = readAgentRequest(order, region);
@@ -81,15 +83,12 @@ export class PodAgents {
         asked.pods.map(async (number) => [number, await this.owner.consentOf(number)] as const),
       ),
     );
-    return { plan: signPlan(ids, identity, peer, asked, logs), texts: textsOf(asked) };
+    return signPlan(ids, identity, peer, asked, logs);
   }
 
   /** Has a gateway begin what was signed. What one may have begun no other is asked for: it would be begun twice. */
-  async send(
-    { plan, texts }: { readonly plan: Plan; readonly texts: readonly string[] },
-    key: string = randomUUID(),
-  ): Promise<AgentBegun> {
-    const body = Buffer.from(JSON.stringify({ plan: this.owner.toJson(planShape, plan), texts }));
+  async send({ plan, texts, salt }: SignedPlan, key: string = randomUUID()): Promise<AgentBegun> {
+    const body = Buffer.from(JSON.stringify({ plan: this.owner.toJson(planShape, plan), texts, salt }));
     const call = { method: 'POST', path: '/v1/agents', body, key } as const;
     const told = await this.askUntil(
       { ...call, waitMs: PATIENCE_MS, patienceMs: PATIENCE_MS },
@@ -119,8 +118,17 @@ export class PodAgents {
     return { agents: [...agents.values()], silent: [...silent] };
   }
 
-  look(agent: string): Promise<AgentLook> {
-    return this.askOfOne('GET', `/v1/agents/${agent}`) as Promise<AgentLook>;
+  /** Returns an agent's state, with its results decrypted. */
+  async look(agent: string): Promise<AgentLook> {
+    const look = (await this.askOfOne('GET', `/v1/agents/${agent}`)) as AgentLook;
+    const reader = deriveAgreement(this.owner.identity);
+    const results = look.results.map((result) => {
+      const encrypted = (result as { encrypted?: string } | null)?.encrypted;
+      return encrypted === undefined
+        ? result
+        : decodeResult(decryptPayload(Buffer.from(encrypted, 'base64'), reader));
+    });
+    return { ...look, results };
   }
 
   /** No further step of it begins, and what is at work is not used; `isRevoked`: because the owner does not consent any more. */

@@ -1,90 +1,69 @@
-import { mkdirSync, rmSync } from 'node:fs';
-import { open } from 'node:fs/promises';
+/** The core's ACCELERATOR in live mode. It loads published versions, and gives each job to a local model or to an upstream server. */
+import { rmSync } from 'node:fs';
+import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Envelope } from '../../core/kernel/envelope.ts';
+import type { Ref } from '../../core/kernel/shape.ts';
 import {
+  CANCEL,
   INFER,
-  INFERRED,
   LOAD_MODEL,
   MODEL_LOADED,
   MODEL_UNLOADED,
   UNLOAD_MODEL,
   type Infer,
-  type Inferred,
 } from '../../core/node/kinds.ts';
-import type { Ref } from '../../core/kernel/shape.ts';
 import type { LoadModel, ModelLoaded } from '../../core/schema/model-bodies.ts';
-import { MAX_DEADLINE_US } from '../../core/schema/request-spec.ts';
+import { hashBytes, type Identity } from '../base/identity.ts';
+import type { Backend } from '../inference/task.ts';
+import { unpackModel } from '../models/archive.ts';
 import type { Accelerator } from './accelerator.ts';
 import type { Contents } from './contents.ts';
 import type { Device, Respond } from './device.ts';
-import { hashBytes } from '../base/identity.ts';
+import { InferenceJobs, shortenError, type Route } from './inference-jobs.ts';
+import { deriveAgreement } from './sealing.ts';
 
-/** Of an error so many characters travel, all of them ASCII: the protocol's field holds 256 bytes, with a prefix. */
-const MAX_ERROR_CHARACTERS = 200;
+export interface AcceleratorDeviceOptions {
+  /** Null if the node runs no model itself. */
+  readonly accelerator: Accelerator | null;
+  /** By the model's name in the federation. */
+  readonly upstreams?: ReadonlyMap<string, Backend>;
+  readonly contents: Contents;
+  readonly identity: Identity;
+  /** Holds the files of published versions while they are loaded. Files of an earlier boot are deleted. */
+  readonly folder: string;
+  /** Called for each pod content once a job has read it. */
+  readonly onUsed?: (context: Ref) => void;
+  /** Called once for each reason why a version cannot be loaded, however often loading is retried. */
+  readonly onUnloadable?: (model: string, reason: string) => void;
+}
 
-/**
- * Runs the prompt that an INFER names through the accelerator, and keeps the answer as content. Versions of models that move are
- * loaded from their chunks, which are put together in a file of their own for as long as the version is loaded.
- */
+const NO_RUNTIME = 'this node runs no local models';
+
 export class AcceleratorDevice implements Device {
-  private readonly accelerator: Accelerator;
-  private readonly contents: Contents;
-  private readonly folder: string;
-  private readonly onUsed: (context: Ref) => void;
-  private readonly onUnloadable: (model: string, reason: string) => void;
-  /** Why a version was not loaded when that was last tried. */
+  private readonly options: AcceleratorDeviceOptions;
+  private readonly jobs: InferenceJobs;
+  /** The last load error of each version. */
   private readonly unloadable = new Map<string, string>();
 
-  /**
-   * What lay in the folder was loaded by an earlier boot: it is erased.
-   * @param onUsed is told what of pods a model has been given: that is not read here again for the same run
-   * @param onUnloadable is told once why a version cannot be loaded, however often that is tried
-   */
-  constructor(
-    accelerator: Accelerator,
-    contents: Contents,
-    folder: string,
-    onUsed: (context: Ref) => void = () => undefined,
-    onUnloadable: (model: string, reason: string) => void = () => undefined,
-  ) {
-    this.accelerator = accelerator;
-    this.contents = contents;
-    this.onUsed = onUsed;
-    this.onUnloadable = onUnloadable;
-    this.folder = folder;
+  constructor(options: AcceleratorDeviceOptions) {
+    const { contents, identity, folder, onUsed = () => undefined } = options;
+    this.options = options;
+    this.jobs = new InferenceJobs(contents, deriveAgreement(identity), onUsed);
     rmSync(folder, { recursive: true, force: true });
   }
 
-  handle(asked: Envelope, respond: Respond): void {
-    switch (asked.kind) {
+  handle({ kind, n, body }: Envelope, respond: Respond): void {
+    switch (kind) {
       case INFER:
-        this.infer(asked.body as Infer).then(
-          (inferred) => respond(INFERRED, inferred),
-          (error: unknown) => respond(INFERRED, failureOf(this.accelerator.provider, error)),
-        );
-        return;
-      case LOAD_MODEL: {
-        const body = asked.body as LoadModel;
-        const tell = (error: string, isUnread: boolean): void =>
-          respond(MODEL_LOADED, { id: body.id, error, isUnread } satisfies ModelLoaded);
-        this.load(body).then(
-          () => {
-            this.unloadable.delete(body.id);
-            tell('', false);
-          },
-          (error: unknown) => {
-            const reason = shorten(error);
-            if (this.unloadable.get(body.id) !== reason) this.onUnloadable(body.model, reason);
-            this.unloadable.set(body.id, reason);
-            tell(reason, error instanceof ChunkGone);
-          },
-        );
-        return;
-      }
+        return void this.jobs.run(n, body as Infer, this.route(body as Infer), respond);
+      case CANCEL:
+        return this.jobs.cancel(n);
+      case LOAD_MODEL:
+        return void this.load(body as LoadModel).then((loaded) => respond(MODEL_LOADED, loaded));
       case UNLOAD_MODEL: {
-        const { id } = asked.body as { id: string };
-        // A thread that is gone has freed all that it had.
+        const { id } = body as { id: string };
+        // If the thread has died, its models are already freed.
         void this.unload(id)
           .catch(() => undefined)
           .then(() => respond(MODEL_UNLOADED, { id }));
@@ -92,87 +71,62 @@ export class AcceleratorDevice implements Device {
     }
   }
 
-  private textOf(content: Ref): string {
-    const bytes = this.contents.get(content);
-    if (bytes === undefined) throw new Error('the prompt, or what goes with it, is no longer held');
-    return new TextDecoder('utf-8', { fatal: true }).decode(bytes);
+  private route({ model, version }: Infer): Route {
+    const { accelerator, upstreams } = this.options;
+    const upstream = version === '' ? upstreams?.get(model) : undefined;
+    if (upstream !== undefined) return { backend: upstream, model, provider: 'upstream' };
+    return {
+      backend: accelerator ?? { run: () => Promise.reject(new Error(NO_RUNTIME)) },
+      model: version === '' ? model : nameOf(version),
+      provider: accelerator?.provider ?? '',
+    };
   }
 
-  private async infer({ model, version, prompt, contexts }: Infer): Promise<Inferred> {
-    // What it is given of pods comes first, each on lines of its own, and then what is asked of it.
-    const text = [...contexts, prompt].map((content) => this.textOf(content)).join('\n');
-    contexts.forEach(this.onUsed);
-    const signal = AbortSignal.timeout(MAX_DEADLINE_US / 1_000);
-    const name = version === '' ? model : nameOf(version);
-    const { output, provider, computeUs } = await this.accelerator.run({
-      model: name,
-      task: { kind: 'text', text },
-      maxTokens: 0,
-      signal,
-    });
-    if (output.kind !== 'embeddings' || output.vectors.length === 0)
-      throw new Error('the model gave no embedding');
-    const content = JSON.stringify({ model, embedding: [...output.vectors[0]] });
-    const answer = this.contents.put(Buffer.from(content));
-    if (answer === null) throw new Error('there is no room for the answer');
-    // An embedding is read off, not written token by token.
-    return { answer, generatedTokens: 0, provider, computedUs: computeUs, error: '' };
-  }
-
-  private async load({ id, chunks }: LoadModel): Promise<void> {
-    const path = this.pathOf(id);
-    mkdirSync(this.folder, { recursive: true, mode: 0o700 });
+  private async load({ id, model, chunks }: LoadModel): Promise<ModelLoaded> {
+    const { accelerator, onUnloadable } = this.options;
+    const folder = this.folderOf(id);
     try {
-      await this.assemble(path, chunks);
-      await this.accelerator.load({ name: nameOf(id), path });
+      if (accelerator === null) throw new Error(NO_RUNTIME);
+      await accelerator.load({ name: nameOf(id), ...(await unpackModel(this.read(chunks), folder)) });
+      this.unloadable.delete(id);
+      return { id, error: '', isUnread: false };
     } catch (error) {
-      rmSync(path, { force: true });
-      throw error;
+      await rm(folder, { recursive: true, force: true }).catch(() => undefined);
+      const reason = error instanceof Error ? error.message : String(error);
+      if (this.unloadable.get(id) !== reason) onUnloadable?.(model, reason);
+      this.unloadable.set(id, reason);
+      return { id, error: shortenError(error), isUnread: error instanceof ChunkMissing };
     }
   }
 
   private async unload(id: string): Promise<void> {
     try {
-      await this.accelerator.unload(nameOf(id));
+      await this.options.accelerator?.unload(nameOf(id));
     } finally {
-      rmSync(this.pathOf(id), { force: true });
+      await rm(this.folderOf(id), { recursive: true, force: true });
     }
   }
 
-  /** Each chunk is checked as it is read: what has rotted on the disk is not run. */
-  private async assemble(path: string, chunks: readonly Ref[]): Promise<void> {
-    const file = await open(path, 'w', 0o600);
-    try {
-      for (const chunk of chunks) {
-        const bytes = this.contents.get(chunk);
-        if (bytes === undefined) throw new ChunkGone('a chunk of the model is no longer held');
-        await file.writeFile(bytes);
-      }
-    } finally {
-      await file.close();
+  /** Reading a chunk verifies its hash, so a chunk that was damaged on disk is never run. */
+  private *read(chunks: readonly Ref[]): Generator<Uint8Array> {
+    for (const chunk of chunks) {
+      const bytes = this.options.contents.get(chunk);
+      if (bytes === undefined) throw new ChunkMissing('a chunk of the model is no longer held');
+      yield bytes;
     }
   }
 
-  private pathOf(id: string): string {
-    return join(this.folder, `${hashBytes(id)}.onnx`);
+  private folderOf(id: string): string {
+    return join(this.options.folder, hashBytes(id));
   }
 }
 
-/** It is not the model's fault. */
-class ChunkGone extends Error {
-  override readonly name = 'ChunkGone';
+/** A fault of this node's disk, which does not count against the version. */
+class ChunkMissing extends Error {
+  override readonly name = 'ChunkMissing';
 }
 
-/** What a version is called in the accelerator: no model of the configuration can be called so. */
+/** A version's name in the accelerator. No configured model can have such a name. */
 function nameOf(version: string): string {
   return `@sha256:${version}`;
-}
-
-function failureOf(provider: string, error: unknown): Inferred {
-  return { answer: null, generatedTokens: 0, provider, computedUs: 0, error: shorten(error) };
-}
-
-function shorten(error: unknown): string {
-  const text = error instanceof Error ? error.message : String(error);
-  return text.replace(/[^\x20-\x7e]+/g, ' ').slice(0, MAX_ERROR_CHARACTERS);
 }

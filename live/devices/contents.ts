@@ -1,6 +1,9 @@
+import { createCipheriv, createDecipheriv, randomBytes } from 'node:crypto';
 import type { Ref } from '../../core/kernel/shape.ts';
+import { MAX_DEADLINE_US } from '../../core/schema/request-spec.ts';
 import type { ContentFiles } from './content-files.ts';
 import { hashBytes } from '../base/identity.ts';
+import { payloadType } from './payloads.ts';
 import { SEALING_BYTES } from './sealing.ts';
 
 /** All contents of a node together are at most so large, and each is forgotten so long after it was last needed. */
@@ -11,6 +14,12 @@ export const MAX_CONTENT_BYTES = 4 * 1024 * 1024;
 export const MAX_POD_BYTES = 16 * 1024 * 1024;
 /** Longer than a request can live and its outcome is remembered for duplicates (R5.3-3). */
 const HOLD_MS = 200_000;
+/** When memory is full, a prompt is evicted once its deadline has passed, and a model's output once it has had time to be delivered. */
+const PROMPT_NEEDED_MS = MAX_DEADLINE_US / 1_000;
+const OUTPUT_NEEDED_MS = 5_000;
+const PRIVATE_PREFIX = 'private-';
+/** Equal contents must get equal references, so the cipher is deterministic. It encrypts only hashes, with a key that lasts one boot. */
+const HASH_CIPHER = 'aes-256-ecb';
 
 interface Held {
   readonly bytes: Uint8Array;
@@ -25,6 +34,7 @@ export class Contents {
   /** In the order of last use. */
   private readonly held = new Map<string, Held>();
   private readonly maxTotalBytes: number;
+  private readonly secret = randomBytes(32);
   totalBytes = 0;
   /** Where contents lie that records name; null: nowhere. */
   files: ContentFiles | null = null;
@@ -41,6 +51,24 @@ export class Contents {
   put(bytes: Uint8Array): Ref | null {
     const content = { hash: hashBytes(bytes), sizeBytes: bytes.length, keyId: 0 };
     return this.keep(content, bytes) ? content : null;
+  }
+
+  /**
+   * Stores the plaintext of an encrypted pod under an encrypted hash, so that the journal does not record its SHA-256. Other nodes
+   * cannot verify such a reference, and the core never sends it to them. Returns null if the content is too large or memory is full.
+   */
+  putPrivate(bytes: Uint8Array): Ref | null {
+    const cipher = createCipheriv(HASH_CIPHER, this.secret, null).setAutoPadding(false);
+    const hash = PRIVATE_PREFIX + cipher.update(hashBytes(bytes), 'hex', 'hex');
+    const content = { hash, sizeBytes: bytes.length, keyId: 0 };
+    return this.keep(content, bytes) ? content : null;
+  }
+
+  /** Turns a reference from `putPrivate` into one with the plain SHA-256. Any other reference is returned as it is. */
+  reveal(content: Ref): Ref {
+    if (!content.hash.startsWith(PRIVATE_PREFIX)) return content;
+    const decipher = createDecipheriv(HASH_CIPHER, this.secret, null).setAutoPadding(false);
+    return { ...content, hash: decipher.update(content.hash.slice(PRIVATE_PREFIX.length), 'hex', 'hex') };
   }
 
   /** The bytes of a reference, or undefined if they are not, or no longer, held. */
@@ -87,13 +115,16 @@ export class Contents {
     this.totalBytes -= found.bytes.length;
   }
 
-  /** Lets go of what lies on disk too, if that is needed; false if there is still no room. */
-  private makeRoom(bytes: number): boolean {
-    for (const hash of this.held.keys()) {
-      if (this.totalBytes + bytes <= this.maxTotalBytes) break;
-      if (this.files?.has(hash) === true) this.forget(hash);
+  /** Evicts contents that are also on disk or no longer needed, least recently used first. Returns false if there is still no room. */
+  private makeRoom(size: number): boolean {
+    const nowMs = performance.now();
+    for (const [hash, { bytes, usedMs }] of this.held) {
+      if (this.totalBytes + size <= this.maxTotalBytes) break;
+      const type = payloadType(bytes);
+      const neededMs = type === null ? HOLD_MS : type === 'task' ? PROMPT_NEEDED_MS : OUTPUT_NEEDED_MS;
+      if (nowMs - usedMs > neededMs || this.files?.has(hash) === true) this.forget(hash);
     }
-    return this.totalBytes + bytes <= this.maxTotalBytes;
+    return this.totalBytes + size <= this.maxTotalBytes;
   }
 
   private touch(hash: string, found: Held): void {

@@ -154,7 +154,7 @@ export class Keys implements Device {
     const { pod, bound } = asked;
     return this.withKey(asked, (key, bytes) => {
       const opened = openContent(key, bytes, pod, bound);
-      return opened === null ? null : this.contents.put(opened);
+      return opened === null ? null : this.contents.putPrivate(opened);
     });
   }
 }

@@ -6,6 +6,7 @@
 import {
   createCipheriv,
   createDecipheriv,
+  createPrivateKey,
   createPublicKey,
   diffieHellman,
   generateKeyPairSync,
@@ -13,7 +14,7 @@ import {
   randomBytes,
   type KeyObject,
 } from 'node:crypto';
-import { hashBytes } from '../base/identity.ts';
+import { hashBytes, type Identity } from '../base/identity.ts';
 
 export const KEY_BYTES = 32;
 const NONCE_BYTES = 12;
@@ -27,6 +28,9 @@ const PUBLIC_KEY = /^[A-Za-z0-9_-]{43}$/;
 const CONTENT_DOMAIN = 'watershed content of pod';
 const KEY_DOMAIN = 'watershed key of pod';
 const NAME_DOMAIN = 'watershed name of key';
+const RESULT_DOMAIN = 'watershed key of results';
+/** The PKCS #8 prefix of a raw X25519 private key (RFC 8410). */
+const X25519_PKCS8 = Buffer.from('302e020100300506032b656e04220420', 'hex');
 
 /** The two halves of an agreement key; the private one stays in memory. */
 export interface Agreement {
@@ -38,6 +42,18 @@ export interface Agreement {
 export function createAgreement(): Agreement {
   const { privateKey, publicKey } = generateKeyPairSync('x25519');
   return { privateKey, publicKey: publicKey.export({ format: 'jwk' }).x! };
+}
+
+/** The permanent X25519 key pair for agents' results. It is derived from a root key, so there is no second key to store or back up. */
+export function deriveAgreement(identity: Identity): Agreement {
+  const seed = Buffer.from(identity.privateKey.export({ format: 'jwk' }).d!, 'base64url');
+  const scalar = Buffer.from(hkdfSync('sha256', seed, '', RESULT_DOMAIN, KEY_BYTES));
+  const privateKey = createPrivateKey({
+    key: Buffer.concat([X25519_PKCS8, scalar]),
+    format: 'der',
+    type: 'pkcs8',
+  });
+  return { privateKey, publicKey: createPublicKey(privateKey).export({ format: 'jwk' }).x! };
 }
 
 export function createKey(): Buffer {

@@ -1,4 +1,5 @@
 /** What an owner signs of an agent (R4-6): what it will do, that it may, and where it is given pods, that each may be used for just that. */
+import { randomBytes } from 'node:crypto';
 import type { Peer, Pure } from '../../core/kernel/peers.ts';
 import type { Ref } from '../../core/kernel/shape.ts';
 import {
@@ -21,6 +22,8 @@ import { proposedHash, wordHash } from '../../core/consent/consent-hashes.ts';
 import { podIdOf } from '../../core/schema/pod-documents.ts';
 import type { Plan, ProposedPlan } from '../../core/schema/agent-plan.ts';
 import { locksOf, proposalHash } from '../../core/consent/agent-proposal.ts';
+import { encodeTask } from '../devices/payloads.ts';
+import { deriveAgreement } from '../devices/sealing.ts';
 import type { AgentRequest } from './agent-request.ts';
 import { hashBytes, signHash, type Identity } from '../base/identity.ts';
 
@@ -28,9 +31,12 @@ import { hashBytes, signHash, type Identity } from '../base/identity.ts';
 export const BEGIN_MS = 20_000;
 const MAX_PURPOSE_BYTES = 128;
 
-/** The texts that a plan names by their hashes: what is proposed, and the prompts of its steps. */
-export function textsOf({ proposal, steps }: AgentRequest): string[] {
-  return [proposal, ...steps.flatMap(({ text }) => (text === null ? [] : [text]))];
+/** A plan, with the texts that it names by their hashes: the proposal and the prompts of its steps. */
+export interface SignedPlan {
+  readonly plan: Plan;
+  readonly texts: readonly string[];
+  /** 16 bytes in hexadecimal that are hashed with each text. Clients of version 0.1.0 send none, and hash the bare texts. */
+  readonly salt?: string;
 }
 
 /**
@@ -43,26 +49,30 @@ export function signPlan(
   owner: Peer,
   asked: AgentRequest,
   logs: ReadonlyMap<number, ConsentLog> = new Map(),
-): Plan {
+): SignedPlan {
   const beginByWallUs = (Date.now() + BEGIN_MS) * 1_000;
-  const plan = planOf(owner, asked, beginByWallUs);
+  const salt = randomBytes(16).toString('hex');
+  // A result can reveal the pods that it was made from, so it is encrypted for their owner.
+  const resultKey = asked.pods.length > 0 ? deriveAgreement(identity).publicKey : null;
+  const plan = { ...planOf(owner, asked, beginByWallUs, salt), resultKey };
   const { terms, understanding, authorisation } = locksOf(pure, plan, owner);
   const understood = signHash(identity, understanding);
   const consent = { ...terms, understood, authorised: signHash(identity, authorisation) };
   const permissions = signPermissions(pure, identity, owner, plan, asked, logs) as Plan['permissions'];
-  return { plan, consent, permissions, beginByWallUs };
+  const texts = [asked.proposal, ...asked.steps.flatMap(({ text }) => text ?? [])];
+  return { plan: { plan, consent, permissions, beginByWallUs }, texts, salt };
 }
 
-function planOf(owner: Peer, asked: AgentRequest, beginByWallUs: number): ProposedPlan {
+function planOf(owner: Peer, asked: AgentRequest, beginByWallUs: number, salt: string): ProposedPlan {
   const { steps, proposal, minTrust, regions, budgetTokens, budgetMs } = asked;
   return {
-    proposal: refOf(proposal),
-    steps: steps.map(({ model, text, contextTokens, pods }) => ({
+    proposal: refOf(contentOf(proposal, salt)),
+    steps: steps.map(({ model, text, maxTokens, pods }) => ({
       model,
-      prompt: text === null ? null : refOf(text),
-      contextTokens,
-      // An embedding is read off, not written token by token.
-      maxTokens: 0,
+      prompt: text === null ? null : refOf(contentOf(text, salt)),
+      // Only the host has the tokenizer. It counts the prompt against the budget before the step runs.
+      contextTokens: 1,
+      maxTokens,
       pods: pods.map((number) => ({ owner, number })),
     })),
     minTrust,
@@ -74,8 +84,14 @@ function planOf(owner: Peer, asked: AgentRequest, beginByWallUs: number): Propos
   };
 }
 
-export function refOf(text: string): Ref {
-  const bytes = Buffer.from(text);
+/** The bytes that a plan's hash of a text refers to. */
+export function contentOf(text: string, salt: string | undefined): Buffer {
+  return salt === undefined
+    ? Buffer.from(text)
+    : encodeTask({ kind: 'text', text }, Buffer.from(salt, 'hex'));
+}
+
+export function refOf(bytes: Uint8Array): Ref {
   return { hash: hashBytes(bytes), sizeBytes: bytes.length, keyId: 0 };
 }
 

@@ -2,7 +2,7 @@
 import type { Peer } from '../../core/kernel/peers.ts';
 import type { AgentState, Plan } from '../../core/schema/agent-plan.ts';
 import { AgentCalls, full, type AgentId, type FoundAgents, type Said } from './agent-calls.ts';
-import { BEGIN_MS, signPlan, textsOf } from './agent-documents.ts';
+import { BEGIN_MS, contentOf, signPlan } from './agent-documents.ts';
 import type { AgentRequest } from './agent-request.ts';
 import type { IdempotencyKeys } from './idempotency-keys.ts';
 import type { Identity } from '../base/identity.ts';
@@ -59,8 +59,8 @@ export class AgentOwner {
   }
 
   private planOf(asked: AgentRequest): Plan | null {
-    const isHeld = textsOf(asked).every((text) => this.live.contents.put(Buffer.from(text)) !== null);
-    return isHeld ? signPlan(this.live.ids, this.identity, this.self, asked) : null;
+    const { plan, texts, salt } = signPlan(this.live.ids, this.identity, this.self, asked);
+    return texts.every((text) => this.live.contents.put(contentOf(text, salt)) !== null) ? plan : null;
   }
 
   private idOf(n: number): AgentId {

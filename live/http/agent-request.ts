@@ -2,11 +2,13 @@
 import { MAX_TOUCHED } from '../../core/schema/consent-documents.ts';
 import { MAX_BUDGET_US, MAX_STEPS } from '../../core/schema/agent-plan.ts';
 import { MAX_PODS_OF_REQUEST } from '../../core/schema/request-spec.ts';
-import { listNgrams } from '../devices/embedding-model.ts';
 import {
+  DEFAULT_MAX_TOKENS,
   findUnknownField,
+  isCount,
   isName,
   MAX_TEXT_CHARACTERS,
+  MAX_TOKENS,
   measure,
   readTerms,
   shown,
@@ -17,7 +19,8 @@ export interface RequestedStep {
   readonly model: string;
   /** Null: it goes on from what the step before it has made. */
   readonly text: string | null;
-  readonly contextTokens: number;
+  /** The most tokens that the step generates; 0 means as many as the budget and the model's context allow. */
+  readonly maxTokens: number;
   /** Numbers of pods of its owner that the model is given, too. */
   readonly pods: readonly number[];
 }
@@ -48,13 +51,11 @@ const FIELDS = [
   'understood',
   'authorise',
 ];
-const STEP_FIELDS = ['model', 'text', 'pods'];
+const STEP_FIELDS = ['model', 'text', 'pods', 'maxTokens'];
 const MAX_PROPOSAL_CHARACTERS = 10_000;
 const MAX_BUDGET_MS = MAX_BUDGET_US / 1_000;
 const DEFAULT_BUDGET_MS = 60_000;
 const MAX_BUDGET_TOKENS = 1_000_000_000;
-/** Of what a step makes nobody knows the length beforehand: so much of the budget is set aside for reading it. */
-const FOLLOWING_TOKENS = 2_048;
 /** In so many regions one consent to the use of a pod can hold. */
 const MAX_POD_REGIONS = 4;
 
@@ -68,7 +69,7 @@ export function readAgentRequest(body: unknown, homeRegion: string): AgentReques
   const fields = body as Record<string, unknown>;
   const unknown = findUnknownField(fields, FIELDS, 'a request for an agent');
   if (unknown !== null) return bad(unknown);
-  const steps = readSteps(fields['steps']);
+  const steps = readSteps(fields['steps'], 'budgetTokens' in fields ? 0 : DEFAULT_MAX_TOKENS);
   if (typeof steps === 'string') return bad(steps);
   const { proposal, minTrust = 1, regions = [homeRegion], budgetMs = DEFAULT_BUDGET_MS } = fields;
   if (typeof proposal !== 'string' || proposal === '' || proposal.length > MAX_PROPOSAL_CHARACTERS)
@@ -77,8 +78,7 @@ export function readAgentRequest(body: unknown, homeRegion: string): AgentReques
     );
   const terms = readTerms(minTrust, regions);
   if (typeof terms === 'string') return bad(terms);
-  const needed = steps.reduce((sum, { contextTokens }) => sum + contextTokens, 0);
-  const { budgetTokens = needed } = fields;
+  const { budgetTokens = MAX_BUDGET_TOKENS } = fields;
   if (!isCount(budgetTokens, MAX_BUDGET_TOKENS))
     return bad(
       `budgetTokens: a whole number of 1 to ${MAX_BUDGET_TOKENS} is expected, found ${shown(budgetTokens)}`,
@@ -101,7 +101,7 @@ function findClosedLock({ understood, authorise }: Record<string, unknown>): str
   return null;
 }
 
-function readSteps(steps: unknown): RequestedStep[] | string {
+function readSteps(steps: unknown, defaultMaxTokens: number): RequestedStep[] | string {
   if (!Array.isArray(steps) || steps.length === 0 || steps.length > MAX_STEPS)
     return `steps: a list of 1 to ${MAX_STEPS} steps is expected, found ${Array.isArray(steps) ? `one of ${steps.length}` : measure(steps)}`;
   const read: RequestedStep[] = [];
@@ -118,8 +118,10 @@ function readSteps(steps: unknown): RequestedStep[] | string {
     const { pods = [] } = step as Record<string, unknown>;
     if (!isPodList(pods))
       return `${place}.pods: a list of at most ${MAX_PODS_OF_REQUEST} numbers of your pods, each once, is expected, found ${shown(pods)}`;
-    const contextTokens = text === null ? FOLLOWING_TOKENS : listNgrams(text).length;
-    read.push({ model, text, contextTokens, pods });
+    const { maxTokens } = step as Record<string, unknown>;
+    if (maxTokens !== undefined && !isCount(maxTokens, MAX_TOKENS))
+      return `${place}.maxTokens: a whole number of 1 to ${MAX_TOKENS} is expected, found ${shown(maxTokens)}`;
+    read.push({ model, text, maxTokens: maxTokens ?? defaultMaxTokens, pods });
   }
   return read;
 }
@@ -128,10 +130,6 @@ function isPodList(pods: unknown): pods is number[] {
   if (!Array.isArray(pods) || pods.length > MAX_PODS_OF_REQUEST || new Set(pods).size < pods.length)
     return false;
   return pods.every((number) => Number.isSafeInteger(number) && (number as number) >= 0);
-}
-
-function isCount(value: unknown, most: number): value is number {
-  return Number.isInteger(value) && (value as number) >= 1 && (value as number) <= most;
 }
 
 function bad(detail: string): AgentFault {

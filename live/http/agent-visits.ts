@@ -23,7 +23,7 @@ import {
 } from '../../core/schema/outcomes.ts';
 import type { PodOfRequest } from '../../core/schema/request-spec.ts';
 import { full, type AgentCalls, type AgentId, type FoundAgents, type Said } from './agent-calls.ts';
-import { refOf } from './agent-documents.ts';
+import { contentOf, refOf } from './agent-documents.ts';
 import { IdempotencyKeys, numbersOf } from './idempotency-keys.ts';
 import { fieldsOf, fromJson, JsonFault } from '../base/json-shape.ts';
 import type { LiveNode } from '../node/live-node.ts';
@@ -55,10 +55,10 @@ export class AgentVisits {
     const id = { owner: person, ...numbersOf(`agents of ${this.live.ids.idOf(person)}`, key) };
     const place = `${person} ${key}`;
     const isKnown = key !== null && this.keys.find(place, bodyHash) !== undefined;
-    const { plan, texts } = this.read(json);
+    const { plan, contents } = this.read(json);
     const refused = isKnown ? null : await this.findPodRefusal(person, plan);
     if (refused !== null) return { id, said: { refused } };
-    const areHeld = texts.every((text) => this.live.contents.put(Buffer.from(text)) !== null);
+    const areHeld = contents.every((bytes) => this.live.contents.put(bytes) !== null);
     if (!areHeld) return { id, said: { refused: full('the gateway holds as many prompts as it may') } };
     if (key !== null && !isKnown) this.keys.remember(place, id.n, bodyHash);
     return { id, said: await this.calls.begin(id, plan, waitMs) };
@@ -69,18 +69,21 @@ export class AgentVisits {
     return this.calls.list({ owner: person, ...numbersOf('', null) });
   }
 
-  private read(json: unknown): { plan: Plan; texts: string[] } {
+  private read(json: unknown): { plan: Plan; contents: Buffer[] } {
     const fields = fieldsOf(json, 'agent');
     const plan = fromJson(planShape, fields['plan'], this.live.ids.forStrangers, 'plan') as Plan;
-    const { texts } = fields;
+    const { texts, salt } = fields;
     if (!Array.isArray(texts) || !texts.every((text) => typeof text === 'string'))
       throw new JsonFault('texts: a list of the texts that the plan names by their hashes is expected');
-    const brought = (texts as string[]).map(refOf);
+    if (salt !== undefined && (typeof salt !== 'string' || !/^[0-9a-f]{32}$/.test(salt)))
+      throw new JsonFault('salt: 32 hexadecimal digits are expected');
+    const contents = (texts as string[]).map((text) => contentOf(text, salt));
+    const brought = contents.map(refOf);
     const isBrought = ({ hash, sizeBytes, keyId }: Ref): boolean =>
       keyId === 0 && brought.some((ref) => ref.hash === hash && ref.sizeBytes === sizeBytes);
     const needed = [plan.plan.proposal, ...plan.plan.steps.flatMap(({ prompt }) => prompt ?? [])];
     if (!needed.every(isBrought)) throw new JsonFault('texts: the plan names one that was not brought');
-    return { plan, texts: texts as string[] };
+    return { plan, contents };
   }
 
   /** Why a step could not be given a pod, or null: what its hosts can say before anybody is shown the plan. */
@@ -88,11 +91,14 @@ export class AgentVisits {
     const named = new Map<string, PodOfRequest>();
     for (const step of asked.plan.steps.keys())
       for (const pod of podsOfStep(this.live.ids, asked, step)) named.set(`${pod.owner}/${pod.number}`, pod);
-    const found = await Promise.all([...named.values()].map((pod) => this.findRefusal(person, pod)));
+    const hasResultKey = typeof asked.plan.resultKey === 'string';
+    const found = await Promise.all(
+      [...named.values()].map((pod) => this.findRefusal(person, pod, hasResultKey)),
+    );
     return found.find((refused) => refused !== null) ?? null;
   }
 
-  private async findRefusal(person: Peer, pod: PodOfRequest): Promise<Refused | null> {
+  private async findRefusal(person: Peer, pod: PodOfRequest, hasResultKey: boolean): Promise<Refused | null> {
     const { owner, number } = pod;
     const time = { timeLeftUs: LOOK_MS * 1_000, notAfterWallUs: (Date.now() + LOOK_MS) * 1_000 };
     const body = { owner, number, told: EMPTY_CONSENT_LOG, taken: [], ...time };
@@ -116,7 +122,7 @@ export class AgentVisits {
     const { book, hasSealed } = said.body as PodConsented;
     const shut = this.findShutLock(person, pod, book);
     if (shut !== null) return refuse(CONSENT_REQUIRED, shut);
-    return hasSealed ? refuse(NO_ELIGIBLE_NODE, SEALED_FROM_AGENTS) : null;
+    return hasSealed && !hasResultKey ? refuse(NO_ELIGIBLE_NODE, SEALED_FROM_AGENTS) : null;
   }
 
   private findShutLock(

@@ -8,6 +8,7 @@ import { readAgentRequest } from './agent-request.ts';
 import type { AgentVisits } from './agent-visits.ts';
 import { nameOf, readKey, sendFault, sendKeyReused, sendRefused } from './http-replies.ts';
 import { isOfThisMachine } from '../../viz/own-names.ts';
+import { decodeResult, payloadType } from '../devices/payloads.ts';
 import type { LiveNode } from '../node/live-node.ts';
 import { readDocument, sendUnsigned, sendWrong, type Authenticator } from './pod-visits.ts';
 
@@ -209,9 +210,13 @@ function describeHosts(live: LiveNode, { asked, silent }: FoundAgents): Record<s
   };
 }
 
-/** What a step has made; null if it could not be had just now. */
+/** Returns a step's result, or null if it could not be fetched. Only the agent's owner can read an encrypted result. */
 function readResult(made: StepMade | undefined): unknown {
-  return made === undefined ? null : (JSON.parse(Buffer.from(made.bytes).toString('utf8')) as unknown);
+  if (made === undefined) return null;
+  const { bytes } = made;
+  return payloadType(bytes) === 'encrypted'
+    ? { encrypted: Buffer.from(bytes).toString('base64') }
+    : decodeResult(bytes);
 }
 
 /** Which pods steps were given, in the order of steps, and under which consent: by its hash, as it stands on receipts (R6.2-4). */

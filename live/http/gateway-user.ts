@@ -1,14 +1,32 @@
 /** Who asks a gateway over HTTP: its one user, in whose name all go who bring no name, and people who sign with a key of their own. */
+import { createHash } from 'node:crypto';
 import type { Peer } from '../../core/kernel/peers.ts';
 import { Envelope } from '../../core/kernel/envelope.ts';
 import type { Use } from '../../core/economy/documents.ts';
 import { RECEIPT } from '../../core/economy/metering.ts';
 import { priorityAt } from '../../core/economy/standing.ts';
-import { ANSWER, ASK, REFUSED, type Answer, type Refused } from '../../core/node/kinds.ts';
-import { ERROR_CODES, OK, OVERLOADED, UNKNOWN_OUTCOME, type ErrorCode } from '../../core/schema/outcomes.ts';
+import {
+  ANSWER,
+  ASK,
+  CANCEL,
+  PIECE,
+  REFUSED,
+  type Answer,
+  type Piece,
+  type Refused,
+} from '../../core/node/kinds.ts';
+import {
+  ERROR_CODES,
+  INVALID_REQUEST,
+  OK,
+  OVERLOADED,
+  UNKNOWN_OUTCOME,
+  type ErrorCode,
+} from '../../core/schema/outcomes.ts';
 import { PRIORITIES, type Priority } from '../../core/schema/priority.ts';
-import type { RequestSpec } from '../../core/schema/request-spec.ts';
-import { listNgrams } from '../devices/embedding-model.ts';
+import { MAX_STREAM_US, type RequestSpec } from '../../core/schema/request-spec.ts';
+import { decodePiece, encodeTask } from '../devices/payloads.ts';
+import type { Task } from '../inference/task.ts';
 import type { Answered } from './agent-calls.ts';
 import { AgentOwner } from './agent-owner.ts';
 import { IdempotencyKeys, numbersOf } from './idempotency-keys.ts';
@@ -17,13 +35,26 @@ import type { LiveNode, LocalUser } from '../node/live-node.ts';
 
 export interface Question {
   readonly model: string;
-  readonly text: string;
+  readonly task: Task;
+  /** 0 means as many as the model's context allows. */
+  readonly maxTokens: number;
+  readonly isStreamed: boolean;
   /** 1 experimental … 4 verified. */
   readonly minTrust: number;
   readonly regions: readonly string[];
   readonly deadlineMs: number;
   /** Until when it holds, by the clock of whoever asks: the same for whoever asks again (R2-7). Missing: until the deadline. */
   readonly untilMs?: number;
+}
+
+/** An HTTP request that waits for an answer. */
+export interface Client {
+  /** How much of the deadline has already passed. */
+  readonly waitedMs?: number;
+  /** Aborted when the client disconnects. The request is cancelled once no client waits for it (R5.3-6). */
+  readonly signal?: AbortSignal;
+  /** Receives the pieces of a streamed answer in order. The final answer may contain more text than the pieces did. */
+  readonly onPiece?: (text: string, piece: Piece) => void;
 }
 
 /** Which request a question is. */
@@ -50,8 +81,11 @@ export interface Ending extends Asked {
 interface OpenQuestion extends Asked {
   readonly question: Question;
   readonly askedWallUs: number;
-  readonly waiters: ((ending: Ending) => void)[];
-  readonly timer: NodeJS.Timeout;
+  readonly waiters: { readonly client: Client; readonly resolve: (ending: Ending) => void }[];
+  /** Tells the core a new call with the key of a stream from a retransmission (R5.3-5). */
+  readonly attempt: number;
+  timer: NodeJS.Timeout;
+  hasPieces: boolean;
   /** An earlier question with the same key has been counted already. */
   readonly isRepeated: boolean;
   /** Null: nobody pays here. */
@@ -61,6 +95,8 @@ interface OpenQuestion extends Asked {
 
 /** After the deadline and so much more, nobody knows what came of it. */
 const PATIENCE_MS = 5_000;
+/** The gateway has no tokenizer. This estimate serves routing, and the model's own count is billed. */
+const BYTES_PER_TOKEN = 4;
 
 export class GatewayUser implements LocalUser {
   readonly peer: Peer;
@@ -80,6 +116,7 @@ export class GatewayUser implements LocalUser {
   /** On a retry the core repeats its cached answer without the receipt. So receipts are kept here for as long as their answers. */
   private readonly receipts = new WeakMap<Answer, Use>();
   private nextN = 1;
+  private nextAttempt = 1;
 
   constructor(live: LiveNode, identity: Identity, onEnded: (ending: Ending) => void) {
     this.live = live;
@@ -99,25 +136,28 @@ export class GatewayUser implements LocalUser {
    * Asks, and resolves when the question has ended, one way or another. Under a key that was used within the last two
    * minutes it is the same request again, and the gateway gives the same outcome without a second run (R5.3-2).
    * Throws KeyReused if that was another question.
-   * @param waitedMs how much of its time is over already
    */
-  ask(question: Question, key: string | null, waitedMs = 0): Promise<Ending> {
+  ask(question: Question, key: string | null, client: Client = {}): Promise<Ending> {
     const known = key === null ? undefined : this.keys.find(key, question);
     const n = known ?? this.nextN++;
     if (key !== null && known === undefined) this.keys.remember(key, n, question);
     const asked = { person: this.peer, boot: this.live.bootNumber, n };
-    return this.begin(asked, question, waitedMs, known !== undefined);
+    return this.begin(asked, question, client, known !== undefined);
   }
 
   /** The same for somebody who has signed the question: under a key it is one request, through whichever gateway. */
-  askFor(person: Peer, question: Question, key: string | null, waitedMs: number): Promise<Ending> {
+  askFor(person: Peer, question: Question, key: string | null, client: Client): Promise<Ending> {
     const place = `${person} ${key}`;
     const isKnown = key !== null && this.keysOfOthers.find(place, question) !== undefined;
     // Nodes cache answers by these numbers, also where the key is not known: another question must not get them.
-    const name = key === null ? null : [key, question.model, question.text].join('\n');
-    const asked = { person, ...numbersOf(this.live.ids.idOf(person), name) };
+    const name =
+      key === null ? null : JSON.stringify([key, question.model, question.task, question.maxTokens]);
+    const personId = this.live.ids.idOf(person);
+    const asked = { person, ...numbersOf(personId, name) };
     if (key !== null && !isKnown) this.keysOfOthers.remember(place, asked.n, question);
-    return this.begin(asked, question, waitedMs, isKnown);
+    // The usage record's id contains the prompt's hash, so a retry through another gateway must use the same salt (R2-7).
+    const salt = key === null ? undefined : createHash('sha256').update(`salt ${personId} ${key}`).digest();
+    return this.begin(asked, question, client, isKnown, salt);
   }
 
   /** Says a message of a feature, and resolves to what is answered; null: nothing in time. */
@@ -137,6 +177,7 @@ export class GatewayUser implements LocalUser {
     // What is said to other nodes about the question passes here, too.
     if (open === undefined || to !== origin) return false;
     if (kind === RECEIPT) open.receipt = body as Use;
+    else if (kind === PIECE) this.relay(id, open, body as Piece);
     // Its receipt leaves in the same step, after it.
     else if (kind === ANSWER) queueMicrotask(() => this.end(id, OK, body as Answer, null));
     else if (kind === REFUSED) {
@@ -152,65 +193,104 @@ export class GatewayUser implements LocalUser {
     this.owner.calls.close();
   }
 
-  private begin(asked: Asked, question: Question, waitedMs: number, isRepeated: boolean): Promise<Ending> {
+  private begin(
+    asked: Asked,
+    question: Question,
+    client: Client,
+    isRepeated: boolean,
+    salt?: Uint8Array,
+  ): Promise<Ending> {
     const id = keyOf(asked);
     return new Promise((resolve) => {
       const already = this.open.get(id);
-      if (already !== undefined) {
-        already.waiters.push(resolve);
-        return;
-      }
-      const leftMs = Math.max(1, question.deadlineMs - waitedMs);
-      const giveUp = (): void => this.end(id, UNKNOWN_OUTCOME, null, null);
-      this.open.set(id, {
+      if (already?.hasPieces === true) return resolve(refuseKeyInUse(already));
+      const leftMs = Math.max(1, question.deadlineMs - (client.waitedMs ?? 0));
+      const open: OpenQuestion = already ?? {
         ...asked,
         question,
         askedWallUs: Date.now() * 1_000,
-        waiters: [resolve],
-        timer: setTimeout(giveUp, leftMs + PATIENCE_MS),
+        waiters: [],
+        attempt: question.isStreamed ? this.nextAttempt++ : 0,
+        timer: this.giveUpAfter(id, leftMs),
+        hasPieces: false,
         isRepeated,
         priority: priorityAt(this.live.driver.node, asked.person, untilMsOf(question, leftMs) * 1_000),
         receipt: null,
-      });
-      const fault = this.send(asked, question, leftMs);
-      if (fault !== null)
-        this.end(id, OVERLOADED, null, {
-          ...{ code: OVERLOADED, retryAfterUs: 1_000_000, detail: fault, struck: [] },
-        });
+      };
+      open.waiters.push({ client, resolve });
+      if (already === undefined) {
+        this.open.set(id, open);
+        const detail = this.submit(open, leftMs, salt);
+        if (detail !== null)
+          return this.end(id, OVERLOADED, null, {
+            code: OVERLOADED,
+            retryAfterUs: 1_000_000,
+            detail,
+            struck: [],
+          });
+      }
+      const cancel = (): void => {
+        const isAbandoned = open.waiters.every((waiter) => waiter.client.signal?.aborted === true);
+        if (isAbandoned && this.open.get(id) === open) this.send(open, CANCEL, {});
+      };
+      if (client.signal?.aborted === true) cancel();
+      else client.signal?.addEventListener('abort', cancel);
     });
   }
 
-  /** Returns why the gateway cannot take it, or null. */
-  private send({ person, boot, n }: Asked, question: Question, leftMs: number): string | null {
-    const prompt = this.live.contents.put(Buffer.from(question.text));
-    if (prompt === null) return 'the gateway holds as many prompts as it may';
+  private giveUpAfter(id: string, ms: number): NodeJS.Timeout {
+    return setTimeout(() => this.end(id, UNKNOWN_OUTCOME, null, null), ms + PATIENCE_MS);
+  }
+
+  /** Hands the request to the core. Returns why the gateway cannot take it, or null. */
+  private submit(open: OpenQuestion, leftMs: number, salt?: Uint8Array): string | null {
+    const { question } = open;
+    const prompt = this.live.contents.put(encodeTask(question.task, salt));
+    if (prompt === null) return "the gateway's content buffer is full; retry later";
     const spec: RequestSpec = {
       model: question.model,
       prompt,
-      contextTokens: listNgrams(question.text).length,
-      maxTokens: 0,
+      contextTokens: Math.ceil(prompt.sizeBytes / BYTES_PER_TOKEN),
+      maxTokens: question.maxTokens,
       minTrust: question.minTrust,
       allowedRegions: question.regions as string[],
       pods: [],
       timeLeftUs: Math.ceil(leftMs * 1_000),
       notAfterWallUs: Math.ceil(untilMsOf(question, leftMs) * 1_000),
+      ...(question.isStreamed ? { isStreamed: true } : {}),
     };
-    const envelope = new Envelope();
-    envelope.kind = ASK;
-    envelope.from = envelope.origin = person;
-    envelope.to = this.live.driver.node.self;
-    envelope.originBoot = boot;
-    envelope.n = n;
-    envelope.body = spec;
-    const reason = this.live.driver.deliverOwn(envelope);
+    const reason = this.send(open, ASK, spec);
     return reason === null ? null : `the gateway cannot take the request: ${reason}`;
+  }
+
+  private send({ person, boot, n, attempt }: OpenQuestion, kind: number, body: unknown): string | null {
+    const { driver } = this.live;
+    const header = { kind, from: person, origin: person, to: driver.node.self, originBoot: boot, n, attempt };
+    return driver.deliverOwn(Object.assign(new Envelope(), header, { body }));
+  }
+
+  private relay(id: string, open: OpenQuestion, piece: Piece): void {
+    if (!open.hasPieces) {
+      open.hasPieces = true;
+      clearTimeout(open.timer);
+      open.timer = this.giveUpAfter(id, MAX_STREAM_US / 1_000);
+    }
+    let text: string;
+    try {
+      text = decodePiece(this.live.contents.get(piece.content) ?? new Uint8Array());
+    } catch {
+      // Another node made this piece, and skipping it would leave a hole in the text.
+      this.send(open, CANCEL, {});
+      return this.end(id, UNKNOWN_OUTCOME, null, null);
+    }
+    for (const { client } of open.waiters) client.onPiece?.(text, piece);
   }
 
   private end(id: string, code: ErrorCode, answer: Answer | null, refused: Refused | null): void {
     const ended = this.open.get(id);
     if (ended === undefined) return;
     this.open.delete(id);
-    const { timer, waiters, isRepeated, ...asked } = ended;
+    const { timer, waiters, isRepeated, attempt: _attempt, hasPieces: _hasPieces, ...asked } = ended;
     const { priority } = asked;
     clearTimeout(timer);
     if (answer !== null) {
@@ -223,8 +303,16 @@ export class GatewayUser implements LocalUser {
       if (priority !== null) countIn(code === OK ? this.answered : this.unanswered, PRIORITIES[priority]!);
       this.onEnded(ending);
     }
-    for (const resolve of waiters) resolve(ending);
+    for (const { resolve } of waiters) resolve(ending);
   }
+}
+
+function refuseKeyInUse({ person, boot, n, question, priority }: OpenQuestion): Ending {
+  const detail = 'the stream of this Idempotency-Key has already begun; use a new key';
+  const refused = { code: INVALID_REQUEST, retryAfterUs: 0, detail, struck: [] };
+  const nowUs = Date.now() * 1_000;
+  const outcome = { code: INVALID_REQUEST, answer: null, refused, receipt: null };
+  return { person, boot, n, question, priority, askedWallUs: nowUs, endedWallUs: nowUs, ...outcome };
 }
 
 function countIn(counts: Map<string, number>, name: string): void {

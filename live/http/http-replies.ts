@@ -12,7 +12,7 @@ import {
 import { KeyReused } from './idempotency-keys.ts';
 import type { LiveNode } from '../node/live-node.ts';
 
-const STATUS: Readonly<Record<ErrorName, number>> = {
+export const STATUS: Readonly<Record<ErrorName, number>> = {
   OK: 200,
   NO_CAPABLE_NODE: 503,
   NO_ELIGIBLE_NODE: 403,
@@ -38,11 +38,19 @@ export function sendRefused(
   refused: Refused | null,
   more: Readonly<Record<string, string>>,
 ): void {
-  const name = ERROR_CODES[code] ?? 'INTERNAL';
+  const body = describeRefusal(live, code, refused);
+  if (body.retryAfterMs > 0) response.setHeader('Retry-After', Math.ceil(body.retryAfterMs / 1_000));
+  response.status(STATUS[body.code]).json({ ...body, ...more });
+}
+
+export function describeRefusal(
+  live: LiveNode,
+  code: ErrorCode,
+  refused: Refused | null,
+): { readonly code: ErrorName; readonly retryAfterMs: number } & Record<string, unknown> {
   const retryAfterMs = isRetryable(code) ? Math.ceil((refused?.retryAfterUs ?? 1_000_000) / 1_000) : 0;
-  if (retryAfterMs > 0) response.setHeader('Retry-After', Math.ceil(retryAfterMs / 1_000));
-  response.status(STATUS[name]).json({
-    code: name,
+  return {
+    code: ERROR_CODES[code] ?? 'INTERNAL',
     definite: isDefinite(code),
     retryable: isRetryable(code),
     retryAfterMs,
@@ -52,8 +60,7 @@ export function sendRefused(
       cluster,
       reason: REJECTION_REASONS[reason],
     })),
-    ...more,
-  });
+  };
 }
 
 /** Answers with an error of the question itself, or of where it was asked. */

@@ -1,7 +1,6 @@
 /** The HTTP side of a live node: questions to a gateway, and how the node is. */
-import { isUtf8 } from 'node:buffer';
 import { hostname } from 'node:os';
-import express, { type ErrorRequestHandler, type Express, type RequestHandler, type Response } from 'express';
+import express, { type ErrorRequestHandler, type Express, type Request, type Response } from 'express';
 import { isStarted } from '../../core/membership/members.ts';
 import { READY, type Node } from '../../core/node/node-state.ts';
 import type { Refused } from '../../core/node/kinds.ts';
@@ -17,6 +16,8 @@ import { routeContents } from './contents-http.ts';
 import { routeDecisions } from './decisions-http.ts';
 import type { GatewayUser } from './gateway-user.ts';
 import { sendFault, sendRefused } from './http-replies.ts';
+import { describeBodyError, jsonReader } from './json-body.ts';
+import { OPENAI_PATH, openAiRouter } from './openai/router.ts';
 import type { LiveNode } from '../node/live-node.ts';
 import { Metrics } from './metrics.ts';
 import { routePods } from './pods-http.ts';
@@ -31,15 +32,7 @@ import { routeQuestions } from './questions-http.ts';
 import { routeSettlements } from './settlements-http.ts';
 
 const BODY_LIMIT = '512kb';
-const NOT_UTF8 = 'not-utf8';
-/** Text in other encodings would be misread in silence. */
-const readJson = express.json({
-  limit: BODY_LIMIT,
-  verify: (_request, _response, bytes, encoding) => {
-    if (encoding === 'utf-8' && !isUtf8(bytes))
-      throw Object.assign(new Error(), { status: 400, type: NOT_UTF8 });
-  },
-});
+const readJson = jsonReader(BODY_LIMIT);
 
 const BUSY: Refused = {
   code: OVERLOADED,
@@ -63,7 +56,13 @@ export function createHttp(
   live.http.once('close', () => open.close());
   const bookkeeper = new Bookkeeper(live);
   const metrics = new Metrics(live, user, visitors, open, bookkeeper);
-  app.use(refuseOtherSites([hostname(), ...ownNameOf(live)]));
+  const findSiteFault = siteCheck([hostname(), ...ownNameOf(live)]);
+  app.use(OPENAI_PATH, openAiRouter(live, { user, metrics, open, findSiteFault, onFault }));
+  app.use((request, response, next) => {
+    const fault = findSiteFault(request);
+    if (fault === null) next();
+    else sendFault(response, 403, 'OTHER_SITE', fault);
+  });
   app.use(
     ['/v1/ask', '/v1/agents', '/v1/messages', '/v1/pods'],
     open.guard((response) => sendRefused(live, response, OVERLOADED, BUSY, {})),
@@ -96,7 +95,7 @@ export function createHttp(
     const detail =
       isOfGateways && user === null
         ? 'this node is no gateway'
-        : 'there are /v1/ask, /v1/agents, /v1/messages/TYPE/OPERATION, /v1/pods/OWNER/NUMBER, /v1/pod-hosts, /v1/models, /v1/decisions, /v1/ledger, /v1/account, /v1/bill, /v1/receipts, /v1/settlements, /v1/health, /v1/node, /metrics';
+        : 'there are /openai/v1, /v1/ask, /v1/agents, /v1/messages/TYPE/OPERATION, /v1/pods/OWNER/NUMBER, /v1/pod-hosts, /v1/models, /v1/decisions, /v1/ledger, /v1/account, /v1/bill, /v1/receipts, /v1/settlements, /v1/health, /v1/node, /metrics';
     sendFault(response, 404, 'NOT_FOUND', detail);
   });
   app.use(answerFault(onFault));
@@ -135,19 +134,14 @@ function describeNode(live: LiveNode): unknown {
 }
 
 /** A page of another site must not ask through the browser of whoever runs the node. */
-function refuseOtherSites(names: readonly string[]): RequestHandler {
-  return (request, response, next) => {
+function siteCheck(names: readonly string[]): (request: Request) => string | null {
+  return (request) => {
     const { origin, host } = request.headers;
     const isOfSite = origin === undefined || (URL.canParse(origin) && new URL(origin).host === host);
-    if (!isOfSite) sendFault(response, 403, 'OTHER_SITE', 'pages of other sites may not ask here');
-    else if (isHostAllowed(request, names)) next();
-    else
-      sendFault(
-        response,
-        403,
-        'OTHER_SITE',
-        `this node is not called ${String(host)}: ask it by its address`,
-      );
+    if (!isOfSite) return 'pages of other sites may not ask here';
+    return isHostAllowed(request, names)
+      ? null
+      : `this node is not called ${String(host)}: ask it by its address`;
   };
 }
 
@@ -163,11 +157,13 @@ function answerFault(onFault: (error: unknown) => void): ErrorRequestHandler {
     const status = error.status ?? 500;
     if (status >= 500) onFault(error);
     if (response.headersSent) return next(error);
-    if (error.type === 'entity.too.large')
-      sendFault(response, 413, 'TOO_LARGE', `a body has at most ${BODY_LIMIT}`);
-    else if (error.type === NOT_UTF8 || error.type === 'charset.unsupported')
-      sendFault(response, status, 'BAD_REQUEST', 'the body is not in UTF-8');
-    else if (status < 500) sendFault(response, status, 'BAD_REQUEST', 'the body is no JSON');
+    if (status < 500)
+      sendFault(
+        response,
+        status,
+        status === 413 ? 'TOO_LARGE' : 'BAD_REQUEST',
+        describeBodyError(error, BODY_LIMIT),
+      );
     else sendFault(response, 500, 'INTERNAL', 'the gateway failed');
   };
 }

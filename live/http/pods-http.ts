@@ -2,7 +2,7 @@
 import type { Express, Request, Response } from 'express';
 import type { Peer } from '../../core/kernel/peers.ts';
 import * as kinds from '../../core/node/kinds.ts';
-import type { Ref, Shape } from '../../core/kernel/shape.ts';
+import type { Shape } from '../../core/kernel/shape.ts';
 import {
   consentLogShape,
   permissionShape,
@@ -18,7 +18,6 @@ import { NO_ELIGIBLE_NODE, OVERLOADED, UNKNOWN_OUTCOME } from '../../core/schema
 import { MAX_CONTENT_BYTES } from '../devices/contents.ts';
 import { nameOf, sendFault, sendRefused } from './http-replies.ts';
 import { IdempotencyKeys, numbersOf } from './idempotency-keys.ts';
-import { hashBytes } from '../base/identity.ts';
 import { fieldsOf, fromJson, JsonFault, parseJson, toJson } from '../base/json-shape.ts';
 import type { LiveNode } from '../node/live-node.ts';
 import { packParcel, PARCEL_TYPE, readParcel, tooLarge } from './pod-parcel.ts';
@@ -104,7 +103,9 @@ class PodCounter {
     const found = await this.read(visit, request, response);
     if (found === null) return;
     this.letGo(found);
-    response.json(this.documentOf(visit, records.podFoundBody, found));
+    response.json(
+      this.documentOf(visit, records.podFoundBody, { ...found, copy: this.withPlainHashes(found) }),
+    );
   }
 
   /**
@@ -124,7 +125,7 @@ class PodCounter {
       sendRefused(this.live, response, UNKNOWN_OUTCOME, refused, { pod: visit.pod });
       return;
     }
-    const copy = { ...found.copy, recent: [], receipts: [], spent: [] };
+    const copy = { ...this.withPlainHashes(found), recent: [], receipts: [], spent: [] };
     const document = this.documentOf(visit, records.podFoundBody, { ...found, copy });
     const head = { ...document, receipts: found.copy.receipts.length };
     response.type(PARCEL_TYPE).send(packParcel(head, contents as Uint8Array[]));
@@ -211,9 +212,8 @@ class PodCounter {
   ): Promise<void> {
     this.findOtherPod(visit, policy.terms.owner, policy.terms.number);
     const { contents } = this.live;
-    const content: Ref = { hash: hashBytes(bytes), sizeBytes: bytes.length, keyId: 0 };
-    if (!contents.keep(content, bytes))
-      throw new Refusal(OVERLOADED, 'the gateway holds as many contents as it may');
+    const content = policy.terms.policy.encryptionRequired ? contents.putPrivate(bytes) : contents.put(bytes);
+    if (content === null) throw new Refusal(OVERLOADED, 'the gateway holds as many contents as it may');
     this.brought.set(content.hash, (this.brought.get(content.hash) ?? 0) + 1);
     try {
       const body = { policy, content, context, opening, ...timeOf(visit) };
@@ -298,6 +298,15 @@ class PodCounter {
       return id;
     });
     return { pod, said, names };
+  }
+
+  /** Readers identify a version by the SHA-256 of its plaintext. */
+  private withPlainHashes({ copy }: records.PodFound): records.PodCopy {
+    const { contents } = this.live;
+    return {
+      ...copy,
+      versions: copy.versions.map((one) => ({ ...one, content: contents.reveal(one.content) })),
+    };
   }
 
   /** What only passes through does not stay in memory. */

@@ -5,7 +5,10 @@ import { MAX_DEADLINE_US, WALL_SKEW_BOUND_US } from '../../core/schema/request-s
 import { didYouMean, nearestSpelling } from '../../core/kernel/spelling.ts';
 import type { Question } from './gateway-user.ts';
 
-const FIELDS = ['model', 'text', 'minTrust', 'regions', 'deadlineMs', 'untilMs'];
+const FIELDS = ['model', 'text', 'minTrust', 'regions', 'deadlineMs', 'untilMs', 'maxTokens', 'stream'];
+export const MAX_TOKENS = 1_000_000;
+/** Plain text is decoded greedily, and a small model may then repeat itself without end. */
+export const DEFAULT_MAX_TOKENS = 512;
 export const MAX_TEXT_CHARACTERS = 100_000;
 const MAX_REGIONS = 32;
 const LEAST_DEADLINE_MS = 10;
@@ -35,7 +38,16 @@ export function readQuestion(body: unknown, homeRegion: string): Question | stri
   const until = fields['untilMs'] === undefined ? {} : { untilMs: fields['untilMs'] as number };
   if (until.untilMs !== undefined && !isNow(until.untilMs))
     return `untilMs: until when the question holds is expected, in milliseconds since 1970, at most a minute ahead: here it is ${Date.now()}`;
-  return { model, text, ...terms, deadlineMs: deadlineMs as number, ...until };
+  const { maxTokens = DEFAULT_MAX_TOKENS, stream: isStreamed = false } = fields;
+  if (!isCount(maxTokens, MAX_TOKENS))
+    return `maxTokens: a whole number of 1 to ${MAX_TOKENS} is expected, found ${shown(maxTokens)}`;
+  if (typeof isStreamed !== 'boolean') return `stream: true or false is expected, found ${shown(isStreamed)}`;
+  const task = { kind: 'text', text } as const;
+  return { model, task, maxTokens, isStreamed, ...terms, deadlineMs: deadlineMs as number, ...until };
+}
+
+export function isCount(value: unknown, most: number): value is number {
+  return Number.isInteger(value) && (value as number) >= 1 && (value as number) <= most;
 }
 
 /** Clocks differ by so much, and nothing is asked for longer than a minute. */

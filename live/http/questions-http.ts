@@ -11,15 +11,26 @@ import {
 } from '../../core/schema/outcomes.ts';
 import { toJson } from '../base/json-shape.ts';
 import { isSigned } from '../base/signed-request.ts';
+import { answerToJson } from '../devices/payloads.ts';
 import type { LiveNode } from '../node/live-node.ts';
-import type { Ending, GatewayUser, Question } from './gateway-user.ts';
-import { nameOf, readKey, requestIdOf, sendFault, sendKeyReused, sendRefused } from './http-replies.ts';
+import { disconnectSignal, readOutput, STREAM_HEADERS } from './answers.ts';
+import type { Client, Ending, GatewayUser, Question } from './gateway-user.ts';
+import {
+  describeRefusal,
+  nameOf,
+  readKey,
+  requestIdOf,
+  sendFault,
+  sendKeyReused,
+  sendRefused,
+} from './http-replies.ts';
 import type { Metrics } from './metrics.ts';
 import { beganMsOf } from './open-requests.ts';
 import { readDocument, sendWrong, type Authenticator } from './pod-visits.ts';
 import { readQuestion } from './question.ts';
 
 const BODY_LIMIT = 512 * 1024;
+const NDJSON = 'application/x-ndjson';
 
 /** What has come of a question whose answer nobody waits for any more. */
 const LATE: Pick<Ending, 'code' | 'answer' | 'refused'> = {
@@ -43,17 +54,29 @@ export function routeQuestions(
   async function answer(
     response: Response,
     body: unknown,
-    ask: (question: Question, waitedMs: number) => Promise<Ending>,
+    key: string | null,
+    ask: (question: Question, client: Client) => Promise<Ending>,
   ): Promise<void> {
     const question = readQuestion(body, live.driver.node.config.manifest.region);
     if (typeof question === 'string') return sendFault(response, 400, 'BAD_REQUEST', question);
     try {
       const beganMs = beganMsOf(response);
-      const ending = await ask(question, performance.now() - beganMs);
+      let streamed = '';
+      const ending = await ask(question, {
+        waitedMs: performance.now() - beganMs,
+        // A client that has a key may reconnect and fetch the whole answer, so its request goes on.
+        ...(key === null || question.isStreamed ? { signal: disconnectSignal(response) } : {}),
+        onPiece: (text) => {
+          if (!response.headersSent) response.writeHead(200, { 'Content-Type': NDJSON, ...STREAM_HEADERS });
+          streamed += text;
+          writeLine(response, { piece: text });
+        },
+      });
       metrics.observe((ending.endedWallUs - ending.askedWallUs) / 1_000_000);
       // What has a receipt is billed, so it is given however late it is.
-      const isLate = ending.receipt === null && performance.now() - beganMs > question.deadlineMs;
-      sendEnding(live, response, isLate && ending.code === OK ? { ...ending, ...LATE } : ending);
+      const isLate =
+        ending.receipt === null && !response.headersSent && performance.now() - beganMs > question.deadlineMs;
+      sendEnding(live, response, isLate && ending.code === OK ? { ...ending, ...LATE } : ending, streamed);
     } catch (error) {
       sendKeyReused(response, error);
     }
@@ -66,7 +89,7 @@ export function routeQuestions(
     const { person, key } = visit;
     try {
       const body = await readDocument(request, visit, BODY_LIMIT);
-      await answer(response, body, (question, waitedMs) => user.askFor(person, question, key, waitedMs));
+      await answer(response, body, key, (question, client) => user.askFor(person, question, key, client));
     } catch (error) {
       sendWrong(live, response, null, error);
     }
@@ -74,28 +97,30 @@ export function routeQuestions(
   app.post('/v1/ask', readBody, async (request, response) => {
     const key = readKey(request, response);
     if (key === undefined) return;
-    await answer(response, request.body, (question, waitedMs) => user.ask(question, key, waitedMs));
+    await answer(response, request.body, key, (question, client) => user.ask(question, key, client));
   });
   app.all('/v1/ask', (_request, response) => {
     sendFault(response.setHeader('Allow', 'POST'), 405, 'METHOD_NOT_ALLOWED', 'questions are POSTed');
   });
 }
 
-function sendEnding(live: LiveNode, response: Response, ending: Ending): void {
+/** Sends the outcome as a JSON body or, after a stream has begun, as its last line. */
+function sendEnding(live: LiveNode, response: Response, ending: Ending, streamed: string): void {
   const requestId = requestIdOf(live, ending);
   const totalMs = (ending.endedWallUs - ending.askedWallUs) / 1_000;
   const { answer, receipt } = ending;
-  const content = answer === null ? undefined : live.contents.get(answer.answer);
-  if (ending.code !== OK || answer === null || content === undefined) {
-    // An answer whose content is gone was released before: it cannot be had again.
+  const output = readOutput(live, ending, streamed);
+  if (answer === null || output === null) {
     const code = ending.code === OK ? UNKNOWN_OUTCOME : ending.code;
     const isBare = code === NO_ELIGIBLE_NODE && ending.refused?.detail === '';
     const detail = `no node that could answer is where the request may go: ${ending.question.regions.join(', ')}`;
-    sendRefused(live, response, code, ending.refused, { requestId, ...(isBare ? { detail } : {}) });
-    return;
+    const more = { requestId, ...(isBare ? { detail } : {}) };
+    if (!response.headersSent) return sendRefused(live, response, code, ending.refused, more);
+    writeLine(response, { ...describeRefusal(live, code, ending.refused), ...more });
+    return void response.end();
   }
-  response.json({
-    answer: JSON.parse(Buffer.from(content).toString('utf8')) as unknown,
+  const body = {
+    answer: answerToJson({ model: ending.question.model, output }),
     model: ending.question.model,
     provider: answer.provider,
     servedBy: nameOf(live, answer.servedBy),
@@ -106,7 +131,16 @@ function sendEnding(live: LiveNode, response: Response, ending: Ending): void {
     timings: { totalMs, queuedMs: answer.queuedUs / 1_000, computedMs: answer.computedUs / 1_000 },
     requestId,
     ...(receipt === null ? {} : { receipt: tellUse(live, receipt) }),
-  });
+  };
+  if (!response.headersSent) return void response.json(body);
+  const rest = output.kind === 'text' ? output.text.slice(streamed.length) : '';
+  if (rest !== '') writeLine(response, { piece: rest });
+  writeLine(response, body);
+  response.end();
+}
+
+function writeLine(response: Response, value: object): void {
+  response.write(`${JSON.stringify(value)}\n`);
 }
 
 /** A receipt, as files have it, too. */

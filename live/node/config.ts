@@ -4,7 +4,7 @@ import { DETECTORS, type NodeConfig } from '../../core/schema/config.ts';
 import type { Ids } from '../../core/kernel/peers.ts';
 import { attestationShape, manifestShape, MAX_MODELS, name } from '../../core/schema/manifest.ts';
 import { DEFAULT_PARAMETERS, PARAMETERS, type Parameters } from '../../core/schema/parameters.ts';
-import { integer, list, optional, peer, record, text, type Shape } from '../../core/kernel/shape.ts';
+import { flag, integer, list, optional, peer, record, text, type Shape } from '../../core/kernel/shape.ts';
 import { auditShape, MAX_AUDITS, MAX_SUBJECTS, vouchShape } from '../../core/schema/standing-documents.ts';
 import {
   address,
@@ -15,6 +15,7 @@ import {
 } from '../../core/schema/admission-documents.ts';
 import type { ModelFile, Provider } from '../devices/accelerator.ts';
 import type { RosterEntry } from '../base/identity.ts';
+import type { UpstreamConfig } from '../upstream/config.ts';
 import type { JournalRoom } from '../devices/journal-ring.ts';
 import { fieldsOf, fromJson, JsonFault, toJson } from '../base/json-shape.ts';
 
@@ -30,6 +31,10 @@ export interface LiveConfig {
   readonly provider: Provider;
   /** The files of the models that this node runs. */
   readonly models: readonly ModelFile[];
+  /** Threads for each model on the CPU. The default is 1. */
+  readonly cpuThreads?: number;
+  /** The OpenAI-compatible servers that compute some of this node's models. */
+  readonly upstreams?: readonly UpstreamConfig[];
   /** Every node and every attestor of the federation; ids are checked against keys. */
   readonly roster: readonly RosterEntry[];
   /** NodeConfig with ids in place of peers. */
@@ -69,6 +74,8 @@ const nodeConfigShape = record({
   parameters: parametersShape,
 });
 
+const upstreamsShape = list(record({ model: name, region: name, mayReceivePods: flag }), MAX_MODELS);
+
 export function writeNodeConfig(config: NodeConfig, ids: Ids): unknown {
   return toJson(nodeConfigShape as Shape<NodeConfig>, config, (number) => ids.idOf(number));
 }
@@ -78,10 +85,12 @@ export function readNodeConfig(json: unknown, ids: Ids): NodeConfig {
   const fields = fieldsOf(json, 'node');
   // What an earlier version wrote lacks the parameters that came later.
   const parameters = { ...DEFAULT_PARAMETERS, ...fieldsOf(fields['parameters'], 'node.parameters') };
-  const config = fromJson(nodeConfigShape, { ...fields, parameters }, ids, 'node');
+  const { upstreams, ...others } = fields;
+  const config = fromJson(nodeConfigShape, { ...others, parameters }, ids, 'node');
   const detector = DETECTORS.find((one) => one === config.detector);
   if (detector === undefined) throw new JsonFault(`node.detector: ${DETECTORS.join(' or ')} is expected`);
-  return { ...config, detector };
+  if (upstreams === undefined) return { ...config, detector };
+  return { ...config, detector, upstreams: fromJson(upstreamsShape, upstreams, ids, 'node.upstreams') };
 }
 
 /** Throws JsonFault, naming the place. */

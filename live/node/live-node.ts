@@ -28,6 +28,8 @@ import { saveNode } from '../devices/node-snapshot.ts';
 import { PodContexts } from './pod-contexts.ts';
 import { DiskRoom, keepReserve } from '../devices/reserve.ts';
 import { Transport } from '../net/transport.ts';
+import { readUpstreams, type UpstreamConfig } from '../upstream/config.ts';
+import { Upstream } from '../upstream/upstream.ts';
 import { VERSION } from '../../core/node/version.ts';
 
 export interface LiveNodeEvents {
@@ -91,17 +93,18 @@ export class LiveNode {
   private readonly disk: Device;
   private readonly keys: Device;
   private readonly network: Device;
-  private readonly acceleratorDevice: Device | null;
+  private readonly acceleratorDevice: Device;
+  private readonly upstreams: ReadonlyMap<string, Upstream>;
 
   /**
    * Opens everything that the node needs and listens, but says nothing yet. Rejects if the folder cannot be used, the
    * configuration is wrong, the provider or a model is missing, or the port is taken.
    */
   static async open(folder: string, config: LiveConfig, events: LiveNodeEvents): Promise<LiveNode> {
-    const { provider, models } = config;
+    const { provider, models, cpuThreads = 1 } = config;
     // The models are tried before the boot is counted: a node without its accelerator does not start.
     const isUsed = models.length > 0 || hasMovingModels(config);
-    const accelerator = isUsed ? await Accelerator.create({ provider, models }) : null;
+    const accelerator = isUsed ? await Accelerator.create({ provider, models, cpuThreads }) : null;
     const http = createServer().on('timeout', closeIfIdle);
     try {
       // What the node says of itself, its address, must be known before it says anything.
@@ -130,7 +133,9 @@ export class LiveNode {
     this.ids = new LiveIds(config.roster);
     this.names = namesOf(config.roster);
     if (!this.ids.knows(this.identity.id)) throw new Error(`${config.name}: its key is not on the roster`);
-    const nodeJson = withAddress(config, this.port);
+    const upstreams = readUpstreams(config.upstreams, regionOf(config));
+    this.upstreams = new Map(upstreams.map((upstream) => [upstream.model, new Upstream(upstream)]));
+    const nodeJson = withUpstreams(withAddress(config, this.port), upstreams);
     const nodeConfig = readNodeConfig(nodeJson, this.ids);
     const self = this.ids.peerOf(this.identity.id);
     if (nodeConfig.manifest.id !== self) throw new Error(`${config.name}: its manifest is of another node`);
@@ -176,16 +181,15 @@ export class LiveNode {
       () => this.room.doubt(),
     );
     this.keys = new Keys(folder, this.identity, this.contents, (error) => this.fail(error));
-    this.acceleratorDevice =
-      accelerator === null
-        ? null
-        : new AcceleratorDevice(
-            accelerator,
-            this.contents,
-            join(folder, LOADED_FOLDER),
-            ({ hash }) => this.podContexts.used(hash),
-            (model, reason) => this.events.onUnloadable?.(model, reason),
-          );
+    this.acceleratorDevice = new AcceleratorDevice({
+      accelerator,
+      upstreams: this.upstreams,
+      contents: this.contents,
+      identity: this.identity,
+      folder: join(folder, LOADED_FOLDER),
+      onUsed: ({ hash }) => this.podContexts.used(hash),
+      onUnloadable: (model, reason) => this.events.onUnloadable?.(model, reason),
+    });
     this.driver = new Driver(createNode(self, nodeConfig, this.ids), {
       journal: this.journal,
       deviceOf: (envelope) => this.deviceOf(envelope),
@@ -234,6 +238,7 @@ export class LiveNode {
     this.console?.close();
     this.visitors?.close();
     this.podContexts.close();
+    for (const upstream of this.upstreams.values()) upstream.close();
     // Last answers leave before their connections end.
     await nextTurn();
     this.http.closeAllConnections();
@@ -249,7 +254,7 @@ export class LiveNode {
   private deviceOf(envelope: Envelope): Device {
     if (envelope.to === DISK) return this.disk;
     if (envelope.to === NETWORK) return this.network;
-    if (envelope.to === ACCELERATOR) return this.acceleratorDevice ?? NO_ACCELERATOR;
+    if (envelope.to === ACCELERATOR) return this.acceleratorDevice;
     return this.keys;
   }
 
@@ -297,9 +302,6 @@ function hasMovingModels({ node }: LiveConfig): boolean {
   return isCompute && Array.isArray(publishers) && publishers.length > 0;
 }
 
-/** A node without models has no accelerator, and its manifest offers none: nothing is asked of it. */
-const NO_ACCELERATOR: Device = { handle: () => undefined };
-
 /**
  * Timers run before sockets are read. After a long turn, a connection whose time to be idle is over may hold a request
  * that came in time, and closing it at once would reset it.
@@ -322,9 +324,22 @@ function listen(http: HttpServer, { host, port }: LiveConfig): Promise<void> {
 }
 
 /** NodeConfig as JSON; one that does not say where others reach the node is completed by where it listens. */
-function withAddress({ host, node }: LiveConfig, port: number): unknown {
+function withAddress({ host, node }: LiveConfig, port: number): object {
   const fields = fieldsOf(node, 'node');
   return fields['address'] === '' ? { ...fields, address: `http://${host}:${port}` } : fields;
+}
+
+/** Tells the core where each upstream is. Deriving this from the entries that the node connects with keeps the two from disagreeing. */
+function withUpstreams(node: object, upstreams: readonly UpstreamConfig[]): object {
+  if (upstreams.length === 0) return node;
+  return {
+    ...node,
+    upstreams: upstreams.map(({ model, region, mayReceivePods }) => ({ model, region, mayReceivePods })),
+  };
+}
+
+function regionOf({ node }: LiveConfig): string {
+  return String(fieldsOf(fieldsOf(node, 'node')['manifest'], 'node.manifest')['region']);
 }
 
 function drawSeedWords(): number[] {

@@ -32,7 +32,7 @@ const PRODUCTS = 70;
 const QUICK = { podLeaseUs: 1_500_000, podRenewUs: 400_000, podWarmUs: 1_000_000, podSilenceUs: 700_000 };
 const HOSTS = ['france/paris', 'france/lyon'];
 const WORKER = 'france/worker';
-const [DIARY, LETTERS, SEALED, UNKNOWN] = [1, 2, 3, 99];
+const [DIARY, LETTERS, UNKNOWN] = [1, 2, 99];
 /** More steps than are done until somebody has withdrawn something. */
 const MANY = 30;
 const LOCKS = { understood: true, authorise: 'execute' };
@@ -98,13 +98,13 @@ describe('agents over HTTP that are given pods of whom they act for', function (
 
   /** Signed by somebody whose plan names the diary, which is not theirs. */
   async function withPodOf({ ids, identity, peer }: PodOwner, by: PodAgents): ReturnType<PodAgents['sign']> {
-    const { plan: own, texts } = await by.sign(orderOf([]));
+    const { plan: own, ...texts } = await by.sign(orderOf([]));
     const pods = [{ owner: ids.peerOf(ann.id), number: DIARY }];
     const plan = { ...own.plan, steps: own.plan.steps.map((step) => ({ ...step, pods })) };
     const { terms, understanding, authorisation } = locksOf(ids, plan, peer);
     const understood = signHash(identity, understanding);
     const consent = { ...terms, understood, authorised: signHash(identity, authorisation) };
-    return { plan: { ...own, plan, consent }, texts };
+    return { plan: { ...own, plan, consent }, ...texts };
   }
 
   /** Looks at an agent until it is as hoped for, or the time is over. Its host may be away for a while. */
@@ -162,7 +162,7 @@ describe('agents over HTTP that are given pods of whom they act for', function (
   function resultsKept(): string[] {
     const contents = join(nodeOf(WORKER).folder, 'contents');
     if (!existsSync(contents)) return [];
-    return readdirSync(contents).filter((file) => readIfThere(join(contents, file)).includes('"embedding"'));
+    return readdirSync(contents).filter((file) => readIfThere(join(contents, file)).includes('{"keys":'));
   }
 
   it('R4-6, R6.2-4: each step is given what the plan names, under a consent that its receipt names', async () => {
@@ -201,31 +201,31 @@ describe('agents over HTTP that are given pods of whom they act for', function (
       body: JSON.stringify(orderOf([DIARY])),
     });
     expect([unsigned.status, ((await unsigned.json()) as Json)['code']]).to.deep.equal([401, 'NOT_SIGNED']);
-    await ann.write(
-      ann.signPolicy(SEALED, 1, 'eu/fr', { ...AT_HOME, encryptionRequired: true }),
-      textOf(SEALED),
-    );
     const ben = ownerCalled('ben');
     const bens = new PodAgents(ben, [url]);
-    const { plan, texts } = await agents.sign(orderOf([DIARY]));
+    const signed = await agents.sign(orderOf([DIARY]));
+    const { plan } = signed;
     const [given] = plan.permissions;
     const unread = { ...given!, permission: { ...given!.permission, understood: null } };
     const cases: [() => Promise<unknown>, string, RegExp][] = [
       [() => agents.begin(orderOf([UNKNOWN])), 'NO_CAPABLE_NODE', /^pod 99 of yours: nothing is known of/],
-      [() => agents.begin(orderOf([SEALED])), 'NO_ELIGIBLE_NODE', /^pod 3 of yours: the data are sealed/],
       [() => bens.begin(orderOf([DIARY])), 'NO_CAPABLE_NODE', /^pod 1 of yours: nothing is known/],
       [
         async () => bens.send(await withPodOf(ben, bens)),
         'CONSENT_REQUIRED',
         /^pod 1 of [0-9a-f]{64}: .* not asked/,
       ],
-      [() => agents.send({ plan: { ...plan, permissions: [] }, texts }), 'CONSENT_REQUIRED', /was not asked/],
       [
-        () => agents.send({ plan: { ...plan, permissions: [unread] }, texts }),
+        () => agents.send({ ...signed, plan: { ...plan, permissions: [] } }),
+        'CONSENT_REQUIRED',
+        /was not asked/,
+      ],
+      [
+        () => agents.send({ ...signed, plan: { ...plan, permissions: [unread] } }),
         'CONSENT_REQUIRED',
         /first lock/,
       ],
-      [() => agents.send({ plan: { ...plan, consent: null }, texts }), 'CONSENT_REQUIRED', /the owner/],
+      [() => agents.send({ ...signed, plan: { ...plan, consent: null } }), 'CONSENT_REQUIRED', /the owner/],
       [() => agents.send({ plan, texts: [] }), 'BAD_REQUEST', /texts: the plan names one that was not/],
       [
         () => agents.begin({ ...orderOf([DIARY]), understood: false }),

@@ -33,6 +33,7 @@ import {
 } from '../../core/node/kinds.ts';
 import { rankOfId } from '../../core/kernel/peers.ts';
 import { Accelerator } from '../../live/devices/accelerator.ts';
+import { decodeAnswer } from '../../live/devices/payloads.ts';
 import { AcceleratorDevice } from '../../live/devices/accelerator-device.ts';
 import { ContentFiles } from '../../live/devices/content-files.ts';
 import { Contents, isContentOf } from '../../live/devices/contents.ts';
@@ -353,7 +354,12 @@ describe('the devices of a live node', function () {
     await writeEmbeddingModel(path);
     const accelerator = await Accelerator.create({ provider: 'cpu', models: [{ name: 'near', path }] });
     const contents = new Contents();
-    const device = new AcceleratorDevice(accelerator, contents, join(folder, 'loaded'));
+    const device = new AcceleratorDevice({
+      accelerator,
+      contents,
+      identity: openIdentity(folder),
+      folder: join(folder, 'loaded'),
+    });
     const prompt = contents.put(Buffer.from('water'))!;
     const infer = async (body: object): Promise<Inferred> => {
       const answer = await askDevice(device, INFER, {
@@ -372,13 +378,10 @@ describe('the devices of a live node', function () {
       const { answer, provider, error, computedUs } = await infer({});
       expect([provider, error]).to.deep.equal(['cpu', '']);
       expect(Number.isSafeInteger(computedUs)).to.equal(true);
-      const said = JSON.parse(Buffer.from(contents.get(answer!)!).toString()) as { model: string };
+      const said = decodeAnswer(contents.get(answer!)!);
       expect(said.model).to.equal('near');
       const gone = await infer({ prompt: { ...prompt, hash: hashBytes('gone') } });
-      expect([gone.answer, gone.error]).to.deep.equal([
-        null,
-        'the prompt, or what goes with it, is no longer held',
-      ]);
+      expect([gone.answer, gone.error]).to.deep.equal([null, 'the prompt or a pod is no longer in memory']);
       const unknown = await infer({ model: 'ünknown'.repeat(60) });
       expect(unknown.answer).to.equal(null);
       expect(Buffer.byteLength(`accelerator: ${unknown.error}`)).to.be.at.most(256);

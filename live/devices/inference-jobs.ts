@@ -1,0 +1,185 @@
+/** Runs the core's INFER requests on a backend: decodes the prompt, streams pieces, enforces deadlines and stores the answer. */
+import type { Ref } from '../../core/kernel/shape.ts';
+import { INFERRED, PIECE, type Infer, type Inferred, type Piece } from '../../core/node/kinds.ts';
+import { FAILURE_INVALID, FAILURE_OVER_BUDGET, FAILURE_TIMED_OUT } from '../../core/schema/infer-failures.ts';
+import { MAX_DEADLINE_US, MAX_STREAM_US, PIECE_INTERVAL_US } from '../../core/schema/request-spec.ts';
+import { InvalidRequest, type Backend, type InferenceResult, type Task } from '../inference/task.ts';
+import { MAX_CONTENT_BYTES, type Contents } from './contents.ts';
+import type { Respond } from './device.ts';
+import {
+  decodeTask,
+  decodeText,
+  decryptPayload,
+  encodeAnswer,
+  encodePiece,
+  encryptPayload,
+  MalformedPayload,
+} from './payloads.ts';
+import type { Agreement } from './sealing.ts';
+
+/** The protocol's error field holds 256 bytes, including a prefix. */
+const MAX_ERROR_CHARACTERS = 200;
+
+/** The backend that serves a job, and the model's name there. */
+export interface Route {
+  readonly backend: Backend;
+  readonly model: string;
+  readonly provider: string;
+}
+
+export class InferenceJobs {
+  private readonly contents: Contents;
+  private readonly agreement: Agreement;
+  private readonly onUsed: (context: Ref) => void;
+  /** By job number. */
+  private readonly running = new Map<number, AbortController>();
+
+  /**
+   * @param agreement the node's key for the encrypted results of agents' steps
+   * @param onUsed called for each pod content once it has been read, so that the node can drop it
+   */
+  constructor(contents: Contents, agreement: Agreement, onUsed: (context: Ref) => void) {
+    this.contents = contents;
+    this.agreement = agreement;
+    this.onUsed = onUsed;
+  }
+
+  /** Responds with any number of pieces, and then with exactly one INFERRED. Never rejects. */
+  async run(job: number, infer: Infer, { backend, model, provider }: Route, respond: Respond): Promise<void> {
+    const controller = new AbortController();
+    this.running.set(job, controller);
+    let isTimedOut = false;
+    const expireAfter = (us: number): NodeJS.Timeout =>
+      setTimeout(() => {
+        isTimedOut = !controller.signal.aborted;
+        controller.abort();
+      }, us / 1_000);
+    let timer = expireAfter(infer.timeLeftUs ?? MAX_DEADLINE_US);
+    const pieces = new PieceBatcher((index, text) => {
+      const content = this.contents.put(encodePiece(text));
+      if (content === null) return false;
+      if (index === 0) {
+        clearTimeout(timer);
+        timer = expireAfter(MAX_STREAM_US);
+      }
+      respond(PIECE, { index, content, ...(index === 0 ? { provider } : {}) } satisfies Piece);
+      return true;
+    });
+    let inferred: Inferred;
+    try {
+      const result = await backend.run({
+        model,
+        task: this.readTask(infer),
+        maxTokens: infer.maxTokens,
+        signal: controller.signal,
+        ...(typeof infer.budgetTokens === 'number' ? { budgetTokens: infer.budgetTokens } : {}),
+        ...(infer.isStreamed === true ? { onText: (text: string) => pieces.add(text) } : {}),
+      });
+      inferred = isTimedOut
+        ? failure(provider, 'the model did not finish before the deadline', FAILURE_TIMED_OUT)
+        : this.store(infer, result);
+    } catch (error) {
+      inferred = failureOfError(provider, error);
+    }
+    clearTimeout(timer);
+    pieces.close();
+    this.running.delete(job);
+    respond(INFERRED, inferred);
+  }
+
+  cancel(job: number): void {
+    this.running.get(job)?.abort();
+  }
+
+  /** The contents of pods come before the prompt, each on its own lines. */
+  private readTask({ prompt, contexts }: Infer): Task {
+    const task = decodeTask(decryptPayload(this.read(prompt), this.agreement));
+    if (contexts.length === 0) return task;
+    const pods = contexts.map((context) => this.read(context));
+    contexts.forEach(this.onUsed);
+    if (task.kind !== 'text')
+      throw new MalformedPayload('pods can be combined only with a plain text prompt');
+    return { kind: 'text', text: [...pods.map(decodeText), task.text].join('\n') };
+  }
+
+  private read(content: Ref): Uint8Array {
+    const bytes = this.contents.get(content);
+    if (bytes === undefined) throw new Error('the prompt or a pod is no longer in memory');
+    return bytes;
+  }
+
+  private store({ model, resultKey }: Infer, result: InferenceResult): Inferred {
+    const { output, promptTokens, generatedTokens, provider, computeUs } = result;
+    const plain = encodeAnswer({ model, output });
+    // The node is the second reader, because the agent's next step may continue from this result, also after a restart.
+    const bytes =
+      typeof resultKey === 'string' ? encryptPayload(plain, [resultKey, this.agreement.publicKey]) : plain;
+    if (bytes.length > MAX_CONTENT_BYTES)
+      throw new InvalidRequest(
+        'invalid_value',
+        'The answer would exceed 4 MiB. Send fewer inputs in each request.',
+      );
+    const answer = this.contents.put(bytes);
+    if (answer === null) throw new Error("the node's content buffer is full");
+    return { answer, promptTokens, generatedTokens, provider, computedUs: computeUs, error: '' };
+  }
+}
+
+/** Sends the first text at once, and then collects text so that at most one piece leaves in each interval. */
+class PieceBatcher {
+  private readonly send: (index: number, text: string) => boolean;
+  private index = 0;
+  private pending: string | null = null;
+  private timer: NodeJS.Timeout | null = null;
+
+  /** @param send returns false if the piece could not be sent. Its text is then kept for the next piece. */
+  constructor(send: (index: number, text: string) => boolean) {
+    this.send = send;
+  }
+
+  add(text: string): void {
+    this.pending = (this.pending ?? '') + text;
+    if (this.timer === null) this.flush();
+  }
+
+  /** Drops the pending text, which the final answer contains. */
+  close(): void {
+    if (this.timer !== null) clearTimeout(this.timer);
+  }
+
+  private flush(): void {
+    this.timer = null;
+    if (this.pending === null) return;
+    if (this.send(this.index, this.pending)) {
+      this.index++;
+      this.pending = null;
+    }
+    this.timer = setTimeout(() => this.flush(), PIECE_INTERVAL_US / 1_000);
+  }
+}
+
+/** The OpenAI routes read the error's code from the start of the text. */
+function failureOfError(provider: string, error: unknown): Inferred {
+  if (error instanceof MalformedPayload)
+    return failure(provider, `invalid_value: ${error.message}`, FAILURE_INVALID);
+  if (!(error instanceof InvalidRequest)) return failure(provider, error, null);
+  const kind = error.code === 'over_budget' ? FAILURE_OVER_BUDGET : FAILURE_INVALID;
+  return failure(provider, `${error.code}: ${error.message}`, kind);
+}
+
+function failure(provider: string, error: unknown, kind: number | null): Inferred {
+  return {
+    answer: null,
+    generatedTokens: 0,
+    provider,
+    computedUs: 0,
+    error: shortenError(error),
+    failure: kind,
+  };
+}
+
+/** Returns an error's message in a form that fits the protocol's error fields. */
+export function shortenError(error: unknown): string {
+  const text = error instanceof Error ? error.message : String(error);
+  return text.replace(/[^\x20-\x7e]+/g, ' ').slice(0, MAX_ERROR_CHARACTERS);
+}

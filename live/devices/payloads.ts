@@ -1,0 +1,174 @@
+/**
+ * The byte format of prompts, stream pieces and answers.
+ *
+ * Journals record the SHA-256 of every content, and the hash of a short text is easy to guess. Each payload therefore contains a salt,
+ * which travels with the text and is never stored in a journal.
+ *
+ * Layout: magic (3 bytes), type (1), salt (16), header length (4, little-endian), JSON header, binary data. The magic is not valid UTF-8,
+ * so the plain-text prompts and JSON answers of version 0.1.0 are still recognised.
+ */
+import { randomFillSync } from 'node:crypto';
+import type { Output, Task } from '../inference/task.ts';
+import { createKey, openContent, sealContent, unwrapKey, wrapKey, type Agreement } from './sealing.ts';
+
+const MAGIC = Buffer.from([0xff, 0x57, 0x53]);
+const SALT_BYTES = 16;
+const SALT_AT = MAGIC.length + 1;
+const LENGTH_AT = SALT_AT + SALT_BYTES;
+const HEADER_AT = LENGTH_AT + 4;
+/** The type byte is the index in this list, and is stored with agents' checkpoints. */
+const TYPES = ['task', 'piece', 'answer', 'encrypted'] as const;
+export type PayloadType = (typeof TYPES)[number];
+/** Additional authenticated data, which keeps agents' results apart from pod contents. */
+const RESULT_CONTEXT = 'agent result';
+
+export interface ModelAnswer {
+  readonly model: string;
+  readonly output: Output;
+}
+
+/** The form of an answer in `/v1/ask` and in an agent's results. */
+export type AnswerJson =
+  | { readonly model: string; readonly embedding: readonly number[] }
+  | { readonly model: string; readonly text: string; readonly finishReason: string };
+
+/** The bytes are not the expected kind of payload. The message never quotes them. */
+export class MalformedPayload extends Error {
+  override readonly name = 'MalformedPayload';
+}
+
+/** Returns the type of a payload, or null for any other content. */
+export function payloadType(bytes: Uint8Array): PayloadType | null {
+  if (bytes.length < HEADER_AT || !MAGIC.every((byte, i) => bytes[i] === byte)) return null;
+  return TYPES[bytes[MAGIC.length]] ?? null;
+}
+
+/** @param salt random by default. A caller passes its own when a retry must produce the same hash. */
+export function encodeTask(task: Task, salt?: Uint8Array): Buffer {
+  return encode('task', task, [], salt);
+}
+
+/** Decodes a prompt. Plain text, and the answer of an agent's previous step, both become a `text` task. */
+export function decodeTask(bytes: Uint8Array): Task {
+  const type = payloadType(bytes);
+  if (type === null) return { kind: 'text', text: decodeText(bytes) };
+  if (type === 'task') return decode('task', bytes).header as unknown as Task;
+  const answer = decodeResult(bytes);
+  return { kind: 'text', text: 'text' in answer ? answer.text : JSON.stringify(answer) };
+}
+
+export function decodeText(bytes: Uint8Array): string {
+  try {
+    return new TextDecoder('utf-8', { fatal: true }).decode(bytes);
+  } catch {
+    throw new MalformedPayload('the prompt or a pod is not UTF-8 text');
+  }
+}
+
+export function encodePiece(text: string): Buffer {
+  return encode('piece', { text });
+}
+
+export function decodePiece(bytes: Uint8Array): string {
+  const { text } = decode('piece', bytes).header;
+  if (typeof text !== 'string') throw new MalformedPayload('a stream piece has no text');
+  return text;
+}
+
+export function encodeAnswer({ model, output }: ModelAnswer): Buffer {
+  if (output.kind === 'text') return encode('answer', { model, ...output });
+  const { vectors } = output;
+  const data = vectors.map((vector) => new Uint8Array(vector.buffer, vector.byteOffset, vector.byteLength));
+  return encode('answer', { model, kind: output.kind, count: vectors.length }, data);
+}
+
+export function decodeAnswer(bytes: Uint8Array): ModelAnswer {
+  const { header, data } = decode('answer', bytes);
+  const { model, count, ...output } = header;
+  if (output['kind'] === 'text' && typeof output['text'] === 'string')
+    return { model: String(model), output: output as Output };
+  const width = typeof count === 'number' && count > 0 ? data.length / 4 / count : 0;
+  if (output['kind'] !== 'embeddings' || !Number.isInteger(width) || (width === 0 && count !== 0))
+    throw new MalformedPayload('an answer has neither text nor vectors');
+  // Copied, because a Float32Array needs an aligned buffer.
+  const values = new Float32Array(new Uint8Array(data).buffer, 0, width * (count as number));
+  const vectors = Array.from({ length: count as number }, (_, i) =>
+    values.subarray(i * width, (i + 1) * width),
+  );
+  return { model: String(model), output: { kind: 'embeddings', vectors } };
+}
+
+/** Decodes the result of an agent's step. Version 0.1.0 stored it as JSON. */
+export function decodeResult(bytes: Uint8Array): AnswerJson {
+  return payloadType(bytes) === null
+    ? (parseObject(bytes) as unknown as AnswerJson)
+    : answerToJson(decodeAnswer(bytes));
+}
+
+export function answerToJson({ model, output }: ModelAnswer): AnswerJson {
+  return output.kind === 'text'
+    ? { model, text: output.text, finishReason: output.finishReason }
+    : { model, embedding: [...(output.vectors[0] ?? [])] };
+}
+
+/** Encrypts a payload with a new key, and wraps that key for each of the X25519 public keys. */
+export function encryptPayload(bytes: Uint8Array, readers: readonly string[]): Buffer {
+  const key = createKey();
+  const keys = readers.map((reader) => wrapKey(key, RESULT_CONTEXT, reader)?.toString('base64'));
+  if (keys.includes(undefined))
+    throw new MalformedPayload("the plan's resultKey is not an X25519 public key");
+  return encode('encrypted', { keys }, [sealContent(key, bytes, RESULT_CONTEXT, '')]);
+}
+
+/** Returns the payload inside an encrypted one. Any other content is returned as it is. */
+export function decryptPayload(bytes: Uint8Array, reader: Agreement): Uint8Array {
+  if (payloadType(bytes) !== 'encrypted') return bytes;
+  const { header, data } = decode('encrypted', bytes);
+  for (const wrapped of Array.isArray(header['keys']) ? header['keys'] : []) {
+    const key = unwrapKey(reader, Buffer.from(String(wrapped), 'base64'), RESULT_CONTEXT);
+    const plain = key === null ? null : openContent(key, data, RESULT_CONTEXT, '');
+    if (plain !== null) return plain;
+  }
+  throw new MalformedPayload('the result was encrypted for another key');
+}
+
+function encode(
+  type: PayloadType,
+  header: object,
+  data: readonly Uint8Array[] = [],
+  salt?: Uint8Array,
+): Buffer {
+  const json = JSON.stringify(header);
+  const dataAt = HEADER_AT + Buffer.byteLength(json);
+  const bytes = Buffer.alloc(data.reduce((sum, part) => sum + part.length, dataAt));
+  MAGIC.copy(bytes);
+  bytes[MAGIC.length] = TYPES.indexOf(type);
+  if (salt === undefined) randomFillSync(bytes, SALT_AT, SALT_BYTES);
+  else bytes.set(salt.subarray(0, SALT_BYTES), SALT_AT);
+  bytes.writeUInt32LE(dataAt - HEADER_AT, LENGTH_AT);
+  bytes.write(json, HEADER_AT);
+  let at = dataAt;
+  for (const part of data) {
+    bytes.set(part, at);
+    at += part.length;
+  }
+  return bytes;
+}
+
+function decode(type: PayloadType, bytes: Uint8Array): { header: Record<string, unknown>; data: Uint8Array } {
+  if (payloadType(bytes) !== type) throw new MalformedPayload(`expected a payload of type ${type}`);
+  const dataAt = HEADER_AT + new DataView(bytes.buffer, bytes.byteOffset).getUint32(LENGTH_AT, true);
+  return { header: parseObject(bytes.subarray(HEADER_AT, dataAt)), data: bytes.subarray(dataAt) };
+}
+
+function parseObject(bytes: Uint8Array): Record<string, unknown> {
+  try {
+    const value: unknown = JSON.parse(
+      Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('utf8'),
+    );
+    if (typeof value === 'object' && value !== null) return value as Record<string, unknown>;
+  } catch {
+    // The parser's message quotes the text, so it is not passed on.
+  }
+  throw new MalformedPayload('a payload does not contain a JSON object');
+}

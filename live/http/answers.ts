@@ -1,0 +1,42 @@
+/** Code that `/v1/ask` and the OpenAI routes share to deliver a model's answer. */
+import type { Response } from 'express';
+import { decodeAnswer, MalformedPayload } from '../devices/payloads.ts';
+import type { Output } from '../inference/task.ts';
+import type { LiveNode } from '../node/live-node.ts';
+import type { Ending } from './gateway-user.ts';
+
+/** These headers stop caches and reverse proxies from buffering a stream. */
+export const STREAM_HEADERS = { 'Cache-Control': 'no-store', 'X-Accel-Buffering': 'no' } as const;
+
+/** Returns a signal that is aborted if the client disconnects before the response is complete. */
+export function disconnectSignal(response: Response): AbortSignal {
+  const controller = new AbortController();
+  if (response.closed) controller.abort();
+  response.once('close', () => {
+    if (!response.writableEnded) controller.abort();
+  });
+  return controller.signal;
+}
+
+/**
+ * Returns the model's output, or null if the request failed or its answer is unusable. An answer is unusable if it has been evicted,
+ * if it does not fit the task, or if it contradicts the text that was already streamed.
+ */
+export function readOutput(
+  live: LiveNode,
+  { answer, question: { task } }: Ending,
+  streamed: string,
+): Output | null {
+  const bytes = answer === null ? undefined : live.contents.get(answer.answer);
+  if (bytes === undefined) return null;
+  try {
+    const { output } = decodeAnswer(bytes);
+    if (output.kind === 'text')
+      return task.kind !== 'embed' && output.text.startsWith(streamed) ? output : null;
+    const inputs = task.kind === 'embed' ? task.inputs.length : task.kind === 'text' ? 1 : -1;
+    return output.vectors.length === inputs && streamed === '' ? output : null;
+  } catch (error) {
+    if (error instanceof MalformedPayload) return null;
+    throw error;
+  }
+}

@@ -1,0 +1,175 @@
+/** The OpenAI-compatible API of a gateway. Requests are anonymous: they are made in the name of the gateway's own user. */
+import { Router, type ErrorRequestHandler, type Request, type RequestHandler, type Response } from 'express';
+import { memoryOf } from '../../../core/models/registry.ts';
+import type { Answer } from '../../../core/node/kinds.ts';
+import { CANCELLED, OK, UNKNOWN_OUTCOME } from '../../../core/schema/outcomes.ts';
+import { MAX_DEADLINE_US } from '../../../core/schema/request-spec.ts';
+import { COMMUNITY } from '../../../core/trust/attestation.ts';
+import type { LiveNode } from '../../node/live-node.ts';
+import { disconnectSignal, readOutput } from '../answers.ts';
+import type { GatewayUser } from '../gateway-user.ts';
+import { nameOf, requestIdOf } from '../http-replies.ts';
+import { describeBodyError, jsonReader } from '../json-body.ts';
+import type { Metrics } from '../metrics.ts';
+import { beganMsOf, type OpenRequests } from '../open-requests.ts';
+import { readTerms, type Terms } from '../question.ts';
+import { ApiError, errorOfEnding, sendApiError, unknownModel } from './errors.ts';
+import { readChatRequest, readCompletionRequest, readEmbeddingRequest, type ApiRequest } from './requests.ts';
+import { ApiResponse } from './responses.ts';
+
+export const OPENAI_PATH = '/openai';
+/** Below the 4 MiB that one prompt may have. */
+const BODY_LIMIT = '3mb';
+const REGIONS_HEADER = 'Watershed-Regions';
+const TRUST_HEADER = 'Watershed-Min-Trust';
+const READERS: Readonly<Record<string, (body: unknown) => ApiRequest>> = {
+  '/v1/chat/completions': readChatRequest,
+  '/v1/completions': readCompletionRequest,
+  '/v1/embeddings': readEmbeddingRequest,
+};
+
+export interface OpenAiOptions {
+  /** Null unless the node is a gateway. */
+  readonly user: GatewayUser | null;
+  readonly metrics: Metrics;
+  readonly open: OpenRequests;
+  /** The node's Origin and Host check. Returns the reason for a refusal, or null. */
+  readonly findSiteFault: (request: Request) => string | null;
+  readonly onFault: (error: unknown) => void;
+}
+
+export function openAiRouter(
+  live: LiveNode,
+  { user, metrics, open, findSiteFault, onFault }: OpenAiOptions,
+): Router {
+  const router = Router();
+  router.use((request, _response, next) => {
+    const fault = findSiteFault(request);
+    if (fault !== null) throw new ApiError(403, 'other_site', fault);
+    if (user === null)
+      throw new ApiError(404, 'not_found', 'This node is not a gateway. Use the address of a gateway.');
+    next();
+  });
+  const busy = new ApiError(429, 'overloaded', 'The gateway has too many open requests.', {
+    retryAfterMs: 1_000,
+  });
+  const guard = open.guard((response) => sendApiError(response, busy));
+  const readJson = jsonReader(BODY_LIMIT);
+  for (const [path, read] of Object.entries(READERS))
+    if (user !== null) router.post(path, guard, readJson, serve(live, user, metrics, read));
+  router.get(
+    '/v1/models',
+    (_request, response) => void response.json({ object: 'list', data: listModels(live) }),
+  );
+  // Some clients encode the slash in a model's name, and others do not.
+  router.get('/v1/models/*name', (request, response) => {
+    const name = request.params.name.join('/');
+    const model = listModels(live).find(({ id }) => id === name);
+    if (model === undefined) throw unknownModel(name);
+    response.json(model);
+  });
+  router.use(() => {
+    const routes = `GET /v1/models and POST ${Object.keys(READERS).join(', ')}`;
+    throw new ApiError(
+      404,
+      'not_found',
+      `This route does not exist. Under ${OPENAI_PATH}, the gateway serves ${routes}.`,
+    );
+  });
+  router.use(handleError(onFault));
+  return router;
+}
+
+function serve(
+  live: LiveNode,
+  user: GatewayUser,
+  metrics: Metrics,
+  read: (body: unknown) => ApiRequest,
+): RequestHandler {
+  return async (request, response) => {
+    const asked = read(request.body);
+    const { model, task, maxTokens, isStreamed } = asked;
+    const terms = readHeaders(request, live.driver.node.config.manifest.region);
+    const reply = new ApiResponse(response, asked);
+    const question = { model, task, maxTokens, isStreamed, ...terms, deadlineMs: MAX_DEADLINE_US / 1_000 };
+    const ending = await user.ask(question, null, {
+      waitedMs: performance.now() - beganMsOf(response),
+      signal: disconnectSignal(response),
+      onPiece: (text, { source, provider }) => {
+        if (!response.headersSent && source)
+          setSource(live, response, { ...source, provider: provider ?? '' });
+        reply.write(text);
+      },
+    });
+    metrics.observe((ending.endedWallUs - ending.askedWallUs) / 1_000_000);
+    const hasStreamed = response.headersSent;
+    const output = readOutput(live, ending, reply.streamed);
+    if (!hasStreamed) response.setHeader('x-request-id', headerValue(requestIdOf(live, ending)));
+    if (ending.answer === null || output === null)
+      return reply.fail(
+        errorOfEnding(ending.code === OK ? { ...ending, code: UNKNOWN_OUTCOME } : ending, hasStreamed),
+      );
+    // OpenAI has no finish reason for a cancelled answer, which must not look complete.
+    if (output.kind === 'text' && output.finishReason === 'cancelled')
+      return reply.fail(errorOfEnding({ ...ending, code: CANCELLED }, hasStreamed));
+    if (!hasStreamed) setSource(live, response, ending.answer);
+    reply.finish(output, ending.answer);
+  };
+}
+
+/** Without headers, a request stays in the gateway's region and goes only to nodes of `community` trust or better. */
+function readHeaders(request: Request, homeRegion: string): Terms {
+  const regions = request
+    .get(REGIONS_HEADER)
+    ?.split(',')
+    .map((region) => region.trim()) ?? [homeRegion];
+  const trust = request.get(TRUST_HEADER) ?? COMMUNITY;
+  const terms = readTerms(/^\d$/.test(String(trust)) ? Number(trust) : trust, regions);
+  if (typeof terms !== 'string') return terms;
+  const header = terms.startsWith('regions') ? REGIONS_HEADER : TRUST_HEADER;
+  throw new ApiError(400, 'invalid_value', terms.replace(/^\w+/, header), { param: header });
+}
+
+function setSource(
+  live: LiveNode,
+  response: Response,
+  source: Pick<Answer, 'servedBy' | 'cluster' | 'region' | 'provider'>,
+): void {
+  response.setHeader('Watershed-Cluster', headerValue(source.cluster));
+  response.setHeader('Watershed-Region', headerValue(source.region));
+  response.setHeader('Watershed-Provider', headerValue(source.provider));
+  response.setHeader('Watershed-Node', headerValue(nameOf(live, source.servedBy)));
+}
+
+/** Percent-encodes the characters that a header cannot carry. Other nodes choose these names. */
+function headerValue(text: string): string {
+  return text.replace(/[^\x20-\x7e]+/g, (part) => Buffer.from(part).toString('hex').replace(/../g, '%$&'));
+}
+
+/** The models of the gateway's configuration, and the published models that have a stable version. */
+function listModels({ driver: { node } }: LiveNode): { readonly id: string }[] {
+  const names = new Set([
+    ...node.config.models.map(({ name }) => name),
+    ...(node.models?.registry.channels.keys() ?? []),
+  ]);
+  return [...names]
+    .filter((name) => memoryOf(node, name) !== null)
+    .sort((left, right) => (left < right ? -1 : 1))
+    .map((id) => ({ id, object: 'model', created: 0, owned_by: id.split('/')[0] }));
+}
+
+function handleError(onFault: (error: unknown) => void): ErrorRequestHandler {
+  return (error: { status?: number; type?: string }, _request, response, next) => {
+    const status = error.status ?? 500;
+    if (status >= 500) onFault(error);
+    // Express then destroys the connection, so the client does not take a partial stream for a complete one.
+    if (response.headersSent) return next(error);
+    if (error instanceof ApiError) return sendApiError(response, error);
+    if (status >= 500) return sendApiError(response, new ApiError(500, 'internal', 'The gateway failed.'));
+    const code = status === 413 ? 'request_too_large' : 'invalid_json';
+    sendApiError(
+      response,
+      new ApiError(status, code, `Cannot read the request: ${describeBodyError(error, BODY_LIMIT)}.`),
+    );
+  };
+}
