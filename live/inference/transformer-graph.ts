@@ -97,7 +97,8 @@ function emptyCacheTensor({ name, type, shape }: Metadata, config: Config): Tens
         `[batch, heads, tokens, size]; export the model with ${exportCommand('text-generation-with-past')}`,
       'MODEL_SIGNATURE',
     );
-  return new Tensor(type, [], [1, heads, 0, size]);
+  const dims = [1, heads, 0, size];
+  return type === 'float16' ? new Tensor(type, new Uint16Array(), dims) : new Tensor(type, [], dims);
 }
 
 /** Returns a float tensor's values from `start` on, without copying if they are float32. */

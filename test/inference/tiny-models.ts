@@ -114,3 +114,8 @@ export function useVariants() {
     return folder;
   };
 }
+
+/** A graph from test/tiny-models/variants. The decoders among them use tiny-chat's weights. */
+export function graphVariant(name: string): Uint8Array {
+  return readFileSync(join(TINY_MODELS, 'variants', `${name}.onnx`));
+}

@@ -1,0 +1,20 @@
+import { expect } from 'chai';
+import { explainLdd } from '../../live/inference/cuda-diagnosis.ts';
+
+describe('the diagnosis of the cuda provider', () => {
+  it('names the missing libraries and the packages of their CUDA version', () => {
+    const message = explainLdd(
+      [
+        '\tlibcublasLt.so.12 => not found',
+        '\tlibcudart.so.12 => /usr/local/cuda/lib64/libcudart.so.12 (0x00007f)',
+        '\tlibcudnn.so.9 => not found',
+      ].join('\n'),
+    );
+    expect(message).to.include('missing: libcublasLt.so.12, libcudnn.so.9.');
+    expect(message).to.include('apt-get install cuda-libraries-12-0 libcudnn9-cuda-12`');
+  });
+
+  it('points to the driver if no library is missing', () => {
+    expect(explainLdd('\tlibc.so.6 => /lib/libc.so.6 (0x00007f)')).to.include('nvidia-smi');
+  });
+});
