@@ -164,6 +164,10 @@ function printLatencies(summary: Summary, say: Say): void {
   say('Time to the answer, seconds: p50 / p95 / p99, by home region of the user');
   for (const line of alignColumns(rows, 78)) say(`  ${line}`);
   say();
+  if (summary.firstTokenMs === undefined) return;
+  say('Time to first token, seconds: p50 / p95 / p99');
+  say(`  ${formatNumber(summary.firstTokenMs.count)} streamed answers   ${threeOf(summary.firstTokenMs)}`);
+  say();
 }
 
 /** Requests asked between two faults are in summary.json, too. */

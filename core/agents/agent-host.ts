@@ -150,6 +150,8 @@ export function termsOfStep(node: Node, envelope: Envelope): StepTerms | null {
   const agent = isStep(node, envelope.from, envelope.attempt) ? findAgent(node, envelope) : undefined;
   if (agent === undefined) return null;
   const { budgetTokens, resultKey = null } = agent.plan.plan;
+  // An atomic job uses exactly the tokens that its plan names, so it needs no budget.
+  if (node.config.hasAtomicJobs === true && resultKey === null) return null;
   return { budgetTokens: Math.max(0, budgetTokens - agent.spentTokens), resultKey };
 }
 

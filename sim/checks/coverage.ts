@@ -45,6 +45,7 @@ export const UNREACHABLE: Readonly<Record<string, string>> = {
   'passed over: no strike': 'it is the absence of one',
   'passed over: accelerator failed': 'nodes say of it that they have refused',
   'passed over: not an answer for this node type': 'kept for its number on the wire',
+  'passed over: upstream server not allowed': 'simulated nodes have no upstream servers',
   'refused: INTERNAL': 'it tells of a defect: no run may show it',
   'message: REPLICATE/model-stock': 'publishers of a scenario put versions on disks before it begins',
   'message: DEVICE/content-false': 'contents are names here, and nobody can bring other bytes under them',

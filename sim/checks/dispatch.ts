@@ -22,6 +22,7 @@ export function chooseJudges(
     agents: agents !== undefined,
     releases: publishers !== undefined || models.some(({ moves }) => moves !== undefined),
     decisions: assemblies !== undefined || clusters.some(({ governance }) => governance !== undefined),
+    streams: scenario.workloads.some(({ streaming }) => streaming !== undefined),
   };
   return all.map((one) => {
     const isIdle = !isChecking && one.subject !== undefined && !has[one.subject];

@@ -6,6 +6,7 @@ import {
   FOUND,
   INFER,
   INFERRED,
+  PIECE,
   POD_WRITE,
   SEALED,
   WRAPPED,
@@ -13,6 +14,7 @@ import {
   type Found,
   type Infer,
   type Inferred,
+  type Piece,
   type Sealed,
   type Wrapped,
 } from '../../core/node/kinds.ts';
@@ -137,6 +139,10 @@ export class Lineage {
   onHandled(world: World, envelope: Envelope): void {
     const { kind, to } = envelope;
     if (kind === INFERRED && envelope.from === ACCELERATOR) this.propagate(world, envelope);
+    if (kind === PIECE && envelope.from === ACCELERATOR) {
+      const inputs = this.jobs.get(jobOf(world, to, envelope))?.inputs ?? NONE;
+      this.mintMade((envelope.body as Piece).content.hash, inputs, to);
+    }
     if ((kind === SEALED || kind === WRAPPED) && envelope.from === KEYS) this.mintOfKeys(world, envelope);
     if (to >= world.machines.length) return;
     if (kind === FOUND) this.hear(to, envelope.body as Found);

@@ -3,6 +3,7 @@ import { hexWord } from '../../core/kernel/digest.ts';
 import { mixWord } from '../../core/kernel/rng.ts';
 import { INFERRED, MODEL_LOADED, MODEL_UNLOADED, type Infer, type Inferred } from '../../core/node/kinds.ts';
 import type { LoadModel, ModelLoaded } from '../../core/schema/model-bodies.ts';
+import { FAILURE_INVALID } from '../../core/schema/infer-failures.ts';
 import type { Ref } from '../../core/kernel/shape.ts';
 import { actingOn } from '../base/acting.ts';
 import type { ArmedFault } from '../faults/harm.ts';
@@ -10,6 +11,9 @@ import type { Machine } from '../world/machine.ts';
 import { drawKeyed, keyOfName } from '../engine/seeds.ts';
 import type { World } from '../world/world.ts';
 import type { DeviceAnswer } from './device-answer.ts';
+
+/** The hash of a prompt that is too long for any model starts with this. */
+export const OVERLONG = 'overlong';
 
 /** Until an accelerator that fails says so. */
 const FAILURE_US = 1_000;
@@ -31,6 +35,11 @@ export function infer(world: World, machine: Machine, n: number, body: Infer): D
   const { model, prompt, contexts, contextTokens, maxTokens } = body;
   const error = failureOf(machine, n);
   if (error !== '') return answer(failed(error), FAILURE_US);
+  if (prompt.hash.startsWith(OVERLONG))
+    return answer(
+      { ...failed('the prompt is longer than the context of the model'), failure: FAILURE_INVALID },
+      FAILURE_US,
+    );
   const rates = world.scenario.models.find(({ name }) => name === model);
   assert(rates !== undefined, 'an accelerator runs models of the scenario');
   const version = world.library?.find(body.version);

@@ -34,7 +34,7 @@ export function writeUnderStorm(plain: Written, scenario: ResolvedScenario, stor
   const { durationUs, start, calm, expectations, nodes, peerings, orders = [] } = underStorm(scenario, storm);
   const { faults, malice } = storm;
   const { startsWithinUs, computers, costs, room, duplicatePpm } = storm;
-  const { askHabits, podHabits, agentHabits, economies } = storm;
+  const { askHabits, streaming, podHabits, agentHabits, economies } = storm;
   const story: Record<string, unknown> = {
     ...written,
     ...(storm.deciding === undefined ? {} : withGovernance(written, storm.deciding)),
@@ -50,6 +50,14 @@ export function writeUnderStorm(plain: Written, scenario: ResolvedScenario, stor
       until: writeDuration(USUAL_END['users']!(group, scenario.durationUs)),
       ...group,
       ...writeAskHabits(askHabits),
+    }));
+  if (streaming !== undefined)
+    story['users'] = (story['users'] as Entry[]).map((group) => ({
+      ...group,
+      streamed: writeShare(streaming.streamedPpm),
+      cancelled: writeShare(streaming.cancelledPpm),
+      cancelWithin: writeDuration(streaming.cancelWithinUs),
+      invalid: writeShare(streaming.invalidPpm),
     }));
   if (storm.catalogue !== undefined) Object.assign(story, writeCatalogue(story, storm.catalogue, nodes));
   if (storm.gateways !== undefined)

@@ -30,6 +30,8 @@ import { PodsServed } from './pods-served.ts';
 import { PodsGuarded } from './pods-guarded.ts';
 import { DeletionsConfirmed } from './deletions-confirmed.ts';
 import { AgentsAdmitted } from './agents-admitted.ts';
+import { CancelsObeyed } from './cancels-obeyed.ts';
+import { StreamsWhole } from './streams-whole.ts';
 import { JobsRun } from './jobs-run.ts';
 import { RefusalsDefinite } from './refusals-definite.ts';
 import { WritesSeen } from './writes-seen.ts';
@@ -142,6 +144,8 @@ export function createInvariants(lineage: Lineage, isChecking: boolean): Invaria
     new AgentPlansKept(lineage),
     new AgentsToldTrue(lineage),
     new DeadlinesKept(lineage),
+    new StreamsWhole(lineage),
+    new CancelsObeyed(lineage),
     new BreakersBounded(lineage),
     new ChoicesBetter(lineage),
     new BreakersTrue(lineage),

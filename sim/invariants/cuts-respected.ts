@@ -42,6 +42,8 @@ export class CutsRespected extends Invariant {
   private arrivals = 0;
 
   override onHandled(world: World, envelope: Envelope, cause: number): void {
+    // A piece from an accelerator has crossed no link.
+    if (envelope.from < 0) return;
     this.cuts ??= cutsOf(world);
     if (this.cuts.length > 0) this.judge(world, this.cuts, envelope, cause);
   }

@@ -4,6 +4,7 @@ import {
   ASK,
   CROSS,
   NOTE_OUTCOME,
+  PIECE,
   REFUSED,
   RUN,
   type Cross,
@@ -45,10 +46,16 @@ export class DeadlinesKept extends Invariant {
   readonly name = 'deadlines-kept';
   readonly promise =
     'no answer is released later than 30 s after its deadline, nor when the gateway’s own time for it is up, and nobody says before that it is';
-  readonly watches = { handled: [ASK, RUN, CROSS, REFUSED], sent: [ANSWER, REFUSED], notes: [NOTE_OUTCOME] };
+  readonly watches = {
+    handled: [ASK, RUN, CROSS, REFUSED],
+    sent: [PIECE, ANSWER, REFUSED],
+    notes: [NOTE_OUTCOME],
+  };
   /** By request and gateway. */
   private readonly taken = new Map<number, Taken>();
   private readonly given = new Map<number, Given>();
+  /** Requests whose stream has begun: the deadline applied to their first piece (R5.3-5). */
+  private readonly streaming = new Set<UserRequest>();
 
   override onHandled(world: World, envelope: Envelope): void {
     const request = world.users.requestOf(envelope);
@@ -104,11 +111,12 @@ export class DeadlinesKept extends Invariant {
     const key = request.index * world.machines.length + from;
     if (kind === REFUSED && (envelope.body as Refused).code === TOO_LATE)
       this.judgeRefusal(world, envelope, request, key);
-    if (to !== request.user) return;
+    if (to !== request.user || this.streaming.has(request)) return;
     const taken = this.taken.get(key);
     if (taken === undefined || taken.life !== world.machines[from].lives) return;
     this.taken.delete(key);
-    if (kind !== ANSWER) return;
+    if (kind === REFUSED) return;
+    if (kind === PIECE) this.streaming.add(request);
     this.checked++;
     if (world.nowUs > taken.untilUs)
       this.violate(
@@ -120,7 +128,7 @@ export class DeadlinesKept extends Invariant {
 
   override onNoted(world: World, envelope: Envelope): void {
     const request = world.users.requestOf(envelope);
-    if (request === null || (envelope.body as Noted).code !== OK) return;
+    if (request === null || (envelope.body as Noted).code !== OK || this.streaming.has(request)) return;
     this.checked++;
     const lateUs = world.nowUs - request.askedUs - request.want.timeLeftUs;
     if (lateUs > BOUND_US)

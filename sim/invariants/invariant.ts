@@ -25,7 +25,7 @@ export interface Watches {
 }
 
 /** Parts that many scenarios lack. `releases` are of models that move. */
-export type Subject = 'pods' | 'agents' | 'releases' | 'decisions';
+export type Subject = 'pods' | 'agents' | 'releases' | 'decisions' | 'streams';
 
 /** Something that must not happen, and when it did. */
 export interface Breach {

@@ -1,6 +1,7 @@
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import {
   ANSWER,
+  CANCEL,
   CROSS,
   FIND,
   FOUND,
@@ -61,7 +62,7 @@ export class RefusedForCause extends Invariant {
     'nobody refuses a request, or takes it abroad, without having asked anyone, when what it was told named an eligible node, nor gives it up while it may ask another';
   readonly watches = {
     sent: [FIND, RUN, CROSS, ANSWER, REFUSED],
-    handled: [FOUND, CROSS, REFUSED],
+    handled: [FOUND, CROSS, REFUSED, CANCEL],
     notes: [NOTE_DEAD],
   };
   /** By request and node. */
@@ -74,6 +75,8 @@ export class RefusedForCause extends Invariant {
   private readonly deathsUs = new Map<number, number>();
   /** In which event a request last came in a circle: it is refused for that, whatever else goes on for it. */
   private circledIn = -1;
+  /** The event in which a node last handled a CANCEL, which is cause enough to give up. */
+  private cancelledIn = -1;
 
   override onSent(world: World, envelope: Envelope): void {
     const { kind, from, to } = envelope;
@@ -114,7 +117,7 @@ export class RefusedForCause extends Invariant {
         this.judgeNeglect(world, request, envelope, hearing, 'took it abroad');
       if (path.length === 0) noteTried(hearing, envelope, true);
     } else {
-      this.judge(world, request, envelope, hearing);
+      if (this.cancelledIn !== world.events) this.judge(world, request, envelope, hearing);
       if (isLastWord) this.hearings.delete(key);
     }
   }
@@ -127,6 +130,10 @@ export class RefusedForCause extends Invariant {
     const request = world.users.requestOf(envelope);
     if (request === null || envelope.to >= world.machines.length) return;
     const key = keyOf(world, request, envelope.to);
+    if (envelope.kind === CANCEL) {
+      this.cancelledIn = world.events;
+      return;
+    }
     if (envelope.kind === CROSS) {
       const { path, waitUs } = envelope.body as Cross;
       if (path.length > 1) {

@@ -1,5 +1,5 @@
 import type { Envelope } from '../../core/kernel/envelope.ts';
-import { ANSWER, ASK, CROSS, REFUSED, RUN, WORKING, type Cross } from '../../core/node/kinds.ts';
+import { ANSWER, ASK, CROSS, PIECE, REFUSED, RUN, WORKING, type Cross } from '../../core/node/kinds.ts';
 import type { RequestSpec } from '../../core/schema/request-spec.ts';
 import { MAX_DRIFT_PPM } from '../base/clocks.ts';
 import type { UserRequest } from '../people/users.ts';
@@ -12,6 +12,8 @@ const SEARCHING = 0;
 const CROSSING = 1;
 const COMPUTING = 2;
 const ROLES = 3;
+/** A minute to the first piece, ten minutes of streaming, and a minute to store the usage record. */
+const LONGEST_STREAM_US = 720_000_000;
 
 /** What a node has been asked for, until it has answered. */
 interface Holding {
@@ -20,7 +22,8 @@ interface Holding {
   readonly role: number;
   readonly life: number;
   readonly takenUs: number;
-  readonly timeLeftUs: number;
+  /** It grows to the limit of a stream when the first piece is passed on. */
+  timeLeftUs: number;
   /** How well it is protected, as it was brought or first passed on; undefined: that is not known yet. */
   priority: number | null | undefined;
   /** Whether it is to be served abroad only by who has it sooner. */
@@ -40,7 +43,7 @@ export class RequestsRelayed extends Invariant {
     'who holds a request passes it on unchanged, with the time that is left, to each node once and to no more than it may, says that it holds it, and answers in time';
   readonly watches = {
     handled: [ASK, RUN, CROSS],
-    sent: [RUN, CROSS, WORKING, ANSWER, REFUSED],
+    sent: [RUN, CROSS, WORKING, PIECE, ANSWER, REFUSED],
     ticks: true,
   } as const;
   /** By request, node and role. */
@@ -106,6 +109,7 @@ export class RequestsRelayed extends Invariant {
       const holding = this.holdings.get(key);
       if (holding === undefined || !isAsker(holding, to, attempt)) continue;
       if (kind === WORKING) holding.saidUs = world.nowUs;
+      else if (kind === PIECE) holding.timeLeftUs = LONGEST_STREAM_US;
       else {
         this.holdings.delete(key);
         this.ended.add(key);
@@ -186,6 +190,7 @@ function isSame(passed: RequestSpec, spec: RequestSpec): boolean {
     passed.prompt.hash === spec.prompt.hash &&
     passed.contextTokens === spec.contextTokens &&
     passed.maxTokens === spec.maxTokens &&
+    (passed.isStreamed === true) === (spec.isStreamed === true) &&
     passed.minTrust === trustFor(spec) &&
     passed.pods.length === spec.pods.length &&
     passed.notAfterWallUs === spec.notAfterWallUs &&

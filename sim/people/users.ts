@@ -1,7 +1,16 @@
 import { Digest, hexWords } from '../../core/kernel/digest.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
-import { ANSWER, ASK, REFUSED, WORKING, type Answer, type Refused } from '../../core/node/kinds.ts';
+import {
+  ANSWER,
+  ASK,
+  CANCEL,
+  PIECE,
+  REFUSED,
+  WORKING,
+  type Answer,
+  type Refused,
+} from '../../core/node/kinds.ts';
 import { COMPUTE_USE } from '../../core/schema/consent-documents.ts';
 import {
   CONSENT_REQUIRED,
@@ -12,6 +21,7 @@ import {
 } from '../../core/schema/outcomes.ts';
 import type { RequestSpec } from '../../core/schema/request-spec.ts';
 import { WALL_EPOCH_US } from '../base/clocks.ts';
+import { OVERLONG } from '../devices/accelerator.ts';
 import type { ConsentFlow } from './consent-flow.ts';
 import { CONSENT_FLOW_BOOT } from './consent-requests.ts';
 import type { Machine } from '../world/machine.ts';
@@ -40,11 +50,21 @@ export interface UserRequest {
   lastHeardUs: number;
   /** Whether a gateway has said that it holds the request. */
   isHeld: boolean;
+  /** When the first piece of a stream arrived, or its answer if that came first. Null if neither has. */
+  firstTokenUs: number | null;
+  /** When the user will cancel it, or null, and whether that has happened. */
+  readonly cancelAtUs: number | null;
+  isCancelled: boolean;
   endedUs: number;
   /** −1 while it is open, then OK or an error code. */
   code: number;
   answer: Answer | null;
   refused: Refused | null;
+}
+
+/** From asking to the first piece, in µs. Null if the request was not streamed, or if nothing of it arrived. */
+export function timeToFirstToken({ askedUs, firstTokenUs }: UserRequest): number | null {
+  return firstTokenUs === null ? null : firstTokenUs - askedUs;
 }
 
 /** A user asks again when its gateway has been silent for so long. */
@@ -60,6 +80,10 @@ const WHAT = 3;
 const CONTEXT = 4;
 const GENERATED = 5;
 const POD = 6;
+const STREAMED = 101;
+const INVALID = 102;
+const CANCELLED = 103;
+const CANCEL_AFTER = 104;
 
 /** What an owner is asked for holds so long. */
 const CONSENT_US = 86_400_000_000;
@@ -129,7 +153,10 @@ export class Users implements Population {
     const request = this.requestOf(envelope);
     if (request === null || request.code >= 0) return;
     request.lastHeardUs = this.world.nowUs;
-    if (envelope.kind === WORKING) request.isHeld = true;
+    const hasTokens =
+      envelope.kind === PIECE || (envelope.kind === ANSWER && request.want.isStreamed === true);
+    if (hasTokens) request.firstTokenUs ??= this.world.nowUs;
+    if (envelope.kind === WORKING || envelope.kind === PIECE) request.isHeld = true;
     else if (envelope.kind === ANSWER) this.end(request, OK, envelope.body as Answer, null);
     else if (envelope.kind === REFUSED) {
       const refused = envelope.body as Refused;
@@ -143,7 +170,8 @@ export class Users implements Population {
     const request = this.requestOf(envelope);
     if (request === null || request.code >= 0) return;
     // A gateway that held the request and is gone may have released the answer: nobody knows.
-    if (request.isHeld || request.gateway + 1 >= this.world.client.countGateways(request.cluster)) {
+    const isLast = request.gateway + 1 >= this.world.client.countGateways(request.cluster);
+    if (request.isHeld || request.isCancelled || isLast) {
       this.end(request, UNKNOWN_OUTCOME, null, null);
       return;
     }
@@ -170,6 +198,10 @@ export class Users implements Population {
     const consentFlows = podsAsked > 0 ? this.permitted(user, want.model, podsAsked, draw) : [];
     for (const { pod, permission } of consentFlows)
       want.pods.push({ owner: pod.owner, number: pod.number, plan: want.model, permission });
+    const { cancelledPpm = 0, cancelWithinUs = 0 } = group.workload.streaming ?? {};
+    const cancelAtUs = isDrawn(draw, CANCELLED, cancelledPpm)
+      ? this.world.nowUs + Math.floor((draw(CANCEL_AFTER) * cancelWithinUs) / 4294967296)
+      : null;
     const request: UserRequest = {
       index: this.requests.length,
       user,
@@ -183,6 +215,9 @@ export class Users implements Population {
       attempt: 0,
       lastHeardUs: this.world.nowUs,
       isHeld: false,
+      firstTokenUs: null,
+      cancelAtUs,
+      isCancelled: false,
       endedUs: 0,
       code: -1,
       answer: null,
@@ -194,6 +229,7 @@ export class Users implements Population {
     this.world.announce('request.asked', group.workload.cluster);
     this.send(request);
     this.scheduleLook(request);
+    if (cancelAtUs !== null) this.world.schedulePlan(this, cancelAtUs, user, 2 * request.index + 1);
     this.scheduleArrival(group, i, n + 1, this.world.nowUs);
   }
 
@@ -224,7 +260,8 @@ export class Users implements Population {
   private wantOf({ workload, totalWeight }: Group, draw: (what: number) => number) {
     const ask = askAt(workload, (draw(WHAT) * totalWeight) / 4294967296);
     const contextTokens = valueAtQuantile(workload.contextTokens, draw(CONTEXT));
-    const hash = `prompt-${hexWords(draw(WHO), draw(CONTEXT))}`;
+    const { streamedPpm = 0, invalidPpm = 0 } = workload.streaming ?? {};
+    const hash = `${isDrawn(draw, INVALID, invalidPpm) ? OVERLONG : 'prompt'}-${hexWords(draw(WHO), draw(CONTEXT))}`;
     const want: RequestSpec = {
       model: ask.model,
       prompt: { hash, sizeBytes: contextTokens * workload.bytesPerToken, keyId: 0 },
@@ -235,6 +272,7 @@ export class Users implements Population {
       pods: [],
       timeLeftUs: workload.deadlineUs,
       notAfterWallUs: WALL_EPOCH_US + this.world.nowUs + workload.deadlineUs,
+      isStreamed: isDrawn(draw, STREAMED, streamedPpm) ? true : null,
     };
     return { want, podsAsked: ask.pods ?? 0 };
   }
@@ -242,18 +280,29 @@ export class Users implements Population {
   private send(request: UserRequest): void {
     const { user, cluster, want, askedUs } = request;
     const timeLeftUs = Math.max(0, askedUs + want.timeLeftUs - this.world.nowUs);
-    this.world.client.say(user, cluster, request, ASK, { ...want, timeLeftUs });
+    // To a gateway, another attempt would be another call, which may neither continue nor cancel this one.
+    if (want.isStreamed === true || request.cancelAtUs !== null) request.attempt = 0;
+    if (request.isCancelled) this.world.client.say(user, cluster, request, CANCEL, {});
+    else this.world.client.say(user, cluster, request, ASK, { ...want, timeLeftUs });
   }
 
-  /** Silence: ask the same gateway again, under the same id; at the end of patience, give up. */
+  /** Silence: ask the same gateway again, under the same id; at the end of patience, give up. One extra look is scheduled to cancel. */
   private look(request: UserRequest, slot: number): void {
     if (request.code >= 0) return;
     const { nowUs } = this.world;
-    if (nowUs >= request.askedUs + request.want.timeLeftUs + PATIENCE_US) {
+    if (!request.isCancelled && nowUs >= (request.cancelAtUs ?? Infinity)) {
+      request.isCancelled = true;
+      this.send(request);
+      return;
+    }
+    // A stream that has begun has no deadline, and its user does not ask again.
+    const isStreaming = request.firstTokenUs !== null;
+    const dueUs = isStreaming ? request.lastHeardUs : request.askedUs + request.want.timeLeftUs;
+    if (nowUs >= dueUs + PATIENCE_US) {
       this.end(request, UNKNOWN_OUTCOME, null, null);
       return;
     }
-    if (nowUs - request.lastHeardUs >= SILENCE_US) this.send(request);
+    if (!isStreaming && nowUs - request.lastHeardUs >= SILENCE_US) this.send(request);
     this.world.schedulePlan(this, nowUs + SILENCE_US, request.user, slot);
   }
 
@@ -300,6 +349,10 @@ interface Group {
   readonly totalWeight: number;
   readonly root: number;
   asked: number;
+}
+
+function isDrawn(draw: (what: number) => number, what: number, ppm: number): boolean {
+  return ppm > 0 && draw(what) * 1_000_000 < ppm * 4294967296;
 }
 
 function askAt(workload: ResolvedWorkload, at: number): ResolvedAsk {

@@ -145,6 +145,10 @@ export interface RequestStory {
   readonly waitedUs?: number | null;
   /** Time on the accelerator of that node; null: nobody answered. Absent live. */
   readonly computedUs?: number | null;
+  /** Time from asking to the first piece; null: none arrived. Absent live, and if the request was not streamed. */
+  readonly firstTokenUs?: number | null;
+  /** True if its user cancelled it; absent otherwise. */
+  readonly isCancelled?: boolean;
   /** OK or an error code; OPEN if the run ended before it. */
   readonly outcome: string;
   /** `local`, `cluster`, `federation`, or null when it was not served. */

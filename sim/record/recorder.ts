@@ -18,7 +18,7 @@ import { PodStories } from './pod-stories.ts';
 import { PodUses } from './pod-uses.ts';
 import { findSilent, MembershipViews } from '../checks/membership-view.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
-import type { UserRequest } from '../people/users.ts';
+import { timeToFirstToken, type UserRequest } from '../people/users.ts';
 import type { WorldEvent } from '../base/world-events.ts';
 import type { Watcher, World } from '../world/world.ts';
 import { refusalOf } from '../../core/schema/notes.ts';
@@ -229,6 +229,8 @@ function storyOf(world: World, request: UserRequest, steps: readonly StoryStep[]
     generatedTokens: answer?.generatedTokens ?? null,
     waitedUs: answer?.queuedUs ?? null,
     computedUs: answer?.computedUs ?? null,
+    ...(request.want.isStreamed === true ? { firstTokenUs: timeToFirstToken(request) } : {}),
+    ...(request.isCancelled ? { isCancelled: true } : {}),
     outcome: request.code < 0 ? OPEN : ERROR_CODES[request.code],
     servedBy: answer === null ? null : STAGES[answer.stage],
     server: answer === null ? null : nameOf(world, answer.servedBy),

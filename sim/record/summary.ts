@@ -108,6 +108,8 @@ export interface Summary {
   readonly lifelines?: readonly LifelinesTold[];
   /** From asking to the answer. */
   readonly latencyMs: Latencies;
+  /** Time to first token of the streamed requests that ended well; absent if none was streamed. */
+  readonly firstTokenMs?: Latencies;
   /** By home region of the user, and by whether faults acted when they were asked. */
   readonly latencyMsByRegion: Readonly<Record<string, Phased<Latencies>>>;
   /** How many requests ended in OK or an error, by whether faults acted when they were asked. */
@@ -163,6 +165,7 @@ export function summarize(
   const { scenario, users, tally } = world;
   const accuracy = checker?.accuracy ?? new DetectorAccuracy();
   const ended = users.requests.filter(({ code }) => code >= 0);
+  const streamed = ended.filter(({ want }) => want.isStreamed === true);
   const phaseAt = phasesOf(world);
   const regions = [...new Set(scenario.clusters.map(({ region }) => region))];
   const messages: Record<string, number> = {};
@@ -197,6 +200,9 @@ export function summarize(
         }
       : {}),
     latencyMs: latenciesOf(ended),
+    ...(streamed.length > 0
+      ? { firstTokenMs: latenciesOf(streamed, ({ firstTokenUs }) => firstTokenUs!) }
+      : {}),
     latencyMsByRegion: Object.fromEntries(
       regions.map((region) => {
         const asked = ended.filter(({ cluster }) => scenario.clusters[cluster].region === region);
@@ -301,11 +307,14 @@ function countOutcomes(requests: readonly UserRequest[]): Record<string, number>
   return counts;
 }
 
-/** Of those that ended well: from asking to the answer, nearest rank. */
-function latenciesOf(requests: readonly UserRequest[]): Latencies {
+/** Of those that ended well: from asking to the answer, or to the time that `untilUs` gives; nearest rank. */
+function latenciesOf(
+  requests: readonly UserRequest[],
+  untilUs = ({ endedUs }: UserRequest): number => endedUs,
+): Latencies {
   const sorted = requests
     .filter(({ code }) => code === OK)
-    .map(({ askedUs, endedUs }) => endedUs - askedUs)
+    .map((request) => untilUs(request) - request.askedUs)
     .sort((left, right) => left - right);
   const at = (share: number): number | null =>
     sorted.length === 0 ? null : Math.round(sorted[Math.ceil(share * sorted.length) - 1] / 100) / 10;

@@ -13,6 +13,7 @@ const DEADLINE_US = 30_000_000;
 /** Between the last deadline and the end, by default: time for the last answers to be given up. */
 const REST_US = 10_000_000;
 const BYTES_PER_TOKEN = 4;
+const CANCEL_WITHIN_US = 5_000_000;
 
 export interface Town {
   readonly durationUs: number;
@@ -64,7 +65,21 @@ export function resolveUsers({ place, value }: Item<Users>, town: Town): Resolve
     bytesPerToken: bytesPerToken ?? BYTES_PER_TOKEN,
     deadlineUs,
     asks: value.asks.map((ask, i) => resolveAsk(ask, place.at('asks', i), cluster, town)),
+    ...resolveStreaming(value),
   }));
+}
+
+function resolveStreaming(users: Users): Pick<ResolvedWorkload, 'streaming'> {
+  const { streamed = 0, cancelled = 0, invalid = 0, cancelWithin = CANCEL_WITHIN_US } = users;
+  if (streamed + cancelled + invalid === 0) return {};
+  return {
+    streaming: {
+      streamedPpm: streamed,
+      cancelledPpm: cancelled,
+      cancelWithinUs: cancelWithin,
+      invalidPpm: invalid,
+    },
+  };
 }
 
 export function checkGateway(name: string, place: Place, words: readonly string[], town: Town): void {

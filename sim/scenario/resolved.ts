@@ -292,6 +292,16 @@ export interface ResolvedWorkload {
   readonly bytesPerToken: number;
   readonly deadlineUs: number;
   readonly asks: readonly ResolvedAsk[];
+  /** Absent if no request is streamed, cancelled or invalid. */
+  readonly streaming?: ResolvedStreaming;
+}
+
+/** The shares of a workload's requests that are streamed, cancelled and invalid. They are drawn independently. */
+export interface ResolvedStreaming {
+  readonly streamedPpm: number;
+  readonly cancelledPpm: number;
+  readonly cancelWithinUs: number;
+  readonly invalidPpm: number;
 }
 
 /** Values at evenly spaced quantiles, the first at 0 and the last at 1; between them it is linear. For gaps: ppm of the mean. */

@@ -2,7 +2,7 @@ import { z } from 'zod';
 import { NODE_TYPES } from '../../core/schema/manifest.ts';
 import { DETECTORS } from '../../core/schema/config.ts';
 import { MAX_CHUNK_BYTES } from '../../core/schema/model-documents.ts';
-import { MAX_DEADLINE_US } from '../../core/schema/request-spec.ts';
+import { MAX_DEADLINE_US, MAX_STREAM_US } from '../../core/schema/request-spec.ts';
 import { MAX_OPERATORS } from '../../core/schema/admission-documents.ts';
 import { agentsSchema } from './agents/agents-schema.ts';
 import { computerSchema, costsField } from './places/computer-schema.ts';
@@ -277,6 +277,19 @@ export const usersSchema = mapField('People who ask.', {
     1,
     MAX_DEADLINE_US,
     'a time of at most 60s',
+  ).optional(),
+  streamed: chanceField('The share of requests that ask for a streamed answer. Default 0%.').optional(),
+  cancelled: chanceField(
+    'The share of requests that the user cancels if they have not ended by then. Default 0%.',
+  ).optional(),
+  cancelWithin: durationField(
+    'A user cancels at a uniformly random time within this long after asking. Default 5s.',
+    1,
+    MAX_STREAM_US,
+    'a time of at most 10min',
+  ).optional(),
+  invalid: chanceField(
+    'The share of requests whose prompt the model rejects as too long. Default 0%.',
   ).optional(),
   asks: listField('What they ask for.', askSchema, 1),
 });

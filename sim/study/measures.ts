@@ -27,6 +27,9 @@ export function measure(summary: Summary): Measures {
     measures['half answered within, s'] = inSeconds(latencyMs.p50);
     measures['95 % answered within, s'] = inSeconds(latencyMs.p95);
     measures['99 % answered within, s'] = inSeconds(latencyMs.p99);
+    if (summary.firstTokenMs !== undefined)
+      for (const rank of ['p50', 'p95', 'p99'] as const)
+        measures[`time to first token ${rank}, s`] = inSeconds(summary.firstTokenMs[rank]);
   }
   if (decisions !== undefined) Object.assign(measures, measureDecisions(decisions));
   Object.assign(measures, measureMoney(summary));

@@ -2,7 +2,7 @@ import { ERROR_CODES, OK, STAGES } from '../../core/schema/outcomes.ts';
 import { TRUST_LEVELS } from '../../core/trust/attestation.ts';
 import type { RequestStory, StoryStep } from '../record/frame.ts';
 import { phasesOf } from '../checks/phases.ts';
-import type { UserRequest } from '../people/users.ts';
+import { timeToFirstToken, type UserRequest } from '../people/users.ts';
 import { SPAN_US, type RunRecord } from './record.ts';
 import { count, text, type Table } from './table.ts';
 
@@ -103,6 +103,12 @@ export const REQUESTS: Table<Asked> = {
       'On the accelerator of that node',
       ({ request }) => request.answer?.computedUs ?? null,
       'it was not answered',
+    ),
+    count(
+      'first_token_us',
+      'From asking to the first piece of a stream',
+      ({ request }) => timeToFirstToken(request),
+      'it was not streamed, or no piece arrived',
     ),
   ],
 };

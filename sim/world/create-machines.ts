@@ -24,7 +24,8 @@ export function createMachines(
   const own = scenario.models.some(({ moves }) => moves !== undefined) ? [PUBLISHER] : [];
   const publishers = [...own, ...(scenario.publishers ?? [])].map((name) => addPeer(name));
   const auditors = new Map(auditorNames(scenario).map((name) => [name, addPeer(`auditor ${name}`)]));
-  const cast = { nodes, attestors, operators, publishers, auditors, hasAtomicJobs: true };
+  const hasAtomicJobs = scenario.workloads.every(({ streaming }) => streaming === undefined);
+  const cast = { nodes, attestors, operators, publishers, auditors, hasAtomicJobs };
   const configs = configureNodes(scenario, cast, identities, (signer, hash) => identities.mint(signer, hash));
   const clusters = new Map(scenario.clusters.map(({ name }, i) => [name, i]));
   const regions = new Map(scenario.regions.map(({ path }, i) => [path, i]));

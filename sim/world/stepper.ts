@@ -6,7 +6,7 @@ import { numberBoot } from '../../core/node/boot-number.ts';
 import { sizeOfHead } from '../../core/node/codec.ts';
 import { Outbox, type Envelope } from '../../core/kernel/envelope.ts';
 import { classOfKind, Inbox, stepCostUs, STEPS_A_TURN } from '../../core/node/inbox.ts';
-import { INFERRED, STORED, type Inferred } from '../../core/node/kinds.ts';
+import { CANCEL, INFERRED, PIECE, STORED, type Infer, type Inferred } from '../../core/node/kinds.ts';
 import { nameOfKind } from '../../core/node/protocol.ts';
 import { boot, receive, wake } from '../../core/node/node.ts';
 import { DOWN, READY } from '../../core/node/node-state.ts';
@@ -14,6 +14,7 @@ import { readClock, restartClock, WALL_EPOCH_US, worldUsAt } from '../base/clock
 import { BodySizes, measureEnvelope } from '../base/body-sizes.ts';
 import { answerOf } from '../devices/devices.ts';
 import { completeWrite, losePower } from '../devices/disk.ts';
+import { keyOfJob, RunningJob } from '../devices/running-jobs.ts';
 import { completeKeys } from '../devices/keys.ts';
 import { speakAlike } from '../faults/node-faults.ts';
 import type { Machine } from './machine.ts';
@@ -37,6 +38,8 @@ export class Stepper {
   private readonly out = new Outbox();
   private readonly chain = new Digest();
   private readonly sizes = new BodySizes();
+  /** Jobs that can stream and be stopped. Each one's INFERRED stays in the schedule, and advances the job whenever it comes up. */
+  private readonly jobs = new Map<string, RunningJob>();
 
   constructor(world: World) {
     this.world = world;
@@ -101,6 +104,7 @@ export class Stepper {
     const isOfDevice = envelope.from < 0 && !isConnectionRefused(envelope);
     const isOfEarlierLife = isOfDevice && world.transport.pool.causeOf(slot) < machine.bootEvent;
     if (!machine.isUp || isOfEarlierLife) {
+      if (envelope.kind === INFERRED && isOfDevice) this.jobs.delete(keyOfJob(machine.index, envelope));
       if (envelope.from >= world.machines.length) world.people(envelope.from).onConnectionRefused(envelope);
       else if (envelope.from >= 0) world.transport.refuseConnection(machine, envelope);
       world.drop(slot, 'down');
@@ -122,17 +126,49 @@ export class Stepper {
     this.deliver(machine, slot);
   }
 
-  /** Whether a model that shares its processor is not done yet; its answer comes later then. */
-  private isAtWork({ computer, peer }: Machine, slot: number): boolean {
-    if (computer === null) return false;
+  /** Advances a running job, and sends its next piece. Returns false if it has ended, so that its INFERRED is due. */
+  private advanceJob(machine: Machine, slot: number, job: RunningJob): boolean {
+    const { nowUs, transport, events } = this.world;
+    const { computer, peer } = machine;
+    const envelope = transport.pool.at(slot);
+    const { piece, inferred, nextUs } = job.advance(
+      nowUs,
+      computer?.runsModels === true ? computer.workOn(slot, nowUs) : null,
+    );
+    if (inferred !== null) {
+      computer?.finishWork(slot, nowUs);
+      this.jobs.delete(keyOfJob(machine.index, envelope));
+      envelope.body = inferred;
+      envelope.sizeBytes = measureEnvelope(envelope);
+      return false;
+    }
+    if (piece !== null) {
+      const pieceSlot = transport.pool.take(envelope, events);
+      const sent = Object.assign(transport.pool.at(pieceSlot), { kind: PIECE, body: piece });
+      sent.sizeBytes = measureEnvelope(sent);
+      this.world.pushFrom(peer, nowUs, ARRIVE, pieceSlot);
+    }
+    this.world.pushFrom(peer, nowUs + nextUs, ARRIVE, slot);
+    return true;
+  }
+
+  /** Whether a job that streams, or that shares its processor, is not done yet; its answer comes later then. */
+  private isAtWork(machine: Machine, slot: number): boolean {
+    const { computer, peer } = machine;
     const { world } = this;
+    const envelope = world.transport.pool.at(slot);
+    const job =
+      this.jobs.size > 0 && envelope.kind === INFERRED
+        ? this.jobs.get(keyOfJob(machine.index, envelope))
+        : undefined;
+    if (job !== undefined) return this.advanceJob(machine, slot, job);
+    if (computer === null) return false;
     const leftUs = computer.workOn(slot, world.nowUs);
     if (leftUs > 0) {
       world.pushFrom(peer, world.nowUs + leftUs, ARRIVE, slot);
       return true;
     }
     const computedUs = computer.finishWork(slot, world.nowUs);
-    const envelope = world.transport.pool.at(slot);
     if (computedUs >= 0) envelope.body = { ...(envelope.body as Inferred), computedUs };
     return false;
   }
@@ -254,6 +290,10 @@ export class Stepper {
   private sendToDevice(machine: Machine, envelope: Envelope, atUs: number): void {
     const { world } = this;
     world.watcher?.onSent?.(world, envelope);
+    if (envelope.kind === CANCEL) {
+      this.jobs.get(keyOfJob(machine.index, envelope))?.stop();
+      return;
+    }
     const answer = answerOf(world, machine, envelope);
     if (answer === null) return;
     const slot = world.transport.pool.take(envelope, world.events);
@@ -263,11 +303,18 @@ export class Stepper {
     sent.from = envelope.to;
     sent.to = machine.peer;
     sent.sizeBytes = measureEnvelope(sent);
-    const isShared =
-      answer.kind === INFERRED &&
-      (answer.body as Inferred).error === '' &&
-      machine.computer?.takeWork(slot, machine.index, answer.delayUs) === true;
-    if (isShared) world.pushFrom(machine.peer, atUs, ARRIVE, slot);
+    const isWork = answer.kind === INFERRED && (answer.body as Inferred).error === '';
+    const isShared = isWork && machine.computer?.takeWork(slot, machine.index, answer.delayUs) === true;
+    const isStepwise = isWork && machine.node.config.hasAtomicJobs !== true;
+    if (isStepwise) {
+      const infer = envelope.body as Infer;
+      const model = world.scenario.models.find(({ name }) => name === infer.model)!;
+      this.jobs.set(
+        keyOfJob(machine.index, envelope),
+        new RunningJob(infer, answer.body as Inferred, model, atUs),
+      );
+    }
+    if (isShared || isStepwise) world.pushFrom(machine.peer, atUs, ARRIVE, slot);
     else if (answer.delayUs === NEVER_US) machine.platter.held = [...machine.platter.held, slot];
     else world.pushFrom(machine.peer, atUs + answer.delayUs, ARRIVE, slot);
   }

@@ -1,4 +1,5 @@
 import { assert } from '../../core/kernel/assert.ts';
+import { PIECE } from '../../core/node/kinds.ts';
 import { Digest } from '../../core/kernel/digest.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
@@ -406,7 +407,8 @@ export class World {
 
   /** Counts an envelope that a node or a user takes in. */
   noteHandled(envelope: Envelope, slot: number): void {
-    this.tally.handled[envelope.kind]++;
+    // A piece from an accelerator is not network traffic, although it has the kind of a message.
+    if (envelope.kind !== PIECE || envelope.from >= 0) this.tally.handled[envelope.kind]++;
     this.watcher?.onHandled?.(this, envelope, this.events, this.transport.pool.causeOf(slot));
   }
 

@@ -39,6 +39,7 @@ export const PURPOSES = {
   themes: 905,
   keepers: 906,
   settlings: 907,
+  streams: 908,
 } as const;
 
 /** What a part of the storm under a seed is drawn with: numbers from 0 to the one that is asked for. */

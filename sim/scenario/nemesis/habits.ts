@@ -2,13 +2,14 @@ import { SECOND_US } from '../../../core/kernel/time.ts';
 import { LEAST_PEOPLE } from '../pods/resolve-pods.ts';
 import type { AgentHabits } from '../agents/resolved-agents.ts';
 import type { PodHabits, ResolvedConsent } from '../pods/resolved-pods.ts';
-import type { ResolvedScenario, ResolvedWorkload } from '../resolved.ts';
+import type { ResolvedScenario, ResolvedStreaming, ResolvedWorkload } from '../resolved.ts';
 import { createRoots, drawKeyed } from '../../engine/seeds.ts';
 import { diceFor, PURPOSES } from './dice.ts';
 
 /** What people do under a storm, whichever group they are of. */
 export interface Habits {
   readonly askHabits?: Pick<ResolvedWorkload, 'meanGapUs' | 'deadlineUs'>;
+  readonly streaming?: ResolvedStreaming;
   readonly podHabits?: PodHabits;
   readonly agentHabits?: AgentHabits;
 }
@@ -25,6 +26,8 @@ const [SHORTEST_US, LONGEST_US] = [2_000_000, 10_000_000];
 /** Between two agents, where there are to be so many that they wait for one another: three times as many as a scenario has, or one in 20 s. */
 const GAPS_US = [600_000, 1_000_000, 2_500_000, 5_000_000, 10_000_000];
 const MOST_TIMES = 3;
+/** The shortest makes cancellations race with their requests. */
+const CANCEL_WITHIN_US = [5_000, 500_000, 3_000_000, 10_000_000];
 
 /**
  * Under two of three seeds people have every right over their data and use it often: they leave it to others to authorise, say no all the
@@ -36,7 +39,21 @@ export function drawHabits(scenario: ResolvedScenario, seed: number): Habits {
     ...drawPodHabits(scenario, seed),
     ...(Object.keys(agentHabits).length === 0 ? {} : { agentHabits }),
     ...drawAskHabits(scenario, seed),
+    ...drawStreaming(scenario, seed),
   };
+}
+
+/** Under a third of the seeds most answers are streamed, many requests are cancelled and a few are invalid, so faults hit streams midway. */
+function drawStreaming({ workloads }: ResolvedScenario, seed: number): Habits {
+  const draw = diceFor(seed, 'streams');
+  if (workloads.length === 0 || draw(2) > 0) return {};
+  const streaming = {
+    streamedPpm: (50 + draw(50)) * PERCENT_PPM,
+    cancelledPpm: draw(50) * PERCENT_PPM,
+    cancelWithinUs: CANCEL_WITHIN_US[draw(CANCEL_WITHIN_US.length - 1)],
+    invalidPpm: draw(10) * PERCENT_PPM,
+  };
+  return { streaming };
 }
 
 /** Under a quarter of the seeds everybody asks often and waits for seconds only: queues fill, and many a deadline passes while somebody is at work. */

@@ -325,7 +325,8 @@ export function underStorm(
   };
   const parameters = { ...scenario.parameters, ...storm.parameters };
   const { costs, room, duplicatePpm, askHabits, podHabits, agentHabits, economies, ...rest } = storm;
-  const { deciding, trade, ...others } = rest;
+  const { deciding, trade, streaming, ...others } = rest;
+  const asking = { ...askHabits, ...(streaming === undefined ? {} : { streaming }) };
   const isOther = costs !== undefined || room !== undefined;
   const nodes = isOther
     ? scenario.nodes.map((node) => Object.assign({}, node, costs === undefined ? {} : { costs }, room))
@@ -338,9 +339,7 @@ export function underStorm(
     nodes,
     ...(duplicatePpm === undefined ? {} : { network: { ...scenario.network, duplicatePpm } }),
     ...(trade === undefined ? {} : { peerings: withTrade(scenario.peerings, trade) }),
-    ...(askHabits === undefined
-      ? {}
-      : { workloads: scenario.workloads.map((group) => ({ ...group, ...askHabits })) }),
+    workloads: scenario.workloads.map((group) => ({ ...group, ...asking })),
     ...(deciding === undefined ? {} : decideBy({ ...scenario, clusters }, deciding)),
     ...(podHabits === undefined ? {} : { pods: scenario.pods!.map((group) => ({ ...group, ...podHabits })) }),
     ...(agentHabits === undefined

@@ -18,6 +18,7 @@ export function* smallerStorms(storm: Storm): Generator<Storm> {
     'room',
     'duplicatePpm',
     'askHabits',
+    'streaming',
     'podHabits',
     'agentHabits',
     'deciding',

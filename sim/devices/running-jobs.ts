@@ -1,0 +1,101 @@
+import type { Envelope } from '../../core/kernel/envelope.ts';
+import type { Infer, Inferred, Piece } from '../../core/node/kinds.ts';
+import { FAILURE_TIMED_OUT } from '../../core/schema/infer-failures.ts';
+import { MAX_STREAM_US, PIECE_INTERVAL_US } from '../../core/schema/request-spec.ts';
+import type { ResolvedModel } from '../scenario/resolved.ts';
+
+/** A stream that has begun sends an empty piece after this long without a token. */
+const KEEP_ALIVE_US = 5_000_000;
+
+/** What a running job does at one moment. */
+export interface Progress {
+  readonly piece: Piece | null;
+  /** Its INFERRED, if it has ended. */
+  readonly inferred: Inferred | null;
+  /** Otherwise, the time until it is to be advanced again. */
+  readonly nextUs: number;
+}
+
+/**
+ * A job of a simulated accelerator that can stream and be stopped. It reads the prompt, then writes tokens at a steady rate. Only
+ * scenarios with streams or cancellations use it; in the others a job is a single event.
+ */
+export class RunningJob {
+  private readonly infer: Infer;
+  /** The result if the job runs to its end. */
+  private readonly whole: Inferred;
+  /** The part of `whole.computedUs` that is spent writing tokens. */
+  private readonly writingUs: number;
+  private readonly startedUs: number;
+  private limitUs: number;
+  private isStopped = false;
+  private pieces = 0;
+  private sentTokens = 0;
+  private lastPieceUs = 0;
+
+  constructor(infer: Infer, whole: Inferred, model: ResolvedModel, startedUs: number) {
+    const readingUs = (model.requestUs ?? 0) + (infer.contextTokens * 1e6) / model.readTokensPerSecond;
+    const writingUs = (infer.maxTokens * 1e6) / model.writeTokensPerSecond;
+    this.infer = infer;
+    this.whole = whole;
+    this.writingUs = writingUs === 0 ? 0 : (whole.computedUs * writingUs) / (readingUs + writingUs);
+    this.startedUs = startedUs;
+    this.limitUs = startedUs + (infer.timeLeftUs ?? Infinity);
+  }
+
+  /** Makes the job end the next time it is advanced, with the tokens that it has written by then. */
+  stop(): void {
+    this.isStopped = true;
+  }
+
+  /** @param sharedLeftUs the work that is left if the job shares a processor, or null if it has its own accelerator */
+  advance(nowUs: number, sharedLeftUs: number | null): Progress {
+    const computedUs = nowUs - this.startedUs;
+    const leftUs = sharedLeftUs ?? this.whole.computedUs - computedUs;
+    const end = (changes: Partial<Inferred>): Progress => ({
+      piece: null,
+      inferred: { ...this.whole, computedUs, ...changes },
+      nextUs: 0,
+    });
+    if (leftUs <= 0) return end({});
+    const tokens =
+      leftUs >= this.writingUs ? 0 : Math.floor(this.infer.maxTokens * (1 - leftUs / this.writingUs));
+    if (this.isStopped) {
+      const answer = {
+        hash: `${this.whole.answer!.hash}-first-${tokens}`,
+        sizeBytes: this.bytesOf(tokens),
+        keyId: 0,
+      };
+      return end({ answer, generatedTokens: tokens });
+    }
+    if (nowUs >= this.limitUs)
+      return end({ answer: null, generatedTokens: 0, error: 'timed out', failure: FAILURE_TIMED_OUT });
+    return {
+      piece: this.takePiece(nowUs, tokens),
+      inferred: null,
+      nextUs: Math.min(leftUs, PIECE_INTERVAL_US),
+    };
+  }
+
+  private takePiece(nowUs: number, tokens: number): Piece | null {
+    const sinceUs = this.pieces === 0 ? null : nowUs - this.lastPieceUs;
+    const isDue =
+      tokens > this.sentTokens ? (sinceUs ?? Infinity) >= PIECE_INTERVAL_US : (sinceUs ?? 0) >= KEEP_ALIVE_US;
+    if (this.infer.isStreamed !== true || !isDue) return null;
+    if (this.pieces === 0) this.limitUs = nowUs + MAX_STREAM_US;
+    const hash = `${this.whole.answer!.hash}-from-${this.sentTokens}-to-${tokens}`;
+    const content = { hash, sizeBytes: this.bytesOf(tokens - this.sentTokens), keyId: 0 };
+    this.sentTokens = tokens;
+    this.lastPieceUs = nowUs;
+    return { index: this.pieces++, content };
+  }
+
+  private bytesOf(tokens: number): number {
+    return tokens === 0 ? 0 : (tokens * this.whole.answer!.sizeBytes) / this.infer.maxTokens;
+  }
+}
+
+/** Identifies a job of a node, given its INFER, CANCEL or INFERRED. */
+export function keyOfJob(node: number, { originBoot, n }: Envelope): string {
+  return `${node}/${originBoot}/${n}`;
+}
