@@ -4,7 +4,7 @@ import { hasMemberType, liveMembersOf } from '../membership/members.ts';
 import { isStep } from '../schema/agent-plan.ts';
 import { AGENT_USE, COMPUTE_USE } from '../schema/consent-documents.ts';
 import { POD_CHECK } from '../schema/kinds.ts';
-import { CONSENT_REQUIRED, NOT_READY, type ErrorCode } from '../schema/outcomes.ts';
+import { NOT_READY, type ErrorCode } from '../schema/outcomes.ts';
 import type { PodCheck, PodChecked } from '../schema/pod-records.ts';
 import { sendRefusal, STOP_AND_DISCARD, type Job } from './jobs.ts';
 import type { Node } from './node.ts';
@@ -71,7 +71,7 @@ export function onConsentChecked(node: Node, now: Now, out: Outbox, envelope: En
     return true;
   const { refusal } = body as PodChecked;
   if (refusal === null) fetch.freshUntilUs = confirmedUntilUs(node, now);
-  else endJob(node, out, job, CONSENT_REQUIRED, refusal);
+  else endJob(node, out, job, refusal.code, refusal.detail);
   return true;
 }
 

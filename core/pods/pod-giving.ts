@@ -112,9 +112,9 @@ export function checkRunningUse(
 ): PodChecked | null {
   const entry = pods.entries.get(podIdOf(node.pure, check.owner, check.number));
   const shut = shutFault(judgeUse(node, now, entry, check, origin, true));
-  if (shut !== null) return { refusal: shut.detail };
+  if (shut !== null) return { refusal: shut };
   if (entry === undefined) return null;
-  if (isOver(entry, now)) return { refusal: GONE.detail };
+  if (isOver(entry, now)) return { refusal: GONE };
   return hasLease(node, pods, now) ? { refusal: null } : null;
 }
 

@@ -1,3 +1,4 @@
+import { ERROR_CODES } from './outcomes.ts';
 import { attestationShape, MAX_ATTESTATIONS, name } from './manifest.ts';
 import {
   added,
@@ -164,7 +165,9 @@ export const podCheckBody = record({
 });
 export type PodCheck = Readonly<Of<typeof podCheckBody>>;
 /** `refusal` says why the use is no longer allowed, and is null if it still is. */
-export const podCheckedBody = record({ refusal: optional(text(256)) });
+export const podCheckedBody = record({
+  refusal: optional(record({ code: upTo(ERROR_CODES.length - 1), detail: text(256) })),
+});
 export type PodChecked = Readonly<Of<typeof podCheckedBody>>;
 /** Somebody says something of consent to uses of a pod, or, saying nothing, asks how it stands (R6.2-4). */
 export const podConsentBody = record({

@@ -3,6 +3,7 @@ import type { Envelope } from '../../core/kernel/envelope.ts';
 import type { Dialled } from '../../core/schema/device-bodies.ts';
 import {
   AGENT,
+  CANCEL,
   CROSS,
   DIALLED,
   FIND,
@@ -47,7 +48,7 @@ export class RecalledTrue extends Invariant {
   readonly promise =
     'who hears nothing of an index node asks each of the others, and then goes by all that they said before, no longer than it may, asks nobody who has left or is known to be dead, and leaves an index node alone that was silent';
   readonly watches = {
-    handled: [FOUND, REFUSED, DIALLED],
+    handled: [FOUND, REFUSED, DIALLED, CANCEL],
     sent: [FIND, RUN, AGENT, CROSS],
     notes: [NOTE_OUTCOME],
     ticks: true,
@@ -75,6 +76,10 @@ export class RecalledTrue extends Invariant {
       this.noteUnreached(world, envelope);
       return;
     }
+    if (kind === CANCEL) {
+      this.noteCancelled(world, envelope);
+      return;
+    }
     const found = searchOf(world.machines[envelope.to], envelope);
     if (found === null) return;
     const { searcher, search } = found;
@@ -85,6 +90,15 @@ export class RecalledTrue extends Invariant {
     memory.toldUs.set(search.want.model, world.nowUs);
     memory.answeredUs.set(from, world.nowUs);
     this.settled.add(search);
+  }
+
+  /** A search that is cancelled does not wait long enough to notice that an index node is silent. */
+  private noteCancelled({ machines }: World, { to, origin, originBoot, n }: Envelope): void {
+    const { gateway, bridge } = machines[to].node;
+    for (const searcher of [gateway?.searcher, bridge?.inward]) {
+      const search = searcher?.searches.get(origin, originBoot, n);
+      if (search?.isFinding === true) this.memoryOf(searcher!).open.delete(search.asked);
+    }
   }
 
   /** Where nobody listens a question counts as unanswered at once. */

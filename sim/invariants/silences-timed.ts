@@ -3,6 +3,7 @@ import {
   CROSS,
   DIALLED,
   NOTE_REJECTED,
+  PIECE,
   RUN,
   WORKING,
   type Dialled,
@@ -35,7 +36,7 @@ export class SilencesTimed extends Invariant {
   readonly promise =
     'who holds a request waits for whom it has asked as long as that one says that it is at work, and goes on once it is silent or nobody listens there';
   readonly watches = {
-    handled: [WORKING, DIALLED],
+    handled: [WORKING, PIECE, DIALLED],
     sent: [RUN, CROSS],
     notes: [NOTE_REJECTED],
     ticks: true,

@@ -31,9 +31,14 @@ export class Trials {
   readonly unloadable = new Set<string>();
 
   /** An accelerator has done a job, or has not. */
-  countJob(machine: Machine, number: number, { answer, computedUs, generatedTokens }: Inferred): void {
+  countJob(
+    machine: Machine,
+    number: number,
+    { answer, computedUs, generatedTokens, failure = null }: Inferred,
+  ): void {
     const job = machine.node.compute?.jobs.find((one) => one.isStarted && one.number === number);
-    if (job === undefined || job.version === '') return;
+    // R5.3-7: jobs that were stopped, were invalid or ran out of time do not count.
+    if (job === undefined || job.version === '' || (job.stop ?? failure) !== null) return;
     const trial = this.of(job.version);
     trial.jobs++;
     if (answer === null) {

@@ -1,5 +1,5 @@
 import type { Envelope } from '../../core/kernel/envelope.ts';
-import { INFER, INFERRED, RUN, type Infer, type Inferred } from '../../core/node/kinds.ts';
+import { CANCEL, INFER, INFERRED, RUN, type Infer, type Inferred } from '../../core/node/kinds.ts';
 import type { RequestSpec } from '../../core/schema/request-spec.ts';
 import { MAX_DRIFT_PPM } from '../base/clocks.ts';
 import type { UserRequest } from '../people/users.ts';
@@ -25,7 +25,7 @@ export class WorkOnce extends Invariant {
   readonly name = 'work-once';
   readonly promise =
     'a node runs a model once for each time that it is asked, however often that arrives, and only while there is time';
-  readonly watches = { handled: [RUN, INFERRED], sent: [INFER] };
+  readonly watches = { handled: [RUN, INFERRED], sent: [INFER, CANCEL] };
   /** By request and node. */
   private readonly works = new Map<number, Work>();
   /** By job: what to take back if it fails. */
@@ -35,9 +35,8 @@ export class WorkOnce extends Invariant {
     const { kind, from, to, attempt } = envelope;
     if (kind === INFERRED) {
       const job = envelope.n * world.machines.length + to;
-      const work = this.jobs.get(job);
+      if (from < 0 && (envelope.body as Inferred).answer === null) this.takeBack(job);
       this.jobs.delete(job);
-      if (work !== undefined && from < 0 && (envelope.body as Inferred).answer === null) work.runs--;
       return;
     }
     const request = world.users.requestOf(envelope);
@@ -55,8 +54,19 @@ export class WorkOnce extends Invariant {
     work.untilUs = Math.max(work.untilUs, world.nowUs + timeLeftUs + driftUs);
   }
 
+  private takeBack(job: number): void {
+    const work = this.jobs.get(job);
+    this.jobs.delete(job);
+    if (work !== undefined) work.runs--;
+  }
+
   override onSent(world: World, envelope: Envelope): void {
-    const { from, n } = envelope;
+    const { kind, from, to, n } = envelope;
+    if (kind === CANCEL) {
+      // The output of a stopped job may be discarded, and then nothing is remembered of it either.
+      if (to < 0) this.takeBack(n * world.machines.length + from);
+      return;
+    }
     const requests = this.lineage.requestsOf((envelope.body as Infer).prompt.hash);
     if (requests.length !== 1) return;
     const [request] = requests;

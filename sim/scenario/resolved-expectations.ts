@@ -21,6 +21,8 @@ export const INVARIANTS = [
   'agent-plans-kept',
   'agents-told-true',
   'deadlines-kept',
+  'streams-whole',
+  'cancels-obeyed',
   'breakers-bounded',
   'choices-better',
   'breakers-true',
