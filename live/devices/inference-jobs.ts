@@ -7,6 +7,7 @@ import { InvalidRequest, type Backend, type InferenceResult, type Task } from '.
 import { MAX_CONTENT_BYTES, type Contents } from './contents.ts';
 import type { Respond } from './device.ts';
 import {
+  answerToJson,
   decodeTask,
   decodeText,
   decryptPayload,
@@ -14,6 +15,7 @@ import {
   encodePiece,
   encryptPayload,
   MalformedPayload,
+  payloadType,
 } from './payloads.ts';
 import type { Agreement } from './sealing.ts';
 
@@ -108,9 +110,13 @@ export class InferenceJobs {
     return bytes;
   }
 
-  private store({ model, resultKey }: Infer, result: InferenceResult): Inferred {
+  private store({ model, prompt, resultKey }: Infer, result: InferenceResult): Inferred {
     const { output, promptTokens, generatedTokens, provider, computeUs } = result;
-    const plain = encodeAnswer({ model, output });
+    // Clients of version 0.1.0 send plain text, and expect an embedding as JSON.
+    const isLegacy = output.kind === 'embeddings' && payloadType(this.read(prompt)) === null;
+    const plain = isLegacy
+      ? Buffer.from(JSON.stringify(answerToJson({ model, output })))
+      : encodeAnswer({ model, output });
     // The node is the second reader, because the agent's next step may continue from this result, also after a restart.
     const bytes =
       typeof resultKey === 'string' ? encryptPayload(plain, [resultKey, this.agreement.publicKey]) : plain;

@@ -129,12 +129,12 @@ describe('agents that act over HTTP for whoever runs a gateway', function () {
     expect(begun.body['steps']).to.equal(2);
     expect(begun.body['agent']).to.match(/^\d+-\d+$/);
     const done = await agentWhen(begun.body['agent'], ({ state }) => state !== 'begun');
-    expect(done).to.include({ state: 'done', step: 2, spentTokens: 6 + 2_048 });
+    const handedOn = JSON.stringify(done['results'][0]);
+    expect(done).to.include({ state: 'done', step: 2, spentTokens: 6 + handedOn.length });
     const [first, second] = done['results'].map(({ embedding }: Json) => embedding as number[]);
     embedReference(hashNgrams('Where?'), hashFnv1a32('near')).forEach((value, i) =>
       expect(first[i]).to.be.closeTo(value, 1e-6),
     );
-    const handedOn = JSON.stringify(done['results'][0]);
     embedReference(hashNgrams(handedOn), hashFnv1a32('near')).forEach((value, i) =>
       expect(second[i]).to.be.closeTo(value, 1e-6),
     );

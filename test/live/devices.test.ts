@@ -33,7 +33,6 @@ import {
 } from '../../core/node/kinds.ts';
 import { rankOfId } from '../../core/kernel/peers.ts';
 import { Accelerator } from '../../live/devices/accelerator.ts';
-import { decodeAnswer } from '../../live/devices/payloads.ts';
 import { AcceleratorDevice } from '../../live/devices/accelerator-device.ts';
 import { ContentFiles } from '../../live/devices/content-files.ts';
 import { Contents, isContentOf } from '../../live/devices/contents.ts';
@@ -378,7 +377,7 @@ describe('the devices of a live node', function () {
       const { answer, provider, error, computedUs } = await infer({});
       expect([provider, error]).to.deep.equal(['cpu', '']);
       expect(Number.isSafeInteger(computedUs)).to.equal(true);
-      const said = decodeAnswer(contents.get(answer!)!);
+      const said = JSON.parse(Buffer.from(contents.get(answer!)!).toString()) as { model: string };
       expect(said.model).to.equal('near');
       const gone = await infer({ prompt: { ...prompt, hash: hashBytes('gone') } });
       expect([gone.answer, gone.error]).to.deep.equal([null, 'the prompt or a pod is no longer in memory']);

@@ -42,7 +42,7 @@ describe('billing of generated text', function () {
     federation = await startFederation(pilotOf(nodes), { folder, modelFiles: { [CHAT]: MODEL_FILES[CHAT] } });
     for (const url of federation.gatewayUrls) await waitUntilServed(url, CHAT);
     for (const line of [
-      'ledger tariff --fixed 1EUR --lifeline 0 --block 1EUR',
+      'ledger tariff --fixed 1EUR --lifeline 20 --block 1EUR',
       `ledger subscribe ${ann.id} --prepaid 0`,
     ]) {
       const { code, said } = await runLine(`${line} --dir ~`, folder);
@@ -108,7 +108,7 @@ describe('billing of generated text', function () {
       .and.to.contain('--max-tokens');
     expect(await newRecords())
       .to.have.length(1)
-      .and.to.nested.include({ '0.contextTokens': chatTokens(ENDLESS), '0.generatedTokens': 300 });
+      .and.to.nested.include({ '[0].contextTokens': chatTokens(ENDLESS), '[0].generatedTokens': 300 });
     const anonymous = await startAsk(ENDLESS, 300, '--json').ended;
     expect(JSON.parse(anonymous.stdout).text.trimEnd()).to.equal(stdout.trimEnd());
     expect(anonymous.stderr).to.contain('no receipt');
