@@ -106,9 +106,8 @@ describe('billing of generated text', function () {
     expect(stderr)
       .to.contain(`${chatTokens(ENDLESS) + 300} tokens, computed in france`)
       .and.to.contain('--max-tokens');
-    expect(await newRecords())
-      .to.have.length(1)
-      .and.to.nested.include({ '[0].contextTokens': chatTokens(ENDLESS), '[0].generatedTokens': 300 });
+    const counts = (await newRecords()).map((record) => [record['contextTokens'], record['generatedTokens']]);
+    expect(counts).to.deep.equal([[chatTokens(ENDLESS), 300]]);
     const anonymous = await startAsk(ENDLESS, 300, '--json').ended;
     expect(JSON.parse(anonymous.stdout).text.trimEnd()).to.equal(stdout.trimEnd());
     expect(anonymous.stderr).to.contain('no receipt');
