@@ -33,6 +33,7 @@ export function addModelCommands(program: Command): void {
       new Option('--pooling <method>', 'how an embedding model combines its token vectors').choices([
         'mean',
         'cls',
+        'max',
         'last',
       ]),
     )

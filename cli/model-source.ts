@@ -2,7 +2,7 @@
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { Accelerator, AcceleratorError } from '../live/devices/accelerator.ts';
+import { Accelerator, AcceleratorError, type ModelDescription } from '../live/devices/accelerator.ts';
 import type { ModelLocation } from '../live/models/archive.ts';
 import { ModelFault } from '../live/models/file-names.ts';
 import { downloadHubModel, type DownloadPlan, type HubOptions } from '../live/models/hub-model.ts';
@@ -16,7 +16,7 @@ import { formatBytes, ProgressBar } from './model-progress.ts';
 /** Loading a model takes memory in proportion to its size. Larger models are not test-loaded, which keeps memory use bounded. */
 export const MAX_TEST_LOAD_BYTES = 2 ** 30;
 
-export type SourceOptions = Pick<HubOptions, 'file' | 'pooling' | 'signal' | 'confirm'>;
+type SourceOptions = Pick<HubOptions, 'file' | 'pooling' | 'signal' | 'confirm'>;
 
 /** Throws a ModelFault or a HubFault. A model from the hub also has `copies`, a folder in the cache for `locateModel`. */
 export async function openSource(
@@ -59,30 +59,38 @@ export function describeDownload({ repository, commit, graph, licence, bytes, ca
 }
 
 /** Calls `act` with a location that the runtime can load. If that needs a copy, the copy is temporary. */
-export async function withCopy(
+export async function withCopy<T>(
   model: ModelFiles,
   signal: AbortSignal | undefined,
-  act: (location: ModelLocation) => Promise<void>,
-): Promise<void> {
+  act: (location: ModelLocation) => Promise<T>,
+): Promise<T> {
   const copies = mkdtempSync(join(tmpdir(), 'watershed-model-'));
   try {
-    await act(await locateModel(model, copies, signal));
+    return await act(await locateModel(model, copies, signal));
   } finally {
     rmSync(copies, { recursive: true, force: true });
   }
 }
 
-/** Loads the model and runs it once, as a compute node does. Throws a ModelFault if that fails. `shown` names the model in messages. */
-export async function testLoad(shown: string, location: ModelLocation): Promise<void> {
+/**
+ * Loads the model and runs it once, as a compute node does. Throws a ModelFault if that fails. `shown` names the model in messages.
+ * Returns null if the runtime is not installed.
+ */
+export async function testLoad(shown: string, location: ModelLocation): Promise<ModelDescription | null> {
   const name = 'tried';
   try {
     const accelerator = await Accelerator.create({ models: [{ name, ...location }], provider: 'cpu' });
+    const description = accelerator.describe(name);
     await accelerator.close();
+    for (const note of description.notes) complain(`note: ${note}`);
+    return description;
   } catch (error) {
     if (!(error instanceof AcceleratorError)) throw error;
     // A machine that only publishes does not need the runtime.
-    if (error.code === 'RUNTIME_MISSING')
-      return complain(`warning: ${shown} was not test-loaded, because onnxruntime-node is not installed`);
+    if (error.code === 'RUNTIME_MISSING') {
+      complain(`warning: ${shown} was not test-loaded, because onnxruntime-node is not installed`);
+      return null;
+    }
     throw new ModelFault(
       error.message
         .replace(`model ${name} (${location.path})`, () => location.path)

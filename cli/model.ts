@@ -11,6 +11,7 @@ import type { ListedModel, ListedVersion } from '../live/http/models-http.ts';
 import { listModelsAt, Publisher } from '../live/client/publisher.ts';
 import { ModelFault } from '../live/models/file-names.ts';
 import { HubFault, HubUnavailable } from '../live/models/hub-client.ts';
+import type { DownloadPlan } from '../live/models/hub-model.ts';
 import { isHubSource, parseHubSource } from '../live/models/hub-settings.ts';
 import { packModel, type ModelFiles } from '../live/models/model-files.ts';
 import type { Pooling } from '../live/models/pooling-files.ts';
@@ -21,11 +22,12 @@ import {
   findWarnings,
   findEmptyRegions,
   findNameFault,
-  prepareModel,
+  vetModel,
   purposeWithSource,
   splitPurpose,
 } from './model-file.ts';
 import { ProgressBar } from './model-progress.ts';
+import { describeDownload, openSource } from './model-source.ts';
 import { awaitedOf, awaitOrder, describeWait, type Wait } from './model-wait.ts';
 import { AGAIN, Misused, USAGE } from './usage.ts';
 
@@ -129,10 +131,14 @@ class ModelCommands {
         `NO_ELIGIBLE_NODE: ${options.name ?? source} may not be in ${region}, where ${node} is: name another with --node`,
       );
     await this.warnOfRegions(places);
-    const model = await untilInterrupted((signal) =>
-      prepareModel(source, { file, pooling, testLoad, signal }),
-    );
-    await this.release(model, nameOf(model.origin?.repository), regions, options);
+    const { model, name } = await untilInterrupted(async (signal) => {
+      const confirm = (plan: DownloadPlan): void => complain(describeDownload(plan));
+      const model = await openSource(source, { file, pooling, signal, confirm });
+      const name = nameOf(model.origin?.repository);
+      await vetModel(source, model, testLoad, signal);
+      return { model, name };
+    });
+    await this.release(model, name, regions, options);
   }
 
   private async release(

@@ -39,6 +39,8 @@ export function selectFiles(origin: string, names: readonly string[], variant?: 
       `${origin} has no ${TOKENIZER_FILE}. Copy it from the original model, or write it with Python's transformers:\n` +
         `  AutoTokenizer.from_pretrained(MODEL).save_pretrained(FOLDER)`,
     );
+  if (!below.includes('config.json'))
+    throw new ModelFault(`${origin} has no config.json. Copy it from the original model.`);
   const patterns = [CONFIGURATION_FILES, POOLING_FILES, LICENCE_FILES];
   const companions = below.filter((name) => patterns.some((pattern) => pattern.test(name)));
   return { prefix, graph: graph.slice(prefix.length), companions };
@@ -84,9 +86,9 @@ export function exportRemedy(origin: string): string {
   const model = /^[\w./@-]+$/.test(origin) ? origin : `'${origin.replaceAll("'", `'\\''`)}'`;
   return [
     'Export it with Optimum, then use the folder "exported":',
-    '  pip install "optimum-onnx[onnxruntime]" sentence-transformers',
-    '  optimum-cli export onnx exported \\',
-    `    --model ${model}`,
-    'For a local folder, add --task text-generation-with-past or --task feature-extraction.',
+    `  pip install 'optimum-onnx[onnxruntime]'`,
+    '  optimum-cli export onnx --task text-generation-with-past \\',
+    `    --model ${model} exported`,
+    'For an embedding model, use --task feature-extraction.',
   ].join('\n');
 }

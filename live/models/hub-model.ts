@@ -122,7 +122,7 @@ async function fetchBasePooling(
     if (pooling !== undefined) return [];
     // A guess would give plausible but wrong vectors.
     throw new HubFault(
-      `cannot read the pooling configuration of the base model: ${error.message}\nTo do without it, publish with --pooling mean, cls or last.`,
+      `cannot read the pooling configuration of the base model: ${error.message}\nTo do without it, publish with --pooling mean, cls, max or last.`,
     );
   }
 }

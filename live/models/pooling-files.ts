@@ -5,6 +5,7 @@ import type { ModelFiles, PackedFile } from './model-files.ts';
 const MODES = {
   mean: 'pooling_mode_mean_tokens',
   cls: 'pooling_mode_cls_token',
+  max: 'pooling_mode_max_tokens',
   last: 'pooling_mode_lasttoken',
 } as const;
 export type Pooling = keyof typeof MODES;

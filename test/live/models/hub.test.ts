@@ -22,6 +22,7 @@ import { failureOf, graphBytes } from './graph-bytes.ts';
 import { ScriptedHub, type Files } from './scripted-hub.ts';
 
 const WEIGHTS = Buffer.from(Array.from({ length: 200_000 }, (_, i) => i % 251));
+const CONFIGURATION: Files = { 'tokenizer.json': '{}', 'config.json': '[]' };
 const CHAT: Files = {
   'README.md': '---\nlicense: mit\n---\n',
   'config.json': '{"model_type": "llama"}',
@@ -32,7 +33,7 @@ const CHAT: Files = {
   'onnx/model_q4.onnx': graphBytes(['input_ids'], ['logits']),
 };
 const EMBED: Files = {
-  'tokenizer.json': '{}',
+  ...CONFIGURATION,
   'onnx/model.onnx': graphBytes(['input_ids'], ['last_hidden_state']),
 };
 const POOLING = '{"pooling_mode_cls_token": true}';
@@ -107,7 +108,7 @@ describe('downloads from the hub', () => {
 
   it('ask again if the graph needs more than was confirmed', async () => {
     const files = {
-      'tokenizer.json': '{}',
+      ...CONFIGURATION,
       'model.onnx': graphBytes(['input_ids'], ['logits'], ['w']),
       w: WEIGHTS,
     };
@@ -116,7 +117,7 @@ describe('downloads from the hub', () => {
       if (bytes >= WEIGHTS.length) throw new Error('declined');
     };
     expect((await failureOf(download({ confirm }))).message).to.equal('declined');
-    expect(hub.downloads).to.have.members(['tokenizer.json', 'model.onnx']);
+    expect(hub.downloads).to.have.members(['tokenizer.json', 'config.json', 'model.onnx']);
   });
 
   it('send the token to the endpoint, and never across a redirect to another origin', async () => {
@@ -223,10 +224,10 @@ describe('downloads from the hub', () => {
   });
 
   it('trust no name, commit or hash from the hub', async () => {
-    hub.repositories.set('acme/chat', { files: { 'tokenizer.json': '{}', '../../../../escaped.onnx': 'x' } });
+    hub.repositories.set('acme/chat', { files: { ...CONFIGURATION, '../../../../escaped.onnx': 'x' } });
     expect(await refusalOf()).to.contain('has no .onnx file');
     const outside = graphBytes(['input_ids'], ['logits'], ['../../token']);
-    hub.repositories.set('acme/chat', { files: { 'tokenizer.json': '{}', 'model.onnx': outside } });
+    hub.repositories.set('acme/chat', { files: { ...CONFIGURATION, 'model.onnx': outside } });
     expect(await refusalOf()).to.contain("leaves the model's folder");
     for (const [part, answer, reason] of [
       ['/revision/', { sha: '../../escaped' }, 'names no commit'],

@@ -19,7 +19,8 @@ import { failureOf, graphBytes } from './graph-bytes.ts';
 import { readFiles, type Files } from './scripted-hub.ts';
 
 const GRAPH = graphBytes(['input_ids'], ['logits']);
-const SMALLEST: Files = { 'tokenizer.json': '{}', 'model.onnx': GRAPH };
+const CONFIGURATION: Files = { 'tokenizer.json': '{}', 'config.json': '{}' };
+const SMALLEST: Files = { ...CONFIGURATION, 'model.onnx': GRAPH };
 const POINTER = 'version https://git-lfs.github.com/spec/v1\noid sha256:0\nsize 9\n';
 
 describe('local models', () => {
@@ -55,7 +56,7 @@ describe('local models', () => {
     const needed: Files = {
       'onnx/model.onnx': graphBytes(['input_ids'], ['logits'], ['model.onnx_data']),
       'onnx/model.onnx_data': 'weights',
-      'tokenizer.json': '{}',
+      ...CONFIGURATION,
       'tokenizer_config.json': '',
       'chat_template.jinja': '{{ messages }}',
       '1_Pooling/config.json': '{}',
@@ -84,7 +85,7 @@ describe('local models', () => {
 
   it('choose a graph by path, name or suffix, and list the choices otherwise', async () => {
     const folder = folderOf({
-      'tokenizer.json': '{}',
+      ...CONFIGURATION,
       'onnx/model_q4.onnx': GRAPH,
       'onnx/model_q4f16.onnx': GRAPH,
     });
@@ -94,9 +95,17 @@ describe('local models', () => {
     expect(await refusalOf(folder)).to.contain(`several graphs. ${choices}`);
     expect(await refusalOf(folder, 'q8')).to.contain(`no graph named q8. ${choices}`);
     const nested = await openLocalModel(
-      folderOf({ 'cpu/int4/model.onnx': GRAPH, 'cpu/int4/tokenizer.json': '{}' }),
+      folderOf({
+        'cpu/int4/model.onnx': GRAPH,
+        'cpu/int4/tokenizer.json': '{}',
+        'cpu/int4/config.json': '{}',
+      }),
     );
-    expect(nested.files.map(({ name }) => name)).to.deep.equal(['model.onnx', 'tokenizer.json']);
+    expect(nested.files.map(({ name }) => name)).to.deep.equal([
+      'model.onnx',
+      'config.json',
+      'tokenizer.json',
+    ]);
   });
 
   it('refuse unsupported input with its cause and remedy', async () => {
@@ -108,6 +117,7 @@ describe('local models', () => {
       [{ 'm.gguf': 'GGUF' }, 'm.gguf', /GGUF.*llama-server/],
       [{ 'notes.txt': '' }, '', /has no \.onnx file/],
       [{ 'model.onnx': GRAPH }, '', /no tokenizer\.json[^]*save_pretrained/],
+      [{ 'model.onnx': GRAPH, 'tokenizer.json': '{}' }, '', /no config\.json/],
       [{ 'model.onnx': GRAPH }, 'model.onnx', /no tokenizer\.json/],
       [{ ...SMALLEST, 'model.onnx': POINTER }, '', /model\.onnx is a Git LFS pointer.*git lfs pull/],
       [{ ...SMALLEST, 'model.onnx': split, w: POINTER }, '', /w is a Git LFS pointer/],
@@ -126,11 +136,11 @@ describe('local models', () => {
       path: folder,
       graph: 'model.onnx',
     });
-    symlinkSync('saved.json', join(folder, 'config.json'));
+    symlinkSync('saved.json', join(folder, 'generation_config.json'));
     const copies = join(root, 'copies');
     const { path } = await locateModel(await openLocalModel(folder), copies);
     expect(dirname(path)).to.equal(copies);
-    expect(readdirSync(path, { withFileTypes: true }).filter((entry) => entry.isFile())).to.have.length(3);
+    expect(readdirSync(path, { withFileTypes: true }).filter((entry) => entry.isFile())).to.have.length(4);
     writeFileSync(join(root, 'private'), 'secret');
     symlinkSync('../private', join(folder, 'LICENSE'));
     expect(await refusalOf(folder)).to.contain("LICENSE is a link that leaves the model's folder");
