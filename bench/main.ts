@@ -70,6 +70,10 @@ const BENCHMARKS: Record<string, Benchmark> = {
       'eight clusters whose members find one another, against PHOLD with as much pending  [--nodes N] [--seconds S]',
     load: () => import('./federation.ts'),
   },
+  'model-transfer': {
+    summary: 'peak memory of publishing and pulling, large model against small  [--small MIB] [--large MIB]',
+    load: () => import('./model-transfer.ts'),
+  },
   truth: {
     summary: 'live nodes on this machine against their simulated twin, two minutes  [--seconds S] [--seed N]',
     load: () => import('./truth.ts'),

@@ -269,9 +269,13 @@ class ModelCommands {
         model: name,
       };
       const asked = caller.ask<ModelState>(MODEL, body, MODEL_STATE, [], ORDER_MS);
-      const tell = (text: string): void => complain(`${caller.card.name}: ${text}`);
+      const bar = new ProgressBar('pulling');
+      const tell = (text: string): void => {
+        bar.clear();
+        complain(`${caller.card.name}: ${text}`);
+      };
       const { installed, latest, isLoaded } = isLong
-        ? await awaitOrder(asked, () => this.lookFor(name), tell)
+        ? await awaitOrder(asked, () => this.lookFor(name, bar), tell).finally(() => bar.clear())
         : await asked;
       // What is on the disk and not in the accelerator runs nothing.
       const what =
@@ -324,13 +328,15 @@ class ModelCommands {
     };
   }
 
-  private async lookFor(name: string): Promise<Wait> {
+  private async lookFor(name: string, bar: ProgressBar): Promise<Wait> {
     const { url } = this.target();
     try {
       const model = (await listModelsAt(url)).find((one) => one.name === name);
+      const awaited = model === undefined ? null : awaitedOf(model);
+      if (awaited !== null && awaited.held < awaited.chunks)
+        bar.show((awaited.sizeBytes * awaited.held) / awaited.chunks, awaited.sizeBytes);
       if (this.nodes.length === 1) return describeWait(model, null);
       const [lists] = await this.listAll();
-      const awaited = model === undefined ? null : awaitedOf(model);
       const hasAll = ({ models }: (typeof lists)[number]): boolean =>
         models.some(({ versions }) =>
           versions.some(({ id, held, chunks }) => id === awaited?.id && held === chunks),
