@@ -26,6 +26,7 @@ function verdictOf(expectations: Partial<ResolvedExpectations>, changes: Partial
 
 /** Promises about what is not there: nobody vouches, equivocates, has agents or pods, or leaves, and no model travels. */
 const IDLE = [
+  ...['streams-whole', 'cancels-obeyed'],
   'levels-earned',
   'agents-consented',
   'agents-stopped',

@@ -218,6 +218,16 @@ describe('what a model is given of pods', () => {
     expect((ann.consent()!.body as PodConsented).receipts).to.have.length(1);
   });
 
+  it('R5.3-5, R6.2-2: deleting a pod stops a stream that was given it', () => {
+    const play = stage();
+    const call = streamPod(play);
+    play.ann.say(kinds.POD_DELETE, { deletion: play.ann.deletion(), circle: [] });
+    expect([call.detail, stopsOf(play.rig).length]).to.deep.equal([
+      'the stream broke: the pod has been deleted',
+      1,
+    ]);
+  });
+
   it('R5.3-5, R6.2-4: a stream stops when no pod host has confirmed the consent for a lease', () => {
     const play = stage();
     const call = streamPod(play);
