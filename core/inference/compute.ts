@@ -39,6 +39,7 @@ import { isStep } from '../schema/agent-plan.ts';
 import {
   isSame,
   jobShape,
+  LEAST_RETRY_US,
   leastProtected,
   mayTakePlace,
   placeFor,
@@ -452,9 +453,6 @@ function refuse(
   const struck = isOfUpstream ? [{ peer: node.self, cluster, reason: REJECTED_UPSTREAM }] : [];
   reply(node, out, envelope, REFUSED, { code, retryAfterUs, detail, struck });
 }
-
-/** A node that has not served yet knows no better. */
-const LEAST_RETRY_US = 100_000;
 
 /** Until one of the jobs at work can be expected to have ended. */
 function roomAfterUs(node: Node, compute: Compute): number {

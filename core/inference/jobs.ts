@@ -83,6 +83,9 @@ export function findJob(
   );
 }
 
+/** The shortest wait that a refusal advises before a retry. */
+export const LEAST_RETRY_US = 100_000;
+
 export function sendRefusal(
   node: Node,
   out: Outbox,

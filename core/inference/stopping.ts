@@ -2,7 +2,7 @@ import type { Envelope, Outbox } from '../kernel/envelope.ts';
 import { ACCELERATOR } from '../kernel/peers.ts';
 import { CANCEL, type Cancel } from '../schema/kinds.ts';
 import { CANCELLED, NOT_READY } from '../schema/outcomes.ts';
-import { isSame, sendRefusal, STOP_AND_ANSWER, STOP_AND_DISCARD, type Job } from './jobs.ts';
+import { isSame, LEAST_RETRY_US, sendRefusal, STOP_AND_ANSWER, STOP_AND_DISCARD, type Job } from './jobs.ts';
 import type { Node } from './node.ts';
 
 /** Ending jobs early on a compute node (R5.3-6). A running job keeps its slot until the accelerator has answered. */
@@ -14,7 +14,14 @@ export function onCancelJob(node: Node, jobs: Job[], out: Outbox, envelope: Enve
   if ((envelope.body as Cancel).isAbandoned === true) {
     discardJob(node, jobs, out, job);
     // The CANCEL may have been delayed, and the asker may be waiting again under the same attempt.
-    sendRefusal(node, out, job, NOT_READY, 0, 'the job was dropped because its asker had stopped waiting');
+    sendRefusal(
+      node,
+      out,
+      job,
+      NOT_READY,
+      LEAST_RETRY_US,
+      'the job was dropped because its asker had stopped waiting',
+    );
   } else if (job.isStarted) interrupt(node, out, job, STOP_AND_ANSWER);
   else {
     discardJob(node, jobs, out, job);
