@@ -119,9 +119,11 @@ export class AccessConsented extends Invariant {
 
   /** What a model is given besides its prompt must be what the owner of the agent has been allowed. */
   private judgeModel(world: World, { from, body }: Envelope): void {
-    const { prompt, contexts } = body as Infer;
+    const { prompt, contexts, resultKey = null } = body as Infer;
     if (contexts.length === 0 || world.machines[from].adversary !== null) return;
     const asked = this.lineage.requestsOf(prompt.hash);
+    const plans = asked.flatMap((one) => ('agent' in one ? [world.owners.agents[one.agent].plan.plan] : []));
+    const isResultExposed = plans.some((plan) => resultKey === null || resultKey !== plan.resultKey);
     for (const { hash } of contexts) {
       const pod = this.lineage.podOf(hash);
       if (pod === undefined) continue;
@@ -130,9 +132,12 @@ export class AccessConsented extends Invariant {
         'agent' in one ? world.owners.agents[one.agent].consentFlows : one.consentFlows,
       );
       const flow = flows.find((one) => one.pod === pod);
-      // R6.1-4: its host keeps what the steps of an agent say, as it is.
-      if (asked.some((one) => 'agent' in one) && world.sealedContents.sealsOf(hash).length > 0)
-        this.violate(world, `${nameOf(pod)}: an agent is given what is sealed`);
+      // R6.1-4: a host stores the results of an agent's steps, and they can reveal the pod.
+      if (isResultExposed && world.sealedContents.sealsOf(hash).length > 0)
+        this.violate(
+          world,
+          `${nameOf(pod)}: an agent reads an encrypted pod, and does not encrypt its result for its owner`,
+        );
       this.judge(world, pod, flow, flow?.permission?.proposal.signature ?? '', 'a model is given it');
     }
   }

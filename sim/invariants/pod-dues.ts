@@ -113,11 +113,11 @@ function isWriteDue(
 
 function isReadDue(world: World, errand: Errand, policy: OwnedPolicy, up: readonly Machine[]): boolean {
   const { gateway, pod, origin, body, atUs } = errand;
-  const { permission, use } = body as PodRead;
+  const { permission, use, isResultEncrypted } = body as PodRead;
+  const isExposed = use === AGENT_USE && isResultEncrypted !== true;
   if (!allows(policy, gateway.spec.region)) return false;
   if (origin === pod.owner) return true;
-  if (permission === null || (use === AGENT_USE && isSealed(policy)) || !hasRoom(world, pod, up))
-    return false;
+  if (permission === null || (isExposed && isSealed(policy)) || !hasRoom(world, pod, up)) return false;
   // What a receipt names may have been written over by the time that it is safe.
   if (isWrittenSince(pod, atUs)) return false;
   const { proposal, pattern, decided } = permission;

@@ -2,6 +2,7 @@ import type { Envelope } from '../../core/kernel/envelope.ts';
 import { OPENED, POD_COPY, STORE, type Opened } from '../../core/node/kinds.ts';
 import { KINDS } from '../../core/node/protocol.ts';
 import type { PodCopied } from '../../core/schema/pod-records.ts';
+import type { OwnedAgent } from '../people/owned-agent.ts';
 import type { OwnedPod, PodRequest } from '../people/owned-pod.ts';
 import type { World } from '../world/world.ts';
 import { refsIn } from '../base/contents.ts';
@@ -94,15 +95,16 @@ export class SealedPods extends Invariant {
  * Whether the owner, or somebody to whom the owner has consented, has gone to this node to write or to read; or it may run a model for
  * somebody who was allowed to have it work with the pod.
  */
-function isLet({ users, machines, podOwners }: World, pod: OwnedPod, node: number): boolean {
+function isLet({ users, owners, machines, podOwners }: World, pod: OwnedPod, node: number): boolean {
   const isVisited = pod.requests.some(
     ({ act, askedOf, isConsented }) =>
       (act === 'write' || act === 'read') && isConsented && askedOf.includes(node),
   );
   const { spec, cluster } = machines[node];
   const mayCompute = spec.compute !== null && cluster === podOwners.clusterOf(pod.owner);
-  return (
-    isVisited ||
-    (mayCompute && users.requests.some(({ consentFlows }) => consentFlows.some((flow) => flow.pod === pod)))
-  );
+  const hasConsent = ({ consentFlows }: Pick<OwnedAgent, 'consentFlows'>): boolean =>
+    consentFlows.some((flow) => flow.pod === pod);
+  const isForAgent = (agent: OwnedAgent): boolean =>
+    agent.plan.plan.resultKey !== undefined && hasConsent(agent);
+  return isVisited || (mayCompute && (users.requests.some(hasConsent) || owners.agents.some(isForAgent)));
 }

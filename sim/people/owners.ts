@@ -296,6 +296,7 @@ export class Owners implements Population {
       budgetTokens,
       budgetUs,
       untilWallUs: wallUs + beginUs + 2 * budgetUs,
+      ...(group.agents.encryptResults === true ? { resultKey: `result-key-${name}` } : {}),
     };
     return {
       plan,

@@ -44,6 +44,13 @@ export const agentsSchema = mapField('People who have agents act for them.', {
     0,
     MAX_PODS_OF_REQUEST,
   ).optional(),
+  encryptResults: z
+    .boolean({ error: 'true or false' })
+    .meta({
+      description:
+        'Whether results are encrypted for the owner. Only such agents may read encrypted pods. Default false.',
+    })
+    .optional(),
   unasked: chanceField('To how many nobody has consented: they must not begin. Default 0%.').optional(),
 });
 

@@ -59,5 +59,6 @@ export function resolveAgents({ place, value }: Item<Agents>, town: Town): Resol
     revokedPpm: revoked,
     unaskedPpm: unasked,
     ...(pods === 0 ? {} : { pods }),
+    ...(value.encryptResults === true ? { encryptResults: true } : {}),
   }));
 }

@@ -21,9 +21,14 @@ export interface ResolvedAgents {
   readonly unaskedPpm: number;
   /** Pods of others that each step is given; absent: none. */
   readonly pods?: number;
+  /** Whether plans name a key for which their results are encrypted. */
+  readonly encryptResults?: true;
 }
 
 /** What may be drawn of it under a storm. */
 export type AgentHabits = Partial<
-  Pick<ResolvedAgents, 'meanGapUs' | 'stoppedPpm' | 'revokedPpm' | 'budgetTokens' | 'budgetUs'>
+  Pick<
+    ResolvedAgents,
+    'meanGapUs' | 'stoppedPpm' | 'revokedPpm' | 'budgetTokens' | 'budgetUs' | 'encryptResults'
+  >
 >;

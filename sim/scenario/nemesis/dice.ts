@@ -15,6 +15,7 @@ export const PURPOSES = {
   agentTroubles: 614,
   agentBudgets: 615,
   takings: 616,
+  agentResults: 617,
   deciding: 602,
   trade: 603,
   ownHarm: 701,

@@ -34,7 +34,11 @@ const CANCEL_WITHIN_US = [5_000, 500_000, 3_000_000, 10_000_000];
  * same, authorise few uses and short times, write again as soon as they have written, while others read, and by two devices of which neither knows what the other has done.
  */
 export function drawHabits(scenario: ResolvedScenario, seed: number): Habits {
-  const agentHabits = { ...drawAgentHabits(scenario, seed), ...drawAgentBudgets(scenario, seed) };
+  const agentHabits = {
+    ...drawAgentHabits(scenario, seed),
+    ...drawAgentBudgets(scenario, seed),
+    ...drawResultEncryption(scenario, seed),
+  };
   return {
     ...drawPodHabits(scenario, seed),
     ...(Object.keys(agentHabits).length === 0 ? {} : { agentHabits }),
@@ -65,6 +69,12 @@ function drawAskHabits({ workloads }: ResolvedScenario, seed: number): Habits {
   if (meanGapUs === undefined) return {};
   const deadlineUs = SHORTEST_US + draw((LONGEST_US - SHORTEST_US) / SECOND_US) * SECOND_US;
   return { askHabits: { meanGapUs, deadlineUs } };
+}
+
+/** In half of the seeds, agents that read pods encrypt their results, and so may read encrypted pods too. */
+function drawResultEncryption({ agents = [] }: ResolvedScenario, seed: number): AgentHabits {
+  const readsPods = agents.some(({ pods = 0 }) => pods > 0);
+  return readsPods && diceFor(seed, 'agentResults')(1) === 0 ? { encryptResults: true } : {};
 }
 
 /** Under half of the seeds people begin agents so often that steps wait for one another, and half of them change their minds. */

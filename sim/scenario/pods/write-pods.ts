@@ -62,6 +62,7 @@ export function writeAgentHabits({
   revokedPpm,
   budgetTokens,
   budgetUs,
+  encryptResults,
 }: AgentHabits): object {
   return {
     ...(meanGapUs === undefined ? {} : { rate: `${HOUR_US / meanGapUs}/h` }),
@@ -69,6 +70,7 @@ export function writeAgentHabits({
     ...(revokedPpm === undefined ? {} : { revoked: writeShare(revokedPpm) }),
     ...(budgetTokens === undefined ? {} : { tokens: budgetTokens }),
     ...(budgetUs === undefined ? {} : { time: writeDuration(budgetUs) }),
+    ...(encryptResults === undefined ? {} : { encryptResults }),
   };
 }
 
