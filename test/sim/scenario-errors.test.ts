@@ -27,7 +27,7 @@ const CASES: Case[] = [
     'people: 10',
     'people: 10\n    patience: 3s',
     '28:5: unknown key "patience"',
-    'one of in, people, rate, from, until, demand, deadline, asks',
+    'one of in, people, rate, from, until, demand, deadline, streamed, cancelled, cancelWithin, invalid, asks',
     '',
   ],
   [
@@ -35,7 +35,7 @@ const CASES: Case[] = [
     'rate: 30/min',
     'rates: 30/min',
     '28:5: unknown key "rates"',
-    'one of in, people, rate, from, until, demand, deadline, asks',
+    '',
     'did you mean "rate"?',
   ],
   ['a missing key', '    region: eu/fr\n', '', '17:3: region is missing', 'a region, as eu/fr'],
@@ -300,7 +300,7 @@ const CASES: Case[] = [
     'never: [INTERNALS]',
     '36:19: never has "INTERNALS"',
     'one of NO_CAPABLE_NODE, NO_ELIGIBLE_NODE, OVERLOADED, DEADLINE_EXCEEDED, CLUSTER_UNREACHABLE, TRUST_TOO_LOW, ' +
-      'CONSENT_REQUIRED, UNKNOWN_MODEL, NOT_ADMITTED, NOT_READY, UNKNOWN_OUTCOME, INTERNAL, ' +
+      'CONSENT_REQUIRED, UNKNOWN_MODEL, NOT_ADMITTED, NOT_READY, UNKNOWN_OUTCOME, INTERNAL, INVALID_REQUEST, CANCELLED, ' +
       [
         ...NOTES.map((note) => `noted-${note}`),
         ...TRUTHS.map((truth) => `given-up-${truth}`),
