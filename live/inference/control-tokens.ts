@@ -15,9 +15,9 @@ export interface TokenizerJson {
     merges?: (string | [string, string])[];
     unk_token?: string | null;
   };
+  normalizer: unknown;
   pre_tokenizer: unknown;
   decoder: { type: string } | null;
-  post_processor: unknown;
 }
 
 /** Some control tokens, such as `<think>` and `<tool_call>`, are added tokens that are not flagged as special. */

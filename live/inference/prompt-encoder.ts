@@ -2,10 +2,11 @@
 import { Tokenizer } from '@huggingface/tokenizers';
 import { ChatTemplate, readTemplateSource, tokenText } from './chat-template.ts';
 import { ControlTokens, type TokenizerJson } from './control-tokens.ts';
-import { asConfig, readConfig, readJson } from './model-folder.ts';
+import { readConfig, readJson } from './model-folder.ts';
 import { UnsupportedModel, describeError } from './model.ts';
 import { InvalidRequest, type ChatMessage } from './task.ts';
 import { listTokenBytes, type TokenBytes } from './token-bytes.ts';
+import { correctNormalizer, correctPreTokenizer } from './tokenizer-corrections.ts';
 
 /** What the decode loop needs to know about a tokenizer. */
 export interface Vocabulary extends TokenBytes {
@@ -46,7 +47,8 @@ export class PromptEncoder {
     const controls = new ControlTokens(json.added_tokens, [eos, tokenText(config['bos_token'])]);
     const added = json.added_tokens.map((token) => ({ ...token }));
     controls.rename(json);
-    json.pre_tokenizer = withUnicodeClasses(json.pre_tokenizer);
+    json.normalizer = correctNormalizer(json.normalizer);
+    json.pre_tokenizer = correctPreTokenizer(json.pre_tokenizer);
     // Python's fast tokenizers take their behaviour from tokenizer.json alone, so the library gets no configuration.
     const tokenizer = new Tokenizer(json, {}) as unknown as LibraryTokenizer;
     this.#tokenizer = tokenizer;
@@ -111,21 +113,4 @@ function checkIds(ids: (number | undefined)[]): number[] {
   if (ids.includes(undefined))
     throw new Error('the tokenizer produced a token that is not in its vocabulary');
   return ids as number[];
-}
-
-/** The library's `Digits` and `Whitespace` pre-tokenizers match ASCII only, whereas Python's match all of Unicode. */
-function withUnicodeClasses(preTokenizer: unknown): unknown {
-  const { type, pretokenizers, individual_digits } = asConfig(preTokenizer);
-  const matching = (Regex: string): unknown => ({ type: 'Split', pattern: { Regex }, invert: true });
-  if (type === 'Sequence' && Array.isArray(pretokenizers))
-    return { type, pretokenizers: pretokenizers.map(withUnicodeClasses) };
-  if (type === 'Digits') return matching(`\\P{N}+|\\p{N}${individual_digits === true ? '' : '+'}`);
-  const word = '\\p{Alphabetic}\\p{M}\\p{Nd}\\p{Pc}\\p{Join_Control}';
-  if (type === 'Whitespace') return matching(`[${word}]+|[^${word}\\p{White_Space}]+`);
-  if (type !== 'ByteLevel' || asConfig(preTokenizer)['use_regex'] === false) return preTokenizer;
-  if (asConfig(preTokenizer)['add_prefix_space'] === true) return preTokenizer;
-  // JavaScript's \s includes the byte order mark and excludes U+0085, unlike Unicode's White_Space.
-  const space = '\\p{White_Space}';
-  const words = `'s|'t|'re|'ve|'m|'ll|'d| ?\\p{L}+| ?\\p{N}+| ?[^${space}\\p{L}\\p{N}]+|${space}+(?![^${space}])|${space}+`;
-  return { type: 'Sequence', pretokenizers: [matching(words), { type, use_regex: false }] };
 }

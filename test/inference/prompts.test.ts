@@ -28,6 +28,22 @@ describe('prompts', () => {
       expect([...plain.encodeText(prompt, 4_096)]).to.deep.equal(promptIds);
   });
 
+  it('corrects the library where it treats Unicode differently from Python', () => {
+    const encode = (text: string, steps: object) => {
+      const vocab = { '?': 0, a: 1, σ: 2, '##σ': 3, '²': 4, é: 5, '##é': 6 };
+      const model = { type: 'WordPiece', vocab, unk_token: '?', continuing_subword_prefix: '##' };
+      const path = variant(TINY_EMBED, {
+        'tokenizer.json': { added_tokens: [], post_processor: null, model, ...steps },
+      });
+      return [...new PromptEncoder(path, false).encodeText(text, 99)];
+    };
+    const only = (type: string) => ({ normalizer: null, pre_tokenizer: { type } });
+    expect(encode('ΣΣ a𠀀a', {})).to.deep.equal([2, 3, 1, 0, 1]);
+    expect(encode('a²', only('Digits'))).to.deep.equal([1, 4]);
+    expect(encode('aé', only('Whitespace'))).to.deep.equal([1, 6]);
+    expect(encode('a\u0085a', only('WhitespaceSplit'))).to.deep.equal([1, 1]);
+  });
+
   it('finds a template in tokenizer_config.json, as a string or in a list', () => {
     const template = '{{ eos_token }}{{ messages[0].content }}{{ pad_token }}';
     const list = [

@@ -4,11 +4,12 @@ import json
 import sys
 
 import torch
-from sentence_transformers import SentenceTransformer
 from transformers import AutoModelForCausalLM, AutoTokenizer
 
 
 def embed(model, texts):
+    from sentence_transformers import SentenceTransformer  # Slow to import.
+
     encoder = SentenceTransformer(model, device="cpu")
     return {
         "vectors": encoder.encode(texts).tolist(),
