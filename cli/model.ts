@@ -58,9 +58,12 @@ const REFUSED = 1;
 const MB = 1_000_000;
 /** A pull of a large model, and a trial, take their time. */
 const ORDER_MS = 24 * 3_600_000;
-/** How long `pull` and `update` wait for news of a release to reach the node, and how often they check. */
+/** How long `pull` and `update` wait for news of a release to reach the node. */
 const NEWS_MS = 30_000;
-const NEWS_POLL_MS = 200;
+/** How long `pull` waits for the node to load the model, and when it says so. */
+const LOAD_MS = 30_000;
+const LOAD_NOTICE_MS = 1_000;
+const POLL_MS = 200;
 /** The shell's exit code for Ctrl-C. */
 const INTERRUPTED = 130;
 
@@ -274,9 +277,18 @@ class ModelCommands {
         bar.clear();
         complain(`${caller.card.name}: ${text}`);
       };
-      const { installed, latest, isLoaded } = isLong
+      let state = isLong
         ? await awaitOrder(asked, () => this.lookFor(name, bar), tell).finally(() => bar.clear())
         : await asked;
+      // The node answers a pull when the version is on its disk, and loads it afterwards.
+      const isLoading = (): boolean => verb === 'pull' && state.installed !== null && !state.isLoaded;
+      const check: ModelOrder = { ...body, order: MODEL_ORDERS.indexOf('check') };
+      for (let waitedMs = 0; isLoading() && waitedMs < LOAD_MS; waitedMs += POLL_MS) {
+        if (waitedMs === LOAD_NOTICE_MS) tell('loading the model');
+        await sleep(POLL_MS);
+        state = await caller.ask<ModelState>(MODEL, check, MODEL_STATE);
+      }
+      const { installed, latest, isLoaded } = state;
       // What is on the disk and not in the accelerator runs nothing.
       const what =
         installed === null
@@ -292,9 +304,16 @@ class ModelCommands {
       if (installed === null && latest === null)
         complain('That is about published versions: a model that the scenario installs runs all the same.');
       if (verb !== 'pull' || installed === null) return;
-      say(isLoaded ? 'To use it:' : 'To use it, once it is loaded:');
+      if (!isLoaded)
+        say("It may still be loading. If it cannot be loaded, the node's node.log gives the reason.");
+      say('To use it:');
       const { dir } = this.where;
-      const flags = { model: name, region: caller.card.region, ...(dir !== undefined && { at: dir }) };
+      // The gateway may be in a neighbouring region, so the top-level region is suggested.
+      const flags = {
+        model: name,
+        region: caller.card.region.split('/')[0]!,
+        ...(dir !== undefined && { at: dir }),
+      };
       sayCommand(['watershed ask', '"Where does the water go?"'], flags);
     });
   }
@@ -314,7 +333,7 @@ class ModelCommands {
         return complain(
           `warning: the newest release has not reached ${target.name}. Check that its cluster has a peering with the publishing cluster, and that the model is exported to it.`,
         );
-      await sleep(NEWS_POLL_MS);
+      await sleep(POLL_MS);
     }
   }
 

@@ -38,6 +38,9 @@ clusters:
 
 peerings: full-mesh
 
+# France learns of Germany's model about a second after the start, instead of five.
+parameters: { offers: 1s }
+
 demands:
   short-chat:
     about: Short questions and answers.

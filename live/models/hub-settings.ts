@@ -1,4 +1,4 @@
-/** What the user says about the Hugging Face hub: `hf:` sources, and the environment variables of the `huggingface_hub` library. */
+/** The user's settings for the Hugging Face hub: `hf:` sources, and the environment variables of the `huggingface_hub` library. */
 import { readFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join, resolve } from 'node:path';

@@ -25,7 +25,7 @@ export function parseCardData(data: unknown): ModelCard {
   };
 }
 
-/** Reads the YAML front matter of a README.md. A card that is missing or malformed says nothing. */
+/** Reads the YAML front matter of a README.md. Returns no fields if the card is missing or malformed. */
 export function readModelCard(path: string): ModelCard {
   const stats = statSync(path, { throwIfNoEntry: false });
   if (stats?.isFile() !== true || stats.size > MAX_CARD_BYTES) return {};

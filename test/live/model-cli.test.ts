@@ -66,7 +66,7 @@ describe('watershed model', function () {
   it('R7.2-1: pull, check, a second version, update, remove: each says what came of it', async () => {
     expect(await type('pull', 'one', OPERATOR, MODEL)).to.equal(0);
     expect(said.join(' ')).to.match(/france\/one (runs|has) version 1/);
-    expect(said.join(' ')).to.match(/watershed ask ".*" --model lifeos\/sense-maker-v1 .*--region eu\/fr$/);
+    expect(said.join(' ')).to.match(/watershed ask ".*" --model lifeos\/sense-maker-v1 .*--region eu$/);
     // The other node hears of it with the next round of news.
     const heardBy = Date.now() + 15_000;
     while ((await type('pull', 'two', OPERATOR, MODEL)) !== 0) expect(Date.now()).to.be.below(heardBy);

@@ -7,7 +7,7 @@ export const PINNED: Readonly<Record<string, { digest: string; verdict: string }
   // It must fail: otherwise no verdict is worth anything.
   'canary.yaml': { digest: 'dc90a005fbe6d20c', verdict: 'violated' },
   'captured-key.yaml': { digest: 'cc8879c84b2b7730', verdict: 'pass' },
-  'chat.yaml': { digest: 'a480d3eff595bc0c', verdict: 'pass' },
+  'chat.yaml': { digest: 'd5d1a2f825bf771e', verdict: 'pass' },
   'dear-tariff.yaml': { digest: '8e86aad54f439d98', verdict: 'pass' },
   'tariffs-and-incomes.yaml': { digest: 'e72d8f72a8992e2a', verdict: 'pass' },
   'levy-carries.yaml': { digest: 'abd6a0e6953deb9e', verdict: 'pass' },

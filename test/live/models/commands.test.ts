@@ -60,9 +60,7 @@ describe('commands that take models', function () {
       const published = await run('publish hf:Acme/Tiny-Embed --regions eu --purpose search');
       expect(published.said).to.match(/Tested: an embedding model .* watershed model pull acme\/tiny-embed/);
       const pulled = await run('pull acme/tiny-embed --node germany/compute');
-      expect(pulled.said).to.match(
-        /germany\/compute (runs|has) version 1.* watershed ask .* --region eu\/de/,
-      );
+      expect(pulled.said).to.match(/germany\/compute runs version 1, loaded.* watershed ask .* --region eu /);
       const { said } = await run('versions acme/tiny-embed --node germany/compute');
       expect(said).to.contain(
         `licence mit; in eu from hf:Acme/Tiny-Embed@${hub.commitOf('Acme/Tiny-Embed')} search`,
