@@ -132,10 +132,9 @@ export function onUserCancel(node: Node, gateway: Gateway, now: Now, out: Outbox
   }
   const isOpen = searcher.searches.holds(envelope.origin, envelope.originBoot, envelope.n);
   if (isOpen || findCachedOutcome(remembered, now, envelope) !== undefined) return;
-  // The CANCEL has overtaken its ASK, which will get this outcome too.
-  const outcome = cancelled([]);
-  replyOutcome(node, out, envelope, outcome);
-  keep(node, gateway, now, envelope, outcome);
+  // If the CANCEL has overtaken its ASK, the ASK gets this outcome. Nothing is sent now, because the gateway may instead have
+  // answered the request and forgotten it.
+  keep(node, gateway, now, envelope, cancelled([]));
 }
 
 /** Ends a search if `outcome` says so. */

@@ -1,3 +1,4 @@
+import { MAX_STREAM_US } from '../../core/schema/request-spec.ts';
 import { isCovered, mayRegress } from '../invariants/invariant.ts';
 import { countAhead, findDue, isLoadedAt, maySeed, memoryFor } from '../invariants/known-models.ts';
 import { hasRoomFor } from '../invariants/model-room.ts';
@@ -59,9 +60,10 @@ export const FIND_UNMET: Readonly<Record<GoalName, FindUnmet>> = {
 /** Users give up so long after the deadline; a second more is for looking at the clock. */
 const PATIENCE_US = 9_000_000;
 
-/** Whether a request is open when its user should have given up long ago. */
-export function isOverdue(world: World, { code, askedUs, want }: UserRequest): boolean {
-  return code < 0 && world.nowUs > askedUs + want.timeLeftUs + PATIENCE_US;
+/** Whether a request is open when its user should have given up long ago. A stream may last for ten minutes after its first piece. */
+export function isOverdue(world: World, { code, askedUs, want, firstTokenUs }: UserRequest): boolean {
+  const dueUs = firstTokenUs === null ? askedUs + want.timeLeftUs : firstTokenUs + MAX_STREAM_US;
+  return code < 0 && world.nowUs > dueUs + PATIENCE_US;
 }
 
 export function isLive({ isUp, pauses }: Machine): boolean {

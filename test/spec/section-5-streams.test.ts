@@ -213,7 +213,16 @@ describe('cancellation', () => {
     const rig = new Rig().start();
     rig.deliver(envelopeOf(kinds.CANCEL, rig.peer('ann'), rig.peer('front'), {}));
     const call = new Call(rig);
-    expect([[...new Set(call.outcomes)], infersOf(rig)]).to.deep.equal([['CANCELLED'], []]);
+    expect([call.outcomes, infersOf(rig)]).to.deep.equal([['CANCELLED'], []]);
+  });
+
+  it('R5.3-6: a CANCEL for a request that the gateway has forgotten gets no second outcome', () => {
+    const call = new Call(
+      new Rig(FEDERATION.map((spec) => ({ ...spec, parameters: { maxRemembered: 0 } }))).start(),
+    );
+    call.finish();
+    call.cancel();
+    expect(call.outcomes).to.deep.equal(['OK']);
   });
 
   it('R5.3-6: only the asker can cancel, and a user cannot have the answer discarded', () => {
