@@ -1,4 +1,4 @@
-import { writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import {
@@ -95,6 +95,15 @@ describe('upstream configuration', () => {
         ...LOCAL,
         apiKeyFile: join(folder, 'key.txt'),
       });
+  });
+
+  it('reads the examples in the documentation', () => {
+    const page = readFileSync(new URL('../../../docs/upstreams.md', import.meta.url), 'utf8');
+    const examples = [...page.matchAll(/^```yml\n([^]*?)^```$/gm)];
+    expect(examples.map(([, text]) => readUpstreamsFile(save(text))[0].server)).to.deep.equal([
+      'llama.cpp',
+      'vllm',
+    ]);
   });
 
   it('names the file and the cause when it cannot read it, without quoting it', () => {
