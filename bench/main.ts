@@ -78,6 +78,11 @@ const BENCHMARKS: Record<string, Benchmark> = {
     summary: 'live nodes on this machine against their simulated twin, two minutes  [--seconds S] [--seed N]',
     load: () => import('./truth.ts'),
   },
+  inference: {
+    summary:
+      'a live cluster against onnxruntime, transformers.js and LiteLLM  [--provider P] [--threads N] [--only PART]',
+    load: () => import('./inference.ts'),
+  },
   steps: {
     summary: 'what a step of the core costs by kind of envelope, µs  [FILE]',
     load: () => import('./steps.ts'),

@@ -1,0 +1,46 @@
+import { availableParallelism, cpus, loadavg } from 'node:os';
+import { resolve } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { parseArgs } from 'node:util';
+import '../live/base/no-telemetry.ts';
+import { oneOf, wholeNumber } from './arguments.ts';
+import type { Settings } from './inference/cluster.ts';
+import { measureEmbeddings } from './inference/embeddings.ts';
+import { measureGeneration } from './inference/generation.ts';
+import { measureProxy } from './inference/proxy.ts';
+import type { Figures } from './main.ts';
+
+const OPTIONS = {
+  provider: { type: 'string', default: 'cpu' },
+  threads: { type: 'string', default: '1' },
+  rounds: { type: 'string', default: '5' },
+  only: { type: 'string' },
+  'embedding-model': { type: 'string', default: 'hf:Xenova/all-MiniLM-L6-v2' },
+  'language-model': { type: 'string', default: 'hf:HuggingFaceTB/SmolLM2-135M-Instruct' },
+  peers: { type: 'string', default: fileURLToPath(new URL('../.cache/bench-peers', import.meta.url)) },
+} as const;
+
+const PARTS = { embeddings: measureEmbeddings, generation: measureGeneration, proxy: measureProxy };
+
+/** Compares a live cluster with bare onnxruntime, with `@huggingface/transformers` and with the LiteLLM proxy. */
+export async function measure(args: string[]): Promise<Figures> {
+  const { values } = parseArgs({ args, options: OPTIONS });
+  const all = Object.keys(PARTS) as (keyof typeof PARTS)[];
+  const parts = values.only === undefined ? all : [oneOf('--only', values.only, all)];
+  const settings: Settings = {
+    provider: oneOf('--provider', values.provider, ['cpu', 'webgpu', 'cuda']),
+    threads: wholeNumber('--threads', values.threads, 1, 256),
+    rounds: wholeNumber('--rounds', values.rounds, 1, 100),
+    embeddingModel: values['embedding-model'],
+    languageModel: values['language-model'],
+    peers: resolve(values.peers),
+  };
+  const figures: Figures = {
+    benchmark: 'inference',
+    machine: `${availableParallelism()} cores, ${cpus()[0]?.model}, load ${loadavg()[0].toFixed(1)}`,
+    provider: settings.provider,
+    threads: settings.threads,
+  };
+  for (const part of parts) Object.assign(figures, await PARTS[part](settings));
+  return figures;
+}

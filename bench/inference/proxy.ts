@@ -1,0 +1,173 @@
+/** CPU time per request of a cluster in front of an upstream server, against the LiteLLM proxy in front of the same server. */
+import { spawn } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
+import { once } from 'node:events';
+import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { json } from 'node:stream/consumers';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { readUpstreams } from '../../live/upstream/config.ts';
+import type { Figures } from '../main.ts';
+import { MODEL, withCluster, type Settings } from './cluster.ts';
+import { CAN_MEASURE_CPU, Endpoint, readChat } from './endpoint.ts';
+import { alternate, median, type Cost } from './rounds.ts';
+
+const PATH = '/chat/completions';
+const TOKENS = ' Rain falls on the hills and runs to the sea'.split(/(?= )/);
+const REQUESTS = 200;
+/** V8 needs a few thousand requests to optimise the nodes' code. */
+const WARM_UP_REQUESTS = 3_000;
+/** Files that LiteLLM downloads unless it is told to use its own copies. */
+const LITELLM_DOWNLOADS = [
+  'MODEL_COST_MAP',
+  'ANTHROPIC_BETA_HEADERS',
+  'AUTOROUTER_PRESETS',
+  'BLOG_POSTS',
+  'POLICY_TEMPLATES',
+];
+const LOADS = [
+  { title: 'proxy, 1 client', clients: 1, stream: false },
+  { title: 'proxy, 8 clients', clients: 8, stream: false },
+  { title: 'proxy, 8 clients, streamed', clients: 8, stream: true },
+];
+
+export async function measureProxy({ peers, rounds }: Settings): Promise<Figures> {
+  if (!CAN_MEASURE_CPU)
+    return { proxy: 'not measured: the CPU time of other processes is read from /proc, which needs Linux' };
+  const environment = join(peers, 'litellm');
+  const program = join(environment, 'bin/litellm');
+  if (!existsSync(program))
+    return {
+      proxy: `not measured: run python3 -m venv ${environment} && ${environment}/bin/pip install 'litellm[proxy]'`,
+    };
+
+  const server = createServer(
+    { keepAliveTimeout: 60_000 },
+    (request, response) => void answer(request, response),
+  );
+  const url = `http://127.0.0.1:${await listen(server)}/v1`;
+  const upstreams = readUpstreams([{ model: MODEL, url }], 'eu/fr');
+  try {
+    return await withLiteLlm(program, url, (liteLlm) =>
+      withCluster({ upstreams }, (cluster) => compare(cluster, liteLlm, rounds)),
+    );
+  } finally {
+    server.close().closeAllConnections();
+  }
+}
+
+async function compare(cluster: Endpoint, liteLlm: Endpoint, rounds: number): Promise<Figures> {
+  const bodyOf = (i: number, stream: boolean): object => ({
+    model: MODEL,
+    messages: [{ role: 'user', content: `Where does the water go on day ${i}?` }],
+    stream,
+  });
+  const send = async (endpoint: Endpoint, count: number, clients: number, stream: boolean): Promise<Cost> => {
+    const bodies = Array.from({ length: count }, (_, i) => bodyOf(i, stream));
+    const { answers, ...cost } = await endpoint.load(PATH, bodies, clients);
+    const wrong = answers.find((body) => readChat(body).text !== TOKENS.join(''));
+    if (wrong !== undefined) throw new Error(`an answer differs from the upstream's: ${wrong}`);
+    return cost;
+  };
+  console.error('proxy: starting');
+  for (const endpoint of [cluster, liteLlm]) await endpoint.postWhenReady(PATH, bodyOf(0, false));
+  await send(cluster, WARM_UP_REQUESTS, 8, false);
+
+  const figures: Figures = {};
+  for (const { title, clients, stream } of LOADS) {
+    const run = (endpoint: Endpoint) => (): Promise<Cost> => send(endpoint, REQUESTS, clients, stream);
+    const results = await alternate(title, rounds, run(cluster), run(liteLlm));
+    figures[title] = {
+      cpuMs: median(results, ({ ours }) => ours.cpuMs / REQUESTS),
+      peerCpuMs: median(results, ({ peer }) => peer.cpuMs / REQUESTS),
+      ratio: median(results, ({ ours, peer }) => ours.cpuMs / peer.cpuMs),
+    };
+  }
+  return figures;
+}
+
+/** The upstream server, whose own cost is not measured. It sends a fixed answer, one token per millisecond if streamed. */
+async function answer(request: IncomingMessage, response: ServerResponse): Promise<void> {
+  // LiteLLM also probes other routes.
+  if (request.url !== `/v1${PATH}`) return void response.writeHead(404).end();
+  const { stream } = (await json(request)) as { stream?: boolean };
+  const usage = { prompt_tokens: 20, completion_tokens: TOKENS.length, total_tokens: 20 + TOKENS.length };
+  const head = { id: 'chatcmpl-1', created: 1, model: MODEL };
+  if (stream !== true) {
+    await sleep(TOKENS.length);
+    const choices = [
+      { index: 0, message: { role: 'assistant', content: TOKENS.join('') }, finish_reason: 'stop' },
+    ];
+    response
+      .setHeader('content-type', 'application/json')
+      .end(JSON.stringify({ ...head, object: 'chat.completion', choices, usage }));
+    return;
+  }
+  const event = (fields: object): string =>
+    `data: ${JSON.stringify({ ...head, object: 'chat.completion.chunk', ...fields })}\n\n`;
+  response.setHeader('content-type', 'text/event-stream');
+  for (const content of TOKENS) {
+    await sleep(1);
+    response.write(event({ choices: [{ index: 0, delta: { content }, finish_reason: null }] }));
+  }
+  const last = event({ choices: [{ index: 0, delta: {}, finish_reason: 'stop' }] });
+  response.end(`${last}${event({ choices: [], usage })}data: [DONE]\n\n`);
+}
+
+/** Runs LiteLLM with one worker, without a database, telemetry or downloads. */
+async function withLiteLlm<T>(
+  program: string,
+  upstreamUrl: string,
+  use: (endpoint: Endpoint) => Promise<T>,
+): Promise<T> {
+  const finder = createServer();
+  const port = await listen(finder);
+  await once(finder.close(), 'close');
+  const folder = mkdtempSync(join(tmpdir(), 'watershed-litellm-'));
+  const config = {
+    model_list: [
+      {
+        model_name: MODEL,
+        litellm_params: { model: 'openai/bench', api_base: upstreamUrl, api_key: 'none' },
+      },
+    ],
+    litellm_settings: { telemetry: false },
+  };
+  writeFileSync(join(folder, 'config.yaml'), JSON.stringify(config));
+  const key = `sk-${randomBytes(32).toString('hex')}`;
+  const local = LITELLM_DOWNLOADS.map((name) => [`LITELLM_LOCAL_${name}`, 'True'] as const);
+  const child = spawn(
+    program,
+    ['--config', 'config.yaml', '--host', '127.0.0.1', '--port', `${port}`, '--telemetry', 'False'],
+    {
+      cwd: folder,
+      env: {
+        PATH: process.env['PATH'],
+        HOME: folder,
+        LITELLM_MASTER_KEY: key,
+        ...Object.fromEntries(local),
+        LITELLM_LOG: 'ERROR',
+      },
+      stdio: ['ignore', 'ignore', 'inherit'],
+    },
+  );
+  const exited = once(child, 'exit');
+  process.once('exit', () => child.kill('SIGKILL'));
+  const endpoint = new Endpoint(`http://127.0.0.1:${port}/v1`, [child.pid!], key);
+  try {
+    return await use(endpoint);
+  } finally {
+    endpoint.close();
+    child.kill('SIGKILL');
+    await exited;
+    rmSync(folder, { recursive: true, force: true });
+  }
+}
+
+async function listen(server: Server): Promise<number> {
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  return (server.address() as AddressInfo).port;
+}
