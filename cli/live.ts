@@ -153,7 +153,7 @@ function report(
     const { name: model } = installed ?? scenario.models[0]!;
     const question = { model, text: 'Where does the water go?', regions };
     console.log('  Ask:');
-    const flags = { model, region: regions, ...(dir !== undefined && { at: dir }) };
+    const flags = { model, region: regions, at: dir };
     sayCommand(['watershed ask', `"${question.text}"`], flags);
     console.log();
     console.log(`  curl -s ${gateway}/v1/ask -H 'content-type: application/json' \\`);

@@ -1,22 +1,21 @@
 /** Prints a suggested command that can be pasted into a shell. */
 import { COLUMNS } from './lines.ts';
 
-/** `words` are printed as they are, and flag values are quoted if needed. A long command is continued with backslashes. */
+/** `words` are printed as they are, and flag values are quoted if needed. Undefined flags are left out. A long command is continued with backslashes. */
 export function sayCommand(
   words: readonly string[],
-  flags: Readonly<Record<string, string | readonly string[]>>,
-  indent = '  ',
+  flags: Readonly<Record<string, string | readonly string[] | undefined>>,
 ): void {
-  const options = Object.entries(flags).map(
-    ([flag, value]) => `--${flag} ${[value].flat().map(quote).join(' ')}`,
+  const options = Object.entries(flags).flatMap(([flag, value]) =>
+    value === undefined ? [] : `--${flag} ${[value].flat().map(quote).join(' ')}`,
   );
   const [first, ...rest] = [...words, ...options];
-  let line = `${indent}${first}`;
+  let line = `  ${first}`;
   for (const part of rest) {
     if (`${line} ${part} \\`.length <= COLUMNS) line += ` ${part}`;
     else {
       console.log(`${line} \\`);
-      line = `${indent}  ${part}`;
+      line = `    ${part}`;
     }
   }
   console.log(line);

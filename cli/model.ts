@@ -1,7 +1,6 @@
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { MODEL, MODEL_STATE } from '../core/node/kinds.ts';
-import { isRegionAllowed } from '../core/schema/regions.ts';
 import { MODEL_ORDERS, type ModelOrder, type ModelState } from '../core/schema/model-bodies.ts';
 import { Caller, CallFailed, readCard } from '../live/client/caller.ts';
 import { findRunningFederation, readNodes, type ListedNode } from '../live/pilot/federation-file.ts';
@@ -11,23 +10,12 @@ import type { ListedModel, ListedVersion } from '../live/http/models-http.ts';
 import { listModelsAt, Publisher } from '../live/client/publisher.ts';
 import { ModelFault } from '../live/models/file-names.ts';
 import { HubFault, HubUnavailable } from '../live/models/hub-client.ts';
-import type { DownloadPlan } from '../live/models/hub-model.ts';
-import { isHubSource, parseHubSource } from '../live/models/hub-settings.ts';
-import { packModel, type ModelFiles } from '../live/models/model-files.ts';
-import type { Pooling } from '../live/models/pooling-files.ts';
 import { addressOf } from '../sim/conform/model-sync.ts';
 import { complain, counted, quoted, say } from './lines.ts';
 import { sayCommand } from './model-hints.ts';
-import {
-  findWarnings,
-  findEmptyRegions,
-  findNameFault,
-  vetModel,
-  purposeWithSource,
-  splitPurpose,
-} from './model-file.ts';
+import { findEmptyRegions, splitPurpose } from './model-file.ts';
 import { ProgressBar } from './model-progress.ts';
-import { describeDownload, openSource } from './model-source.ts';
+import { publishModel, type PublishOptions } from './model-publish.ts';
 import { awaitedOf, awaitOrder, describeWait, type Wait } from './model-wait.ts';
 import { AGAIN, Misused, USAGE } from './usage.ts';
 
@@ -35,21 +23,6 @@ export interface ModelWhere {
   readonly dir?: string;
   readonly node?: string;
   readonly key?: string;
-}
-
-interface PublishOptions {
-  readonly name?: string;
-  readonly file?: string;
-  readonly pooling?: Pooling;
-  readonly testLoad?: boolean;
-  readonly version?: number;
-  readonly licence?: string;
-  readonly purpose: string;
-  readonly memory?: number;
-  readonly regions?: string[];
-  readonly keptIn?: string[];
-  readonly approvedBy?: string[];
-  readonly point: boolean;
 }
 
 const RUNS = 'runs';
@@ -112,78 +85,16 @@ class ModelCommands {
   }
 
   async publish(source: string, options: PublishOptions): Promise<void> {
-    const { keptIn = [], file, pooling, testLoad } = options;
-    const places = [...(options.regions ?? []), ...keptIn];
-    const nameOf = (repository: string | undefined): string => {
-      const name = options.name ?? repository?.toLowerCase();
-      if (name === undefined) throw new Misused('a local model needs --name, e.g. --name my/model');
-      const fault = findNameFault(name, places);
-      if (fault !== null) throw new Misused(fault);
-      return name;
-    };
-    // Everything that can be checked without the model is checked before a long download.
-    if (isHubSource(source) || options.name !== undefined)
-      nameOf(isHubSource(source) ? parseHubSource(source).repository : undefined);
-    const { url } = this.target();
-    const { name: node, region } = await readCard(url);
-    readIdentity(await this.keyFolder('publisher', url));
-    const regions = options.regions ?? [region];
-    // The node would refuse the file but keep the signed entry, and the number would be spent.
-    if (!isRegionAllowed(regions, region))
-      throw new CallFailed(
-        `NO_ELIGIBLE_NODE: ${options.name ?? source} may not be in ${region}, where ${node} is: name another with --node`,
-      );
-    await this.warnOfRegions(places);
-    const { model, name } = await untilInterrupted(async (signal) => {
-      const confirm = (plan: DownloadPlan): void => complain(describeDownload(plan));
-      const model = await openSource(source, { file, pooling, signal, confirm });
-      const name = nameOf(model.origin?.repository);
-      await vetModel(source, model, testLoad, signal);
-      return { model, name };
-    });
-    await this.release(model, name, regions, options);
-  }
-
-  private async release(
-    model: ModelFiles,
-    name: string,
-    regions: string[],
-    options: PublishOptions,
-  ): Promise<void> {
-    const packed = packModel(model);
-    await this.speak('publisher', async (caller) => {
-      const publisher = new Publisher(caller);
-      const known = (await publisher.list()).find((one) => one.name === name);
-      const description = {
-        name,
-        version: options.version ?? (known?.versions[0]?.version ?? 0) + 1,
-        licence: options.licence ?? model.licence ?? 'unknown',
-        purpose: purposeWithSource(options.purpose, model),
-        approvals: options.approvedBy ?? [],
-        requiredMemoryBytes: options.memory === undefined ? 2 * packed.sizeBytes : options.memory * MB,
-        regions,
-        keptIn: options.keptIn ?? [],
-      };
-      const [hashing, uploading] = [new ProgressBar('hashing'), new ProgressBar('uploading')];
-      const release = await publisher
-        .release(packed, description, hashing.show)
-        .finally(() => hashing.clear());
-      const earlier = known?.versions.filter(({ id }) => id !== release.id) ?? [];
-      for (const warning of findWarnings(release.entry, earlier, options.regions !== undefined))
-        complain(`warning: ${warning}`);
-      await publisher.bring(release, uploading.show).finally(() => uploading.clear());
-      if (options.point) publisher.point(name, release.id, known?.stable ?? null);
-      await publisher.listed(name, release.id, options.point);
-      const { version } = release.entry;
-      say(`${addressOf(name, release.id)} is version ${version}, at ${caller.card.name}`);
-      if (!options.point) {
-        say('Nobody runs it yet. To make it the stable version:');
-        return sayCommand(['watershed model point', `${name} ${version}`], this.flags());
-      }
-      if (earlier.length > 0) say('Nodes that run the model now try this version, one per cluster first.');
-      say(`To run it on a compute node in ${regions.join(', ')}:`);
-      const { dir, node = this.target().name } = this.where;
-      sayCommand(['watershed model pull', name], dir === undefined ? { node } : { node, dir });
+    const { name, url } = this.target();
+    await publishModel(source, options, {
+      url,
+      name,
+      where: this.where,
+      check: async (regions) => {
+        readIdentity(await this.keyFolder('publisher', url));
+        await this.warnOfRegions(regions);
+      },
+      speak: (act) => this.speak('publisher', act),
     });
   }
 
@@ -312,7 +223,7 @@ class ModelCommands {
       const flags = {
         model: name,
         region: caller.card.region.split('/')[0]!,
-        ...(dir !== undefined && { at: dir }),
+        at: dir,
       };
       sayCommand(['watershed ask', '"Where does the water go?"'], flags);
     });
@@ -335,16 +246,6 @@ class ModelCommands {
         );
       await sleep(POLL_MS);
     }
-  }
-
-  /** The options that a suggested command needs to reach the same node with the same key. */
-  private flags(): Record<string, string> {
-    const { dir, node, key } = this.where;
-    return {
-      ...(dir !== undefined && { dir }),
-      ...(node !== undefined && { node }),
-      ...(key !== undefined && { key }),
-    };
   }
 
   private async lookFor(name: string, bar: ProgressBar): Promise<Wait> {
@@ -425,20 +326,6 @@ class ModelCommands {
     if (as === 'publisher') return join(this.folder, PUBLISHER_FOLDER);
     const { cluster } = await readCard(url);
     return join(this.folder, 'operators', cluster, '1');
-  }
-}
-
-/** Runs `act` with a signal that Ctrl-C aborts, so that it can remove its temporary files. */
-async function untilInterrupted<T>(act: (signal: AbortSignal) => Promise<T>): Promise<T> {
-  const interrupt = new AbortController();
-  const abort = (): void => interrupt.abort();
-  process.once('SIGINT', abort).once('SIGTERM', abort);
-  try {
-    const result = await act(interrupt.signal);
-    interrupt.signal.throwIfAborted();
-    return result;
-  } finally {
-    process.off('SIGINT', abort).off('SIGTERM', abort);
   }
 }
 

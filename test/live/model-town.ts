@@ -1,4 +1,4 @@
-import { writeFileSync } from 'node:fs';
+import { statSync, writeFileSync } from 'node:fs';
 import type { RequestListener } from 'node:http';
 import { join } from 'node:path';
 import { expect } from 'chai';
@@ -7,7 +7,6 @@ import type { Parameters } from '../../core/schema/parameters.ts';
 import { Caller } from '../../live/client/caller.ts';
 import { LiveConsole } from '../../live/pilot/cluster-discovery.ts';
 import { FEATURE_COUNT, INPUT_NAME } from '../../live/devices/embedding-model.ts';
-import { openLocalModel } from '../../live/models/local-model.ts';
 import { packModel } from '../../live/models/model-files.ts';
 import { layOut, PUBLISHER_FOLDER, type LaidOut } from '../../live/pilot/layout.ts';
 import { GatewayUser } from '../../live/http/gateway-user.ts';
@@ -215,7 +214,9 @@ export class ModelTown {
     const caller = await Caller.open(this.node(to).url, openIdentity(this.path(PUBLISHER_FOLDER)));
     try {
       const publisher = new Publisher(caller);
-      const release = await publisher.release(packModel(await openLocalModel(path)), described);
+      // The file is not checked, so that tests can publish one that nodes must refuse.
+      const files = [{ name: 'model.onnx', size: statSync(path).size, content: path }];
+      const release = await publisher.release(packModel({ graph: 'model.onnx', files }), described);
       await publisher.bring(release);
       if (isPointed) publisher.point(described.name, release.id, before);
       // What is said without an answer leaves before the connection ends.
