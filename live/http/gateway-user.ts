@@ -290,14 +290,12 @@ export class GatewayUser implements LocalUser {
     const ended = this.open.get(id);
     if (ended === undefined) return;
     this.open.delete(id);
-    const { timer, waiters, isRepeated, attempt: _attempt, hasPieces: _hasPieces, ...asked } = ended;
-    const { priority } = asked;
+    const { timer, waiters, isRepeated, person, boot, n, question, askedWallUs, priority } = ended;
     clearTimeout(timer);
-    if (answer !== null) {
-      if (asked.receipt === null) asked.receipt = this.receipts.get(answer) ?? null;
-      else this.receipts.set(answer, asked.receipt);
-    }
-    const ending: Ending = { ...asked, endedWallUs: Date.now() * 1_000, code, answer, refused };
+    const receipt = ended.receipt ?? (answer === null ? null : (this.receipts.get(answer) ?? null));
+    if (answer !== null && receipt !== null) this.receipts.set(answer, receipt);
+    const times = { askedWallUs, endedWallUs: Date.now() * 1_000 };
+    const ending: Ending = { person, boot, n, question, priority, ...times, code, answer, refused, receipt };
     if (!isRepeated) {
       countIn(this.outcomes, ERROR_CODES[code]!);
       if (priority !== null) countIn(code === OK ? this.answered : this.unanswered, PRIORITIES[priority]!);
