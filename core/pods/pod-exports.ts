@@ -15,6 +15,9 @@ export function isSealed(copy: PodCopy | null): boolean {
 export const SEALED_FROM_AGENTS =
   "the pod is encrypted, and the agent's plan has no resultKey to encrypt its results with";
 
+/** The same refusal as a pod host sends it. Its text is part of the digests of published scenarios, so it must not change. */
+export const SEALED_AT_HOST = 'the data are sealed, and what an agent makes of them lies open on a disk';
+
 /** Whether something in it cannot be read without a key. */
 export function hasSealed({ versions }: PodCopy): boolean {
   return versions.some(({ content }) => content.keyId !== 0);

@@ -23,7 +23,7 @@ import {
   OVERLOADED,
 } from '../schema/outcomes.ts';
 import { WALL_SKEW_BOUND_US } from '../schema/request-spec.ts';
-import { hasSealed, SEALED_FROM_AGENTS } from './pod-exports.ts';
+import { hasSealed, SEALED_AT_HOST } from './pod-exports.ts';
 import { fault, GONE, type Fault } from './pod-faults.ts';
 import { hasLease, leaseLeftUs } from './pod-lease.ts';
 import { isOver } from './pod-metadata.ts';
@@ -174,7 +174,7 @@ function decideKnown(
   const verdict = judgeUse(node, now, entry, read, origin, isCounted);
   if (verdict.shut !== 0) return shutFault(verdict);
   const isExposed = read.use === AGENT_USE && read.isResultEncrypted !== true;
-  if (isExposed && hasSealed(entry.copy)) return fault(NO_ELIGIBLE_NODE, SEALED_FROM_AGENTS);
+  if (isExposed && hasSealed(entry.copy)) return fault(NO_ELIGIBLE_NODE, SEALED_AT_HOST);
   if (!hasLease(node, pods, now)) return UNSURE;
   if (isCounted && isWrittenOver(entry.wanted, node.self, asker))
     return fault(NOT_READY, 'what its receipt names has been written over meanwhile: ask for it anew');

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
-import { SEALED_FROM_AGENTS } from '../../core/pods/pod-exports.ts';
+import { SEALED_AT_HOST } from '../../core/pods/pod-exports.ts';
 import { simulate } from '../../sim/index.ts';
 import { loadScenarioText } from '../../sim/scenario/load.ts';
 
@@ -16,7 +16,7 @@ describe('simulated agents that read encrypted pods', () => {
     );
     const simulation = simulate(loadScenarioText(text, FILE));
     expect(simulation.verdict().reasons).to.deep.equal([]);
-    return simulation.world.owners.agents.filter(({ state }) => state?.detail === SEALED_FROM_AGENTS).length;
+    return simulation.world.owners.agents.filter(({ state }) => state?.detail === SEALED_AT_HOST).length;
   }
 
   it('R6.1-4: are refused unless their plan encrypts its results', () => {

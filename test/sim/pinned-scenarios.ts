@@ -39,6 +39,7 @@ export const PINNED: Readonly<Record<string, { digest: string; verdict: string }
   'seat-recalled.yaml': { digest: 'a9859c4bef4b66f0', verdict: 'pass' },
   'slow-bridge.yaml': { digest: '9d6975526936091a', verdict: 'pass' },
   'small-world.yaml': { digest: 'c5b2ad2398c5f592', verdict: 'pass' },
+  'streaming.yaml': { digest: 'a1d0e78d49ce57aa', verdict: 'pass' },
   'unlike-machines.yaml': { digest: 'ead022a5a570a242', verdict: 'pass' },
   'untrusted-newcomer.yaml': { digest: 'f5f3f6ced9249573', verdict: 'pass' },
   'consent-revoked.yaml': { digest: '81f08987d5920f4c', verdict: 'pass' },

@@ -484,7 +484,7 @@ describe('what a model is given of pods', () => {
       rest();
       rig.advance(2 * SECOND_US);
       expect(opened()).to.deep.equal([]);
-      expect(JSON.stringify(stateOf(play, 1))).to.include('has no resultKey');
+      expect(JSON.stringify(stateOf(play, 1))).to.include('what an agent makes of them lies open on a disk');
     });
   });
 
