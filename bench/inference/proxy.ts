@@ -18,6 +18,8 @@ import { alternate, median, type Cost } from './rounds.ts';
 const PATH = '/chat/completions';
 const TOKENS = ' Rain falls on the hills and runs to the sea'.split(/(?= )/);
 const REQUESTS = 200;
+/** LiteLLM gets fewer requests, so that its rounds take about as long as ours. */
+const PEER_REQUESTS = 48;
 /** V8 needs a few thousand requests to optimise the nodes' code. */
 const WARM_UP_REQUESTS = 3_000;
 /** Files that LiteLLM downloads unless it is told to use its own copies. */
@@ -65,12 +67,13 @@ async function compare(cluster: Endpoint, liteLlm: Endpoint, rounds: number): Pr
     messages: [{ role: 'user', content: `Where does the water go on day ${i}?` }],
     stream,
   });
+  /** Returns the cost per request. */
   const send = async (endpoint: Endpoint, count: number, clients: number, stream: boolean): Promise<Cost> => {
     const bodies = Array.from({ length: count }, (_, i) => bodyOf(i, stream));
     const { answers, ...cost } = await endpoint.load(PATH, bodies, clients);
     const wrong = answers.find((body) => readChat(body).text !== TOKENS.join(''));
     if (wrong !== undefined) throw new Error(`an answer differs from the upstream's: ${wrong}`);
-    return cost;
+    return { wallMs: cost.wallMs / count, cpuMs: cost.cpuMs / count };
   };
   console.error('proxy: starting');
   for (const endpoint of [cluster, liteLlm]) await endpoint.postWhenReady(PATH, bodyOf(0, false));
@@ -78,11 +81,12 @@ async function compare(cluster: Endpoint, liteLlm: Endpoint, rounds: number): Pr
 
   const figures: Figures = {};
   for (const { title, clients, stream } of LOADS) {
-    const run = (endpoint: Endpoint) => (): Promise<Cost> => send(endpoint, REQUESTS, clients, stream);
-    const results = await alternate(title, rounds, run(cluster), run(liteLlm));
+    const run = (endpoint: Endpoint, count: number) => (): Promise<Cost> =>
+      send(endpoint, count, clients, stream);
+    const results = await alternate(title, rounds, run(cluster, REQUESTS), run(liteLlm, PEER_REQUESTS));
     figures[title] = {
-      cpuMs: median(results, ({ ours }) => ours.cpuMs / REQUESTS),
-      peerCpuMs: median(results, ({ peer }) => peer.cpuMs / REQUESTS),
+      cpuMs: median(results, ({ ours }) => ours.cpuMs),
+      peerCpuMs: median(results, ({ peer }) => peer.cpuMs),
       ratio: median(results, ({ ours, peer }) => ours.cpuMs / peer.cpuMs),
     };
   }
