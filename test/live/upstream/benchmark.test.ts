@@ -1,0 +1,15 @@
+import { expect } from 'chai';
+import { measure } from '../../../bench/inference.ts';
+import { makeFolder, removeFolder } from '../pilot.ts';
+
+describe('the inference benchmark', () => {
+  it('says what to install for each part that it cannot measure', async () => {
+    const folder = makeFolder();
+    const figures = await measure(['--peers', folder, '--embedding-model', folder]).finally(() =>
+      removeFolder(folder),
+    );
+    expect(figures['embeddings']).to.match(/^not measured: .*--embedding-model/);
+    expect(figures['generation']).to.match(/^not measured: run npm install --ignore-scripts/);
+    expect(figures['proxy']).to.match(/^not measured: .*(litellm\[proxy\]|needs Linux)/);
+  });
+});
