@@ -180,7 +180,8 @@ export function stateOf(host: ModelHost, model: string): ModelState {
 /** R7.2-1: the last copy that a region is promised stays. Who is asked keeps its own for longer than this takes. */
 function remove(node: Node, host: ModelHost, now: Now, out: Outbox, envelope: Envelope, model: string): void {
   const current = host.currents.get(model);
-  const id = current?.id ?? '';
+  // A node that runs no version may still store one for its region.
+  const id = current === undefined ? '' : current.id || current.previous;
   const entry = entryOf(host, id);
   if (current === undefined || entry === null) {
     if (current !== undefined) drop(node, host, out, model, current);

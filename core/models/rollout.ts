@@ -3,6 +3,7 @@ import { NEVER_US, type Now } from '../kernel/time.ts';
 import type { Outbox } from '../kernel/envelope.ts';
 import type { Node } from './node.ts';
 import type { Channel } from '../schema/model-documents.ts';
+import { isRegionAllowed } from '../schema/regions.ts';
 import { isOwnTurn } from './canary.ts';
 import { verdictHash } from './hashes.ts';
 import { eraseHeld, isAllowedHere, isWhole } from './holding.ts';
@@ -230,11 +231,17 @@ function stepBack(
   current.id = isLeft ? previous : '';
   // Those that it has asked who goes first were those that run what it gives up. An order to update to another version stands.
   if (current.pollFor === id || current.waitUntilUs > 0) current.pollFor = '';
-  current.previous = '';
+  // R7.2-1: this may be the last copy that the region was promised. It stays on disk until another version runs here.
+  const isKept = !isLeft && !isWithdrawn(host, id, now) && isPromisedHere(node, host, id);
+  current.previous = isKept ? id : '';
   current.isTrial = false;
   storeCurrent(node, out, name, current);
-  eraseHeld(node, host, out, id);
+  if (!isKept) eraseHeld(node, host, out, id);
   if (current.id !== '') wantLoaded(node, host, now, out, current.id);
+}
+
+function isPromisedHere({ config }: Node, host: ModelHost, id: string): boolean {
+  return isRegionAllowed(entryOf(host, id)?.keptIn ?? [], config.manifest.region);
 }
 
 /** What ran here is not on the disk any more: until it has been fetched anew, what ran before runs. */
@@ -263,7 +270,7 @@ function settle(node: Node, host: ModelHost, now: Now, out: Outbox, current: Cur
 /** What no model runs any more leaves the accelerator. */
 function sweepLoads(node: Node, host: ModelHost, out: Outbox): void {
   const running = new Set<string>();
-  for (const { id, previous } of host.currents.values()) running.add(id).add(previous);
+  for (const { id, previous } of host.currents.values()) if (id !== '') running.add(id).add(previous);
   for (const of of [host.tallies, host.setbacks])
     for (const id of [...of.keys()]) if (!running.has(id)) of.delete(id);
   for (const { id } of host.loads.slice())

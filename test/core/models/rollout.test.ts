@@ -3,6 +3,7 @@ import { ACCELERATOR } from '../../../core/kernel/peers.ts';
 import * as kinds from '../../../core/node/kinds.ts';
 import { previousOf } from '../../../core/schema/model-documents.ts';
 import { ORDER_CHECK, ORDER_PULL, ORDER_REMOVE, ORDER_UPDATE } from '../../../core/schema/model-bodies.ts';
+import { isWhole } from '../../../core/models/holding.ts';
 import { LOADED } from '../../../core/models/model-state.ts';
 import { FAILURE_INVALID, FAILURE_TIMED_OUT } from '../../../core/schema/infer-failures.ts';
 import { ERROR_CODES } from '../../../core/schema/outcomes.ts';
@@ -114,6 +115,45 @@ describe('rolling out a version', () => {
       call.finish({ answer: null, failure });
     });
     expect(rig.node(canary).models!.tallies.get(second.id)).to.include({ jobs: 0, failures: 0 });
+  });
+
+  it('R7.2-1: counts a job against a version on trial if the model read no token of it in ten seconds', () => {
+    const cluster = start();
+    const { rig, second } = cluster;
+    releaseSecond(cluster);
+    rig.advance(15 * SECOND_US);
+    const [canary] = trials(rig);
+    for (const name of NODES) if (name !== canary) rig.crash(name);
+    [64, 0].forEach((promptTokens, n) => {
+      const call = new Call(rig, { model: 'm' }, n + 1);
+      while (rig.station(canary).inferring.length === 0) rig.advance(SECOND_US);
+      rig.advance(10 * SECOND_US);
+      call.finish({ answer: null, failure: FAILURE_TIMED_OUT, promptTokens });
+      expect(rig.node(canary).models!.tallies.get(second.id)).to.include({ jobs: n, failures: n });
+    });
+  });
+
+  it('R7.2-1: keeps a promised copy on disk if a bad verdict arrives after the previous version is gone', () => {
+    const cluster = start({}, { keptIn: ['eu'] });
+    const { rig, second } = cluster;
+    releaseSecond(cluster);
+    rig.advance(600 * SECOND_US);
+    expect(versions(rig)).to.deep.equal([2, 2, 2]);
+    // A second canary, which was cut off, has found the version bad.
+    for (const name of NODES)
+      rig
+        .node(name)
+        .models!.registry.verdicts.set(second.id, {
+          id: second.id,
+          judge: rig.peer('c3'),
+          isGood: false,
+          signature: '',
+        });
+    rig.advance(5 * SECOND_US);
+    expect(versions(rig)).to.deep.equal([0, 0, 0]);
+    for (const name of NODES) expect(isWhole(rig.node(name).models!, second.id), name).to.equal(true);
+    for (const name of ['c1', 'c2']) rig.crash(name);
+    expect(codeOf(order(rig, 'c3', ORDER_REMOVE, 15))).to.equal('NO_ELIGIBLE_NODE');
   });
 
   it('R8.2-3: where operators have approved a version, the next one waits until they approve it, too', () => {
