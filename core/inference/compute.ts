@@ -187,6 +187,9 @@ function displace(node: Node, compute: Compute, out: Outbox, place: number): voi
   sendRefusal(node, out, job, OVERLOADED, afterUs, 'the queue is full, and others are more protected');
 }
 
+/** A model that has read no token of a prompt after this long is considered hung. */
+const HUNG_US = 10_000_000;
+
 export function onInferred(node: Node, compute: Compute, now: Now, out: Outbox, envelope: Envelope): void {
   const at = compute.jobs.findIndex((job) => job.isStarted && job.number === envelope.n);
   if (envelope.originBoot !== node.bootCount || at < 0) {
@@ -199,9 +202,17 @@ export function onInferred(node: Node, compute: Compute, now: Now, out: Outbox, 
   const inferred = envelope.body as Inferred;
   const { computedUs, generatedTokens } = inferred;
   const contextTokens = inferred.promptTokens ?? job.want.contextTokens;
-  // A job that was stopped, was invalid or ran out of time says nothing about the model version (R5.3-7).
-  if (job.stop === null && (inferred.failure ?? null) === null)
-    countJob(node, job.version, inferred.answer !== null, computedUs, contextTokens, generatedTokens);
+  // A job that was stopped, was invalid or ran out of time says nothing about the model version (R5.3-7), unless the model hung.
+  const isHung = inferred.promptTokens === 0 && now.monoUs - job.startedUs >= HUNG_US;
+  if (isHung || (job.stop === null && (inferred.failure ?? null) === null))
+    countJob(
+      node,
+      job.version,
+      inferred.answer !== null && !isHung,
+      computedUs,
+      contextTokens,
+      generatedTokens,
+    );
   if (job.stop === STOP_AND_DISCARD) {
     startJobs(node, compute, now, out);
     return;

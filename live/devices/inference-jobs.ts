@@ -78,7 +78,10 @@ export class InferenceJobs {
         ...(infer.isStreamed === true ? { onText: (text: string) => pieces.add(text) } : {}),
       });
       inferred = isTimedOut
-        ? failure(provider, 'the model did not finish before the deadline', FAILURE_TIMED_OUT)
+        ? {
+            ...failure(provider, 'the model did not finish before the deadline', FAILURE_TIMED_OUT),
+            promptTokens: result.promptTokens,
+          }
         : this.store(infer, result);
     } catch (error) {
       inferred = failureOfError(provider, error);
