@@ -82,7 +82,7 @@ interface OpenQuestion extends Asked {
   readonly question: Question;
   readonly askedWallUs: number;
   readonly waiters: { readonly client: Client; readonly resolve: (ending: Ending) => void }[];
-  /** Tells the core a new call with the key of a stream from a retransmission (R5.3-5). */
+  /** Differs for each streamed call, so that the core can distinguish a reused key from a retransmission (R5.3-5). */
   readonly attempt: number;
   timer: NodeJS.Timeout;
   hasPieces: boolean;

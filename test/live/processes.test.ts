@@ -116,7 +116,7 @@ describe('the processes of a live federation', function () {
       console.error = error;
     }
     expect(told.join(' ')).to.match(
-      /^--model watershed\/hashed-ngrams-v1=\S+bad\.onnx: onnxruntime cannot load/,
+      /^--model watershed\/hashed-ngrams-v1: \S+bad\.onnx: onnxruntime cannot load/,
     );
     expect(existsSync(join(folder, 'none'))).to.equal(false);
   });
