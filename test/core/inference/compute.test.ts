@@ -48,6 +48,7 @@ describe('a compute node', () => {
         contextTokens: 100,
         maxTokens: 10,
         isStreamed: false,
+        resultKey: null,
         timeLeftUs: 30 * SECOND_US,
         budgetTokens: null,
       },
