@@ -24,6 +24,8 @@ export interface Settings {
 }
 
 export const MODEL = 'bench/model';
+/** V8 needs a few thousand requests to optimise the nodes' code. */
+export const WARM_UP_REQUESTS = 3_000;
 
 const SCENARIO = `
 scenario: inference-benchmark

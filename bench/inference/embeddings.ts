@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Tokenizer } from '@huggingface/tokenizers';
 import type { Figures } from '../main.ts';
-import { findModel, MODEL, withCluster, type Settings } from './cluster.ts';
+import { findModel, MODEL, WARM_UP_REQUESTS, withCluster, type Settings } from './cluster.ts';
 import { alternate, costOf, throughput, type Cost } from './rounds.ts';
 
 const TEXT_COUNT = 192;
@@ -45,7 +45,14 @@ export async function measureEmbeddings(settings: Settings): Promise<Figures> {
         for (const feed of feeds) await session.run(feed);
       });
 
-    await cluster.postWhenReady('/embeddings', { model: MODEL, input: 'ready' });
+    console.error('embeddings: starting');
+    const short = { model: MODEL, input: 'ready', encoding_format: 'base64' };
+    await cluster.postWhenReady('/embeddings', short);
+    await cluster.load(
+      '/embeddings',
+      Array.from({ length: WARM_UP_REQUESTS }, () => short),
+      CLIENTS,
+    );
     const figures: Figures = { 'embeddings, tokens per text': Math.round(tokens / TEXT_COUNT) };
     for (const size of [1, 16]) {
       const bodies = Array.from({ length: TEXT_COUNT / size }, (_, i) => ({

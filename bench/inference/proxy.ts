@@ -11,7 +11,7 @@ import { json } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { readUpstreams } from '../../live/upstream/config.ts';
 import type { Figures } from '../main.ts';
-import { MODEL, withCluster, type Settings } from './cluster.ts';
+import { MODEL, WARM_UP_REQUESTS, withCluster, type Settings } from './cluster.ts';
 import { CAN_MEASURE_CPU, Endpoint, readChat } from './endpoint.ts';
 import { alternate, median, type Cost } from './rounds.ts';
 
@@ -20,8 +20,6 @@ const TOKENS = ' Rain falls on the hills and runs to the sea'.split(/(?= )/);
 const REQUESTS = 200;
 /** LiteLLM gets fewer requests, so that its rounds take about as long as ours. */
 const PEER_REQUESTS = 48;
-/** V8 needs a few thousand requests to optimise the nodes' code. */
-const WARM_UP_REQUESTS = 3_000;
 /** Files that LiteLLM downloads unless it is told to use its own copies. */
 const LITELLM_DOWNLOADS = [
   'MODEL_COST_MAP',
