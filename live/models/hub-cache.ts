@@ -8,7 +8,7 @@
  */
 import { createHash, randomUUID, type Hash } from 'node:crypto';
 import * as fs from 'node:fs';
-import { open } from 'node:fs/promises';
+import { open, type FileHandle } from 'node:fs/promises';
 import { basename, dirname, join, relative, sep } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { writeDurably } from '../base/durable-file.ts';
@@ -114,16 +114,24 @@ export class CachedRepository {
 
   private async isIntact(path: string, file: HubFile): Promise<boolean> {
     if (sizeOf(path) !== file.size) return false;
-    return (await this.hashStart(path, file, file.size)).digest('hex') === file.hash;
+    const handle = await open(path);
+    try {
+      return (await this.hashStart(handle, file, file.size)).digest('hex') === file.hash;
+    } finally {
+      await handle.close();
+    }
   }
 
-  /** Starts the file's hash, and feeds it the first `count` bytes at `path`. */
-  private async hashStart(path: string, { hash, size }: HubFile, count: number): Promise<Hash> {
+  /** Starts the file's hash, and feeds it the first `count` bytes of `handle`. */
+  private async hashStart(handle: FileHandle, { hash, size }: HubFile, count: number): Promise<Hash> {
     const state = hash.length === 64 ? createHash('sha256') : createHash('sha1').update(`blob ${size}\0`);
-    if (count === 0) return state;
-    for await (const piece of fs.createReadStream(path, { end: count - 1, highWaterMark: 1 << 20 })) {
+    const buffer = Buffer.allocUnsafe(Math.min(count, 1 << 20));
+    for (let at = 0; at < count;) {
       this.signal?.throwIfAborted();
-      state.update(piece as Buffer);
+      const { bytesRead } = await handle.read(buffer, 0, Math.min(buffer.length, count - at), at);
+      if (bytesRead === 0) break;
+      state.update(buffer.subarray(0, bytesRead));
+      at += bytesRead;
     }
     return state;
   }
@@ -137,7 +145,7 @@ export class CachedRepository {
     for (let failures = 0; ;) {
       const offset = sizeOf(partial) ?? 0;
       try {
-        if (await this.downloadFrom(offset, file, partial, onBytes)) break;
+        if (await this.complete(file, partial, onBytes)) return;
       } catch (error) {
         if (!(error instanceof HubUnavailable)) throw error;
         failures = (sizeOf(partial) ?? 0) > offset ? 0 : failures + 1;
@@ -154,31 +162,23 @@ export class CachedRepository {
         );
       mayRestart = false;
     }
-    try {
-      fs.renameSync(partial, blob);
-    } catch (error) {
-      // Another process may have finished the same download first.
-      if (!(await this.isIntact(blob, file))) throw error;
-    }
   }
 
   /**
-   * Completes the partial file, and returns whether it matches its hash. Bytes are written at their own positions, so two processes that
-   * download the same file do not disturb each other.
+   * Completes the partial file and renames it to its blob. Returns false if it does not match its hash.
+   *
+   * Another process may download the same file. Both then write the same bytes at the same positions, and either may rename the file
+   * at any time, so the size and the contents are read through the open handle.
    */
-  private async downloadFrom(
-    offset: number,
-    file: HubFile,
-    partial: string,
-    onBytes: (bytes: number) => void,
-  ): Promise<boolean> {
-    const target = await open(partial, fs.constants.O_WRONLY | fs.constants.O_CREAT);
+  private async complete(file: HubFile, partial: string, onBytes: (bytes: number) => void): Promise<boolean> {
+    const target = await open(partial, fs.constants.O_RDWR | fs.constants.O_CREAT);
+    const { size: offset, ino } = await target.stat();
     try {
-      let hash = await this.hashStart(partial, file, offset);
+      let hash = await this.hashStart(target, file, offset);
       let at = offset;
       if (at < file.size) {
         const { status, body } = await this.client.download(this.listing.commit, file.name, offset);
-        if (status !== 206) [hash, at] = [await this.hashStart(partial, file, 0), 0];
+        if (status !== 206) [hash, at] = [await this.hashStart(target, file, 0), 0];
         for await (const piece of body) {
           if (at + piece.length > file.size) return false;
           for (let done = 0; done < piece.length;)
@@ -188,10 +188,18 @@ export class CachedRepository {
         }
       }
       if (at < file.size) throw new HubUnavailable('the download ended early');
-      return hash.digest('hex') === file.hash;
+      if (hash.digest('hex') !== file.hash) return false;
     } finally {
       await target.close();
     }
+    const blob = this.blobOf(file);
+    const isOurs = (path: string): boolean => fs.statSync(path, { throwIfNoEntry: false })?.ino === ino;
+    try {
+      if (isOurs(partial)) fs.renameSync(partial, blob);
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
+    }
+    return isOurs(blob) || this.isIntact(blob, file);
   }
 }
 
@@ -210,6 +218,8 @@ function readListing(folder: string, revision: string): Listing | null {
       ? [{ name: name.replaceAll(sep, '/'), size, hash }]
       : [];
   });
+  // Without symbolic links, the hashes are unknown.
+  if (files.length === 0) return null;
   return { commit, files, ...readModelCard(join(snapshot, MODEL_CARD)) };
 }
 
