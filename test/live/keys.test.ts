@@ -113,8 +113,10 @@ describe('KEYS of a live node', () => {
     const opening = { ...asked, content: sealed, wrapped: wrapFor(second, elsewhere) };
     const open = (changes: object) =>
       elsewhere.ask<kinds.Opened>(kinds.OPEN, { ...opening, ...changes }).content;
-    expect(open({})).to.deep.equal(plain);
-    expect(Buffer.from(elsewhere.contents.get(plain)!).toString()).to.equal('Dear diary');
+    const opened = open({})!;
+    expect(opened.hash, 'the journal does not get the plain hash').not.to.contain(plain.hash);
+    expect(elsewhere.contents.reveal(opened)).to.deep.equal(plain);
+    expect(Buffer.from(elsewhere.contents.get(opened)!).toString()).to.equal('Dear diary');
     expect(open({ bound: hashBytes('another write') })).to.equal(null);
     expect(open({ pod: OTHER })).to.equal(null);
     expect(open({ keyId: keyId + 1 })).to.equal(null);

@@ -288,7 +288,7 @@ describe('the invariants of pods', () => {
       cluster: 0,
       want: { model: 'a', minTrust: 1, allowedRegions: [] },
     });
-    Object.assign(world.owners.agents, [{ consentFlows: [] }]);
+    Object.assign(world.owners.agents, [{ consentFlows: [], plan: { plan: {} } }]);
     const invariant = new AccessConsented(lineage);
     const body = { prompt: { hash: 'task' }, contexts: [last.content] };
     invariant.onSent(world, Object.assign(new Envelope(), { kind: INFER, from: HOST_1, body }));
