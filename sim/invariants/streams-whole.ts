@@ -61,7 +61,7 @@ export class StreamsWhole extends Invariant {
       if (sent?.end === 'open' && !NOT_TAKEN_UP.includes((body as Refused).code)) sent.end = 'refused';
       return null;
     }
-    this.checked++;
+    if (sent !== undefined || request.isCancelled) this.checked++;
     const { answer } = body as Answer;
     if (wholeOf(answer.hash) !== answer.hash && !request.isCancelled)
       return 'sends a partial answer that nobody cancelled';
