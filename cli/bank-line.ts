@@ -1,6 +1,6 @@
 /** Date and reference of money that came in or went out, as an operator types them. */
 import { HOUR_US } from '../core/kernel/time.ts';
-import { readDate } from '../live/client/tariff-words.ts';
+import { readDate } from '../live/client/times.ts';
 import { Misused } from './usage.ts';
 
 export interface BankOptions {
@@ -20,7 +20,7 @@ const DAY_US = 24 * HOUR_US;
 /** Throws Misused. */
 export function readBankLine({ on, reference = '' }: BankOptions, nowUs: number): BankLine {
   checkLength('--reference', reference);
-  const wallUs = on === undefined ? nowUs : readDate(on);
+  const wallUs = on === undefined ? nowUs : readDate(on, nowUs);
   // Books leave out what lies ahead. East of Greenwich, today may be tomorrow in UTC.
   if (wallUs > nowUs + DAY_US) throw new Misused(`--on ${on}: that day is yet to come`);
   return { wallUs, reference };

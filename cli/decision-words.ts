@@ -17,23 +17,15 @@ import type { Track } from '../core/governance/tracks.ts';
 import { NEVER_US } from '../core/kernel/time.ts';
 import { sayChange, sayDuration, sayNumber } from '../live/client/change-words.ts';
 import type { DecidedStep, DecisionLog } from '../live/client/decision-log.ts';
+import { sayTime } from '../live/client/times.ts';
 import { SHARE_NAMES } from '../viz/words/shares.ts';
 import { quoted } from './lines.ts';
+
+export { sayTime };
 
 const MINUTE_S = 60;
 const HOUR_S = 60 * MINUTE_S;
 const DAY_S = 24 * HOUR_S;
-
-/** As clocks here show it: `20:15:03`, or `24 Dec 20:15` of another day. */
-export function sayTime(wallUs: number, nowUs = Date.now() * 1_000): string {
-  const [date, today] = [new Date(wallUs / 1_000), new Date(nowUs / 1_000)];
-  if (date.toDateString() === today.toDateString()) return date.toLocaleTimeString('en-GB');
-  const isThisYear = date.getFullYear() === today.getFullYear();
-  return date.toLocaleString('en-GB', {
-    ...{ day: 'numeric', month: 'short', hour: '2-digit', minute: '2-digit' },
-    ...(isThisYear ? {} : { year: 'numeric' }),
-  });
-}
 
 /** `in 12 s`, `3 min ago`. */
 function sayDistance(wallUs: number, nowUs: number): string {

@@ -1,23 +1,27 @@
 /** `watershed ledger VERB`: what operators enter about the money of their cluster. */
-import { parse } from 'yaml';
 import { monthOf, startOfMonth } from '../core/economy/calendar.ts';
 import { PURPOSES, type Subscription } from '../core/economy/documents.ts';
 import { isEnding, subscriptionAt } from '../core/economy/records.ts';
 import type { Peer } from '../core/kernel/peers.ts';
-import { NEVER_US } from '../core/kernel/time.ts';
+import { MINUTE_US, NEVER_US } from '../core/kernel/time.ts';
 import { fieldsOf } from '../live/base/json-shape.ts';
 import { readAmount } from '../live/client/amount-words.ts';
 import { hintOf, sayDuration } from '../live/client/change-words.ts';
+import { readTariffFile } from '../live/client/tariff-file.ts';
 import {
-  readDate,
+  MAX_TOKENS,
+  mergeWanted,
+  readFirstPrices,
   readPrices,
-  readTariffFile,
+  readTerm,
   TERMS,
   type WantedTariff,
 } from '../live/client/tariff-words.ts';
+import { readDate } from '../live/client/times.ts';
 import { currencyOf, readLedgerDocument, type ToldLedger } from '../live/client/told-ledger.ts';
 import { statedIn } from '../live/client/treasurer.ts';
-import { CURRENCY, FIRST, PREPAID_TOKENS } from '../sim/scenario/resolve-economy.ts';
+import { readCount } from '../sim/scenario/numbers.ts';
+import { PREPAID_TOKENS } from '../sim/scenario/resolve-economy.ts';
 import { decodeText, SAVE_AS_UTF8 } from '../sim/scenario/text-encoding.ts';
 import { checkLength, isSameDay, readBankLine, type BankLine, type BankOptions } from './bank-line.ts';
 import type { ClusterWhere } from './cluster-at.ts';
@@ -31,35 +35,34 @@ export type TariffOptions = ClusterWhere & WantedTariff & OutOptions;
 
 /** Prices that nobody names stay; a first tariff has those of scenarios. */
 export function enterTariff(file: string | undefined, options: TariffOptions): Promise<number> {
-  const written = file === undefined ? {} : readTariffFile(readYaml(file), file);
-  const wanted: WantedTariff = { ...written, ...options };
+  const written = file === undefined ? {} : readTariffFile(readText(file), file);
+  const wanted = mergeWanted(written, options);
   if (TERMS.every((term) => wanted[term] === undefined))
     throw new Misused('what is use to cost? as --fixed 3.50EUR; watershed ledger shows what it costs now');
   return speak(options, async (session) => {
     const { ledger, log, treasurer, parameters } = session;
-    const last = ledger.tariffs.at(-1)?.tariff ?? { ...FIRST, storageMicros: null, currency: CURRENCY };
-    const prices = readPrices(wanted, last);
+    const last = ledger.tariffs.at(-1)?.tariff;
+    const prices = last === undefined ? readFirstPrices(wanted) : readPrices(wanted, last);
+    const { from } = wanted;
+    const typedUs = from === undefined ? null : readTerm(wanted, 'from', () => readDate(from, log.wallUs));
     const noticeUs = ledger.tariffs.length === 0 ? 0 : parameters.tariffNoticeUs;
     const earliestUs = log.wallUs + noticeUs;
     const nextMonth = (): number => startOfMonth(parameters, monthOf(parameters, earliestUs) + 1);
-    const fromWallUs =
-      wanted.from !== undefined ? readDate(wanted.from) : noticeUs === 0 ? log.wallUs : nextMonth();
+    const fromWallUs = typedUs ?? (noticeUs === 0 ? log.wallUs : nextMonth());
+    // The suggested time leaves a minute or more to type it.
+    const suggestedUs = (Math.ceil(earliestUs / MINUTE_US) + 1) * MINUTE_US;
     if (noticeUs > 0 && fromWallUs < earliestUs)
       throw new Misused(
-        `from ${wanted.from}: people are told ${sayDuration(noticeUs)} before, so ${sayTime(earliestUs, log.wallUs)} is the earliest`,
+        `from ${from}: subscribers get ${sayDuration(noticeUs)} of notice, so use --from '${sayTime(suggestedUs, log.wallUs)}' or later`,
       );
     await enter(session, treasurer.draft('tariff', { ...prices, fromWallUs, noticeUs }), options);
   });
 }
 
-function readYaml(file: string): Record<string, unknown> {
+function readText(file: string): string {
   const decoded = decodeText(readInput(file));
   if ('fault' in decoded) throw new Misused(`${file}: ${decoded.fault}: ${SAVE_AS_UTF8}`);
-  try {
-    return fieldsOf(parse(decoded.text), file);
-  } catch (error) {
-    throw new Misused(`${file}: ${(error as Error).message.split('\n')[0]}`);
-  }
+  return decoded.text;
 }
 
 export interface SubscribeOptions extends ClusterWhere {
@@ -70,9 +73,8 @@ export interface SubscribeOptions extends ClusterWhere {
 }
 
 export function enterSubscription(who: string, options: SubscribeOptions): Promise<number> {
-  const { prepaid, from, until, end } = options;
-  if (prepaid !== undefined && !/^\d{1,12}$/.test(prepaid))
-    throw new Misused(`--prepaid ${prepaid}: a number of tokens a month is expected`);
+  const { from, until, end } = options;
+  const prepaid = options.prepaid === undefined ? undefined : readCount(options.prepaid, 0, MAX_TOKENS);
   if (end === true) return speak(options, (session) => endSubscription(session, who, until ?? from));
   return speak(options, async (session) => {
     const { ledger, log, treasurer } = session;
@@ -80,7 +82,7 @@ export function enterSubscription(who: string, options: SubscribeOptions): Promi
     const fromWallUs = from === undefined ? log.wallUs : readDate(from);
     const untilWallUs = until === undefined ? NEVER_US : readDate(until);
     const before = subscriptionAt(ledger.records!, subscriber, fromWallUs);
-    const prepaidTokens = Number(prepaid ?? before?.prepaidTokens ?? PREPAID_TOKENS);
+    const prepaidTokens = prepaid ?? before?.prepaidTokens ?? PREPAID_TOKENS;
     const known = ledger.records!.subscriptions.get(subscriber) ?? [];
     const isRival = (one: Subscription): boolean =>
       one.fromWallUs === fromWallUs &&

@@ -1,5 +1,6 @@
 /** What operators of a live cluster, and people with an account there, type about money, for the one table of commands. */
 import { InvalidArgumentError, Option, type Command } from 'commander';
+import { readCount } from '../sim/scenario/numbers.ts';
 import type { AccountVerb } from './account.ts';
 import { DEFAULT_OWNER } from './usage.ts';
 import { keyed, run, together } from './operator-commands.ts';
@@ -22,9 +23,11 @@ function passOn(ledger: Command, verb: Command): void {
 }
 
 function parseTokens(text: string): number {
-  if (!/^[1-9]\d{0,5}$/.test(text))
-    throw new InvalidArgumentError('Expected a whole number from 1 to 999999.');
-  return Number(text);
+  try {
+    return readCount(text, 1, 999_999);
+  } catch (error) {
+    throw new InvalidArgumentError((error as RangeError).message);
+  }
 }
 
 function addLedgerCommands(program: Command): void {
@@ -41,7 +44,10 @@ function addLedgerCommands(program: Command): void {
   const add = (usage: string, description: string): Command =>
     keyed(ledger.command(usage).description(description));
   add('tariff [file]', 'what use is to cost, on the line or in a file; what is not said stays as it is')
-    .option('--currency <code>', 'of a first one, as EUR')
+    .option(
+      '--currency <code>',
+      'three-letter code, in a first tariff; other than EUR it needs --fixed and --block',
+    )
     .option('--fixed <amount>', 'what an account costs a month, as 3.50EUR')
     .option('--lifeline <n>', 'answers a day that cost nothing, and are refused last')
     .option(
@@ -53,7 +59,10 @@ function addLedgerCommands(program: Command): void {
     .option('--storage <price>', 'what a thousand MiB-hours of pods cost')
     .option('--jobs <share>', 'of the income for jobs in the region')
     .option('--levy <share>', 'of the income for other regions')
-    .option('--from <date>', 'as 2027-02-01, in UTC; the first month that can be told of in time by default')
+    .option(
+      '--from <date>',
+      'e.g. 2027-02-01, in UTC unless it names a zone (default: the first month after the notice period)',
+    )
     .option('--out <file>', OUT)
     .option('--force', 'replace that file if there is one')
     .action(run('tariff'));

@@ -1,9 +1,11 @@
 /** Tariffs as operators write them, on a line or in a file, in the words of `economy` in scenarios, and as people read them. */
-import type { Tariff } from '../../core/economy/documents.ts';
+import { MAX_BLOCKS, type Tariff } from '../../core/economy/documents.ts';
 import { NEVER_US } from '../../core/kernel/time.ts';
+import { CURRENCY_CODE, splitAmount } from '../../sim/scenario/amounts.ts';
+import { readCount } from '../../sim/scenario/numbers.ts';
+import { CURRENCY, FIRST } from '../../sim/scenario/resolve-economy.ts';
 import { parseQuantity, SHARE } from '../../sim/scenario/units.ts';
 import { groupDigits, readAmount, sayAmount } from './amount-words.ts';
-import { hintOf } from './change-words.ts';
 
 /** What a tariff is to be; what is not said stays as it is. */
 export interface WantedTariff {
@@ -17,6 +19,8 @@ export interface WantedTariff {
   readonly jobs?: string;
   readonly levy?: string;
   readonly from?: string;
+  /** `file:line` of each term that comes from a file; for blocks, of each block. */
+  readonly places?: Readonly<Record<string, readonly string[]>>;
 }
 
 export type Prices = Omit<Tariff, 'genesis' | 'signatures' | 'fromWallUs' | 'noticeUs'>;
@@ -32,73 +36,100 @@ export const TERMS = [
   'levy',
   'from',
 ] as const;
-/** The same in a file. */
-const WORDS = TERMS.map((term): string => (term === 'block' ? 'blocks' : term));
+type Term = (typeof TERMS)[number];
 
-/** What a file says, as if it had been typed. Throws RangeError. */
-export function readTariffFile(fields: Readonly<Record<string, unknown>>, file: string): WantedTariff {
-  const unknown = Object.keys(fields).find((word) => !WORDS.includes(word));
-  if (unknown !== undefined)
-    throw new RangeError(`${file}: a tariff has no ${unknown}${hintOf(unknown, WORDS)}`);
-  const empty = Object.keys(fields).find((word) => fields[word] === null);
-  if (empty !== undefined)
-    throw new RangeError(`${file}: nothing stands after ${empty}: leave it out, and it stays as it is`);
-  const { blocks, ...others } = fields;
-  const words = Object.fromEntries(Object.entries(others).map(([word, value]) => [word, wordOf(value)]));
-  if (blocks === undefined) return words;
-  const expected = `${file}: blocks: a list as [{ upTo: 100000, price: 0.002EUR }, { price: 0.004EUR }] is expected`;
-  if (!Array.isArray(blocks)) throw new RangeError(expected);
-  const block = blocks.map((one: unknown) => {
-    const { upTo, price, ...more } = (one ?? {}) as Record<string, unknown>;
-    if (price === undefined || Object.keys(more).length > 0) throw new RangeError(expected);
-    return upTo === undefined ? wordOf(price) : `${wordOf(upTo)}=${wordOf(price)}`;
-  });
-  return { ...words, block };
+const MAX_LIFELINE = 100_000;
+export const MAX_TOKENS = 999_999_999_999;
+
+/** The terms of a file, overridden by those on the command line. */
+export function mergeWanted(written: WantedTariff, typed: WantedTariff): WantedTariff {
+  const places = Object.entries(written.places ?? {}).filter(([term]) => typed[term as Term] === undefined);
+  return { ...written, ...typed, places: Object.fromEntries(places) };
 }
 
-/** Dates of YAML are such to the day. */
-function wordOf(value: unknown): string {
-  return value instanceof Date ? value.toISOString() : String(value);
+/** Runs `read`, and adds the option, or the file and line, of the term to its error. */
+export function readTerm<T>({ places }: WantedTariff, term: Term, read: () => T, index = 0): T {
+  try {
+    return read();
+  } catch (error) {
+    if (!(error instanceof RangeError)) throw error;
+    const place = places?.[term]?.[index];
+    throw new RangeError(`${place === undefined ? '--' : `${place}: `}${term} ${error.message}`, {
+      cause: error,
+    });
+  }
 }
 
-/** Throws RangeError. */
+/** Reads a cluster's first tariff. The default prices are in euros, so any other currency needs its own. Throws RangeError. */
+export function readFirstPrices(wanted: WantedTariff): Prices {
+  const { fixed, block = [], storage } = wanted;
+  const named = [fixed, ...block.map((one) => one.split('=').at(-1)), storage]
+    .map((text) => splitAmount(text ?? '').currency)
+    .find((code) => CURRENCY_CODE.test(code));
+  const prices = readPrices(wanted, { ...FIRST, storageMicros: null, currency: named ?? CURRENCY });
+  const missing = (['fixed', 'block'] as const).filter((term) => wanted[term] === undefined);
+  if (prices.currency === CURRENCY || missing.length === 0) return prices;
+  const asked = { fixed: 'the monthly charge (--fixed)', block: 'the price of a thousand tokens (--block)' };
+  throw new RangeError(
+    `the default prices are in ${CURRENCY}, so a first tariff in ${prices.currency} must state ${missing.map((term) => asked[term]).join(' and ')}`,
+  );
+}
+
+/** Terms that `wanted` omits keep their values from `last`. Throws RangeError. */
 export function readPrices(wanted: WantedTariff, last: Prices): Prices {
-  const { fixed, lifeline, block, storage } = wanted;
-  const currency = wanted.currency?.toUpperCase() ?? last.currency;
-  const shareOf = (what: 'renewal' | 'jobs' | 'levy', before: number): number => {
-    const text = wanted[what];
-    const ppm = text === undefined ? before : parseQuantity(SHARE, text);
-    if (ppm === null || ppm > 1_000_000)
-      throw new RangeError(`${what}: ${SHARE.expected} is expected, at most 100%`);
-    return ppm;
+  const read = <T>(term: Exclude<Term, 'block'>, before: T, parse: (text: string) => T): T => {
+    const text = wanted[term];
+    return text === undefined ? before : readTerm(wanted, term, () => parse(text));
   };
-  if (lifeline !== undefined && !/^\d{1,6}$/.test(lifeline))
-    throw new RangeError(`lifeline ${lifeline}: a number of requests a day is expected`);
+  const currency = read('currency', last.currency, (text) => readCurrency(text, last.currency));
+  const amountOf = (text: string): number => readAmount(text, currency);
+  const { block } = wanted;
+  if (block !== undefined && block.length > MAX_BLOCKS)
+    throw new RangeError(`a tariff has at most ${MAX_BLOCKS} blocks, and this one has ${block.length}`);
+  const blocks = block?.map((text, i) =>
+    readTerm(wanted, 'block', () => readBlock(text, i === block.length - 1, currency), i),
+  );
   return {
     currency,
-    fixedMicros: fixed === undefined ? last.fixedMicros : readAmount(fixed, currency),
-    lifelineRequests: lifeline === undefined ? last.lifelineRequests : Number(lifeline),
-    blocks: block === undefined ? last.blocks : readBlocks(block, currency),
-    renewalPpm: shareOf('renewal', last.renewalPpm),
-    jobsPpm: shareOf('jobs', last.jobsPpm),
-    levyPpm: shareOf('levy', last.levyPpm),
-    storageMicros: storage === undefined ? last.storageMicros : readAmount(storage, currency),
+    fixedMicros: read('fixed', last.fixedMicros, amountOf),
+    lifelineRequests: read('lifeline', last.lifelineRequests, (text) => readCount(text, 0, MAX_LIFELINE)),
+    blocks: blocks ?? last.blocks,
+    renewalPpm: read('renewal', last.renewalPpm, readShare),
+    jobsPpm: read('jobs', last.jobsPpm, readShare),
+    levyPpm: read('levy', last.levyPpm, readShare),
+    storageMicros: read('storage', last.storageMicros, amountOf),
   };
 }
 
-function readBlocks(texts: readonly string[], currency: string): Tariff['blocks'] {
-  return texts.map((text, i) => {
-    const [, upTo, price = ''] = /^(?:(\d[\d ]*)=)?(.+)$/.exec(text) ?? [];
-    const isLast = i === texts.length - 1;
-    if ((upTo === undefined) !== isLast)
-      throw new RangeError(
-        isLast
-          ? `block ${text}: the last one has no end: its price alone is expected, as 0.004${currency}`
-          : `block ${text}: up to how many tokens a month? as 100000=0.002${currency}`,
-      );
-    const upToTokens = upTo === undefined ? NEVER_US : Number(upTo.replaceAll(' ', ''));
-    return { upToTokens, microsPerThousand: readAmount(price, currency) };
-  });
+/** Earlier releases accepted any name, so a cluster may keep the one that it has. */
+function readCurrency(text: string, current: string): string {
+  const code = text.trim().toUpperCase();
+  if (CURRENCY_CODE.test(code) || code === current) return code;
+  throw new RangeError(`${text}: expected a three-letter code, e.g. EUR or JPY`);
+}
+
+function readShare(text: string): number {
+  const [, number = ''] = /^(.+?)\s*%$/.exec(text.trim()) ?? [];
+  const ppm = parseQuantity(SHARE, `${number.replace(',', '.')}%`);
+  if (ppm !== null && ppm <= 1_000_000) return ppm;
+  throw new RangeError(`${text}: ${SHARE.expected} is expected, at most 100%`);
+}
+
+function readBlock(text: string, isLast: boolean, currency: string): Tariff['blocks'][number] {
+  const [, upTo, price = ''] = /^(?:([^=]*)=)?(.*)$/s.exec(text)!;
+  if ((upTo === undefined) !== isLast)
+    throw new RangeError(
+      isLast
+        ? `${text}: the last one has no end: its price alone is expected, as 0.004${currency}`
+        : `${text}: up to how many tokens a month? as 100000=0.002${currency}`,
+    );
+  const upToTokens = upTo === undefined ? NEVER_US : readCount(upTo, 1, MAX_TOKENS);
+  return { upToTokens, microsPerThousand: readAmount(price, currency) };
+}
+
+/** True if two tariffs have the same prices and shares, whatever their dates. */
+export function isSamePrices(one: Prices, other: Prices): boolean {
+  return describeTariff(one).join('\n') === describeTariff(other).join('\n');
 }
 
 /** What use costs, a line each. */
@@ -131,19 +162,4 @@ export function describeTariff(tariff: Prices): string[] {
       : [`${sayAmount(storageMicros, currency)} for a thousand MiB-hours of pods`]),
     ...(used.length === 0 ? [] : [`of the income ${used.join(', ')}`]),
   ];
-}
-
-const DATE = /^\d{4}-\d\d-\d\d(T\d\d:\d\d(:\d\d(\.\d+)?)?Z?)?$/;
-
-/** `2027-02-01`, in UTC as bills are. Throws RangeError. */
-export function readDate(text: string): number {
-  const iso = text.includes('T') && !text.endsWith('Z') ? `${text}Z` : text;
-  const ms = DATE.test(text) ? Date.parse(iso) : NaN;
-  // February has no 30th, whatever a program makes of it.
-  if (Number.isNaN(ms) || !new Date(ms).toISOString().startsWith(text.slice(0, 10)))
-    throw new RangeError(`${text}: a date is expected, as 2027-02-01 or 2027-02-01T10:00, in UTC`);
-  // Later ones cannot be counted in microseconds.
-  if (ms < 0 || ms >= Date.UTC(2200, 0))
-    throw new RangeError(`${text}: a year from 1970 to 2199 is expected`);
-  return ms * 1_000;
 }

@@ -1,7 +1,9 @@
 import { z } from 'zod';
+import { isAmbiguous } from './numbers.ts';
 import {
   BANDWIDTH,
   DURATION,
+  isAmbiguousQuantity,
   isBeyondCounting,
   parseGap,
   parseQuantity,
@@ -16,12 +18,18 @@ import {
  * after what was found. Fields with units take the text and give integers.
  */
 
+export const ONE_NUMBER = 'a number that cannot be read in two ways';
+
 function quantityField(quantity: Quantity, parse: (text: string) => number | null) {
   return (about: string, least = 0, most = Number.MAX_SAFE_INTEGER, bounds = '') =>
     z
       .string({ error: quantity.expected })
       .regex(quantity.pattern, { error: quantity.expected })
       .transform((text, context): number => {
+        if (isAmbiguousQuantity(quantity, text)) {
+          context.issues.push({ code: 'custom', input: text, message: ONE_NUMBER });
+          return z.NEVER;
+        }
         const value = parse(text);
         if (value !== null && value >= least && value <= most) return value;
         const isBeyond = value === null && quantity !== RATE && isBeyondCounting(quantity, text);
@@ -61,9 +69,13 @@ export function countField(about: string, least: number, most: number) {
 
 export function numberField(about: string, least: number, most: number) {
   const expected = `a number from ${least} to ${most}`;
-  return z.number({ error: expected }).min(least, { error: expected }).max(most, { error: expected }).meta({
-    description: about,
-  });
+  // A latitude of 48.850 is unambiguous, because 48850 is out of range.
+  const readFraction = (value: unknown): unknown =>
+    typeof value === 'string' && isAmbiguous(value) && Number(value.replace(/[.,]/, '')) > most
+      ? Number(value.replace(',', '.'))
+      : value;
+  const number = z.number({ error: expected }).min(least, { error: expected }).max(most, { error: expected });
+  return z.preprocess(readFraction, number.meta({ description: about }));
 }
 
 export function textField(about: string, expected = 'a text') {

@@ -11,7 +11,7 @@ import {
   type Node,
   type YAMLMap,
 } from 'yaml';
-import { numbersOf } from './numbers.ts';
+import { isAmbiguous, numbersOf } from './numbers.ts';
 
 export interface Misreading {
   readonly start: number;
@@ -41,6 +41,21 @@ export function findTypo(text: string, at: number): [found: string, expected: st
   if (/^[^\s:#\[\]{}"'&*!|>%@`-][^:#\[\]{}"]*$/.test(line) && /\n\s*[\w/.-]+:\s/.test(text))
     return ['this line is neither a name with its value nor a remark', '"# " before a title or a remark'];
   return null;
+}
+
+/**
+ * Turns numbers such as `100.000` and `1.200` back into the text that was typed. YAML drops their zeros, and the schema could then not tell
+ * them from `100` and `1.2`.
+ */
+export function keepAmbiguousNumbers(document: Document): Document {
+  visit(document, {
+    Scalar: (key, node) => {
+      const { value, source = '' } = node;
+      if (key !== 'key' && typeof value === 'number' && isAmbiguous(source) && source.endsWith('0'))
+        node.value = source;
+    },
+  });
+  return document;
 }
 
 /** What YAML reads, and nobody has meant: the first such thing, and all names that stand twice in a map. One walk, however long the file. */

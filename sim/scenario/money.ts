@@ -1,6 +1,7 @@
 import { z } from 'zod';
+import { parseAmount, suggestAmounts } from './amounts.ts';
 
-/** An amount as people write it: a number and the currency, `4.50EUR`. */
+/** An amount in a scenario: a number and the currency, `4.50EUR`. */
 export interface Money {
   /** Millionths. */
   readonly micros: number;
@@ -8,17 +9,18 @@ export interface Money {
 }
 
 const PATTERN = /^(\d{1,9})(?:\.(\d{1,6}))?([A-Z]{3})$/;
-const EXPECTED = 'an amount with its currency, as 4.50EUR';
+export const AN_AMOUNT = 'an amount with its currency, as 4.50EUR';
+export const ONE_AMOUNT = 'an amount that cannot be read in two ways';
 
 export function moneyField(about: string) {
   return z
-    .string({ error: EXPECTED })
-    .regex(PATTERN, { error: EXPECTED })
-    .transform(parseMoney)
+    .string({ error: AN_AMOUNT })
+    .regex(PATTERN, { error: AN_AMOUNT })
+    .transform((text, context): Money => {
+      if (suggestAmounts(text).length === 1) return parseAmount(text);
+      // With `continue`, a union reports this issue instead of its own general one.
+      context.issues.push({ code: 'custom', input: text, message: ONE_AMOUNT, continue: true });
+      return z.NEVER;
+    })
     .meta({ description: about });
-}
-
-function parseMoney(text: string): Money {
-  const [, whole, fraction = '', currency] = PATTERN.exec(text)!;
-  return { micros: Number(whole) * 1_000_000 + Number(fraction.padEnd(6, '0')), currency };
 }

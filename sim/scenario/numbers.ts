@@ -1,14 +1,35 @@
 /**
- * The numbers that digits with commas, points, spaces and the like may stand for, as people write them in different countries: `1,5` is 1.5,
- * `1,500` may be 1500 as well. None: it is no such number.
+ * The reader of typed numbers for command lines, tariff files and scenarios. It works on the text, because `1.200` means 1200 in some
+ * countries and 1.2 in others, and a parsed number no longer shows how it was typed.
  */
+
+const AMBIGUOUS = /^[1-9]\d{0,2}[.,]\d{3}$/;
+const PLAIN = /^(\d+|\d*[.,]\d+)$/;
+/** Thousands with one separator throughout, and an optional fraction after a different one. */
+const GROUPED = /^([1-9]\d{0,2}([\s'’_.,])\d{3}(?:\2\d{3})*)(?:(?!\2)[.,](\d+))?$/u;
+
+/** True if the only separator could mark either thousands or a fraction. */
+export function isAmbiguous(text: string): boolean {
+  return AMBIGUOUS.test(text);
+}
+
+/** The numbers that a text can mean, with a decimal point and no grouping: two for `1,500`, one for `1,5`, none for `1,5,0`. */
 export function numbersOf(written: string): string[] {
-  const [sign, digits] = written.startsWith('-') ? ['-', written.slice(1)] : ['', written];
-  if (/^\d+(\.\d+)?$/.test(digits)) return [written];
-  const found: string[] = [];
-  if (/^[1-9]\d{0,2}(,\d{3})+(\.\d+)?$/.test(digits)) found.push(digits.replaceAll(',', ''));
-  if (/^[1-9]\d{0,2}([.'’_\s]\d{3})+(,\d+)?$/.test(digits))
-    found.push(digits.replace(/[.'’_\s]/g, '').replace(',', '.'));
-  if (/^\d+,\d+$/.test(digits)) found.push(digits.replace(',', '.'));
-  return found.map((number) => sign + number);
+  if (written.startsWith('-')) return numbersOf(written.slice(1)).map((number) => `-${number}`);
+  if (isAmbiguous(written))
+    return [written.replace(/[.,]/, ''), written.replace(',', '.').replace(/\.?0+$/, '')];
+  if (PLAIN.test(written)) return [written.replace(',', '.')];
+  const [, whole, , fraction] = GROUPED.exec(written) ?? [];
+  if (whole === undefined) return [];
+  return [whole.replace(/\D/g, '') + (fraction === undefined ? '' : `.${fraction}`)];
+}
+
+/** Reads a whole number such as `100000` or `100 000`. Throws RangeError. */
+export function readCount(text: string, least: number, most: number): number {
+  const numbers = numbersOf(text.normalize('NFKC').trim());
+  const [number = ''] = numbers;
+  if (numbers.length > 1)
+    throw new RangeError(`${text} could mean ${numbers.join(' or ')}: write it without a separator`);
+  if (/^\d+$/.test(number) && Number(number) >= least && Number(number) <= most) return Number(number);
+  throw new RangeError(`${text}: expected a whole number from ${least} to ${most}`);
 }

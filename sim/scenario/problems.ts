@@ -1,6 +1,9 @@
 import type { z } from 'zod';
-import { MODEL, oneOf } from './fields.ts';
+import { suggestAmounts } from './amounts.ts';
+import { MODEL, ONE_NUMBER, oneOf } from './fields.ts';
 import { STRANGE_SPACE } from './misreadings.ts';
+import { AN_AMOUNT, ONE_AMOUNT } from './money.ts';
+import { numbersOf } from './numbers.ts';
 import { type Problem } from './scenario-error.ts';
 import { didYouMean, nearestSpelling } from '../../core/kernel/spelling.ts';
 import type { Path, Place } from './source.ts';
@@ -136,12 +139,25 @@ export function describe(value: unknown): string {
   return JSON.stringify(value.length > 60 ? `${value.slice(0, 59)}…` : value);
 }
 
+/** Spellings of a number or an amount that was typed with separators. */
+function suggestNumbers(expected: string, text: string): string[] {
+  if (expected.startsWith(AN_AMOUNT) || expected === ONE_AMOUNT)
+    return suggestAmounts(text).filter((amount) => /\d[A-Z]{3}$/.test(amount));
+  if (expected === ONE_NUMBER) {
+    const unit = text.replace(/^[\d.]+/, '');
+    return numbersOf(text.slice(0, -unit.length)).map((number) => number + unit);
+  }
+  if (!/\bnumber\b/.test(expected)) return [];
+  return numbersOf(text).filter((number) => expected.startsWith('a number from') || !number.includes('.'));
+}
+
 function suggest(expected: string, found: unknown): string {
   if (typeof found !== 'string' && typeof found !== 'number') return '';
   const quantity = QUANTITIES.find((one) => one.expected === expected);
   if (quantity !== undefined)
     return didYouMean(...suggestQuantity(quantity, String(found)).filter((word) => word !== found));
-  if (typeof found === 'number') return '';
+  const numbers = suggestNumbers(expected, String(found)).filter((word) => word !== String(found));
+  if (numbers.length > 0 || typeof found === 'number') return didYouMean(...numbers);
   // Regions and models are written in small letters, and are too many to be listed here.
   if (/^(a region|the name of a model), as /.test(expected))
     return found !== found.toLowerCase() && MODEL.test(found.toLowerCase())

@@ -18,7 +18,7 @@ export const CURRENCY = 'EUR';
 const FIRST_NAME = 'first';
 const ALL_PPM = 1_000_000;
 
-/** Where nothing else is said. Money in millionths of whatever the cluster calls its money. */
+/** Where nothing else is said. The prices are in millionths of a euro, and apply to no other currency. */
 export const FIRST: Omit<ResolvedTariff, 'name' | 'fromUs' | 'announcedUs'> = {
   fixedMicros: 3_000_000,
   lifelineRequests: 20,
@@ -92,8 +92,22 @@ function resolveOne(all: readonly Written[], operators: number, ground: Market):
   const merged = Object.assign({}, ...all.map(({ value }) => value)) as Economy;
   const people = Object.assign({}, ...all.map(({ value }) => value.people)) as NonNullable<Economy['people']>;
   const tariffs = resolveTariffs(all, merged, ground);
+  const currency = resolveCurrency(all, ground);
+  const amounts = {
+    fixed: merged.fixed,
+    blocks: merged.blocks,
+    'people.income': people.income,
+    'people.worth': people.worth,
+  };
+  const missing = Object.entries(amounts).flatMap(([key, value]) => (value === undefined ? [key] : []));
+  if (currency !== CURRENCY && missing.length > 0)
+    ground.problems.addOfKey(
+      all[all.length - 1].place,
+      `this economy is in ${currency}, but the default amounts are in ${CURRENCY}`,
+      `${missing.join(', ')} in ${currency}`,
+    );
   return {
-    currency: resolveCurrency(all, ground),
+    currency,
     tariffs,
     prepaidTokens: merged.prepaid ?? PREPAID_TOKENS,
     people: {

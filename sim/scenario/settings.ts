@@ -1,4 +1,5 @@
-import { parse } from 'yaml';
+import { parseDocument } from 'yaml';
+import { keepAmbiguousNumbers } from './misreadings.ts';
 import type { Problems } from './problems.ts';
 import { ScenarioError } from './scenario-error.ts';
 import { didYouMean, nearestSpelling } from '../../core/kernel/spelling.ts';
@@ -25,12 +26,18 @@ export function parseChoice(text: string): Choice {
   if (at < 0 || path === '') throw wrong('no place and value');
   const values = splitValues(text.slice(at + 1)).map((written) => {
     try {
-      return { text: written.trim(), value: parse(written) as unknown };
+      return { text: written.trim(), value: parseValue(written) };
     } catch {
       throw wrong(`"${written}" is no value`);
     }
   });
   return { path, values };
+}
+
+function parseValue(text: string): unknown {
+  const document = parseDocument(text);
+  if (document.errors.length > 0) throw document.errors[0];
+  return keepAmbiguousNumbers(document).toJS();
 }
 
 /** At the commas that stand in no brackets and no quotes. */

@@ -11,7 +11,7 @@ import {
   type Pair,
   type YAMLMap,
 } from 'yaml';
-import { findMisreadings, findTypo, type Misreading } from './misreadings.ts';
+import { findMisreadings, findTypo, keepAmbiguousNumbers, type Misreading } from './misreadings.ts';
 import { type Problem } from './scenario-error.ts';
 import { didYouMean } from '../../core/kernel/spelling.ts';
 
@@ -163,7 +163,7 @@ export function parseSource(file: string, written: string): { source?: Source; p
   };
   if (misread !== null) return { problems: [tell(misread)] };
   try {
-    const data = document.toJS({ maxAliasCount: 1_000 }) as Record<string, unknown>;
+    const data = keepAmbiguousNumbers(document).toJS({ maxAliasCount: 1_000 }) as Record<string, unknown>;
     return {
       source: { file, text, document, lines, data },
       problems: twice.map(tell),

@@ -1,5 +1,5 @@
 import { MINUTE_US, MS_US, SECOND_US } from '../../core/kernel/time.ts';
-import { numbersOf } from './numbers.ts';
+import { isAmbiguous, numbersOf } from './numbers.ts';
 
 /**
  * Quantities as people write them: a number and its unit. `400ms`, `1.5%`, `24GB`, `40/min`, `1Gb/s`. A unit is
@@ -138,11 +138,21 @@ export function parseGap(text: string): number | null {
   return within((twice + 1n) / 2n);
 }
 
+/**
+ * True for `1.500ms` or `1.000/h`, where the final zero suggests a thousands separator. Seconds are commonly written with three decimals,
+ * and shares are never in the thousands.
+ */
+export function isAmbiguousQuantity(quantity: Quantity, text: string): boolean {
+  const [, number = '', unit] = /^([\d.]+0)([^\d.].*)$/.exec(text) ?? [];
+  return quantity !== SHARE && unit !== 's' && isAmbiguous(number);
+}
+
 function splitQuantity(
-  { pattern, units }: Quantity,
+  quantity: Quantity,
   text: string,
 ): { digits: bigint; divisor: bigint; factor: bigint } | null {
-  if (!pattern.test(text)) return null;
+  const { pattern, units } = quantity;
+  if (!pattern.test(text) || isAmbiguousQuantity(quantity, text)) return null;
   const [number] = /^[\d.]+/.exec(text)!;
   const [whole, fraction = ''] = number.split('.');
   return {

@@ -1,4 +1,5 @@
 import { MINUTE_US, MS_US, SECOND_US } from '../../core/kernel/time.ts';
+import { isAmbiguous } from './numbers.ts';
 
 /** Quantities as people write them in a scenario: the other way round than `units.ts`, and nothing is rounded. */
 
@@ -20,7 +21,8 @@ export function writeShare(ppm: number): string {
 
 /** Money as `0.002EUR`. */
 export function writeAmount(micros: number, currency: string): string {
-  return `${decimal(micros, 6)}${currency}`;
+  const number = decimal(micros, 6);
+  return `${number}${isAmbiguous(number) ? '0' : ''}${currency}`;
 }
 
 /** Bytes as `1MB`. */

@@ -23,8 +23,9 @@ describe('amounts of money, as people type them', () => {
 
   it('are refused by name where they could be something else', () => {
     for (const [text, reason] of [
-      ['1,200', /1200 or 1\.2000/],
-      ['1.200 EUR', /1200 or 1\.2000/],
+      ['1,200', /1200 or 1\.20:/],
+      ['1,234', /1234 or 1\.2340:/],
+      ['1.200 EUR', /1200EUR or 1\.20EUR/],
       ['3.50 USD', /counts in EUR/],
       ['$3', /counts in EUR/],
       ['-3', /an amount is expected/],

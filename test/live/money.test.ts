@@ -212,7 +212,7 @@ describe('money in a live cluster', function () {
     expect(said).to.contain('has an account again');
     expect(await type(`ledger subscribe ${cem.id} --end --from ${year}-04-15`), 'ended before').to.equal(64);
     await done(`ledger subscribe ${cem.id} --end --until ${year}-02-01`);
-    expect(said, 'the end in February is no new beginning').to.match(/again from \d+ (May|Jun)/);
+    expect(said, 'the end in February is no new beginning').to.match(/again from \d+-06-01 00:00 UTC/);
     const less = balanceOf(await recordsOf(4), DEFAULT_PARAMETERS, ids.peerOf(cem.id), ofYear);
     expect(less, 'an end that is brought forward').to.equal(-2 * 3_500_000);
   });

@@ -1,10 +1,11 @@
 import { expect } from 'chai';
 import { NEVER_US } from '../../core/kernel/time.ts';
+import { readTariffFile } from '../../live/client/tariff-file.ts';
 import {
   describeTariff,
-  readDate,
+  mergeWanted,
+  readFirstPrices,
   readPrices,
-  readTariffFile,
   type Prices,
 } from '../../live/client/tariff-words.ts';
 
@@ -25,12 +26,7 @@ describe('tariffs, as operators write them', () => {
       ...{ jobs: '35%', storage: '0.0001 EUR' },
     };
     const file = readTariffFile(
-      {
-        fixed: 3.5,
-        blocks: [{ upTo: 100_000, price: '0.002EUR' }, { price: '0.005EUR' }],
-        jobs: '35%',
-        storage: 0.0001,
-      },
+      'fixed: 3.5\nblocks: [{ upTo: 100000, price: 0.002EUR }, { price: 0.005EUR }]\njobs: 35 %\nstorage: 0.0001',
       'tariff.yaml',
     );
     const expected = { ...LAST, fixedMicros: 3_500_000, blocks, jobsPpm: 350_000, storageMicros: 100 };
@@ -51,24 +47,48 @@ describe('tariffs, as operators write them', () => {
       [{ fixed: '3 USD' }, /counts in EUR/],
       [{ jobs: '30' }, /a share in percent/],
       [{ jobs: '130%' }, /at most 100%/],
-      [{ lifeline: 'many' }, /requests a day/],
+      [{ lifeline: 'many' }, /--lifeline many: expected a whole number/],
     ] as const)
       expect(() => readPrices(wanted, LAST), JSON.stringify(wanted)).to.throw(RangeError, reason);
-    expect(() => readTariffFile({ fixd: '3EUR' }, 'tariff.yaml')).to.throw(RangeError, /do you mean fixed/);
-    expect(() => readTariffFile({ currency: null }, 'tariff.yaml')).to.throw(
-      RangeError,
-      /nothing stands after currency/,
-    );
-    expect(() => readTariffFile({ blocks: ['0.1EUR'] }, 'tariff.yaml')).to.throw(
-      RangeError,
-      /blocks: a list/,
-    );
   });
 
-  it('begin on a date, in UTC', () => {
-    expect(readDate('2027-02-01')).to.equal(Date.UTC(2027, 1, 1) * 1_000);
-    expect(readDate('2027-02-01T10:30')).to.equal(Date.UTC(2027, 1, 1, 10, 30) * 1_000);
-    for (const text of ['2027-02-30', '01.02.2027', 'soon', '2027-02-01T25:00'])
-      expect(() => readDate(text), text).to.throw(RangeError, /a date is expected/);
+  it('are read from a file as typed, and an error names the line', () => {
+    for (const [line, reason] of [
+      ['fixed: 1.200', /t.yaml:2: fixed 1\.200: that could be 1200 or 1\.20:/],
+      ['lifeline: 1.000', /t.yaml:2: lifeline 1\.000 could mean 1000 or 1:/],
+      [
+        'blocks:\n  - { upTo: 100.000, price: 1 }\n  - { price: 2 }',
+        /t.yaml:3: block 100\.000 could mean 100000/,
+      ],
+      ['blocks: [{ price: 0,002EUR }]', /t.yaml:2: the comma in 0,002EUR ends the number/],
+      ['fixed: 0x10', /t.yaml:2: fixed 0x10: an amount is expected/],
+      ['fixed: [3]', /t.yaml:2: fixed takes a single value/],
+      ['fixd: 3EUR', /t.yaml:2: .*do you mean fixed/],
+      ['currency:', /t.yaml:2: nothing stands after currency/],
+      ['blocks: [0.1EUR]', /t.yaml:2: blocks: a list/],
+      ['jobs: 31%', /t.yaml:2: "jobs" stands here a second time/],
+    ] as const)
+      expect(() => readPrices(readTariffFile(`jobs: 30%\n${line}\n`, 't.yaml'), LAST), line).to.throw(
+        RangeError,
+        reason,
+      );
+    const overridden = mergeWanted(readTariffFile('fixed: 3', 't.yaml'), { fixed: 'x' });
+    expect(() => readPrices(overridden, LAST)).to.throw(/^--fixed x/);
+  });
+
+  it('have default prices in euros only', () => {
+    expect(readFirstPrices({ fixed: '4' }).blocks[0]).to.include({ microsPerThousand: 2_000 });
+    expect(() => readFirstPrices({ currency: 'JPY', fixed: '500' })).to.throw(/in JPY must state .*--block/);
+    expect(() => readFirstPrices({ block: ['0.3JPY'] })).to.throw(/in JPY must state .*--fixed/);
+    expect(readFirstPrices({ fixed: '500 JPY', block: ['0.3'] })).to.deep.include({
+      ...{ currency: 'JPY', fixedMicros: 500_000_000 },
+      blocks: [{ upToTokens: NEVER_US, microsPerThousand: 300_000 }],
+    });
+  });
+
+  it('name their currency by a three-letter code, unless the cluster has another name already', () => {
+    for (const currency of ['Euro', '€', ''])
+      expect(() => readFirstPrices({ currency }), currency).to.throw(/three-letter code/);
+    expect(readPrices({ currency: 'Euro' }, { ...LAST, currency: 'EURO' }).currency).to.equal('EURO');
   });
 });

@@ -16,7 +16,7 @@ const plain = (line: string): string =>
   line
     .trim()
     .replace(/^[0-9a-f]{4,6} {2}/, '')
-    .replace(/\d\d:\d\d:\d\d/g, 'TIME')
+    .replace(/\d\d:\d\d:\d\d UTC([+-]\d\d:\d\d)?/g, 'TIME')
     .replace(/in \d+ \w+/, 'in a while');
 
 describe('docs/governance.md', function () {

@@ -17,7 +17,9 @@ describe('what people pay, as it is written', () => {
 
   it('a later tariff says what differs, in any order', () => {
     const later = 'dear: { from: 90s, announced: 30s, fixed: 5KES }, cheap: { from: 60s, fixed: 0.5KES }';
-    const text = forAll(`lifeline: 27, fixed: 2KES, tariffs: { ${later} }`);
+    const text = forAll(
+      `lifeline: 27, fixed: 2KES, blocks: [{ price: 1KES }], people: { income: 900KES, worth: 9KES }, tariffs: { ${later} }`,
+    );
     const { tariffs, currency } = load(`${text}parameters: { tariffNotice: 20s }\n`).clusters[0]!.economy!;
     expect(currency).to.equal('KES');
     expect(

@@ -431,7 +431,7 @@ const CASES: Case[] = [
     'weight: 2,000',
     '31:43: the comma in 2,000 ends the number here',
     'a number without commas',
-    'did you mean "2000" or "2.000"?',
+    'did you mean "2000" or "2"?',
   ],
   [
     'a comma between thousands within brackets, where the values still rise',
@@ -439,7 +439,7 @@ const CASES: Case[] = [
     'contextTokens: [0, 1,500]',
     '12:50: the comma in 1,500 ends the number here',
     'a number without commas, or a space after each',
-    'did you mean "1500" or "1.500"?',
+    'did you mean "1500" or "1.5"?',
   ],
   [
     'quantiles that fall',

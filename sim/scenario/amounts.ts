@@ -1,0 +1,41 @@
+/** Reads typed amounts of money, for command lines, tariff files and scenarios. */
+import { isAmbiguous, numbersOf } from './numbers.ts';
+
+const SIGNS: Readonly<Record<string, string>> = { '€': 'EUR', '£': 'GBP' };
+/** Amounts are counted in millionths. */
+export const DECIMALS = 6;
+export const CURRENCY_CODE = /^[A-Z]{3}$/;
+
+/** Splits an amount into its number and its currency. Either is '' if it is missing. */
+export function splitAmount(text: string): { readonly number: string; readonly currency: string } {
+  // NFKC turns narrow spaces and full-width digits into ordinary ones.
+  const [, before = '', number = '', after = ''] =
+    /^([^\d.,\s'’+-]*)\s*([\d.,\s'’]*?)\s*([^\d.,\s'’+-]*)$/u.exec(text.normalize('NFKC').trim()) ?? [];
+  if (!/\d/.test(number) || (before !== '' && after !== '')) return { number: '', currency: '' };
+  return { number, currency: SIGNS[before + after] ?? (before + after).toUpperCase() };
+}
+
+/** The amounts that a text can mean, each spelled so that it has one meaning: `1400EUR` and `1.40EUR` for `1.400 €`. */
+export function suggestAmounts(text: string): string[] {
+  const { number, currency } = splitAmount(text);
+  return numbersOf(number).map(
+    (one) => `${isAmbiguous(one) || /\.\d$/.test(one) ? `${one}0` : one}${currency}`,
+  );
+}
+
+/** Reads `3.50EUR`, `€ 3,50`, `1 200` or `1'200.00 EUR`. Throws RangeError, also if the text could mean two amounts. */
+export function parseAmount(text: string, example = 'EUR'): { micros: number; currency: string } {
+  const refuse = (reason: string): never => {
+    throw new RangeError(`${text}: ${reason}`);
+  };
+  const { number, currency } = splitAmount(text);
+  if (number === '') refuse(`an amount is expected, as 3.50${example}`);
+  const [plain, other] = numbersOf(number);
+  if (plain === undefined) refuse('thousands are set apart in threes, and fractions by one point or comma');
+  if (other !== undefined) refuse(`that could be ${suggestAmounts(text).join(' or ')}: write one of these`);
+  const [whole = '', fraction = ''] = plain.split('.');
+  if (/[1-9]/.test(fraction.slice(DECIMALS))) refuse('nothing is smaller than a millionth');
+  const micros = Number(whole) * 1_000_000 + Number(fraction.slice(0, DECIMALS).padEnd(DECIMALS, '0'));
+  if (!Number.isSafeInteger(micros)) refuse('that is more than can be counted exactly');
+  return { micros, currency };
+}
