@@ -3,6 +3,7 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Ids } from '../../core/kernel/peers.ts';
 import { numberBoot } from '../../core/node/boot-number.ts';
+import { VERSION } from '../../core/node/version.ts';
 import { DISK_FAILED, DISK_FINE, DISK_FULL } from '../../core/schema/disk-conditions.ts';
 import {
   AFFILIATION_KEY,
@@ -20,17 +21,22 @@ import type { Contents } from './contents.ts';
 import type { Device, Respond } from './device.ts';
 import { isFull, writeDurably } from '../base/durable-file.ts';
 import { placeOfJournal } from './journal-ring.ts';
-import { RecordLog } from './record-log.ts';
+import { listDamagedLogs, RecordLog } from './record-log.ts';
 import { withReserve } from './reserve.ts';
+import { BOOT_FILE, checkStoredFormat, RECORDS_FILE, STORED_FORMAT } from './stored-format.ts';
 
-const RECORDS_FILE = 'records.log';
 const CONTENTS_FOLDER = 'contents';
-const BOOT_FILE = 'boot-count.json';
+/**
+ * Version 0.1.0 ignores format numbers, and would overwrite records that it cannot decode. It does stop, before it opens the log, if
+ * `bootCount` is not a number, and it prints the value. So that field holds this message, and the count is stored as `boots`.
+ */
+const STOP_OLD_RELEASES =
+  'This folder needs Watershed 0.2.0 or later. Do not edit or delete this file: 0.1.0 would erase the records.';
 const OF_NODE: readonly string[] = [NODE_KEY, MEMBERSHIP_KEY, AFFILIATION_KEY, KNOWN_HOSTS_KEY];
 
 /**
  * STORE and LOAD over one file of records, and one file for each content that records name: contents are on disk before the
- * record is, and are held in memory again before a LOADED names them. A full disk and records that cannot be understood, or
+ * record is, and are held in memory again before a LOADED names them. A full disk and records that are damaged, or
  * whose contents are gone, are answers; whatever else keeps it from writing or reading ends the node: `fail` is told why.
  */
 export class Disk implements Device {
@@ -85,8 +91,8 @@ export class Disk implements Device {
       this.onPutBack();
     }
     for (const { record } of log.records.values()) this.files.replace(null, record);
-    // What a damaged record named may be needed by whoever looks into it.
-    if (log.corrupt.size === 0) this.files.sweep();
+    // A damaged log may name the only copy of some content. Keep unreferenced files until the operator deletes that log.
+    if (!log.isDamaged && listDamagedLogs(this.folder).length === 0) this.files.sweep();
     return log;
   }
 
@@ -151,15 +157,17 @@ export interface BootTaken {
 
 /**
  * Counts this boot, durably, before anything is said in its name. 1 for the first. A backup that is put back has counted fewer boots than
- * there are journals: none of them is written over.
+ * there are journals: none of them is written over. Throws UnknownFormat, before any write, if a later release has used the folder.
  */
 export function takeBoot(folder: string, wallUs: number): BootTaken {
+  checkStoredFormat(folder);
   const path = join(folder, BOOT_FILE);
   const [counted, last] = existsSync(path) ? readBoots(path) : [0, 0];
   const journals = readdirSync(folder).map((file) => placeOfJournal(file)?.boot ?? 0);
   const count = Math.max(counted, ...journals) + 1;
   const number = numberBoot(Math.max(count - 1, last), wallUs);
-  const text = `${JSON.stringify({ format: 1, bootCount: count, bootNumber: number })}\n`;
+  const fields = { format: STORED_FORMAT, version: VERSION, boots: count, bootNumber: number };
+  const text = `${JSON.stringify({ ...fields, bootCount: STOP_OLD_RELEASES })}\n`;
   withReserve(folder, () => writeDurably(path, text));
   return { count, number };
 }
@@ -177,5 +185,6 @@ function readBoots(path: string): [number, number] {
     if (Number.isSafeInteger(found) && (found as number) >= 0) return found as number;
     throw new Error(`${path}: ${name}: a whole number is expected, found ${JSON.stringify(found)}`);
   };
-  return [wholeOf('bootCount', fields?.['bootCount']), wholeOf('bootNumber', fields?.['bootNumber'] ?? 0)];
+  const counter = fields?.['boots'] === undefined ? 'bootCount' : 'boots';
+  return [wholeOf(counter, fields?.[counter]), wholeOf('bootNumber', fields?.['bootNumber'] ?? 0)];
 }

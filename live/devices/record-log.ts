@@ -1,5 +1,15 @@
 /** The records of a live node's disk: one file of checked lines, each of them a batch of writes that is there whole or not at all. */
-import { closeSync, fsyncSync, ftruncateSync, openSync, readFileSync, statSync, writeSync } from 'node:fs';
+import {
+  closeSync,
+  fsyncSync,
+  openSync,
+  readdirSync,
+  readFileSync,
+  statSync,
+  truncateSync,
+  writeSync,
+} from 'node:fs';
+import { join } from 'node:path';
 import type { Ids } from '../../core/kernel/peers.ts';
 import { decodeDocument } from '../../core/kernel/document-codec.ts';
 import { Encoder } from '../../core/node/codec.ts';
@@ -9,10 +19,16 @@ import {
   type DiskRecord,
   type DiskWrite,
 } from '../../core/schema/disk-records.ts';
+import { VERSION } from '../../core/node/version.ts';
 import { writeDurably } from '../base/durable-file.ts';
 import { hashBytes } from '../base/identity.ts';
+import { checkLogHeader, LOG_HEADER, RECORDS_FILE, STORED_FORMAT, UnknownFormat } from './stored-format.ts';
 
-const HEADER = 'watershed records 1';
+const HEADER = `${LOG_HEADER}${STORED_FORMAT}`;
+/** Logs with these headers have lines that the current format reads as they are. */
+const OLDER_HEADERS = [`${LOG_HEADER}1`, `${LOG_HEADER}2`];
+/** A damaged log is preserved under its own name, this suffix and a hash of its bytes. */
+const DAMAGED = '.damaged-';
 /** Digits of the SHA-256 of a line that stand before it. */
 const CHECK_DIGITS = 16;
 /** The file is written anew when it is larger than this, and has four times the bytes that its records need. */
@@ -26,7 +42,7 @@ interface Held {
 /**
  * Appends batches, each synced before `append` returns. A last line that a crash has cut short was never acknowledged, and
  * does not count. A damaged line before it may have replaced anything that was written earlier: all of that is `corrupt`
- * until it is written again.
+ * until it is written again. A damaged file is never replaced before a copy of it is on disk.
  *
  * Beside it lies what tells this file from a copy of it: a backup that is put back is older than what the node has said since, and a
  * node may not go on from all of it. Whoever copies over a file in its place, byte by byte, is not seen.
@@ -43,8 +59,11 @@ export class RecordLog {
   private isOwn: boolean;
   /** Whether the file is as it should be: else it is written anew before anything is added. */
   private isSound = true;
+  private hasOlderHeader = false;
+  /** The text of a damaged file, until it has been preserved. */
+  private damagedText: string | null = null;
 
-  /** Throws if the file cannot be read, or is none of ours. */
+  /** Writes nothing. Throws if the file cannot be read, and UnknownFormat if a later release wrote it. */
   constructor(path: string, ids: Ids) {
     this.path = path;
     this.encoder = new Encoder(ids);
@@ -55,15 +74,27 @@ export class RecordLog {
       this.isSound = false;
       return;
     }
-    this.sizeBytes = Buffer.byteLength(text);
+    checkLogHeader(path, text);
+    this.sizeBytes = text.length;
     const lines = text.split('\n');
     const last = lines.pop();
     if (last !== '') this.isSound = false;
-    if (lines[0] !== HEADER) {
-      this.damage();
+    this.hasOlderHeader = OLDER_HEADERS.includes(lines[0] ?? '');
+    if (lines[0] !== HEADER && !this.hasOlderHeader) {
+      this.damage(text);
       return;
     }
-    lines.slice(1).forEach((line, i) => this.read(line, i === lines.length - 2 && last === '', ids));
+    for (let i = 1; i < lines.length; i++) {
+      if (this.read(lines[i]!, i + 1, ids)) continue;
+      if (i < lines.length - 1 || last !== '') this.damage(text);
+      // A power cut can garble the last write, which was then never acknowledged. It may also have decayed later, so preserve it.
+      else [this.isSound, this.damagedText] = [false, text];
+    }
+  }
+
+  /** Whether the file is damaged and has not been preserved and replaced yet. */
+  get isDamaged(): boolean {
+    return this.damagedText !== null;
   }
 
   /** Leaves out what nobody may go on from after a backup was put back. Throws as the file system does. */
@@ -75,13 +106,15 @@ export class RecordLog {
   /** Throws as the file system does; then nothing has changed. */
   append(writes: readonly DiskWrite[]): void {
     if (!this.isSound || this.sizeBytes > Math.max(SMALL_BYTES, 4 * this.neededBytes())) this.rewrite();
+    if (this.hasOlderHeader) this.upgradeHeader();
     const line = this.lineOf(writes);
     const file = openSync(this.path, 'a');
     try {
       writeWhole(file, line);
       fsyncSync(file);
     } catch (error) {
-      ftruncateSync(file, this.sizeBytes);
+      // Windows cannot truncate through a descriptor that was opened for appending.
+      truncateSync(this.path, this.sizeBytes);
       throw error;
     } finally {
       closeSync(file);
@@ -90,13 +123,30 @@ export class RecordLog {
     this.take(writes, line);
   }
 
-  private read(line: string, isLast: boolean, ids: Ids): void {
+  /** Applies a line. Returns false if its checksum is wrong. */
+  private read(line: string, lineNumber: number, ids: Ids): boolean {
     const payload = line.slice(CHECK_DIGITS + 1);
-    const isWhole = line === checked(payload);
-    const batch = isWhole ? decodeDocument(Buffer.from(payload, 'base64'), storeShape, ids) : null;
-    if (batch !== null) this.take(batch.writes, `${line}\n`);
-    else if (isLast && !isWhole) this.isSound = false;
-    else this.damage();
+    if (line !== checked(payload)) return false;
+    const batch = decodeDocument(Buffer.from(payload, 'base64'), storeShape, ids);
+    if (batch === null)
+      throw new UnknownFormat(
+        `${this.path}: line ${lineNumber} is intact, but Watershed ${VERSION} cannot decode it. ` +
+          'Start the node with the release that wrote it. The file was not changed.',
+      );
+    this.take(batch.writes, `${line}\n`);
+    return true;
+  }
+
+  /** The headers differ in one byte, so this write is atomic and needs no free space. */
+  private upgradeHeader(): void {
+    const file = openSync(this.path, 'r+');
+    try {
+      writeWhole(file, HEADER);
+      fsyncSync(file);
+    } finally {
+      closeSync(file);
+    }
+    this.hasOlderHeader = false;
   }
 
   private take(writes: readonly DiskWrite[], line: string): void {
@@ -107,7 +157,8 @@ export class RecordLog {
     }
   }
 
-  private damage(): void {
+  private damage(text: string): void {
+    this.damagedText = text;
     this.isSound = false;
     for (const key of this.records.keys()) this.corrupt.add(key);
     // Whatever the damaged line held, there was something.
@@ -117,6 +168,12 @@ export class RecordLog {
 
   /** Leaves out what has been replaced. */
   private rewrite(): void {
+    if (this.damagedText !== null) {
+      const bytes = Buffer.from(this.damagedText, 'latin1');
+      // Copied, not renamed: a crash must not leave the node without a log.
+      writeDurably(`${this.path}${DAMAGED}${hashBytes(bytes).slice(0, 8)}`, bytes);
+      this.damagedText = null;
+    }
     const lines = [...this.records].map(([key, { record }]) => this.lineOf([{ key, record }]));
     const text = `${HEADER}\n${lines.join('')}`;
     writeDurably(this.path, text, undefined, (aside) => {
@@ -125,6 +182,7 @@ export class RecordLog {
       writeDurably(markOf(this.path), current + fingerprintOf(aside));
     });
     this.isOwn = true;
+    this.hasOlderHeader = false;
     this.sizeBytes = text.length;
     this.isSound = true;
   }
@@ -139,6 +197,13 @@ export class RecordLog {
     const bytes = this.encoder.document(storeShape, { writes: writes as DiskWrite[] });
     return `${checked(Buffer.from(bytes).toString('base64'))}\n`;
   }
+}
+
+/** Returns the paths of the damaged logs that are preserved in a node's folder. */
+export function listDamagedLogs(folder: string): string[] {
+  return readdirSync(folder)
+    .filter((name) => name.startsWith(`${RECORDS_FILE}${DAMAGED}`))
+    .map((name) => join(folder, name));
 }
 
 function checked(payload: string): string {

@@ -8,11 +8,22 @@ const FULL = 'the disk is full: what nodes keep can be read, and writes are refu
 
 export class ClusterWatch {
   private readonly told = new Map<string, string>();
+  private readonly reportedLogs = new Set<string>();
   private isFull = false;
 
   /** What is new since it was last asked. Of a cluster whose nodes do not agree nothing is told before they do. */
   takeNews(nodes: readonly RunningNode[]): string[] {
-    return [...this.takeRoom(nodes), ...this.takeLines(nodes)];
+    return [...this.takeDamage(nodes), ...this.takeRoom(nodes), ...this.takeLines(nodes)];
+  }
+
+  private takeDamage(nodes: readonly RunningNode[]): string[] {
+    return nodes.flatMap(({ name, damagedLogs = [] }) =>
+      damagedLogs.flatMap((path) => {
+        if (this.reportedLogs.has(path)) return [];
+        this.reportedLogs.add(path);
+        return `warning: the record log of ${name} was damaged, and the node runs with the records that it could read. Check your data, then delete the preserved log: ${path}`;
+      }),
+    );
   }
 
   /** Nodes that were started together share a disk: that is told once, whoever notices. */

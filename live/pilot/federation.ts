@@ -1,5 +1,5 @@
 /** A whole pilot on one machine: each node of a scenario as a process of its own, with its own folder, key and port. */
-import { rmSync, writeFileSync } from 'node:fs';
+import { existsSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import type { Logger } from 'pino';
 import type { Billing } from '../../core/economy/calendar.ts';
@@ -19,6 +19,8 @@ import { foldersOf, layOut, writeConfig, type LaidOut, type LayoutOptions } from
 import { locateModels } from './model-locations.ts';
 import { findPorts, HOST } from './ports.ts';
 import { keepReserve, withReserve } from '../devices/reserve.ts';
+import { listDamagedLogs } from '../devices/record-log.ts';
+import { checkStoredFormat } from '../devices/stored-format.ts';
 import type { NodeReport } from './process-messages.ts';
 import { Renewals, type Renewable } from './renewals.ts';
 
@@ -44,6 +46,8 @@ export interface RunningNode {
   readonly isRunning: boolean;
   /** Its disk has no room: what it keeps can be read, and writes are refused. */
   readonly isDiskFull: boolean;
+  /** Paths of the damaged record logs that were preserved in its folder when it last started. */
+  readonly damagedLogs?: readonly string[];
   /** As it last said itself, while it runs; at most a second or so ago. */
   readonly view: NodeView | null;
 }
@@ -87,6 +91,9 @@ export async function startFederation(
 async function startIn(scenario: ResolvedScenario, options: FederationOptions): Promise<Federation> {
   if (scenario.nodes.length > MAX_NODES)
     throw new Error(`${scenario.nodes.length} nodes: a live federation has at most ${MAX_NODES}`);
+  // Each node checks its own folder too, but by then its configuration has been replaced.
+  const nodes = join(options.folder, 'nodes');
+  if (existsSync(nodes)) for (const name of readdirSync(nodes)) checkStoredFormat(join(nodes, name));
   const release = withReserve(options.folder, () => lockFolder(options.folder));
   let federation: LiveFederation;
   try {
@@ -112,6 +119,7 @@ interface Member extends LaidOut {
   child: NodeChild | null;
   url: string;
   isKilled: boolean;
+  damagedLogs: readonly string[];
   /** What its process said last; null while it does not run, or has not said anything. */
   report: NodeReport | null;
 }
@@ -142,6 +150,7 @@ class LiveFederation implements Federation {
       child: null,
       url: '',
       isKilled: false,
+      damagedLogs: [],
       report: null,
     }));
     const header: FrameHeader = {
@@ -184,7 +193,7 @@ class LiveFederation implements Federation {
   }
 
   get nodes(): RunningNode[] {
-    return this.members.map(({ spec, folder, url, child, report }) => ({
+    return this.members.map(({ spec, folder, url, child, report, damagedLogs }) => ({
       name: spec.name,
       cluster: spec.cluster,
       types: spec.types,
@@ -193,6 +202,7 @@ class LiveFederation implements Federation {
       pid: child?.pid ?? 0,
       isRunning: child?.isRunning ?? false,
       isDiskFull: report?.isDiskFull ?? false,
+      damagedLogs,
       view: report?.view ?? null,
     }));
   }
@@ -296,6 +306,7 @@ class LiveFederation implements Federation {
     const addresses = Object.fromEntries(this.members.map(({ id, url }) => [id, url]));
     member.child.send({ type: 'start', addresses, startedWallUs: this.recorder.startedWallUs });
     await isReady;
+    member.damagedLogs = listDamagedLogs(member.folder);
   }
 
   private find(name: string): Member {
