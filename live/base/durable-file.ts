@@ -11,6 +11,10 @@ import {
   writeSync,
 } from 'node:fs';
 import { dirname, resolve } from 'node:path';
+import { underLock } from './file-lock.ts';
+
+/** Error codes of systems that cannot open or sync a folder: Windows, and some network and FUSE file systems. */
+const NO_FOLDER_SYNC = new Set(['EPERM', 'EACCES', 'EISDIR', 'EBADF', 'EINVAL', 'ENOTSUP', 'ENOSYS']);
 
 let written = 0;
 
@@ -39,16 +43,27 @@ export function writeDurably(
 
 /** The same for a file that is not to be replaced. False: there is one already, which stays as it is. */
 export function writeOnceDurably(path: string, content: string | Uint8Array, mode = 0o644): boolean {
+  let isWritten = false;
+  moveInPlace(path, content, mode, (aside) => {
+    isWritten = moveIfAbsent(aside, path);
+    rmSync(aside, { force: true });
+  });
+  return isWritten;
+}
+
+function moveIfAbsent(from: string, to: string): boolean {
   try {
-    moveInPlace(path, content, mode, (aside) => {
-      linkSync(aside, path);
-      rmSync(aside);
-    });
+    linkSync(from, to);
     return true;
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'EEXIST') return false;
-    throw error;
   }
+  // The file system has no hard links, for which error codes vary. Exclusive creation would let readers see an empty file.
+  return underLock(`${to}.lock`, () => {
+    if (existsSync(to)) return false;
+    renameSync(from, to);
+    return true;
+  });
 }
 
 function moveInPlace(
@@ -87,12 +102,17 @@ export function makeFolderDurably(path: string, mode = 0o777): void {
   syncFolder(parent);
 }
 
-function syncFolder(path: string): void {
-  const folder = openSync(path, 'r');
+/** Flushes the entries of a folder to disk. It does nothing on systems that cannot do that; real I/O errors are thrown. */
+export function syncFolder(path: string): void {
   try {
-    fsyncSync(folder);
-  } finally {
-    closeSync(folder);
+    const folder = openSync(path, 'r');
+    try {
+      fsyncSync(folder);
+    } finally {
+      closeSync(folder);
+    }
+  } catch (error) {
+    if (!NO_FOLDER_SYNC.has((error as NodeJS.ErrnoException).code ?? '')) throw error;
   }
 }
 

@@ -1,6 +1,6 @@
 /** Processes of one machine that change the same file take turns. */
 import { randomUUID } from 'node:crypto';
-import { linkSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { closeSync, openSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 
 /** Nobody has a lock for longer who has not stopped in the middle, in ms. */
 const STALE_MS = 10_000;
@@ -9,33 +9,42 @@ const PAUSE_MS = 20;
 /** Calls `act` while no other process does so under the same lock. A lock is taken from a process that is no more, or has had it for too long. */
 export function underLock<T>(path: string, act: () => T): T {
   const own = `${process.pid} ${randomUUID()}`;
-  while (!take(path, own)) if (!breakStale(path)) pause();
+  while (!createLock(path, own, 0o600)) if (!breakStale(path)) pause();
   try {
     return act();
   } finally {
-    if (read(path) === own) rmSync(path, { force: true });
+    if (readLock(path) === own) rmSync(path, { force: true });
   }
 }
 
-/** It is there with its holder's name in it, or not at all. */
-function take(path: string, own: string): boolean {
-  const aside = `${path}.${process.pid}`;
-  writeFileSync(aside, own, { mode: 0o600 });
+/**
+ * Creates a lock file that names its holder, and returns false if there is one already. It uses exclusive creation, because exFAT and some
+ * network shares have no hard links. So the file is empty for a moment, and others must not take an empty lock at once.
+ */
+export function createLock(path: string, holder: string, mode: number): boolean {
+  let file: number;
   try {
-    linkSync(aside, path);
-    return true;
+    file = openSync(path, 'wx', mode);
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error;
-    return false;
-  } finally {
-    rmSync(aside, { force: true });
+    if ((error as NodeJS.ErrnoException).code === 'EEXIST') return false;
+    throw error;
   }
+  try {
+    writeFileSync(file, holder);
+  } catch (error) {
+    rmSync(path, { force: true });
+    throw error;
+  } finally {
+    closeSync(file);
+  }
+  // If this process stalled while the file was empty, another may have replaced it.
+  return readLock(path) === holder;
 }
 
 function breakStale(path: string): boolean {
-  const holder = read(path);
+  const holder = readLock(path);
   if (holder === null) return true;
-  if (isAlive(Number(holder.split(' ')[0])) && ageOf(path) < STALE_MS) return false;
+  if ((holder === '' || isAlive(Number(holder.split(' ')[0]))) && ageOf(path) < STALE_MS) return false;
   const aside = `${path}.${process.pid}-stale`;
   try {
     renameSync(path, aside);
@@ -43,15 +52,17 @@ function breakStale(path: string): boolean {
     return true;
   }
   // Another was quicker to break it, and this is the lock of whoever came next.
-  if (read(aside) !== holder && read(path) === null) renameSync(aside, path);
+  if (readLock(aside) !== holder && readLock(path) === null) renameSync(aside, path);
   else rmSync(aside, { force: true });
   return true;
 }
 
-function read(path: string): string | null {
+/** Returns null if there is no lock. */
+export function readLock(path: string): string | null {
   try {
     return readFileSync(path, 'utf8');
-  } catch {
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
     return null;
   }
 }
@@ -60,7 +71,9 @@ function ageOf(path: string): number {
   return Date.now() - (statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? 0);
 }
 
-function isAlive(pid: number): boolean {
+/** Whether a process with this id is running. */
+export function isAlive(pid: number): boolean {
+  if (!Number.isSafeInteger(pid) || pid <= 0) return false;
   try {
     process.kill(pid, 0);
     return true;

@@ -1,47 +1,52 @@
-import { linkSync, readFileSync, readlinkSync, rmSync, statSync, utimesSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { readFileSync, readlinkSync, rmSync, statSync, utimesSync } from 'node:fs';
+import { resolve } from 'node:path';
 import { makeFolderDurably } from './durable-file.ts';
+import { createLock, isAlive, readLock } from './file-lock.ts';
 
 /** Whoever has a folder touches its lock so often. */
 const TOUCH_MS = 500;
 /** A lock that nobody has touched for so long is of nobody. */
 const WATCH_MS = 5_000;
 const PAUSE_MS = 50;
+/**
+ * Ends a lock that has only a process id, on systems without /proc. It tells such a lock from one of version 0.1.0, whose holder may never
+ * touch it. That version reads the id with or without the newline.
+ */
+const NO_PROC = '\n';
+
+/** Paths of the locks that this process holds. It cannot watch those, because watching blocks the timer that touches them. */
+const held = new Set<string>();
 
 /**
  * Makes the folder if need be and takes it for this process: two federations in one folder would count each other's
  * boots and speak with one key. Returns what gives it back; throws while another process that is alive holds it.
- * @param watchMs how long the lock of another container or machine is watched, whose processes cannot be seen from here
+ * @param watchMs how long to watch a lock for updates if its holder cannot be identified: in another container, or without /proc
  */
 export function lockFolder(folder: string, watchMs = WATCH_MS): () => void {
   makeFolderDurably(folder);
-  const path = join(folder, 'lock');
-  const aside = `${path}.${process.pid}`;
-  try {
-    // It is there with its holder in it, or not at all.
-    writeFileSync(aside, describeProcess(process.pid));
-    for (;;) {
-      try {
-        linkSync(aside, path);
-        return keepTouching(path);
-      } catch (error) {
-        if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error;
-      }
-      const holder = readFileSync(path, 'utf8');
-      const [pid, , space] = holder.split(' ');
+  const path = resolve(folder, 'lock');
+  const own = describeProcess(process.pid);
+  while (!createLock(path, own, 0o644)) {
+    const holder = readLock(path);
+    if (holder === null) continue;
+    if (holder === '') {
+      // Its holder is about to write it, or lost power before it reached the disk.
+      if (isTouched(path, watchMs)) continue;
+    } else {
+      const [pid, , space] = holder.trim().split(' ');
       const isElsewhere = space !== undefined && space !== findSpace();
-      if (isElsewhere ? isTouched(path, watchMs) : isHolder(holder)) {
+      if (isElsewhere ? isTouched(path, watchMs) : isHolder(holder, path, watchMs)) {
         const where = isElsewhere ? ' of another container or machine' : '';
         throw new Error(`${folder} is in use by process ${pid}${where}`);
       }
-      rmSync(path, { force: true });
     }
-  } finally {
-    rmSync(aside, { force: true });
+    if (readLock(path) === holder) rmSync(path, { force: true });
   }
+  return keepTouching(path, own);
 }
 
-function keepTouching(path: string): () => void {
+function keepTouching(path: string, own: string): () => void {
+  held.add(path);
   const timer = setInterval(() => {
     try {
       utimesSync(path, new Date(), new Date());
@@ -52,7 +57,8 @@ function keepTouching(path: string): () => void {
   timer.unref();
   return () => {
     clearInterval(timer);
-    rmSync(path, { force: true });
+    held.delete(path);
+    if (readLock(path) === own) rmSync(path, { force: true });
   };
 }
 
@@ -69,9 +75,11 @@ function isTouched(path: string, withinMs: number): boolean {
 }
 
 /** Whether the process that a lock describes still runs: in a container that starts again, another soon has its number. */
-function isHolder(holder: string): boolean {
+function isHolder(holder: string, path: string, watchMs: number): boolean {
   const [pid, started] = holder.split(' ');
   if (!isAlive(Number(pid))) return false;
+  // Without /proc, an unrelated process may have reused the id. Only the holder touches the lock.
+  if (holder.endsWith(NO_PROC)) return held.has(path) || isTouched(path, watchMs);
   // Locks of earlier versions have the number alone, or no container.
   if (started === undefined) return Number(pid) !== process.pid;
   return describeProcess(Number(pid)).startsWith(holder);
@@ -84,7 +92,7 @@ function describeProcess(pid: number): string {
     const fields = readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ').at(-1)!.split(' ');
     return `${pid} ${fields[19]}@${findBoot()} ${findSpace()}`;
   } catch {
-    return String(pid);
+    return `${pid}${NO_PROC}`;
   }
 }
 
@@ -98,16 +106,5 @@ function findSpace(): string | undefined {
     return `${findBoot()}/${readlinkSync('/proc/self/ns/pid')}`;
   } catch {
     return undefined;
-  }
-}
-
-/** Whether a process of that number runs. */
-export function isAlive(pid: number): boolean {
-  if (!Number.isSafeInteger(pid) || pid <= 0) return false;
-  try {
-    process.kill(pid, 0);
-    return true;
-  } catch (error) {
-    return (error as NodeJS.ErrnoException).code === 'EPERM';
   }
 }

@@ -17,7 +17,7 @@ import {
   writeSync,
 } from 'node:fs';
 import { join } from 'node:path';
-import { makeFolderDurably, writeDurably } from '../base/durable-file.ts';
+import { makeFolderDurably, syncFolder, writeDurably } from '../base/durable-file.ts';
 import { KEY_BYTES, nameOfKey } from './sealing.ts';
 
 const FILE = /^([0-9a-f]{64})-([0-9a-f]{1,14})$/;
@@ -86,12 +86,7 @@ export class KeyFiles {
       closeSync(opened);
     }
     unlinkSync(path);
-    const folder = openSync(this.folder, 'r');
-    try {
-      fsyncSync(folder);
-    } finally {
-      closeSync(folder);
-    }
+    syncFolder(this.folder);
   }
 }
 

@@ -25,7 +25,7 @@ describe('a folder that one process has', () => {
     const earlier = own.replace(/ \d+@/, ' 1@');
     for (const left of [String(process.pid), ...(earlier === own ? [] : [earlier]), '']) {
       writeFileSync(lock, left);
-      lockFolder(folder)();
+      lockFolder(folder, 200)();
     }
     writeFileSync(lock, String(process.ppid));
     expect(() => lockFolder(folder), 'as earlier versions wrote it').to.throw('is in use');
