@@ -7,6 +7,7 @@ import { Envelope, Outbox } from '../../core/kernel/envelope.ts';
 import { KINDS, nameOfKind } from '../../core/node/protocol.ts';
 import { boot, receive, wake } from '../../core/node/node.ts';
 import { createNode, type Node } from '../../core/node/node-state.ts';
+import { VERSION } from '../../core/node/version.ts';
 import { readNodeConfig, readRoster } from './config.ts';
 import { LiveIds, namesOf } from '../base/identity.ts';
 import {
@@ -38,6 +39,8 @@ export interface ReplayResult {
   /** Whether the node signed the journal when it stopped; a node that was killed could not. */
   readonly isSealed: boolean;
   readonly verdict: 'equal' | ReplayDifference;
+  /** True if the journal is intact and another version wrote it, so the difference in `verdict` proves no fault. */
+  readonly isInconclusive: boolean;
 }
 
 /** The file is no journal. */
@@ -45,13 +48,23 @@ export class JournalFault extends Error {
   override readonly name = 'JournalFault';
 }
 
+/** Another version wrote the journal, and this version cannot load it. */
+export class OtherVersionJournal extends JournalFault {
+  readonly version: string;
+
+  constructor(path: string, version: string) {
+    super(`${path}: Watershed ${version} wrote this journal, and ${VERSION} cannot load it`);
+    this.version = version;
+  }
+}
+
 /** Replays a journal. A last line that is torn is passed over. Throws JournalFault if the file is no journal. */
 export function replayJournal(path: string): ReplayResult {
   const lines = readLines(path);
   const head = splitLine(lines[0]!);
   if (head === null) throw new JournalFault(`${path}: this is no journal: its first line carries no chain`);
-  const { ids, header, self } = readHeader(head.value, path);
-  const replay = openReplay(ids, header, self, chainOf('', head.text), path);
+  const replay = openReplay(head.value, chainOf('', head.text), path);
+  const { header } = replay;
   let verdict: ReplayResult['verdict'] =
     head.chain === replay.chain
       ? 'equal'
@@ -65,7 +78,8 @@ export function replayJournal(path: string): ReplayResult {
     inputs: replay.inputs,
     outputs: replay.outputs,
     isSealed: replay.isSealed,
-    verdict,
+    verdict: verdict === 'equal' ? (replay.divergence ?? verdict) : verdict,
+    isInconclusive: verdict === 'equal' && replay.divergence !== null,
   };
 }
 
@@ -102,12 +116,14 @@ function readHeader(value: unknown, path: string): { ids: LiveIds; header: Journ
   }
 }
 
-function openReplay(
-  ...[ids, header, self, chain, path]: [...ConstructorParameters<typeof Replay>, string]
-): Replay {
+function openReplay(fields: Record<string, unknown>, chain: string, path: string): Replay {
   try {
+    const { ids, header, self } = readHeader(fields, path);
     return new Replay(ids, header, self, chain);
   } catch (error) {
+    const { version } = fields;
+    if (typeof version === 'string' && version !== VERSION) throw new OtherVersionJournal(path, version);
+    if (error instanceof JournalFault) throw error;
     throw new JournalFault(`${path}: it cannot be replayed: ${(error as Error).message}`);
   }
 }
@@ -118,8 +134,10 @@ class Replay {
   isSealed = false;
   /** After the last line that was taken. */
   chain: string;
+  /** The first step at which this version differs from the version that wrote the journal. After it, only the chain and seal are checked. */
+  divergence: ReplayDifference | null = null;
+  readonly header: JournalHeader;
   private readonly ids: LiveIds;
-  private readonly header: JournalHeader;
   private readonly node: Node;
   private readonly encoder: Encoder;
   private readonly out = new Outbox();
@@ -151,7 +169,9 @@ class Replay {
     if ('sealed' in value) return this.takeSeal(value);
     this.chain = chain;
     this.inputs++;
-    return this.takeEntry(value);
+    if (this.header.version === VERSION) return this.takeEntry(value);
+    this.divergence ??= this.takeEntry(value);
+    return null;
   }
 
   private takeSeal({ entries, signature }: JournalSeal): ReplayDifference | null {

@@ -4,6 +4,7 @@ import { expect } from 'chai';
 import { replayJournalFile } from '../../cli/replay.ts';
 import { BEAT, FOUND } from '../../core/node/kinds.ts';
 import { nameOfKind } from '../../core/node/protocol.ts';
+import { VERSION } from '../../core/node/version.ts';
 import { createNode } from '../../core/node/node-state.ts';
 import { chainLine, chainOf, JOURNAL_FORMAT, JournalWriter } from '../../live/devices/journal.ts';
 import { readNodeConfig, type LiveConfig } from '../../live/node/config.ts';
@@ -192,6 +193,36 @@ describe('the journal of a live node', function () {
     expect(told[0]).to.match(
       /^equal as far as it goes, and cut off after entry \d+: \d+ inputs, \d+ outputs$/,
     );
+  });
+
+  it('`replay` names another version instead of reporting a difference, but still detects changes', async () => {
+    const told: string[] = [];
+    const run = async (changed: readonly string[]): Promise<[number, string]> => {
+      const { log } = console;
+      console.log = (text: string) => void told.push(text);
+      try {
+        return [await replayJournalFile(writeLines(changed)), told.splice(0).join(' ').replace(/ +/g, ' ')];
+      } finally {
+        console.log = log;
+      }
+    };
+    expect(JSON.parse(lines[0]!).version).to.equal(VERSION);
+    const older = lines.with(0, lines[0]!.replace(`"version":"${VERSION}"`, '"version":"0.1.0"'));
+    const at = findEntry(({ outputs }) => outputs.length > 0);
+    const behaving = older.with(at, older[at]!.replace(/"outputs":\[.*?\]/, '"outputs":[]'));
+    const unsealed = rechain(behaving.slice(0, -1));
+    const otherFormat = rechain([older[0]!.replace('"format":1', '"format":7')]);
+    for (const [journal, code, text] of [
+      [rechain(older.slice(0, -1)), 0, /^equal.* Watershed 0\.1\.0 wrote this journal/],
+      [unsealed, 2, new RegExp(`^cannot verify: Watershed 0.1.0 wrote .* differ at entry ${at}\\.`)],
+      [otherFormat, 2, /^cannot verify: Watershed 0\.1\.0 wrote .* cannot read its header/],
+      [unsealed.toSpliced(at + 1, 1), 5, /^not equal: .* removed or moved/],
+      [rechain(behaving), 5, /^not equal: .* seal/],
+    ] as const) {
+      const [exitCode, output] = await run(journal);
+      expect(output).to.match(text);
+      expect(exitCode, output).to.equal(code);
+    }
   });
 
   it('keeps the step in which our own code broke, and a replay tells that it did not break again', async () => {
