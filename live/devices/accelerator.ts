@@ -286,8 +286,9 @@ function waitUntilReady(worker: Worker): Promise<void> {
 /** npm does not report an optional package that failed to install. */
 const RUNTIME_MISSING =
   'onnxruntime-node is not installed, and compute nodes run their models with it. It is an optional package, so npm goes on ' +
-  'without it where it does not install: run `npm install onnxruntime-node` in the folder of node_modules and read what it ' +
-  `says. It has builds for Linux and Windows (x64, arm64) and macOS (arm64); this is ${process.platform} ${process.arch}. ` +
+  'without it where it does not install. Set ONNXRUNTIME_NODE_INSTALL=skip, which skips its download of CUDA libraries ' +
+  'from NuGet, and run `npm install onnxruntime-node` in the folder of node_modules. ' +
+  `It has builds for Linux and Windows (x64, arm64) and macOS (arm64); this is ${process.platform} ${process.arch}. ` +
   'Everything but `live` works without it';
 
 function isRuntimeMissing(error: unknown): boolean {

@@ -465,7 +465,9 @@ describe('live accelerator', () => {
       await writeFile(workerUrl, "import 'onnxruntime-node';\n");
       const models = [{ name: 'model', path: modelPath }];
       const attempt = Accelerator.create({ models, provider: 'cpu', workerUrl });
-      expect(await expectRefusal(attempt, 'RUNTIME_MISSING')).to.match(/`npm install onnxruntime-node`/);
+      expect(await expectRefusal(attempt, 'RUNTIME_MISSING')).to.match(
+        /ONNXRUNTIME_NODE_INSTALL=skip.*`npm install onnxruntime-node`/,
+      );
     });
   });
 
