@@ -45,7 +45,11 @@ export async function shrinkFinding(file: string, options: ShrinkFindingOptions)
       : asItStands(written, seeded);
     const smallest = shrinkStory(story, file, { onRun: showProgress });
     if (process.stderr.isTTY) process.stderr.write('\r\x1b[K');
-    if (smallest !== null) return tellStory(smallest, file, options.out ?? `${usual}.yaml`);
+    if (smallest !== null) {
+      // Scripts written for the first release read the resolved JSON at the default path.
+      if (options.out === undefined) writeResolved(smallest.scenario, `${usual}.json`);
+      return tellStory(smallest, file, options.out ?? `${usual}.yaml`);
+    }
   }
   // What cannot be written as a person would is told as it is resolved.
   const found = isStormy ? shrinkUnderStorm(seeded) : shrinkHarm(seeded);
@@ -114,7 +118,8 @@ function tellStory({ written, scenario, failure, runs }: SmallestStory, file: st
   };
   const text = formatWritten(story, `npx watershed run ${path} --trace`);
   makeFolder(dirname(path));
-  writeFileSync(path, path.endsWith('.json') ? `${JSON.stringify(wrapResolved(scenario), null, 1)}\n` : text);
+  if (path.endsWith('.json')) writeResolved(scenario, path);
+  else writeFileSync(path, text);
   say(failure.failure);
   say(
     `the smallest story in ${counted(runs, 'run')}: ${counted(clusters.length, 'cluster')}, ${counted(nodes.length, 'node')}, ` +
@@ -127,8 +132,7 @@ function tellStory({ written, scenario, failure, runs }: SmallestStory, file: st
 
 function tellResolved({ scenario, failure, reasons }: Found, path: string): number {
   const { faults, malice = [], orders = [] } = scenario;
-  makeFolder(dirname(path));
-  writeFileSync(path, `${JSON.stringify(wrapResolved(scenario), null, 1)}\n`);
+  writeResolved(scenario, path);
   say(failure);
   const counts = [
     counted(faults.length, 'fault'),
@@ -139,6 +143,11 @@ function tellResolved({ scenario, failure, reasons }: Found, path: string): numb
   for (const harm of [...faults, ...malice, ...orders]) say(`  ${JSON.stringify(harm)}`);
   tellEnd(reasons, path);
   return EXIT_CODES.violated;
+}
+
+function writeResolved(scenario: ResolvedScenario, path: string): void {
+  makeFolder(dirname(path));
+  writeFileSync(path, `${JSON.stringify(wrapResolved(scenario), null, 1)}\n`);
 }
 
 function tellEnd(reasons: readonly string[], path: string): void {

@@ -96,6 +96,11 @@ export class Checker implements Watcher {
     this.dispatch = dispatchOf(invariants);
   }
 
+  /** @deprecated Use `accuracy`. */
+  get attendance(): DetectorAccuracy {
+    return this.accuracy;
+  }
+
   onHandled(world: World, envelope: Envelope, _event: number, cause: number): void {
     const { kind } = envelope;
     if (IS_CONTENT[kind] === 1) this.lineage.onHandled(world, envelope);

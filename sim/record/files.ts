@@ -14,6 +14,7 @@ import {
 import { dirname, join, resolve } from 'node:path';
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import { nameOfKind } from '../../core/node/protocol.ts';
+import { VERSION } from '../../core/node/version.ts';
 import type { Decisions } from './decisions.ts';
 import type { Fact, Frame, FrameHeader, PodStory, RequestStory } from './frame.ts';
 import { nameAccount } from '../base/names.ts';
@@ -100,7 +101,9 @@ export class RunFolder implements Reel {
     const absent = ['pod-requests.jsonl', 'proposals.jsonl', 'rules.jsonl'];
     for (const name of ['summary.json', 'trace.jsonl', 'metrics.csv', ...absent])
       rmSync(join(path, name), { force: true });
-    writeFileSync(join(path, 'scenario.json'), `${JSON.stringify(wrapResolved(scenario), null, 1)}\n`);
+    // The summary has the version too, but a run that is killed has no summary.
+    const resolved = { hash: wrapResolved(scenario).hash, version: VERSION, scenario };
+    writeFileSync(join(path, 'scenario.json'), `${JSON.stringify(resolved, null, 1)}\n`);
     this.frames = new LineFile(join(path, 'frames.jsonl'));
     this.frames.write(header);
     this.stories = new LineFile(join(path, 'requests.jsonl'));

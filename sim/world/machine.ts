@@ -242,6 +242,15 @@ export class Machine implements Clock {
     this.oddities.adversary = adversary;
   }
 
+  /** @deprecated Use `adversary`. */
+  get villain(): Guise | null {
+    return this.adversary;
+  }
+
+  set villain(adversary: Guise) {
+    this.adversary = adversary;
+  }
+
   /** Between the node and the world in runs that check. */
   get wire(): Wire | null {
     return this.odd === null ? null : this.odd.wire;

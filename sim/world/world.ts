@@ -7,6 +7,7 @@ import { foldNode } from '../../core/node/node-state.ts';
 import { createMachines } from './create-machines.ts';
 import { Checkpoint } from './checkpoint.ts';
 import { placeOnComputers } from './computer.ts';
+import { DeprecatedWorldMembers } from './deprecated-members.ts';
 import { ConsentFlows } from '../people/consent-flows.ts';
 import { Faults } from '../faults/faults.ts';
 import { Identities } from '../base/identities.ts';
@@ -70,7 +71,7 @@ export const SETTLING_US = 10_000_000;
 export const WINDOW_US = 10_000_000;
 
 /** Nodes, network, users and faults in one event loop with virtual time. */
-export class World {
+export class World extends DeprecatedWorldMembers {
   readonly scenario: ResolvedScenario;
   readonly roots: Roots;
   readonly identities: Identities;
@@ -139,6 +140,7 @@ export class World {
     isChecking = false,
     part: Part | null = null,
   ) {
+    super();
     this.scenario = scenario;
     this.leadUs = scenario.start === 'settled' ? SETTLING_US : 0;
     this.nowUs = 0 - this.leadUs;

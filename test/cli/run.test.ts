@@ -16,6 +16,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
+import { VERSION } from '../../core/node/version.ts';
 import { makeFolder } from '../../sim/record/files.ts';
 import { itLong } from '../long.ts';
 
@@ -97,6 +98,20 @@ describe('the command line', function () {
     expect(summary.latencyMs).to.include.all.keys('p50', 'p95', 'p99');
   });
 
+  it('`shrink` writes the smallest scenario as YAML and as resolved JSON, and both fail', () => {
+    expect(watershed('shrink', 'stories/canary.yaml').status).to.equal(1);
+    for (const ending of ['yaml', 'json']) {
+      const { stdout } = watershed(
+        'run',
+        `runs/found-canary-1.${ending}`,
+        '--json',
+        '--out',
+        `shrunk-${ending}`,
+      );
+      expect(JSON.parse(stdout).verdict, ending).to.equal('violated');
+    }
+  });
+
   it('writes a run where it says: scenario, summary, frames, requests, metrics, and the trace if asked', () => {
     const { stdout } = traced();
     expect(stdout).to.match(/written {2}here\//);
@@ -112,6 +127,8 @@ describe('the command line', function () {
       ].sort(),
     );
     const summary = JSON.parse(readFileSync(join(folder, 'here/summary.json'), 'utf8'));
+    const resolved = JSON.parse(readFileSync(join(folder, 'here/scenario.json'), 'utf8'));
+    expect([summary.version, resolved.version]).to.deep.equal([VERSION, VERSION]);
     const stories = readFileSync(join(folder, 'here/requests.jsonl'), 'utf8').trim().split('\n');
     expect(stories).to.have.length(summary.requests.total);
     const metrics = readFileSync(join(folder, 'here/metrics.csv'), 'utf8').trim().split('\n');

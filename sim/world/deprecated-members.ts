@@ -1,0 +1,57 @@
+/** Earlier names of members of `World`, for programs written against version 0.1.0. */
+import type { Peer } from '../../core/kernel/peers.ts';
+import type { SealedContents } from '../base/sealed-contents.ts';
+import type { Adversary } from '../malice/adversary.ts';
+import type { ConsentFlows } from '../people/consent-flows.ts';
+import type { Actor } from '../people/population.ts';
+
+export abstract class DeprecatedWorldMembers {
+  abstract readonly sealedContents: SealedContents;
+  abstract readonly consentFlows: ConsentFlows;
+  abstract readonly adversaries: readonly Adversary[];
+  abstract readonly operators: Actor;
+  abstract readonly users: Actor;
+  abstract readonly owners: Actor;
+  abstract readonly podOwners: Actor;
+  abstract schedulePlan(actor: Actor, atUs: number, source: Peer, slot: number): void;
+
+  /** @deprecated Use `sealedContents`. */
+  get vault(): SealedContents {
+    return this.sealedContents;
+  }
+
+  /** @deprecated Use `consentFlows`. */
+  get dialogues(): ConsentFlows {
+    return this.consentFlows;
+  }
+
+  /** @deprecated Use `adversaries`. */
+  get villains(): readonly Adversary[] {
+    return this.adversaries;
+  }
+
+  /** @deprecated Use `schedulePlan(world.operators, …)`. */
+  scheduleOperator(atUs: number, source: Peer, slot: number): void {
+    this.schedulePlan(this.operators, atUs, source, slot);
+  }
+
+  /** @deprecated Use `schedulePlan(world.users, …)`. */
+  scheduleUser(atUs: number, source: Peer, slot: number): void {
+    this.schedulePlan(this.users, atUs, source, slot);
+  }
+
+  /** @deprecated Use `schedulePlan(world.owners, …)`. */
+  scheduleOwner(atUs: number, source: Peer, slot: number): void {
+    this.schedulePlan(this.owners, atUs, source, slot);
+  }
+
+  /** @deprecated Use `schedulePlan(world.podOwners, …)`. */
+  schedulePodOwner(atUs: number, source: Peer, slot: number): void {
+    this.schedulePlan(this.podOwners, atUs, source, slot);
+  }
+
+  /** @deprecated Use `schedulePlan(world.consentFlows, …)`. */
+  scheduleDialogue(atUs: number, source: Peer, slot: number): void {
+    this.schedulePlan(this.consentFlows, atUs, source, slot);
+  }
+}
