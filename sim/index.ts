@@ -1,4 +1,4 @@
-/** The simulator as a library: `import { loadScenario, simulate, summarize } from 'watershed'`. */
+/** The simulator as a library: `import { loadScenario, simulate } from 'watershed'`. */
 export type { Checkpoint } from './world/checkpoint.ts';
 export { compareRuns, type Comparison } from './record/compare.ts';
 export { RunFolder } from './record/files.ts';

@@ -1,5 +1,7 @@
 import { settleCalm } from '../scenario/nemesis/calm.ts';
 import { Checker, type Verdict } from '../checks/checker.ts';
+import { CheckerFirst } from '../checks/checker-first.ts';
+import { summarize, type Summary } from '../record/summary.ts';
 import { FRAME_PERIOD_US, Recorder, type Reel } from '../record/recorder.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 import { MOST_LONGER_US } from '../base/run-limits.ts';
@@ -29,6 +31,8 @@ export class Simulation {
   private readonly latestUs: number;
   /** The end of the second that is being simulated, if it was left in the middle. */
   private secondUs: number | null = null;
+  /** Real time spent simulating. It is only reported, and never influences the run. */
+  private wallMs = 0;
 
   constructor(scenario: ResolvedScenario, options: SimulationOptions = {}) {
     this.untilUs = Math.min(options.untilUs ?? scenario.durationUs, scenario.durationUs);
@@ -36,11 +40,16 @@ export class Simulation {
     this.recorder = options.reel === undefined ? null : new Recorder(scenario, options.reel);
     const settled = settleCalm(scenario);
     this.checker = new Checker(settled, options.isChecking === true);
-    const watchers: Watcher[] = [this.checker, ...(options.watchers ?? [])];
+    const watchers: Watcher[] = [...(options.watchers ?? [])];
     if (this.recorder !== null) watchers.push(this.recorder);
     this.world = new World(
       settled,
-      watchers.reduce((first, second) => new BothWatchers(first, second)),
+      watchers.length === 0
+        ? this.checker
+        : new CheckerFirst(
+            this.checker,
+            watchers.reduce((first, second) => new BothWatchers(first, second)),
+          ),
       options.isChecking,
     );
     // Bound, since V8 allocates an arrow function that is assigned to a property in the old generation.
@@ -61,14 +70,17 @@ export class Simulation {
 
   /** The next simulated second, or so many events of it: with many nodes a second may take minutes. */
   advance(mostEvents = Infinity): void {
+    const startMs = performance.now();
     const { nowUs } = this.world;
     const untilUs = nowUs < this.untilUs ? this.untilUs : this.latestUs;
     const secondUs = this.secondUs ?? Math.min(nowUs + FRAME_PERIOD_US, untilUs);
     this.world.run(secondUs, mostEvents);
     this.secondUs = this.world.nextUs <= secondUs ? secondUs : null;
-    if (this.secondUs !== null) return;
-    this.checker.onTick(this.world);
-    this.recorder?.takeFrame(this.world);
+    if (this.secondUs === null) {
+      this.checker.onTick(this.world);
+      this.recorder?.takeFrame(this.world);
+    }
+    this.wallMs += performance.now() - startMs;
   }
 
   /** To be called once, when nothing more is simulated: the reel is told what is still open. */
@@ -78,6 +90,12 @@ export class Simulation {
 
   verdict(): { verdict: Verdict; reasons: string[] } {
     return this.checker.verdict(this.world, this.world.nowUs >= this.world.scenario.durationUs);
+  }
+
+  /** Returns the verdict and the figures of the run so far, as `watershed run --json` reports them. */
+  summary(): Summary {
+    const { verdict, reasons } = this.verdict();
+    return summarize(this.world, verdict, reasons, this.wallMs, this.checker);
   }
 }
 

@@ -2,11 +2,8 @@ import { KINDS } from '../../core/node/protocol.ts';
 import { REFUSALS } from '../../core/base/refusals.ts';
 import { AGENT_STATES } from '../../core/schema/agent-plan.ts';
 import { ERROR_CODES, OK, STAGES } from '../../core/schema/outcomes.ts';
-import {
-  DetectorAccuracy,
-  type DiscoveryReport,
-  type MembershipReport,
-} from '../checks/detector-accuracy.ts';
+import { findChecker } from '../checks/checker-first.ts';
+import type { DiscoveryReport, MembershipReport } from '../checks/detector-accuracy.ts';
 import { tellDecisions, type DecisionTold } from '../checks/decisions.ts';
 import { tellLifelines, type LifelinesTold } from '../checks/lifelines.ts';
 import {
@@ -57,7 +54,7 @@ export interface Summary {
   readonly simulatedUs: number;
   /** Real time that it took. */
   readonly wallMs: number;
-  /** In a second of real time. */
+  /** In a second of real time; NaN (null in JSON) if no time was measured. */
   readonly eventsPerSecond: number;
   /** Of the scenario. */
   readonly nodes: number;
@@ -155,6 +152,11 @@ export interface Summary {
   readonly singlePointsOfFailure: readonly string[];
 }
 
+/**
+ * Summarises a world. Prefer `Simulation.summary()`, which supplies all arguments.
+ * @param checker defaults to the checker that watches the world. Without one, the fields that only a checker records are omitted from
+ * JSON, and reading them throws.
+ */
 export function summarize(
   world: World,
   verdict: Verdict,
@@ -162,8 +164,8 @@ export function summarize(
   wallMs: number,
   checker: Checker | null = null,
 ): Summary {
+  checker ??= findChecker(world.watcher);
   const { scenario, users, tally } = world;
-  const accuracy = checker?.accuracy ?? new DetectorAccuracy();
   const ended = users.requests.filter(({ code }) => code >= 0);
   const streamed = ended.filter(({ want }) => want.isStreamed === true);
   const phaseAt = phasesOf(world);
@@ -172,7 +174,7 @@ export function summarize(
   for (const entry of KINDS) {
     if (entry !== undefined && tally.sent[entry.kind] > 0) messages[entry.name] = tally.sent[entry.kind];
   }
-  return {
+  const summary = {
     scenario: scenario.name,
     seed: scenario.seed,
     version: VERSION,
@@ -182,7 +184,7 @@ export function summarize(
     events: world.events,
     simulatedUs: world.nowUs,
     wallMs: Math.round(wallMs),
-    eventsPerSecond: wallMs > 0 ? Math.round((world.events * 1000) / wallMs) : 0,
+    eventsPerSecond: wallMs > 0 ? Math.round((world.events * 1000) / wallMs) : NaN,
     nodes: scenario.nodes.length,
     clusters: scenario.clusters.length,
     requests: countRequests(users),
@@ -214,9 +216,9 @@ export function summarize(
     dropped: tally.dropped,
     duplicated: tally.duplicated,
     refused: sumRefusals(world),
-    invariants: checker?.counts() ?? {},
-    breaches: checker?.breaches() ?? [],
-    witnesses: checker?.witnesses(world) ?? {},
+    invariants: checker?.counts(),
+    breaches: checker?.breaches(),
+    witnesses: checker?.witnesses(world),
     faults: world.faults.counts.map(({ label, armed, fired, affected, beganUs, endedUs, isActing }) => ({
       label,
       armed,
@@ -227,10 +229,28 @@ export function summarize(
     })),
     malice: world.adversaries.map(({ label, armed, fired, affected }) => ({ label, armed, fired, affected })),
     borders: countBorders(world),
-    membership: accuracy.membership(),
-    discovery: accuracy.discovery(),
+    membership: checker?.accuracy.membership(),
+    discovery: checker?.accuracy.discovery(),
     singlePointsOfFailure: findSinglePoints(scenario),
-  };
+  } satisfies Omit<Summary, CheckerField> & Record<CheckerField, unknown>;
+  if (checker === null) for (const field of CHECKER_FIELDS) markUnrecorded(summary, field);
+  return summary as Summary;
+}
+
+const CHECKER_FIELDS = ['invariants', 'breaches', 'witnesses', 'membership', 'discovery'] as const;
+type CheckerField = (typeof CHECKER_FIELDS)[number];
+
+/** Makes a field throw when it is read. An empty value would look like a run without crashes or violations. */
+function markUnrecorded(summary: object, field: CheckerField): void {
+  Object.defineProperty(summary, field, {
+    enumerable: false,
+    get: () => {
+      throw new Error(
+        `summary.${field} was not recorded, because no Checker was found for this world. ` +
+          'Use simulate(scenario).summary(), or pass the checker to summarize().',
+      );
+    },
+  });
 }
 
 /** How the questions of users ended. */

@@ -7,7 +7,7 @@ import type { Fact, Frame, RequestStory } from '../record/frame.ts';
 import type { Reel } from '../record/recorder.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 import { Simulation } from '../explore/simulate.ts';
-import { summarize, type Summary } from '../record/summary.ts';
+import type { Summary } from '../record/summary.ts';
 import type { Fate, Watcher, World } from '../world/world.ts';
 
 /** Load and traffic are told for so long at a time. */
@@ -34,6 +34,16 @@ export interface Word {
   readonly untilWallUs: number;
 }
 
+/** Returns the value of the `run` column, which is the key of `runs.csv`. */
+export function nameRun(
+  { name, seed, durationUs }: ResolvedScenario,
+  hash: string,
+  untilUs = Infinity,
+): string {
+  const cut = untilUs < durationUs ? `-${untilUs / 1_000}ms` : '';
+  return `${name}-${seed}-x${hash.slice(0, 8)}${cut}`;
+}
+
 /** A run, with all that its tables are made of. */
 export class RunRecord implements Reel, Watcher {
   readonly run: string;
@@ -55,8 +65,7 @@ export class RunRecord implements Reel, Watcher {
   constructor(scenario: ResolvedScenario, hash: string, untilUs?: number) {
     this.hash = hash;
     const isCut = untilUs !== undefined && untilUs < scenario.durationUs;
-    const cut = isCut ? `-${untilUs / 1_000}ms` : '';
-    this.run = `${scenario.name}-${scenario.seed}-x${hash.slice(0, 8)}${cut}`;
+    this.run = nameRun(scenario, hash, untilUs);
     const simulation = new Simulation(scenario, {
       reel: this,
       watchers: [this],
@@ -64,9 +73,8 @@ export class RunRecord implements Reel, Watcher {
     });
     while (!simulation.isDone) simulation.advance();
     simulation.close();
-    const { verdict, reasons } = simulation.verdict();
     this.world = simulation.world;
-    this.summary = summarize(this.world, verdict, reasons, 0, simulation.checker);
+    this.summary = simulation.summary();
   }
 
   frame({ timeUs, loads }: Frame): void {
