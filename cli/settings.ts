@@ -7,12 +7,14 @@ export function choicesOf(set: readonly string[] = []): Choice[] | null {
   return tellProblems('--set', () => set.map(parseChoice)) ?? null;
 }
 
-/** The same where each place has one value. */
-export function settingsOf(set?: readonly string[]): Setting[] | null {
+/** A setting, with its value as it was typed. */
+export type TypedSetting = Setting & { readonly text: string };
+
+/** Like `choicesOf`, for commands that accept one value for each path. */
+export function settingsOf(set?: readonly string[]): TypedSetting[] | null {
   const choices = choicesOf(set);
   const many = choices?.find(({ values }) => values.length > 1);
-  if (many === undefined)
-    return choices?.map(({ path, values }) => ({ path, value: values[0].value })) ?? null;
+  if (many === undefined) return choices?.map(({ path, values }) => ({ path, ...values[0] })) ?? null;
   complain(`--set ${many.path}: one value is expected here; \`sweep\` compares several`);
   return null;
 }

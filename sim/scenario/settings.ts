@@ -56,13 +56,27 @@ function splitValues(text: string): string[] {
   return parts;
 }
 
-/** The files with these values in them. One is put where most of its path is already: in the scenario, or in a file that it includes. */
+/** A setting's path as it was typed, and the keys that it resolved to. */
+interface Target {
+  readonly path: string;
+  readonly keys: readonly string[];
+}
+
+function contains(outer: Target, inner: Target): boolean {
+  return outer.keys.every((key, i) => key === inner.keys[i]);
+}
+
+/**
+ * Returns the files with the settings applied. Each setting goes into the file that has the longest prefix of its path: the scenario
+ * or an included file. A setting that would overwrite any part of an earlier one is reported as a problem.
+ */
 export function applySettings(
   sources: readonly Source[],
   chosen: readonly Setting[],
   problems: Problems,
 ): Source[] {
   const changed = [...sources];
+  const applied: Target[] = [];
   for (const { path, value } of chosen) {
     const walks = changed.map(({ data }) => follow(data, path.replace(/\[(\d+)\]/g, '.$1').split('.')));
     const depth = Math.min(...walks.map(({ rest }) => rest.length));
@@ -75,6 +89,17 @@ export function applySettings(
       problems.push(problemOfFile(`--set ${path}`, `there is no "${rest[0]}" here`, keysTold(end), hint));
       continue;
     }
+    const target = { path, keys: [...steps, ...rest].map(String) };
+    const isReplacing = rest.length === 0 || (end !== written && rest[0] === 'count');
+    const earlier = applied.find(
+      (other) => contains(target, other) || (isReplacing && contains(other, target)),
+    );
+    if (earlier !== undefined) {
+      const hint = `It overlaps --set ${earlier.path}.\n  Remove one of them, or combine them into a single --set.`;
+      problems.push(problemOfFile(`--set ${path}`, 'this value is set twice', '', hint));
+      continue;
+    }
+    applied.push(target);
     const inner = rest.length < 2 ? value : { [rest[1]]: value };
     const whole = rest.length === 0 ? steps : [...steps, rest[0]];
     const { data, settings = [] } = changed[i];

@@ -51,6 +51,25 @@ describe('values that are set by their place', () => {
     expect(problemOf('users.0.people.count=1')).to.contain('there is no "count" here');
   });
 
+  it('are refused if one would overwrite any part of another', () => {
+    const helper = 'clusters.france.nodes.helper';
+    for (const pair of [
+      ['duration=1min', 'duration=2min'],
+      ['users.0.people=3', 'users[0].people=4'],
+      [`${helper}.count=4`, `${helper}=2`],
+      [`${helper}.slots=4`, `${helper}={ count: 2, slots: 3 }`],
+      ['parameters.retries=1', 'parameters={ retries: 2 }'],
+    ])
+      for (const [first, second] of [pair, pair.toReversed()])
+        expect(problemOf(first, second)).to.contain(`It overlaps --set ${first.split('=')[0]}.`);
+    expect(problemOf('parameters.retries=1', 'parameters={ podCopies: 2 }')).to.contain('It overlaps');
+  });
+
+  it('can be combined if every value takes effect', () => {
+    for (const first of ['parameters.retries=1', 'parameters={ retries: 1 }'])
+      expect(loadWith(first, 'parameters.podCopies=5').parameters).to.include({ retries: 1, podCopies: 5 });
+  });
+
   it('may have their place in a list in brackets', () => {
     expect(loadWith('users[0].people=3')).to.deep.equal(loadWith('users.0.people=3'));
   });
