@@ -259,7 +259,12 @@ export const PARAMETERS = {
   buddy: count(1, 1, 'R5.2-2', '1: a suspect is told with the next probe that it is suspected'),
   suspicionMult: count(4, 16, 'R5.2-2', 'least time of a suspicion, in probes, times log10 of the members'),
   suspicionMaxMult: count(6, 64, 'R5.2-2', 'the longest time of a suspicion, in shortest times'),
-  healthMax: count(8, 64, 'R5.2-2', 'how unwell a node may think itself: its probes are so many times rarer'),
+  healthMax: count(
+    8,
+    64,
+    'R5.2-2',
+    'maximum local health score: the probe interval is multiplied by one more than the score',
+  ),
   gossipUs: us(200 * MS_US, MINUTE_US, 'R5.2-2', 'between two rounds of gossip while there are news'),
   gossipNodes: count(3, 64, 'R5.2-2', 'members that are told the news in a round'),
   retransmitMult: count(4, 64, 'R5.2-2', 'how often a node passes news on, times log10 of the members'),
