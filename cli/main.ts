@@ -6,9 +6,12 @@ import { addPodCommands } from './pod-commands.ts';
 import { VERSION } from '../core/node/version.ts';
 import type { ConformOptions } from './conform.ts';
 import type { StudyOptions } from './study.ts';
+import type { TablesOptions } from './tables.ts';
 import type { WorkerOptions } from './worker.ts';
 import { complain, fit } from './lines.ts';
 import { USAGE } from './usage.ts';
+
+const EXCEL = 'write CSV with a byte order mark, semicolons and decimal commas';
 
 /** All commands, with what each takes. */
 export const program = new Command('watershed')
@@ -40,6 +43,7 @@ program
   )
   .option('--show <words>', 'with --seeds: only figures with one of these in their name, as served,pay')
   .option('--redis <url>', 'with --seeds: have `watershed worker` run them, wherever it was started')
+  .option('--excel', `with --seeds: ${EXCEL}`)
   .action(async (file: string, options: StudyOptions) => {
     if (options.seeds !== undefined) {
       const single = ['seed', 'until', 'storm', 'trace', 'quiet'].find((name) => name in options);
@@ -53,8 +57,13 @@ program
       process.exitCode = await studySeeds(file, options);
       return;
     }
-    if (options.redis !== undefined) {
-      complain('--redis goes with --seeds: one run is done here');
+    const studyOnly = ['redis', 'excel'].find((name) => name in options);
+    if (studyOnly !== undefined) {
+      const hint =
+        studyOnly === 'excel'
+          ? 'for a single run, use `watershed tables RUN --excel`'
+          : 'a single run is always local';
+      complain(`--${studyOnly} requires --seeds; ${hint}`);
       process.exitCode = USAGE;
       return;
     }
@@ -85,6 +94,7 @@ for (const command of studies)
     .option('--show <words>', 'only figures with one of these in their name, as served,pay')
     .option('--redis <url>', 'have `watershed worker` run them, wherever it was started')
     .option('--out <dir>', 'instead of runs/study-<scenario>-<hash>')
+    .option('--excel', EXCEL)
     .option('--json', 'print all means, intervals and differences as one JSON object')
     .action(async (files: string | string[], options: StudyOptions) => {
       const { compareScenarios, sweepScenario } = await import('./study.ts');
@@ -98,7 +108,8 @@ program
   .description('write runs as CSV tables for pandas, R, DuckDB and spreadsheets')
   .argument('<run...>', 'folders of runs, or scenarios')
   .option('--out <dir>', 'instead of the folder of the run, or runs/tables for several')
-  .action(async (runs: string[], options: { out?: string }) => {
+  .option('--excel', EXCEL)
+  .action(async (runs: string[], options: TablesOptions) => {
     const { writeRunTables } = await import('./tables.ts');
     process.exitCode = writeRunTables(runs, options);
   });

@@ -1,8 +1,9 @@
 import { monthOf, startOfMonth } from '../core/economy/calendar.ts';
+import { VERSION } from '../core/node/version.ts';
 import { WALL_EPOCH_US } from '../sim/base/clocks.ts';
-import type { Part } from '../sim/study/part.ts';
-import { valueOf } from '../sim/study/measures.ts';
-import { estimate, estimateDifference, type Estimate } from '../sim/study/statistics.ts';
+import type { RunResult } from '../sim/study/part.ts';
+import { rangeOf, valueOf } from '../sim/study/measures.ts';
+import { estimate, estimateDifference, isSignificant, type Estimate } from '../sim/study/statistics.ts';
 import type { Progress, Seeds, Variant } from '../sim/study/study.ts';
 import { alignColumns, COLUMNS, counted, formatNumber, say } from './lines.ts';
 
@@ -10,17 +11,22 @@ type Parts = Progress['parts'];
 
 /** Names of figures that any run of a study has, in the order in which they were first told. */
 function namesOf(parts: Parts): string[] {
-  const measured = parts.flat().flatMap((part) => Object.entries(part?.measures ?? {}));
-  return [...new Set(measured.filter(([, value]) => value !== null).map(([name]) => name))];
+  const names = new Set<string>();
+  for (const part of parts.flat())
+    for (const [name, value] of Object.entries(part?.measures ?? {})) if (value !== null) names.add(name);
+  return [...names];
 }
 
 /** Of one variant by seed; null: not run, or nothing to measure. */
-function valuesOf(parts: readonly (Part | null)[], name: string): (number | null)[] {
+function valuesOf(parts: readonly (RunResult | null)[], name: string): (number | null)[] {
   return parts.map((part) => (part === null ? null : valueOf(part.measures, name)));
 }
 
-function estimateOf(parts: readonly (Part | null)[], name: string): Estimate | null {
-  return estimate(valuesOf(parts, name).filter((value) => value !== null));
+function estimateOf(parts: readonly (RunResult | null)[], name: string): Estimate | null {
+  return estimate(
+    valuesOf(parts, name).filter((value) => value !== null),
+    rangeOf(name),
+  );
 }
 
 /** What `--json` prints. */
@@ -37,6 +43,7 @@ export function describeStudy(
     return base === i ? {} : { base: variants[base].name, differences };
   };
   return {
+    version: VERSION,
     seeds,
     done,
     total,
@@ -54,7 +61,7 @@ export function describeStudy(
 
 /** Against the first variant, seed by seed. */
 function differenceOf(parts: Parts, i: number, name: string): Estimate | null {
-  return estimateDifference(valuesOf(parts[0], name), valuesOf(parts[i], name));
+  return estimateDifference(valuesOf(parts[0], name), valuesOf(parts[i], name), rangeOf(name));
 }
 
 /**
@@ -65,7 +72,6 @@ export function printStudy(
   variants: readonly Variant[],
   { from, to }: Seeds,
   progress: Progress,
-  folder: string,
   show: readonly string[] = [],
 ): void {
   const { parts } = progress;
@@ -87,10 +93,12 @@ export function printStudy(
     say();
   }
   for (const line of note) say(line);
+  const cells = tables.flat(2);
+  if (cells.some((cell) => cell.includes(ALIKE))) say(ALIKE_NOTE);
+  if (cells.some((cell) => cell.startsWith('['))) say(CLIPPED_NOTE);
   printTwins(variants, parts);
   for (const line of new Set(variants.flatMap(({ scenario }) => describeCutMonth(scenario)))) say(line);
   printVerdicts(variants, parts);
-  say(`written  ${folder}/: runs.csv and others; columns.csv says what they mean`);
 }
 
 type Rows = string[][];
@@ -99,12 +107,17 @@ type Told = readonly [tables: readonly Rows[], note: readonly string[]];
 function oneOf(parts: Parts, names: readonly string[]): Told {
   const rows = names.map((name) => {
     const told = estimateOf(parts[0], name);
+    if (told?.isAlike === true) return [name, tell(told.mean), '', `all runs ${ALIKE}`];
     return [name, ...tellEstimate(told), told === null ? '' : `${tell(told.least)} – ${tell(told.most)}`];
   });
   return [[[['', 'mean', '', 'least – most'], ...rows]], []];
 }
 
 const BY_CHANCE = '* more than chance explains; of twenty such marks one may be wrong all the same';
+
+const ALIKE = 'alike';
+const ALIKE_NOTE = `${ALIKE}: all runs alike, so there is no interval; other seeds may still differ`;
+const CLIPPED_NOTE = '[low, high]: an interval clipped to the possible values; use more seeds';
 
 function twoOf(variants: readonly Variant[], parts: Parts, names: readonly string[]): Told {
   const rows = names.map((name) => {
@@ -178,7 +191,11 @@ function legendOf(variants: readonly Variant[]): string[] {
   const letterOf = (value: string): string => (long.includes(value) ? letterAt(long.indexOf(value)) : value);
   const rows = variants.map(({ settings }, i) => [`${i + 1}`, ...Object.values(settings).map(letterOf)]);
   const lines = alignColumns([heading, ...rows], COLUMNS);
-  const isClear = paths.length > 1 && new Set(heading).size === heading.length;
+  // The variants of `compare` share all their settings, and only their names tell them apart.
+  const isSwept = variants.some(({ settings }) =>
+    paths.some((path) => settings[path] !== variants[0].settings[path]),
+  );
+  const isClear = isSwept && paths.length > 1 && new Set(heading).size === heading.length;
   return isClear && lines.every(({ length }) => length <= COLUMNS)
     ? [...lines, '', ...long.map((value, i) => `${letterAt(i)}: ${value}`)]
     : variants.map(({ name }, i) => `${i + 1}  ${name}`);
@@ -195,15 +212,22 @@ function tellEstimate(told: Estimate | null, isDifference = false): [string, str
   if (told === null) return ['–', ''];
   const { mean, margin } = told;
   const sign = isDifference && mean > 0 ? '+' : '';
-  const isStarred = isDifference && isSure(told);
+  const isStarred = isDifference && isSignificant(told);
   return [
-    // A star beside 0 would be a riddle.
-    `${sign}${isStarred && tell(mean) === '0' ? mean.toPrecision(1).replace('-', '−') : tell(mean)}`,
-    margin === null ? '' : `± ${tell(margin)}${isStarred ? ' *' : isDifference ? '  ' : ''}`,
+    // A consistent difference must not be rounded to 0.
+    `${sign}${isDifference && exceedsMargin(told) && tell(mean) === '0' ? mean.toPrecision(1).replace('-', '−') : tell(mean)}`,
+    margin === null ? '' : `${tellSpread(told, margin)}${isStarred ? ' *' : isDifference ? '  ' : ''}`,
   ];
 }
 
-function isSure(difference: Estimate | null): boolean {
+function tellSpread({ mean, interval }: Estimate, margin: number): string {
+  if (interval === null) return ALIKE;
+  const [low, high] = interval;
+  if (low > mean - margin || high < mean + margin) return `[${tell(low)}, ${tell(high)}]`;
+  return tell(margin) === '0' ? '± <0.01' : `± ${tell(margin)}`;
+}
+
+function exceedsMargin(difference: Estimate | null): boolean {
   return difference !== null && difference.margin !== null && Math.abs(difference.mean) > difference.margin;
 }
 
@@ -219,7 +243,7 @@ function printTwins(variants: readonly Variant[], parts: Parts): void {
     const pair = [parts[baseOf(variants, i)], parts[i]];
     const isAlike = (name: string): boolean =>
       name.startsWith('messages')
-        ? !isSure(differenceOf(pair, 1, name))
+        ? !exceedsMargin(differenceOf(pair, 1, name))
         : valuesOf(pair[0], name).join() === valuesOf(pair[1], name).join();
     return pair[0] !== pair[1] && parts[i].some(Boolean) && namesOf(pair).every(isAlike);
   };

@@ -12,7 +12,10 @@ export function partsByWorkers(exchange: Exchange): MakeParts {
       exchange,
       {
         count: scenarios.length,
-        runAt: (at) => ({ kind: 'part', seed: scenarios[at].seed, scenario: pack(scenarios[at]) }),
+        runAt: (at) => {
+          const scenario = scenarios.at(at)!;
+          return { kind: 'part', seed: scenario.seed, scenario: pack(scenario) };
+        },
         onResult: (at, part) => onPart(at, part as Part),
       },
       shouldStop,

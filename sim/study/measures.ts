@@ -2,6 +2,7 @@ import { PHASES } from '../checks/phases.ts';
 import type { DecisionTold } from '../checks/decisions.ts';
 import type { FifthTold, MoneyTold } from '../checks/money.ts';
 import type { Summary } from '../record/summary.ts';
+import type { Range } from './statistics.ts';
 
 /** Figures of a run by name, in the order in which they are told. Null: there was nothing to measure. */
 export type Measures = Readonly<Record<string, number | null>>;
@@ -119,6 +120,12 @@ const PHASE_NAMES = {
 
 /** Shares and times have their unit after a comma; counts have none. */
 const HAS_UNIT = /, (%|s$)/;
+
+/** Returns the values that a measure can take. Income can exceed costs, and payments can exceed income. */
+export function rangeOf(name: string): Range {
+  if (name.endsWith('costs covered, %')) return [-Infinity, Infinity];
+  return [0, name.endsWith(', %') ? 100 : Infinity];
+}
 
 /** Where a run lacks a figure that others have: what never happened happened no times, but has no share and took no time. */
 export function valueOf(measures: Measures, name: string): number | null {

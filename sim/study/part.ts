@@ -4,8 +4,8 @@ import { TABLES } from '../tables/all.ts';
 import { RunRecord } from '../tables/record.ts';
 import { measure, type Measures } from './measures.ts';
 
-/** What a study keeps of one run. Plain data, and the same wherever it was made. */
-export interface Part {
+/** The figures of one run, which a study holds in memory. */
+export interface RunResult {
   readonly run: string;
   readonly seed: number;
   readonly digest: string;
@@ -13,7 +13,11 @@ export interface Part {
   /** The first thing that was wrong, or nothing. */
   readonly reason: string;
   readonly measures: Measures;
-  /** Of each table its rows, in the order of TABLES. */
+}
+
+/** One run as a study stores it on disk. It is plain data, and does not depend on the machine that produced it. */
+export interface Part extends RunResult {
+  /** The CSV lines of each table, in the order of TABLES. */
   readonly rows: readonly string[];
 }
 

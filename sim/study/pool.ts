@@ -17,7 +17,7 @@ export function partsOnCores(jobs: number): MakeParts {
     const work = async (): Promise<void> => {
       while (next < scenarios.length && !shouldStop()) {
         const i = next++;
-        onPart(i, (await pool.run(scenarios[i])) as Part);
+        onPart(i, (await pool.run(scenarios.at(i))) as Part);
       }
     };
     try {

@@ -1,21 +1,17 @@
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { makeFolder } from '../record/files.ts';
+import { hashScenario } from '../scenario/hash.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
-import { codebook, TABLES } from '../tables/all.ts';
-import { lineOf } from '../tables/table.ts';
 import { nameBuild } from './build.ts';
-import { keyOfPart, type Part } from './part.ts';
+import { keyOfPart, type Part, type RunResult } from './part.ts';
+import { writeTables, type LabelledRows, type RunLabel, type TableOptions } from './table-writer.ts';
 
-/** One of the things that a study compares. */
-export interface Variant {
-  /** In words, as `clusters.leeds.nodes.gateway=1`. */
-  readonly name: string;
-  /** What was set, by path, as it was typed. */
-  readonly settings: Readonly<Record<string, string>>;
+/** One of the scenarios that a study compares. Its name is a file or its settings, e.g. `clusters.leeds.nodes.gateway=1`. */
+export interface Variant extends RunLabel {
   readonly scenario: ResolvedScenario;
-  /** The scenario under a seed, where that changes more than the number: a `swarm` draws its faults by it. */
+  /** Resolves the scenario for a seed. Needed if the seed changes more than the `seed` field: a `swarm` samples its faults from it. */
   readonly under?: (seed: number) => ResolvedScenario;
 }
 
@@ -24,9 +20,15 @@ export interface Seeds {
   readonly to: number;
 }
 
-/** Makes parts of scenarios, each once, in any order. Ends early, with what is begun, when `shouldStop` says so. */
+/** A list of scenarios that may be resolved on demand. An array is one. */
+export interface ScenarioList {
+  readonly length: number;
+  at(i: number): ResolvedScenario | undefined;
+}
+
+/** Runs each scenario once, in any order. When `shouldStop` returns true, it finishes the runs in progress and returns. */
 export type MakeParts = (
-  scenarios: readonly ResolvedScenario[],
+  scenarios: ScenarioList,
   onPart: (i: number, part: Part) => void,
   shouldStop: () => boolean,
 ) => Promise<void>;
@@ -34,87 +36,132 @@ export type MakeParts = (
 export interface Progress {
   readonly done: number;
   readonly total: number;
-  /** By variant, then by seed; null: not yet. */
-  readonly parts: readonly (readonly (Part | null)[])[];
+  /** Results by variant, then by seed; null if the run has not finished. Table rows stay on disk. */
+  readonly parts: readonly (readonly (RunResult | null)[])[];
 }
 
-/**
- * Runs each variant with each seed, and keeps what came of a run in `parts/` of the folder as soon as it is there: the same study goes
- * on where it was stopped.
- */
-export async function runStudy(
-  folder: string,
-  variants: readonly Variant[],
-  seeds: Seeds,
-  makeParts: MakeParts,
-  onProgress: (progress: Progress) => void,
-  shouldStop: () => boolean,
-): Promise<Progress> {
-  makeFolder(join(folder, 'parts'));
-  const build = nameBuild();
-  const pathOf = (scenario: ResolvedScenario): string =>
-    join(folder, 'parts', `${keyOfPart(scenario, build)}.json.gz`);
-  const count = seeds.to - seeds.from + 1;
-  const parts: (Part | null)[][] = variants.map(() => Array.from({ length: count }, () => null));
-  const missing: { readonly variant: number; readonly at: number; readonly scenario: ResolvedScenario }[] =
-    [];
-  // Seed by seed, so that whatever is known at any time compares all variants.
-  for (let at = 0; at < count; at++)
-    for (const [variant, { scenario, under }] of variants.entries()) {
-      const seeded = under?.(seeds.from + at) ?? { ...scenario, seed: seeds.from + at };
-      parts[variant][at] = readPart(pathOf(seeded));
-      if (parts[variant][at] === null) missing.push({ variant, at, scenario: seeded });
-    }
-  const progress = (): Progress => {
-    const done = parts.flat().filter((part) => part !== null).length;
-    return { done, total: variants.length * count, parts };
-  };
-  onProgress(progress());
-  await makeParts(
-    missing.map(({ scenario }) => scenario),
-    (i, part) => {
-      const { variant, at, scenario } = missing[i];
-      parts[variant][at] = part;
-      writeFileSync(pathOf(scenario), gzipSync(JSON.stringify(part)));
-      onProgress(progress());
-    },
-    shouldStop,
-  );
-  return progress();
+/** A finished run is no longer readable in `parts/`. */
+export class PartLost extends Error {
+  override readonly name = 'PartLost';
 }
 
-function readPart(path: string): Part | null {
-  if (!existsSync(path)) return null;
-  try {
-    return JSON.parse(gunzipSync(readFileSync(path)).toString()) as Part;
-  } catch {
-    // It was being written when the study was stopped.
-    return null;
+/** Returns two variants that resolve to the same scenario and would therefore share their run names, or null. */
+export function findEqualVariants(variants: readonly Variant[], seed: number): [Variant, Variant] | null {
+  const byHash = new Map<string, Variant>();
+  for (const variant of variants) {
+    const hash = hashScenario(withSeed(variant, seed));
+    const earlier = byHash.get(hash);
+    if (earlier !== undefined) return [earlier, variant];
+    byHash.set(hash, variant);
+  }
+  return null;
+}
+
+function withSeed({ scenario, under }: Variant, seed: number): ResolvedScenario {
+  return under?.(seed) ?? { ...scenario, seed };
+}
+
+/** Runs each variant with each seed. Every finished run is stored in `parts/` at once, so an interrupted study can resume. */
+export class Study {
+  /** The version of Watershed and a hash of its code. Parts that another build stored are not reused. */
+  readonly build = nameBuild();
+  private readonly folder: string;
+  private readonly variants: readonly Variant[];
+  private readonly seeds: Seeds;
+  private readonly results: (RunResult | null)[][];
+  /** File names in `parts/` without the extension, by variant and seed. */
+  private readonly keys: string[][];
+  private done = 0;
+
+  constructor(folder: string, variants: readonly Variant[], seeds: Seeds) {
+    this.folder = folder;
+    this.variants = variants;
+    this.seeds = seeds;
+    const length = seeds.to - seeds.from + 1;
+    this.results = variants.map(() => Array.from({ length }, () => null));
+    this.keys = variants.map(() => []);
+  }
+
+  /** Remains valid after `run` has thrown. */
+  get progress(): Progress {
+    return { done: this.done, total: this.variants.length * this.results[0].length, parts: this.results };
+  }
+
+  async run(
+    makeParts: MakeParts,
+    onProgress: (progress: Progress) => void,
+    shouldStop: () => boolean,
+  ): Promise<void> {
+    makeFolder(join(this.folder, 'parts'));
+    const scenarioAt = (variant: number, at: number): ResolvedScenario =>
+      withSeed(this.variants[variant], this.seeds.from + at);
+    const missing: (readonly [variant: number, at: number])[] = [];
+    // Seed by seed, so that a partial study still compares all variants.
+    for (const at of this.results[0].keys())
+      for (const variant of this.variants.keys()) {
+        this.keys[variant][at] = keyOfPart(scenarioAt(variant, at), this.build);
+        const stored = readPart(this.pathOf(variant, at));
+        if (stored === null) missing.push([variant, at]);
+        else this.record(variant, at, stored);
+      }
+    onProgress(this.progress);
+    await makeParts(
+      { length: missing.length, at: (i) => scenarioAt(...missing[i]) },
+      (i, part) => {
+        // The result counts towards the means even if it cannot be stored.
+        this.record(...missing[i], part);
+        storePart(this.pathOf(...missing[i]), part);
+        onProgress(this.progress);
+      },
+      shouldStop,
+    );
+  }
+
+  /** Writes the tables of all finished runs, ordered by variant and seed, so the bytes do not depend on where the runs took place. */
+  writeTables(options: TableOptions = {}, onWritten: (count: number) => void = () => undefined): void {
+    const paths = [...new Set(this.variants.flatMap(({ settings }) => Object.keys(settings)))];
+    writeTables(this.folder, paths, this.readRows(onWritten), options);
+  }
+
+  private *readRows(onWritten: (count: number) => void): Generator<LabelledRows> {
+    let count = 0;
+    for (const [variant, label] of this.variants.entries())
+      for (const [at, result] of this.results[variant].entries()) {
+        if (result === null) continue;
+        const path = this.pathOf(variant, at);
+        const part = readPart(path);
+        if (part === null) throw new PartLost(`${path} is missing or damaged`);
+        yield { label, rows: part.rows };
+        onWritten(++count);
+      }
+  }
+
+  private record(variant: number, at: number, { run, seed, digest, verdict, reason, measures }: Part): void {
+    this.results[variant][at] = { run, seed, digest, verdict, reason, measures };
+    this.done++;
+  }
+
+  private pathOf(variant: number, at: number): string {
+    return join(this.folder, 'parts', `${this.keys[variant][at]}.json.gz`);
   }
 }
 
-/** A file in the folder that `writeTables` would replace though it has not written it; null: there is none. */
-export function findForeignTable(folder: string): string | null {
-  if (existsSync(join(folder, 'columns.csv'))) return null;
-  return TABLES.map(({ name }) => join(folder, `${name}.csv`)).find(existsSync) ?? null;
+/** Writes and renames, because another study in the same folder may be reading this part. */
+function storePart(path: string, part: Part): void {
+  const temporary = `${path}.${process.pid}`;
+  try {
+    writeFileSync(temporary, gzipSync(JSON.stringify(part)));
+    renameSync(temporary, path);
+  } finally {
+    rmSync(temporary, { force: true });
+  }
 }
 
-/** Writes the tables of all runs that there are, in the order of variants and seeds: the same bytes wherever they ran. */
-export function writeTables(folder: string, variants: readonly Variant[], { parts }: Progress): void {
-  makeFolder(folder);
-  const paths = [...new Set(variants.flatMap(({ settings }) => Object.keys(settings)))];
-  TABLES.forEach(({ name, header }, table) => {
-    const set = name === 'runs' ? paths.map((path) => `set.${path}`) : [];
-    let text = lineOf([...header, ...set]);
-    parts.forEach((ofVariant, i) => {
-      const values = paths.map((path) => variants[i].settings[path] ?? null);
-      for (const part of ofVariant) {
-        if (part === null) continue;
-        const rows = part.rows[table];
-        text += set.length === 0 ? rows : `${rows.slice(0, -1)},${lineOf(values)}`;
-      }
-    });
-    writeFileSync(join(folder, `${name}.csv`), text);
-  });
-  writeFileSync(join(folder, 'columns.csv'), codebook(paths));
+/** Returns null if the part is absent or damaged. */
+function readPart(path: string): Part | null {
+  try {
+    return JSON.parse(gunzipSync(readFileSync(path)).toString()) as Part;
+  } catch {
+    return null;
+  }
 }

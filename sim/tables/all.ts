@@ -49,6 +49,7 @@ export const TABLES: readonly AnyTable[] = [
 export function codebook(settings: readonly string[] = []): string {
   const header = ['table', 'column', 'type', 'unit', 'meaning', 'empty_means'];
   const set = settings.map((path) => ['runs', `set.${path}`, 'text', '', `What ${path} was set to`, '']);
+  const variant = ['runs', 'variant', 'text', '', 'The file or the settings that the run belongs to', ''];
   const [runs, ...others] = TABLES.map(({ columns }) => columns);
-  return [header, ...runs, ...set, ...others.flat()].map(lineOf).join('');
+  return [header, ...runs, ...set, variant, ...others.flat()].map(lineOf).join('');
 }

@@ -4,6 +4,7 @@ import type { ResolvedScenario } from '../scenario/resolved.ts';
 /** What clusters and nodes have in the file, with the types of GraphML. */
 const NODE_KEYS = {
   sort: 'string',
+  name: 'string',
   label: 'string',
   region: 'string',
   latitude: 'double',
@@ -17,6 +18,9 @@ type Attributes = Partial<Record<keyof typeof NODE_KEYS, string | number>>;
 /** Clusters, their nodes, and the peerings between them, for tools that draw and measure graphs. */
 export function graphmlOf({ clusters, nodes, peerings, regions }: ResolvedScenario): string {
   const places = new Map(regions.map((region) => [region.path, region]));
+  // GraphML ids are XML name tokens, which cannot contain the slash in `france/gateway-1`.
+  const ids = new Map([...clusters, ...nodes].map(({ name }, i) => [name, `n${i}`]));
+  const idOf = (name: string): string => ids.get(name)!;
   const keys = Object.entries(NODE_KEYS).map(
     ([name, type]) => `<key id="${name}" for="node" attr.name="${name}" attr.type="${type}"/>`,
   );
@@ -26,14 +30,14 @@ export function graphmlOf({ clusters, nodes, peerings, regions }: ResolvedScenar
     '<graph edgedefault="undirected">',
     ...clusters.map(({ name, label, region }) => {
       const { latitude, longitude } = places.get(region)!;
-      return nodeOf(name, { sort: 'cluster', label, region, latitude, longitude });
+      return nodeOf(idOf(name), { sort: 'cluster', name, label, region, latitude, longitude });
     }),
     ...nodes.map(({ name, region, types, claimedTrust, attestedTrust }) => {
       const trust = TRUST_LEVELS[Math.min(claimedTrust, attestedTrust)];
-      return nodeOf(name, { sort: 'node', label: name, region, types: types.join('+'), trust });
+      return nodeOf(idOf(name), { sort: 'node', name, label: name, region, types: types.join('+'), trust });
     }),
-    ...nodes.map(({ name, cluster }) => edgeOf(cluster, name, 'member')),
-    ...peerings.map(({ between: [left, right] }) => edgeOf(left, right, 'peering')),
+    ...nodes.map(({ name, cluster }) => edgeOf(idOf(cluster), idOf(name), 'member')),
+    ...peerings.map(({ between: [left, right] }) => edgeOf(idOf(left), idOf(right), 'peering')),
     '</graph>',
   ];
   const namespace = 'http://graphml.graphdrawing.org/xmlns';
@@ -44,11 +48,11 @@ function nodeOf(id: string, attributes: Attributes): string {
   const data = Object.entries(attributes).map(
     ([key, value]) => `<data key="${key}">${escape(String(value))}</data>`,
   );
-  return `<node id="${escape(id)}">${data.join('')}</node>`;
+  return `<node id="${id}">${data.join('')}</node>`;
 }
 
 function edgeOf(from: string, to: string, link: string): string {
-  return `<edge source="${escape(from)}" target="${escape(to)}"><data key="link">${link}</data></edge>`;
+  return `<edge source="${from}" target="${to}"><data key="link">${link}</data></edge>`;
 }
 
 /** XML has no control characters, not even escaped. */

@@ -77,3 +77,17 @@ function cellOf(cell: Cell): string {
   const harmless = /^[=+\-@\t\r]/.test(cell) ? `'${cell}` : cell;
   return /[",\r\n]/.test(harmless) ? `"${harmless.replaceAll('"', '""')}"` : harmless;
 }
+
+/** Excel reads a CSV file as UTF-8 only if it begins with this character. */
+export const BYTE_ORDER_MARK = '\uFEFF';
+
+/** Converts lines from `lineOf` to the CSV dialect of Excel in locales with a decimal comma: `a,0.5` becomes `a;0,5`. */
+export function forExcel(csv: string): string {
+  // A doubled quote ends one match and begins the next, so quoted cells pass through unchanged.
+  return csv.replace(/"[^"]*"|[^",\n]+|,/g, (token) => {
+    if (token === ',') return ';';
+    if (token.startsWith('"')) return token;
+    if (token.includes(';')) return `"${token}"`;
+    return /^-?\d+\.\d+$/.test(token) ? token.replace('.', ',') : token;
+  });
+}

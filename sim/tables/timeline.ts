@@ -9,7 +9,8 @@ interface TraceEvent {
   readonly ph: 'b' | 'e' | 'M';
   readonly name: string;
   readonly cat?: string;
-  readonly id?: string;
+  /** A local id belongs to its process. Perfetto treats a plain `id` as global, and would show all clusters in one group. */
+  readonly id2?: { readonly local: string };
   /** Stands for a cluster, or for what harms them all. */
   readonly pid: number;
   /** The same: thread 0 means an idle processor to some readers. */
@@ -60,7 +61,7 @@ function span(
   untilUs: number,
   args: object,
 ): [TraceEvent, TraceEvent] {
-  const common = { name, cat, id, pid, tid: pid };
+  const common = { name, cat, id2: { local: id }, pid, tid: pid };
   return [
     { ph: 'b', ...common, ts: fromUs, args },
     { ph: 'e', ...common, ts: untilUs },

@@ -33,7 +33,7 @@ function printed(variants: Variant[], parts: Part[][], show: string[] = []): str
   const { log } = console;
   console.log = (line = '') => lines.push(String(line));
   try {
-    printStudy(variants, { from: 1, to: 2 }, { done: 8, total: 8, parts }, 'runs/x', show);
+    printStudy(variants, { from: 1, to: 2 }, { done: 8, total: 8, parts }, show);
   } finally {
     console.log = log;
   }
@@ -88,6 +88,19 @@ describe('what a study must not pass off as a finding', () => {
     expect(textOf(partsOf({ messages: 7 }, { messages: 7.001 })))
       .to.contain('+0.001')
       .and.not.contain('no outcome');
+  });
+
+  it('says that all runs are alike instead of printing a margin of 0', () => {
+    expect(textOf(partsOf({ messages: 7 }), pair.slice(0, 1))).to.contain('messages 7 all runs alike');
+    expect(textOf(partsOf({ messages: 7 }, { messages: 9 })))
+      .to.contain('+2 alike A')
+      .and.contain('all runs alike');
+  });
+
+  it('keeps the interval of a share within 0 to 100, unless the share can exceed 100', () => {
+    const parts = partsOf(...[100, 90].map((share) => ({ 'answered, %': share, 'costs covered, %': share })));
+    const text = textOf([parts.map(([first]) => first!)], pair.slice(0, 1));
+    expect(text).to.contain('answered, % 95 [31.47, 100]').and.contain('covered, % 95 ± 63.53');
   });
 
   it('says when runs have shown nothing', () => {

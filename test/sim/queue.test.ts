@@ -9,7 +9,7 @@ import { expect } from 'chai';
 import type { SeedResult } from '../../sim/explore/fuzz.ts';
 import type { Exchange } from '../../sim/queue/ask.ts';
 import { parseRedisUrl } from '../../sim/queue/redis.ts';
-import { runStudy, writeTables, type MakeParts, type Progress, type Variant } from '../../sim/study/study.ts';
+import { Study, type MakeParts, type Progress, type Variant } from '../../sim/study/study.ts';
 import { HOUR_US } from '../../core/kernel/time.ts';
 import { RedisServer } from '../redis-server.ts';
 import { withFaults } from './harmed-world.ts';
@@ -39,6 +39,8 @@ describe('where Redis listens', () => {
   it('is refused without a word of a password if it is none', () => {
     for (const url of [
       'redis://:se#cret@host',
+      'redis://:100%secret@host',
+      'redis://100%:secret@host',
       'http://:secret@host',
       'redis://',
       'secret',
@@ -102,8 +104,9 @@ describe('runs on many machines', function () {
   async function study(name: string, makeParts: MakeParts, onFirst = (): void => undefined) {
     const path = join(folder, name);
     const onProgress = ({ done }: Progress): void => (done === 1 ? onFirst() : undefined);
-    const made = await runStudy(path, variants, { from: 1, to: 4 }, makeParts, onProgress, () => isOver);
-    writeTables(path, variants, made);
+    const runs = new Study(path, variants, { from: 1, to: 4 });
+    await runs.run(makeParts, onProgress, () => isOver);
+    runs.writeTables();
     const tables = readdirSync(path).filter((file) => file.endsWith('.csv'));
     return tables.sort().map((file) => `${file}\n${readFileSync(join(path, file), 'utf8')}`);
   }

@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { expect } from 'chai';
 import { runPart } from '../../sim/study/part.ts';
-import { estimate, estimateDifference } from '../../sim/study/statistics.ts';
-import { runStudy, writeTables, type Variant } from '../../sim/study/study.ts';
+import { estimate, estimateDifference, isSignificant } from '../../sim/study/statistics.ts';
+import { Study, type Variant } from '../../sim/study/study.ts';
 import { DECISIONS } from './deciding.ts';
 import { withFaults } from './harmed-world.ts';
 import { load } from './scenario-text.ts';
@@ -38,6 +38,22 @@ describe('estimates over seeds', () => {
     expect(mean + margin!).to.be.closeTo(2.4598858, 1e-6);
     expect(estimateDifference([1, null, 3], [2, 5, null])).to.include({ count: 1, mean: 1, margin: null });
     expect(estimate([])).to.equal(null);
+  });
+
+  it('have no interval if all runs are alike, and none beyond the possible values', () => {
+    expect(estimate([0.1, 0.1, 0.1])).to.include({ isAlike: true, margin: 0, interval: null });
+    const [low, high] = estimate([100, 100, 200 / 3], [0, 100])!.interval!;
+    expect([low.toFixed(2), high]).to.deep.equal(['41.08', 100]);
+    expect(estimateDifference([0, 0], [100, 50], [0, 100])!.interval).to.deep.equal([-100, 100]);
+  });
+
+  it('need six identical differences to call them significant', () => {
+    const alike = (length: number) => isSignificant(estimate(Array.from({ length }, () => 3))!);
+    expect([alike(5), alike(6)]).to.deep.equal([false, true]);
+  });
+
+  it('cope with more values than a function can take arguments', () => {
+    expect(estimate(Array.from({ length: 200_000 }, (_, i) => i))).to.include({ least: 0, most: 199_999 });
   });
 });
 
@@ -90,15 +106,16 @@ describe('a study', () => {
   async function run(folder: string, jobs: number, most = Infinity): Promise<number> {
     let made = 0;
     let known = -1;
-    const progress = await runStudy(
-      ...([folder, variants, { from: 1, to: 3 }, partsOnCores(jobs)] as const),
+    const study = new Study(folder, variants, { from: 1, to: 3 });
+    await study.run(
+      partsOnCores(jobs),
       ({ done }) => {
         if (known < 0) known = done;
         made = done - known;
       },
       () => made >= most,
     );
-    writeTables(folder, variants, progress);
+    study.writeTables();
     return made;
   }
 
@@ -118,7 +135,7 @@ describe('a study', () => {
     expect(await run(whole, 2)).to.equal(6);
     expect(contents(stopped)).to.deep.equal(contents(whole));
     const [header, ...rows] = readFileSync(join(whole, 'runs.csv'), 'utf8').trim().split('\n');
-    expect(header).to.match(/,set\.podCopies$/);
+    expect(header).to.match(/,set\.podCopies,variant$/);
     expect(rows.map((row) => row.at(-1))).to.deep.equal(['2', '2', '2', '3', '3', '3']);
   });
 });

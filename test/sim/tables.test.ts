@@ -133,14 +133,16 @@ governance:
       readonly ph: string;
       readonly name: string;
       readonly cat: string;
-      readonly id: string;
+      readonly id2: { local: string };
+      readonly pid: number;
       readonly ts: number;
     }
     const { traceEvents } = JSON.parse(timelineOf(record)) as { traceEvents: Event[] };
     const open = new Map<string, Event[]>();
     let outermost = 0;
     for (const event of traceEvents.filter(({ ph }) => ph !== 'M')) {
-      const key = `${event.cat} ${event.id}`;
+      expect(event, 'Perfetto would not group it by process').not.to.have.property('id');
+      const key = `${event.pid} ${event.cat} ${event.id2.local}`;
       const above = open.get(key) ?? [];
       expect(event.ts).to.be.at.least(above.at(-1)?.ts ?? 0);
       if (event.ph === 'b') {
@@ -164,7 +166,9 @@ governance:
     const text = graphmlOf({ ...scenario, clusters: [{ ...first, label: 'R&D <"Süd">\u0007' }, ...others] });
     expect(text).to.contain('<data key="label">R&amp;D &lt;&quot;Süd&quot;&gt; </data>');
     const ids = [...text.matchAll(/<node id="([^"]*)"/g)].map(([, id]) => id);
-    expect(ids).to.have.length(scenario.clusters.length + scenario.nodes.length);
+    expect(new Set(ids).size).to.equal(scenario.clusters.length + scenario.nodes.length);
+    for (const id of ids) expect(id, 'an XML name token').to.match(/^[\w.:-]+$/);
+    expect(text).to.contain('<data key="name">france/compute</data>');
     const ends = [...text.matchAll(/<edge source="([^"]*)" target="([^"]*)"/g)].flatMap(
       ([, ...both]) => both,
     );
@@ -196,6 +200,8 @@ governance:
     const columns = read(codebook());
     for (const { name, header } of TABLES) {
       const told = columns.filter(({ table }) => table === name);
+      // The table writer appends the variant to each run.
+      if (name === 'runs') expect(told.pop()!.column).to.equal('variant');
       expect(told.map(({ column }) => column)).to.deep.equal(header);
       for (const { column, type, empty_means, meaning } of told) {
         expect(meaning, `${name}.${column}`).not.to.equal('');
