@@ -17,23 +17,25 @@ export class RedisServer {
   private readonly process: ChildProcess;
   private readonly folder: string;
 
-  private constructor(name: string, port: number) {
+  private constructor(name: string, port: number, options: readonly string[]) {
     this.port = port;
     this.cli = `${name}-cli`;
     this.folder = mkdtempSync(join(tmpdir(), 'watershed-redis-'));
     const words = ['--port', port, '--bind', '127.0.0.1', '--dir', this.folder, '--save', ''].map(String);
-    this.process = spawn(`${name}-server`, [...words, '--requirepass', PASSWORD], { stdio: 'ignore' });
+    this.process = spawn(`${name}-server`, [...words, '--requirepass', PASSWORD, ...options], {
+      stdio: 'ignore',
+    });
   }
 
   /** Null: none is installed. */
-  static async start(): Promise<RedisServer | null> {
+  static async start(...options: string[]): Promise<RedisServer | null> {
     const name = NAMES.find((one) => spawnSync(`${one}-server`, ['--version']).status === 0);
     if (name === undefined) return null;
     const finder = createServer().listen(0, '127.0.0.1');
     await new Promise((resolve) => finder.once('listening', resolve));
     const { port } = finder.address() as AddressInfo;
     await new Promise((resolve) => finder.close(resolve));
-    const server = new RedisServer(name, port);
+    const server = new RedisServer(name, port, options);
     while (spawnSync(server.cli, ['-p', `${port}`, 'ping']).status !== 0) await delay(20);
     return server;
   }

@@ -4,7 +4,7 @@ import { nameBuild } from '../study/build.ts';
 import { QueueFault, RunsDiffer } from './fault.ts';
 import { answersKey, ASKER_MS, askerKey, finish, keepForNow, nameQueue, PREFIX, readAnswer } from './keys.ts';
 import { loadPackages, type JobData, type Queue, type Redis } from './packages.ts';
-import { connect, type RedisPlace } from './redis.ts';
+import { connect, explain, isOutage, type RedisPlace } from './redis.ts';
 import { seeWorkers } from './workers.ts';
 
 /** Where workers are found, and who is told what happens there. */
@@ -46,17 +46,24 @@ export async function askWorkers(
   const options = { maxRetriesPerRequest: 0, enableOfflineQueue: false, socketTimeout: 10_000 };
   const redis = await connect(place, options, tell);
   // This one waits for answers, and so can say nothing else.
-  const listener = await connect(place, options, () => undefined);
+  const listener = await connect(place, options, () => undefined).catch((error: unknown) => {
+    redis.disconnect();
+    throw error;
+  });
   const build = nameBuild();
-  const queue: Queue = new bullmq.Queue(nameQueue(build), { connection: redis, prefix: PREFIX });
+  const queue: Queue = new bullmq.Queue(nameQueue(build), {
+    connection: redis,
+    prefix: PREFIX,
+    skipVersionCheck: true,
+  });
   queue.on('error', () => undefined);
   const asking = new Asking(redis, listener, queue, build, wanted, tell);
   try {
     await asking.finish(shouldStop);
   } catch (error) {
-    const { name, message } = error as Error;
     // The server refuses a command: it is full, or this user may not say it.
-    throw name === 'ReplyError' ? new QueueFault(`Redis at ${place.name}: ${message}`) : error;
+    if ((error as Error).name !== 'ReplyError') throw error;
+    throw new QueueFault(`Redis at ${place.name}: ${explain(error as Error)}`);
   } finally {
     await Promise.race([asking.leave().catch(() => undefined), delay(LOOK_MS, undefined, { ref: false })]);
     listener.disconnect();
@@ -104,27 +111,30 @@ class Asking {
         isStopping = true;
         this.lookedMs = -Infinity;
       }
+      let popped: [unknown, Buffer] | null = null;
       try {
         if (performance.now() - this.lookedMs > LOOK_MS) await this.look(isStopping);
         if (!isStopping) await this.fill();
-        if (this.open.size > 0) this.take(await this.listener.blpopBuffer(answersKey(this.id), 1));
+        if (this.open.size > 0) popped = await this.listener.blpopBuffer(answersKey(this.id), 1);
       } catch (error) {
         if (!isOutage(error as Error)) throw error;
         if (isStopping) return;
         await delay(500);
       }
+      // Outside the `try`: a failure to store the result must not be mistaken for an outage.
+      if (popped !== null) this.take(popped[1]);
     }
     if (isStopping) await this.takeLast();
   }
 
   /** A run that was taken back may have been done just before. */
   private async takeLast(): Promise<void> {
-    try {
-      for (let bytes; (bytes = await this.redis.lpopBuffer(answersKey(this.id))) !== null;)
-        this.take([null, bytes]);
-    } catch (error) {
-      if (!isOutage(error as Error)) throw error;
-    }
+    const pop = (): Promise<Buffer | null> =>
+      this.redis.lpopBuffer(answersKey(this.id)).catch((error: Error) => {
+        if (isOutage(error)) return null;
+        throw error;
+      });
+    for (let bytes; (bytes = await pop()) !== null;) this.take(bytes);
   }
 
   /** Takes back what nobody does yet, and leaves nothing behind. */
@@ -155,8 +165,12 @@ class Asking {
       if ((await this.queue.remove(this.jobId(at))) === 1) this.open.delete(at);
   }
 
+  private get database(): number {
+    return this.redis.options.db ?? 0;
+  }
+
   private async watchWorkers(): Promise<void> {
-    const workers = await seeWorkers(this.redis, this.build);
+    const workers = await seeWorkers(this.redis, this.build, this.database);
     this.mostOpen = workers === null ? USUALLY_OPEN : Math.max(LEAST_OPEN, 2 * workers.slots);
     const missing = await this.describeMissing(workers);
     if (missing === this.said) return;
@@ -172,6 +186,8 @@ class Asking {
       return isTaken ? '' : `nobody has taken a run yet; if there are no workers, ${start}`;
     }
     if (workers.count > 0) return '';
+    if (workers.otherDatabases.length > 0 && workers.others.length === 0)
+      return `the workers use Redis database ${workers.otherDatabases.join(', ')}, but this command uses database ${this.database}; end both URLs with the same /NUMBER. Waiting for workers in database ${this.database}.`;
     if (workers.others.length === 0) return `there are no workers yet: ${start}`;
     return `there are only workers of Watershed ${workers.others.join(', ')}, and this is ${this.build}: ${start}`;
   }
@@ -224,9 +240,8 @@ class Asking {
     return `${this.id}-${at}`;
   }
 
-  private take(popped: readonly [unknown, Buffer] | null): void {
-    if (popped === null) return;
-    const { at, by, digest, result, fault } = readAnswer(popped[1]);
+  private take(bytes: Buffer): void {
+    const { at, by, digest, result, fault } = readAnswer(bytes);
     const before = this.answered.get(at);
     if (before !== undefined) {
       // A worker was thought dead, and its run was done again. A run that had to be stopped has no digest.
@@ -242,9 +257,4 @@ class Asking {
     if (fault !== undefined) throw new QueueFault(`seed ${this.wanted.runAt(at).seed} at ${by}: ${fault}`);
     this.wanted.onResult(at, result);
   }
-}
-
-/** Whether a command failed since the server was out of reach, and not for what it said. */
-function isOutage({ name }: Error): boolean {
-  return ['Error', 'AbortError', 'MaxRetriesPerRequestError'].includes(name);
 }

@@ -1,5 +1,6 @@
 import { isIP } from 'node:net';
 import { QueueFault } from './fault.ts';
+import { PREFIX } from './keys.ts';
 import { loadPackages, type Redis } from './packages.ts';
 
 /** Where a Redis or Valkey listens, and who speaks to it. */
@@ -31,24 +32,30 @@ const EXPECTED = 'redis://USER:PASSWORD@HOST:PORT is expected, or rediss:// for 
 /** Throws a QueueFault, which does not repeat the text. */
 export function parseRedisUrl(text: string, environment = process.env): RedisPlace {
   let url: URL;
+  let username: string;
+  let typedPassword: string;
   try {
     url = new URL(text);
+    // `URL` accepts a lone %, which cannot be decoded.
+    [username, typedPassword] = [url.username, url.password].map(decodeURIComponent);
   } catch {
-    throw new QueueFault(`${EXPECTED}; in a password, %23 stands for #, %2F for /, %3F for ? and %40 for @`);
+    throw new QueueFault(
+      `${EXPECTED}; in a password, %25 stands for %, %23 for #, %2F for /, %3F for ? and %40 for @`,
+    );
   }
   const database = /^\/?(\d{0,4})$/.exec(url.pathname);
   if (!['redis:', 'rediss:'].includes(url.protocol) || url.hostname === '' || database === null)
     throw new QueueFault(EXPECTED);
   const host = url.hostname.replace(/^\[(.*)\]$/, '$1');
   const port = Number(url.port || 6379);
-  const password = decodeURIComponent(url.password) || environment[PASSWORD];
+  const password = typedPassword || environment[PASSWORD];
   return {
     name: `${url.hostname}:${port}`,
     options: {
       host,
       port,
       db: Number(database[1]),
-      ...(url.username === '' ? {} : { username: decodeURIComponent(url.username) }),
+      ...(username === '' ? {} : { username }),
       ...(password === undefined ? {} : { password }),
       ...(url.protocol === 'redis:' ? {} : { tls: isIP(host) === 0 ? { servername: host } : {} }),
     },
@@ -58,8 +65,22 @@ export function parseRedisUrl(text: string, environment = process.env): RedisPla
 /** Between two attempts to reach a server that was there before. */
 const MOST_DELAY_MS = 5_000;
 
+/** Replies that a server sends during a failover or a restart. Redis 6 prefixes them with other text if they come from a script. */
+const FAILOVER_REPLY = /\b(READONLY|UNBLOCKED|MASTERDOWN|LOADING)\b/;
+
+/** Returns true if a command failed because the server is unreachable or failing over, so that a retry can succeed. */
+export function isOutage({ name, message }: Error): boolean {
+  if (name === 'ReplyError') return FAILOVER_REPLY.test(message);
+  return ['Error', 'AbortError', 'MaxRetriesPerRequestError'].includes(name);
+}
+
+/** Return values of ioredis's `reconnectOnError`. */
+const RECONNECT = 1;
+const RECONNECT_AND_RESEND = 2;
+
 /**
- * Connects, or throws a QueueFault. Once it was connected it never gives up, and tells when the server goes and comes.
+ * Connects to a writable standalone server, or throws a QueueFault. After that the client reconnects indefinitely, and reports the start
+ * and the end of each outage through `tell`.
  */
 export async function connect(
   place: RedisPlace,
@@ -69,33 +90,70 @@ export async function connect(
   const { ioredis } = await loadPackages();
   let wasReady = false;
   let isGone = false;
-  let cause: Error | null = null;
+  let cause = null as Error | null;
+  const reportOutage = (what: string): void => {
+    if (!isGone) tell(`Redis at ${place.name} ${what}: trying again`);
+    isGone = true;
+  };
   const redis = new ioredis.Redis({
     ...place.options,
     connectTimeout: 5_000,
     ...patience,
     lazyConnect: true,
+    // The ready check sends INFO, which restricted users may not run. `probe` replaces it.
+    enableReadyCheck: false,
     retryStrategy: (times: number) => (wasReady ? Math.min(times * 250, MOST_DELAY_MS) : null),
+    // A demoted server keeps its connections open. Only a new connection reaches the new primary.
+    reconnectOnError: ({ message }: Error) => {
+      if (!wasReady || !FAILOVER_REPLY.test(message)) return false;
+      reportOutage('is not accepting writes, as in a failover');
+      return patience.maxRetriesPerRequest === null ? RECONNECT_AND_RESEND : RECONNECT;
+    },
   });
   redis.on('error', (error: Error) => {
     cause = error;
   });
   try {
     await redis.connect();
+    // If SELECT fails, ioredis only emits the error and continues in database 0.
+    if (cause?.name === 'ReplyError') throw cause;
+    await probe(redis);
   } catch (error) {
     redis.disconnect();
-    throw new QueueFault(`Redis at ${place.name}: ${describe(cause ?? (error as Error))}`);
+    throw new QueueFault(`Redis at ${place.name}: ${explain(cause ?? (error as Error))}`);
   }
   wasReady = true;
-  redis.on('close', () => {
-    if (!isGone && redis.status !== 'end') tell(`Redis at ${place.name} is out of reach: trying again`);
-    isGone = true;
-  });
-  redis.on('ready', () => {
-    if (isGone) tell(`Redis at ${place.name} is there again`);
-    isGone = false;
-  });
+  redis.on('reconnecting', () => reportOutage('is out of reach'));
+  let isProbing = false;
+  const confirmRecovery = async (): Promise<void> => {
+    if (!isGone || isProbing) return;
+    isProbing = true;
+    isGone = await probe(redis).then(() => false, isOutage);
+    isProbing = false;
+    if (!isGone) tell(`Redis at ${place.name} is there again`);
+  };
+  redis.on('ready', () => void confirmRecovery());
   return redis;
+}
+
+/** Deletes two keys that never exist. A replica refuses the write, and a cluster refuses keys from different hash slots. */
+async function probe(redis: Redis): Promise<void> {
+  await redis.del(`${PREFIX}:probe:a`, `${PREFIX}:probe:b`);
+}
+
+/** Returns the error's message, with the remedy if it is known. */
+export function explain(error: Error): string {
+  const { message } = error;
+  if (/^(CROSSSLOT|MOVED|CLUSTERDOWN) |in cluster mode/.test(message))
+    return 'cluster mode is not supported; use a standalone server';
+  if (message.startsWith('READONLY')) return "this server is a read-only replica; use the primary's URL";
+  if (isDenied(error)) return `${message}; give the user the permissions ~${PREFIX}:* +@all -@dangerous`;
+  return describe(error);
+}
+
+/** Returns true if the user's ACL forbids a command, whether it was sent directly or by a script. */
+export function isDenied({ name, message }: Error): boolean {
+  return name === 'ReplyError' && /\bNOPERM\b|ACL failure|user executing the script/.test(message);
 }
 
 /** Several addresses of one name that all failed have no message together. */

@@ -1,3 +1,4 @@
+import { once } from 'node:events';
 import { hostname } from 'node:os';
 import { setTimeout as delay } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
@@ -8,9 +9,10 @@ import type { ResolvedScenario } from '../scenario/resolved.ts';
 import type { Part } from '../study/part.ts';
 import type { Exchange } from './ask.ts';
 import { nameBuild } from '../study/build.ts';
+import { QueueFault } from './fault.ts';
 import { askerKey, keepForNow, nameQueue, PREFIX, sendAnswer, unpack, type Answer } from './keys.ts';
 import { loadPackages, type Job, type JobData } from './packages.ts';
-import { connect } from './redis.ts';
+import { connect, explain, isDenied, isOutage } from './redis.ts';
 import { nameWorker } from './workers.ts';
 
 /** After so long without a sign of life from its worker a run is given to another one. */
@@ -32,14 +34,14 @@ export interface ServeOptions {
 }
 
 /**
- * Takes runs of this version and does them on threads, so that this one always has time to say that they go on. When `stop` is aborted it
+ * Takes runs of this version and does them on threads, so that this one always has time to say that they go on. When `interrupt` is aborted it
  * gives back at once what it does. Throws a QueueFault.
  * @returns how many runs it has done
  */
 export async function serveRuns(
   { place, tell }: Exchange,
   { jobs, leaseMs = LEASE_MS }: ServeOptions,
-  stop: AbortSignal,
+  interrupt: AbortSignal,
 ): Promise<number> {
   const { bullmq } = await loadPackages();
   const redis = await connect(place, { maxRetriesPerRequest: null }, tell);
@@ -47,6 +49,9 @@ export async function serveRuns(
   const name = nameWorker(hostname(), process.pid, jobs);
   const threads = new Threads(jobs);
   let done = 0;
+  // Aborted, with the error as its reason, if the server rejects this worker permanently.
+  const rejected = new AbortController();
+  const stop = AbortSignal.any([interrupt, rejected.signal]);
 
   const work = async (job: Job, token?: string): Promise<void> => {
     const { asker, at } = job.data;
@@ -83,19 +88,35 @@ export async function serveRuns(
     stalledInterval: leaseMs / 2,
     maxStalledCount: MOST_LOST,
     removeOnComplete: { count: 0 },
+    // The version check sends INFO, which restricted users may not run.
+    skipVersionCheck: true,
+    // If initialisation fails, a running worker retries in a loop that starves signal handlers.
+    autorun: false,
   });
   let said = '';
-  worker.on('error', ({ name, message }: Error) => {
+  worker.on('error', (error: Error) => {
+    const { name, message } = error;
+    if (isDenied(error)) return rejected.abort(error);
     // Others are of runs that were given to somebody else meanwhile, or of a server that is out of reach.
-    if (name === 'ReplyError' && message !== said) tell(`Redis at ${place.name}: ${message}`);
+    if (name === 'ReplyError' && !isOutage(error) && message !== said)
+      tell(`Redis at ${place.name}: ${message}`);
     said = message;
   });
   worker.on('completed', () => void keepForNow(redis, worker).catch(() => undefined));
-  tell(`waiting for runs of Watershed ${build} at ${place.name}, ${jobs} at once; Ctrl-C stops`);
-  await new Promise((resolve) => stop.addEventListener('abort', resolve));
-  await Promise.race([worker.close(), delay(GIVING_BACK_MS)]);
+  const stopped = stop.aborted ? Promise.resolve() : once(stop, 'abort');
+  const serve = async (): Promise<void> => {
+    await worker.waitUntilReady();
+    if (stop.aborted) return;
+    tell(`waiting for runs of Watershed ${build} at ${place.name}, ${jobs} at once; Ctrl-C stops`);
+    await worker.run();
+  };
+  serve().catch((error: unknown) => rejected.abort(error));
+  await stopped;
+  await Promise.race([worker.close().catch(() => undefined), delay(GIVING_BACK_MS)]);
   redis.disconnect();
   await threads.end();
+  if (!interrupt.aborted)
+    throw new QueueFault(`Redis at ${place.name}: ${explain(rejected.signal.reason as Error)}`);
   return done;
 }
 
