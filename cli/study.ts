@@ -39,7 +39,7 @@ export interface StudyOptions extends TableOptions {
   readonly show?: string;
 }
 
-/** The figures of every run stay in memory, at up to 1 kB a run. */
+/** The figures of every run stay in memory, at about 500 bytes a run. */
 const MAX_RUNS = 1_000_000;
 
 /** Minimum time between two updates of the progress line, each of which reads all results. */
