@@ -1,6 +1,6 @@
 /** `watershed ledger`: what use costs in a cluster, and its books; as tables for spreadsheets, too. */
 import { dirname, join, parse as parsePath } from 'node:path';
-import { keepBooks, type Books, type Transaction } from '../core/economy/books.ts';
+import { keepBooks, reversedTransactions, type Books, type Transaction } from '../core/economy/books.ts';
 import { PURPOSES } from '../core/economy/documents.ts';
 import { nameOf } from '../core/economy/names.ts';
 import type { Records } from '../core/economy/records.ts';
@@ -20,12 +20,14 @@ import { Misused } from './usage.ts';
 
 export interface BooksOptions extends ClusterWhere {
   readonly csv?: string;
+  readonly excel?: boolean;
   readonly export?: string;
   readonly force?: boolean;
 }
 
 export async function showBooks(options: BooksOptions): Promise<number> {
-  const { csv, export: priceFile, force } = options;
+  const { csv, export: priceFile, force, excel = false } = options;
+  if (excel && csv === undefined) throw new Misused('--excel goes with --csv FILE');
   const files = csv === undefined ? [] : [csv, accountsFileOf(csv)];
   for (const file of [...files, priceFile ?? []].flat()) checkOutput(file, force);
   const ids = new LiveIds([]);
@@ -46,7 +48,9 @@ export async function showBooks(options: BooksOptions): Promise<number> {
     ? new ClusterAt({ ...options, node: ledger.cluster })
     : at;
   const transfers = records === null ? [] : await findTransfers(whole, reader, ledger);
-  const others = [...bills, ...transfers.map(transactionOf)];
+  // Only the journal shows reversed entries, each with its counter-entry.
+  const reversed = records === null || csv === undefined ? [] : reversedTransactions(ids, records);
+  const others = [...bills, ...transfers.map(transactionOf), ...reversed];
   const books = records && keepBooks(ids, { ...records, subscriptions: new Map() }, billing, wallUs, others);
   if (ledger.silent.length > 0)
     complain(`Not all is known: ${quoted(ledger.silent.join(', '))} did not answer.`);
@@ -55,8 +59,8 @@ export async function showBooks(options: BooksOptions): Promise<number> {
   if (csv !== undefined) {
     const [journal = '', accounts = ''] = files;
     const texts = textsOf(ledger, records!, transfers, ids);
-    writeOutput(journal, toCsv(journalOf(ledger, books!, texts)), force);
-    writeOutput(accounts, toCsv(accountsOf(ledger, books!)), force);
+    writeOutput(journal, toCsv(journalOf(ledger, books!, texts), excel), force);
+    writeOutput(accounts, toCsv(accountsOf(ledger, books!), excel), force);
     say(
       `${counted(books!.transactions.length, 'transaction')} written to ${journal}, and what is on each account to ${accounts}`,
     );
@@ -154,13 +158,20 @@ function describeBooks(ledger: ToldLedger, books: Books, records: Records, ids: 
 /** What a transaction is about, for people. */
 function textsOf(
   { billing }: ToldLedger,
-  { payments, spendings }: Records,
+  { payments, spendings, reversed }: Records,
   transfers: readonly Transfer[],
   ids: LiveIds,
 ): (about: string) => string {
   const texts = new Map<string, string>();
-  for (const payment of payments) texts.set(nameOf(ids, 'payment', payment), payment.reference);
-  for (const spending of spendings) {
+  const undone = [...(reversed ?? [])];
+  for (const [name, { reversal }] of undone)
+    texts.set(
+      `${name} reversed`,
+      `reversed on ${dateOf(reversal.wallUs)} UTC${reversal.reason && `: ${reversal.reason}`}`,
+    );
+  for (const payment of [...payments, ...undone.flatMap(([, { document }]) => document.payment ?? [])])
+    texts.set(nameOf(ids, 'payment', payment), payment.reference);
+  for (const spending of [...spendings, ...undone.flatMap(([, { document }]) => document.spending ?? [])]) {
     const { purpose, payee, reference } = spending;
     const text = [PURPOSES[purpose]!, payee, reference].filter((one) => one !== '').join(': ');
     texts.set(nameOf(ids, 'spending', spending), text);
@@ -204,8 +215,18 @@ function dateOf(wallUs: number): string {
 }
 
 /** With the mark by which spreadsheets know UTF-8. */
-function toCsv(rows: Rows): Buffer {
-  return Buffer.from(`\uFEFF${rows.map(lineOf).join('')}`);
+function toCsv(rows: Rows, isExcel: boolean): Buffer {
+  return Buffer.from(`\uFEFF${rows.map((row) => (isExcel ? semicolonLineOf(row) : lineOf(row))).join('')}`);
+}
+
+/** A line for spreadsheets in countries that write decimal commas. Texts are escaped as usual, and quoted if they contain a semicolon. */
+function semicolonLineOf(row: Rows[number]): string {
+  const cells = row.map((cell) => {
+    if (typeof cell === 'number') return String(cell).replace('.', ',');
+    const text = lineOf([cell]).slice(0, -1);
+    return text.includes(';') && !text.startsWith('"') ? `"${text}"` : text;
+  });
+  return `${cells.join(';')}\n`;
 }
 
 /** `books.csv` and `books-accounts.csv`. */

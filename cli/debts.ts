@@ -8,7 +8,7 @@ import { Caller, CallFailed } from '../live/client/caller.ts';
 import { readSettlements, transfersOf } from '../live/client/told-settlements.ts';
 import type { ToldSettlement, ToldStatement } from '../live/http/settlements-http.ts';
 import { ClusterAt, keyFolder, type ClusterWhere } from './cluster-at.ts';
-import { isSameDay, readBankLine, type BankLine, type BankOptions } from './bank-line.ts';
+import { checkLength, isSameDay, readBankLine, type BankLine, type BankOptions } from './bank-line.ts';
 import { sayTime } from './decision-words.ts';
 import { quoted, say } from './lines.ts';
 import { Misused } from './usage.ts';
@@ -17,10 +17,12 @@ import { Misused } from './usage.ts';
 export async function settleDebts(
   cluster: string | undefined,
   amount: string | undefined,
-  options: ClusterWhere & BankOptions,
+  options: ClusterWhere & BankOptions & { readonly reverse?: boolean },
 ): Promise<number> {
-  if (amount === undefined && (options.reference ?? options.on) !== undefined)
+  if (amount === undefined && (options.reference ?? options.on ?? options.reverse) !== undefined)
     throw new Misused('how much came in? as watershed ledger settle CLUSTER 12.50EUR');
+  if (options.reverse === true && options.on !== undefined)
+    throw new Misused('--on does not go with --reverse, which keeps the date of the payment');
   const at = new ClusterAt(options);
   const ids = new LiveIds([]);
   const { log } = await at.read(ids);
@@ -43,11 +45,19 @@ export async function settleDebts(
     settlements.find((one) => amount.toUpperCase().includes(one.currency)) ?? settlements[0]!;
   const { left, right, currency } = settlement;
   const came = readBankLine(options, wallUs);
-  checkIsNew(settlement, came, options.on !== undefined);
+  const micros = readAmount(amount, currency);
+  const isReversal = options.reverse === true;
+  if (!isReversal) checkIsNew(settlement, came, options.on !== undefined);
+  const totals = isReversal
+    ? takeBackPayment(settlement, micros, came.reference)
+    : spreadPayment(settlement, micros).map(([number, total]) => {
+        const { revision = null } = settlement.statements.find((one) => one.number === number)!;
+        return { number, micros: total, revision, ...came };
+      });
   const caller = await openFirst(bridges, identity, ids);
   try {
-    for (const [number, micros] of spreadPayment(settlement, readAmount(amount, currency))) {
-      const terms = { left, right, currency, number, micros, ...came };
+    for (const total of totals) {
+      const terms = { left, right, currency, ...total };
       const signature = signHash(identity, nameOf(ids, 'remittance', terms));
       const remittance: Remittance = { ...terms, operator: ids.peerOf(identity.id), signature };
       const { fault } = await caller.ask<RemittanceTaken>(REMITTANCE, remittance, REMITTANCE_TAKEN);
@@ -56,10 +66,40 @@ export async function settleDebts(
   } finally {
     caller.close();
   }
-  say(
-    `${sayAmount(readAmount(amount, currency), currency)} came in from ${quoted(settlement.cluster)}: entered in ${quoted(own)}.`,
-  );
+  const what = isReversal ? 'is taken back from the payments of' : 'came in from';
+  say(`${sayAmount(micros, currency)} ${what} ${quoted(settlement.cluster)}: entered in ${quoted(own)}.`);
   return 0;
+}
+
+type Total = Pick<Remittance, 'number' | 'micros' | 'wallUs' | 'reference'> & { readonly revision: number };
+
+/** The lowered totals after taking back an amount, starting with the newest statement. Throws Misused. */
+export function takeBackPayment(
+  { cluster, currency, statements }: ToldSettlement,
+  micros: number,
+  note: string,
+): Total[] {
+  const reference = `reversal ${note}`.trim();
+  checkLength('--reference', reference);
+  const owed = statements.filter((one) => one.givenMicros > one.takenMicros);
+  if (owed.some(({ lastPaid }) => lastPaid?.reference === reference))
+    throw new Misused(
+      'this reversal is already entered, so nothing has changed. To take back more, give another --reference',
+    );
+  const paid = owed.reduce((sum, one) => sum + one.paidMicros, 0);
+  if (micros === 0 || micros > paid)
+    throw new Misused(
+      `${sayAmount(paid, currency)} from ${cluster} is entered, and no more can be taken back`,
+    );
+  let left = micros;
+  return owed.toReversed().flatMap(({ number, paidMicros, lastPaid, revision = 0 }) => {
+    const part = Math.min(left, paidMicros);
+    left -= part;
+    if (part === 0) return [];
+    return [
+      { number, micros: paidMicros - part, revision: revision + 1, wallUs: lastPaid!.wallUs, reference },
+    ];
+  });
 }
 
 async function openFirst(
@@ -75,7 +115,7 @@ async function openFirst(
   }
 }
 
-/** Refuses a repeated payment, since a total cannot be lowered afterwards. Throws Misused. */
+/** Refuses a repeated payment. Throws Misused. */
 export function checkIsNew(settlement: ToldSettlement, came: BankLine, isDated: boolean): void {
   const known = transfersOf(settlement).find(
     (one) =>
@@ -85,7 +125,7 @@ export function checkIsNew(settlement: ToldSettlement, came: BankLine, isDated: 
   );
   if (known !== undefined)
     throw new Misused(
-      `a payment with the same reference was entered for ${sayTime(known.wallUs)}: if more has come, say so with another --reference`,
+      `a payment with the same reference is already entered for ${sayTime(known.wallUs)}: if more has come, say so with another --reference`,
     );
 }
 

@@ -1,6 +1,7 @@
 /** What operators of a cluster have decided, and what they have yet to decide, in lines for people. */
 import { openOf } from '../core/governance/archive.ts';
 import { timesOf, trackOf, quorumOfChain, type Chain } from '../core/governance/chain.ts';
+import { CHANGES } from '../core/governance/changes.ts';
 import {
   EXTENDED,
   NO,
@@ -20,6 +21,7 @@ import type { DecidedStep, DecisionLog } from '../live/client/decision-log.ts';
 import { sayTime } from '../live/client/times.ts';
 import { SHARE_NAMES } from '../viz/words/shares.ts';
 import { quoted } from './lines.ts';
+import { describeProposedTariff } from './tariff-proposal.ts';
 
 export { sayTime };
 
@@ -123,7 +125,7 @@ export function describeProposal(log: DecisionLog, name: string, proposal: Propo
   const delegations = all.flatMap(({ delegation }) => delegation ?? []);
   const head = `${log.shortNameOf(name)}  ${quoted(proposal.title)}`;
   const by = `proposed by ${quoted(log.callOperator(proposal.author))}, track ${proposal.track}`;
-  const changes = proposal.changes.map((change) => quoted(sayChange(change, log)));
+  const changes = describeChanges(log, proposal);
   if (track === undefined) return [head, by, ...changes, 'its track is gone: nobody decides it'];
   const { opensWallUs, closesWallUs } = timesOf(chain, name, proposal, track);
   const extended = chain.outcomes.get(name) === EXTENDED ? ', extended since others lead than before' : '';
@@ -141,6 +143,13 @@ export function describeProposal(log: DecisionLog, name: string, proposal: Propo
     ...describeVoters(chain, ballots, delegations, log, nowUs < closesWallUs),
     ...describeComments(log, name),
   ];
+}
+
+function describeChanges(log: DecisionLog, { changes }: Proposal): string[] {
+  return changes.flatMap((change) => [
+    quoted(sayChange(change, log)),
+    ...(CHANGES[change.what] === 'tariff' ? describeProposedTariff(log, change.name) : []),
+  ]);
 }
 
 /** What operators have said about a proposal, in their order. */
@@ -206,7 +215,7 @@ export function describeEntry(log: DecisionLog, { decision, before }: DecidedSte
   const track = trackOf(before, proposal)!;
   return [
     `proposed by ${quoted(log.callOperator(proposal.author))}, track ${proposal.track}: ${describeTrack(track)}`,
-    ...proposal.changes.map((change) => quoted(sayChange(change, log))),
+    ...describeChanges(log, proposal),
     ...describeVoters(before, ballots, delegations, log, false),
     ...(count.outcome === PASSED ? describeEffect(log, decision.entry.height) : []),
     ...describeComments(log, nameOf(log.ids, 'proposal', proposal)),

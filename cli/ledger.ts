@@ -1,7 +1,9 @@
 /** `watershed ledger VERB`: what operators enter about the money of their cluster. */
 import { monthOf, startOfMonth } from '../core/economy/calendar.ts';
-import { PURPOSES, type Subscription } from '../core/economy/documents.ts';
+import { PURPOSES, type Subscription, type Tariff } from '../core/economy/documents.ts';
+import { nameOf } from '../core/economy/names.ts';
 import { isEnding, subscriptionAt } from '../core/economy/records.ts';
+import { numberOfChange } from '../core/governance/changes.ts';
 import type { Peer } from '../core/kernel/peers.ts';
 import { MINUTE_US, NEVER_US } from '../core/kernel/time.ts';
 import { fieldsOf } from '../live/base/json-shape.ts';
@@ -9,6 +11,7 @@ import { readAmount } from '../live/client/amount-words.ts';
 import { hintOf, sayDuration } from '../live/client/change-words.ts';
 import { readTariffFile } from '../live/client/tariff-file.ts';
 import {
+  isSamePrices,
   MAX_TOKENS,
   mergeWanted,
   readFirstPrices,
@@ -26,7 +29,8 @@ import { decodeText, SAVE_AS_UTF8 } from '../sim/scenario/text-encoding.ts';
 import { checkLength, isSameDay, readBankLine, type BankLine, type BankOptions } from './bank-line.ts';
 import type { ClusterWhere } from './cluster-at.ts';
 import { sayTime } from './decision-words.ts';
-import { enter, speak, type OutOptions, type Session } from './ledger-entry.ts';
+import { enter, sayKnown, speak, type OutOptions, type Session } from './ledger-entry.ts';
+import { entryId } from './ledger-words.ts';
 import { counted, say } from './lines.ts';
 import { readInput, readJsonInput } from './pod-files.ts';
 import { Misused } from './usage.ts';
@@ -45,6 +49,7 @@ export function enterTariff(file: string | undefined, options: TariffOptions): P
     const prices = last === undefined ? readFirstPrices(wanted) : readPrices(wanted, last);
     const { from } = wanted;
     const typedUs = from === undefined ? null : readTerm(wanted, 'from', () => readDate(from, log.wallUs));
+    if (isTariffKnown(session, wanted, typedUs)) return;
     const noticeUs = ledger.tariffs.length === 0 ? 0 : parameters.tariffNoticeUs;
     const earliestUs = log.wallUs + noticeUs;
     const nextMonth = (): number => startOfMonth(parameters, monthOf(parameters, earliestUs) + 1);
@@ -57,6 +62,33 @@ export function enterTariff(file: string | undefined, options: TariffOptions): P
       );
     await enter(session, treasurer.draft('tariff', { ...prices, fromWallUs, noticeUs }), options);
   });
+}
+
+/** Returns true, and says so, if a tariff with the wanted terms has been entered or is being voted on. */
+function isTariffKnown(session: Session, wanted: WantedTariff, fromWallUs: number | null): boolean {
+  const { ledger, log } = session;
+  const isWanted = (tariff: Tariff | null | undefined): boolean =>
+    !!tariff &&
+    (fromWallUs ?? tariff.fromWallUs) === tariff.fromWallUs &&
+    tariff.currency ===
+      (ledger.tariffs.length === 0 ? readFirstPrices(wanted).currency : currencyOf(ledger)) &&
+    isSamePrices(readPrices(wanted, tariff), tariff);
+  const entered = ledger.tariffs.slice(fromWallUs === null ? -1 : 0).find(({ tariff }) => isWanted(tariff));
+  if (entered !== undefined && ledger.documents.has(entered.name)) {
+    sayKnown(session, entered.name);
+    return true;
+  }
+  const [proposed] =
+    log.proposals.find(([, { changes }]) =>
+      changes.some(
+        ({ what, name }) => what === numberOfChange('tariff') && isWanted(ledger.documents.get(name)?.tariff),
+      ),
+    ) ?? [];
+  if (proposed === undefined) return false;
+  say(
+    `Already proposed, so nothing has changed. To read it: watershed decisions ${log.shortNameOf(proposed)}`,
+  );
+  return true;
 }
 
 function readText(file: string): string {
@@ -83,13 +115,17 @@ export function enterSubscription(who: string, options: SubscribeOptions): Promi
     const untilWallUs = until === undefined ? NEVER_US : readDate(until);
     const before = subscriptionAt(ledger.records!, subscriber, fromWallUs);
     const prepaidTokens = prepaid ?? before?.prepaidTokens ?? PREPAID_TOKENS;
+    if (before?.untilWallUs === untilWallUs && before.prepaidTokens === prepaidTokens)
+      return sayKnown(session, nameOf(session.ids, 'subscription', before));
     const known = ledger.records!.subscriptions.get(subscriber) ?? [];
     const isRival = (one: Subscription): boolean =>
       one.fromWallUs === fromWallUs &&
       (one.untilWallUs !== untilWallUs || one.prepaidTokens !== prepaidTokens);
     // Which of two with one date counts is decided by their hashes.
     if (known.some(isRival))
-      throw new Misused(`other terms were entered from ${from} on: to replace them, begin a minute later`);
+      throw new Misused(
+        `other terms were entered from ${from} on: to replace them, begin a minute later, or undo them with watershed ledger reverse`,
+      );
     await enter(
       session,
       treasurer.draft('subscription', { subscriber, fromWallUs, untilWallUs, prepaidTokens }),
@@ -114,7 +150,15 @@ async function endSubscription(session: Session, who: string, date: string | und
   const untilWallUs = date === undefined ? log.wallUs : readDate(date);
   const when = (wallUs: number): string => sayTime(wallUs, log.wallUs);
   const last = subscriptionAt(ledger.records!, subscriber, untilWallUs - 1);
-  if (last === null) throw new Misused(`${who} has no account that could end ${when(untilWallUs)}`);
+  if (last === null) {
+    const ended = ledger
+      .records!.subscriptions.get(subscriber)!
+      .findLast((one) => one.untilWallUs <= untilWallUs);
+    if (ended !== undefined && date === undefined)
+      return sayKnown(session, nameOf(session.ids, 'subscription', ended));
+    const note = ended === undefined ? '' : `: it has already ended ${when(ended.untilWallUs)}`;
+    throw new Misused(`${who} has no account that could end ${when(untilWallUs)}${note}`);
+  }
   const terms = { subscriber, fromWallUs: untilWallUs - 1, untilWallUs, prepaidTokens: last.prepaidTokens };
   await enter(session, treasurer.draft('subscription', terms));
   const next = ledger
@@ -135,7 +179,9 @@ export function enterPayment(
       ...{ subscriber: findSubscriber(session, who), micros: readPositive(amount, ledger) },
       ...readBankLine(options, log.wallUs),
     };
-    checkIsNew(ledger.records!.payments, terms, options.on !== undefined);
+    checkIsNew(ledger.records!.payments, terms, options.on !== undefined, (one) =>
+      nameOf(session.ids, 'payment', one),
+    );
     await enter(session, treasurer.draft('payment', terms));
   });
 }
@@ -159,26 +205,30 @@ export function enterSpending(amount: string, purpose: string, options: SpendOpt
       ...{ payee: subscriber === null ? to : '', isImport: options.import === true },
       ...readBankLine(options, log.wallUs),
     };
-    checkIsNew(ledger.records!.spendings, terms, options.on !== undefined);
+    checkIsNew(ledger.records!.spendings, terms, options.on !== undefined, (one) =>
+      nameOf(session.ids, 'spending', one),
+    );
     await enter(session, treasurer.draft('spending', terms), options);
   });
 }
 
 /**
- * A command that is repeated must not book twice. Equal terms with an equal date are one document; with another moment of that day they
- * are refused, and on other days unless the date is meant. Throws Misused.
+ * Refuses a payment or a spending that repeats an earlier one, unless `--on` puts it on another day. It is an error, because the money may
+ * really have been paid twice. Throws Misused.
  */
-function checkIsNew<T extends BankLine>(entered: readonly T[], terms: T, isDated: boolean): void {
+function checkIsNew<T extends BankLine>(
+  entered: readonly T[],
+  terms: NoInfer<Partial<T>> & BankLine,
+  isDated: boolean,
+  nameEntry: (entry: T) => string,
+): void {
   const keys = (Object.keys(terms) as (keyof T)[]).filter((key) => key !== 'wallUs' && key !== 'signatures');
   const known = entered.find(
-    (one) =>
-      keys.every((key) => one[key] === terms[key]) &&
-      one.wallUs !== terms.wallUs &&
-      (!isDated || isSameDay(one, terms)),
+    (one) => keys.every((key) => one[key] === terms[key]) && (!isDated || isSameDay(one, terms)),
   );
   if (known !== undefined)
     throw new Misused(
-      `the same was entered for ${sayTime(known.wallUs)}: if it was paid again, say so with another --reference, or --on another day`,
+      `already entered as ${entryId(nameEntry(known))}, for ${sayTime(known.wallUs)}, so nothing has changed. If it was paid again, give another --reference, or another day with --on`,
     );
 }
 
@@ -188,7 +238,9 @@ export function signDocument(file: string, options: ClusterWhere): Promise<numbe
   return speak(options, async (session) => {
     const read = readLedgerDocument(document, session.caller.ids, `${file}: document`);
     if (statedIn(read) === undefined) throw new Misused(`${file}: nothing is to be signed in it`);
-    if (read.spending !== null) checkIsNew(session.ledger.records!.spendings, read.spending, true);
+    const { ids, ledger } = session;
+    if (read.spending !== null && !ledger.documents.has(nameOf(ids, 'spending', read.spending)))
+      checkIsNew(ledger.records!.spendings, read.spending, true, (one) => nameOf(ids, 'spending', one));
     await enter(session, read, { out: file, force: true });
   });
 }
@@ -196,6 +248,8 @@ export function signDocument(file: string, options: ClusterWhere): Promise<numbe
 function readPositive(amount: string, ledger: ToldLedger): number {
   const currency = currencyOf(ledger);
   if (currency === '') throw new Misused('the cluster has no tariff yet: watershed ledger tariff enters one');
+  if (/^\s*[-−]/.test(amount))
+    throw new Misused(`${amount}: amounts are positive; to correct an entry, use watershed ledger reverse`);
   const micros = readAmount(amount, currency);
   if (micros === 0) throw new Misused(`${amount}: that is nothing`);
   return micros;

@@ -10,6 +10,7 @@ export function addMoneyCommands(program: Command): void {
   addAccountCommands(program);
 }
 
+const UNDO = '\nTo correct a mistake, see: watershed ledger reverse --help';
 const OUT = 'where to write it for other operators to sign, if it takes several';
 
 /** In `ledger --node germany pay …` the option is that of `ledger`; dropped, it would send the money to the first cluster. */
@@ -37,6 +38,7 @@ function addLedgerCommands(program: Command): void {
       .description('what use costs in a live cluster, and its books; operators enter what is to stand there'),
   )
     .option('--csv <file>', 'write the journal, and beside it the accounts, as tables for a spreadsheet')
+    .option('--excel', 'with --csv: use semicolons and decimal commas')
     .option('--export <file>', 'write down what use costs, for `bill --tariff`')
     .option('--force', 'replace files that are there')
     .hook('preSubcommand', passOn)
@@ -65,16 +67,19 @@ function addLedgerCommands(program: Command): void {
     )
     .option('--out <file>', OUT)
     .option('--force', 'replace that file if there is one')
+    .addHelpText('after', UNDO)
     .action(run('tariff'));
   add('subscribe <id>', 'open an account for somebody, by the id of a key, or change it')
     .option('--prepaid <tokens>', 'so many a month are paid for with it; as before by default, or 20000')
     .option('--from <date>', 'now by default')
     .option('--until <date>', 'for good by default')
     .option('--end', 'it ends: now, or on the date that is given')
+    .addHelpText('after', UNDO)
     .action(run('subscribe'));
   add('pay <id> <amount>', 'money came in from somebody, by the first letters of the id')
     .option('--reference <text>', 'as the bank has it')
     .option('--on <date>', 'now by default')
+    .addHelpText('after', UNDO)
     .action(run('pay'));
   add('spend <amount> <purpose>', 'money went out, for operations, infrastructure, jobs, levy or rebate')
     .option('--to <payee>', 'who is paid; of a rebate, whose account')
@@ -83,6 +88,7 @@ function addLedgerCommands(program: Command): void {
     .option('--on <date>', 'now by default')
     .option('--out <file>', OUT)
     .option('--force', 'replace that file if there is one')
+    .addHelpText('after', UNDO)
     .action(run('spend'));
   add(
     'settle [cluster] [amount]',
@@ -90,7 +96,17 @@ function addLedgerCommands(program: Command): void {
   )
     .option('--reference <text>', 'as the bank has it')
     .option('--on <date>', 'now by default')
+    .option('--reverse', 'take back this amount, which was entered by mistake')
     .action(run('debts'));
+  add(
+    'reverse [entry]',
+    'undo a mistaken tariff, subscription, payment or spending with a signed counter-entry; without an id, list the entries',
+  )
+    .option('--reason <text>', 'why the entry is reversed')
+    .option('--all', 'list all entries, not only the latest 20')
+    .option('--out <file>', OUT)
+    .option('--force', 'replace that file if there is one')
+    .action(run('reverse'));
   add('sign <file>', 'sign what another operator has written down, where it takes several').action(
     run('sign'),
   );

@@ -26,6 +26,7 @@ import { showDecisions } from './decisions.ts';
 import { findDecision, findProposal } from './find-proposal.ts';
 import { showSettings } from './in-force.ts';
 import { enterPayment, enterSpending, enterSubscription, enterTariff, signDocument } from './ledger.ts';
+import { reverseEntry } from './ledger-reverse.ts';
 import { complain, quoted, say } from './lines.ts';
 import { describeFileFault, readJsonInput, writeOutput } from './pod-files.ts';
 import { checkNewName, checkSeats, takenTellers } from './seats.ts';
@@ -56,6 +57,7 @@ const VERBS = {
   pay: enterPayment,
   spend: enterSpending,
   sign: signDocument,
+  reverse: reverseEntry,
   debts: settleDebts,
 };
 export type OperatorVerb = keyof typeof VERBS;

@@ -1,6 +1,7 @@
 import type { Now } from '../kernel/time.ts';
 import type { Parameters } from '../schema/parameters.ts';
 import { endOfMonth } from './calendar.ts';
+import { smallestCoinOf } from './currencies.ts';
 import type { Arrears, Remittance, Statement } from './settlement-documents.ts';
 import { unsettledOf, type Held } from './settlement-state.ts';
 
@@ -47,7 +48,7 @@ export function findArrears(
     served += entry.micros;
     owed.push({ endUs: endOfMonth(parameters, entry.wallUs), micros: entry.micros });
   }
-  const tolerated = (served * debtToleratedPpm) / 1_000_000;
+  const tolerated = Math.max((served * debtToleratedPpm) / 1_000_000, smallestCoinOf(account.currency) - 1);
   let micros = 0;
   let sinceUs: number | null = null;
   for (const one of owed.sort((left, right) => left.endUs - right.endUs)) {

@@ -2,7 +2,7 @@ import type { Pure } from '../kernel/peers.ts';
 import { isExact, shareOf } from './amounts.ts';
 import { billsOf, type Bill } from './bill.ts';
 import { startOfMonth, type Billing } from './calendar.ts';
-import { PURPOSES, type Spending } from './documents.ts';
+import { PURPOSES, type Payment, type Spending } from './documents.ts';
 import { nameOf } from './names.ts';
 import type { Records } from './records.ts';
 
@@ -45,16 +45,11 @@ export function keepBooks(
   untilWallUs: number,
   others: readonly Transaction[] = [],
 ): Books | null {
-  const transactions = [...others];
-  for (const payment of records.payments) {
-    const { wallUs, micros, subscriber } = payment;
-    const about = nameOf(pure, 'payment', payment);
-    transactions.push(move(wallUs, about, micros, `subscriber ${pure.idOf(subscriber)}`, 'cash'));
-  }
-  for (const spending of records.spendings) {
-    const [from, to] = accountsOf(pure, spending);
-    transactions.push(move(spending.wallUs, nameOf(pure, 'spending', spending), spending.micros, from, to));
-  }
+  const transactions = [
+    ...others,
+    ...records.payments.map((payment) => receive(pure, payment)),
+    ...records.spendings.map((spending) => spend(pure, spending)),
+  ];
   for (const subscriber of records.subscriptions.keys()) {
     const bills = billsOf(records, billing, subscriber, untilWallUs);
     if (bills === null) return null;
@@ -65,6 +60,32 @@ export function keepBooks(
     .sort((left, right) => left.wallUs - right.wallUs || (left.about < right.about ? -1 : 1));
   const balances = sumUp(known);
   return balances === null ? null : { transactions: known, balances };
+}
+
+function receive(pure: Pure, payment: Payment): Transaction {
+  const { wallUs, micros, subscriber } = payment;
+  return move(
+    wallUs,
+    nameOf(pure, 'payment', payment),
+    micros,
+    `subscriber ${pure.idOf(subscriber)}`,
+    'cash',
+  );
+}
+
+function spend(pure: Pure, spending: Spending): Transaction {
+  const [from, to] = accountsOf(pure, spending);
+  return move(spending.wallUs, nameOf(pure, 'spending', spending), spending.micros, from, to);
+}
+
+/** Each reversed payment or spending with its counter-entry, for a journal. Both have the entry's date, so no balance ever includes it. */
+export function reversedTransactions(pure: Pure, { reversed }: Records): Transaction[] {
+  return [...(reversed?.values() ?? [])].flatMap(({ document: { payment, spending } }) => {
+    const entry = payment !== null ? receive(pure, payment) : spending && spend(pure, spending);
+    if (entry === null) return [];
+    const entries = entry.entries.map(({ account, micros }) => ({ account, micros: -micros }));
+    return [entry, { wallUs: entry.wallUs, about: `${entry.about} reversed`, entries }];
+  });
 }
 
 /** A bill, at the end of its month, or for the running one now. */

@@ -23,6 +23,8 @@ export function takeRemittance(step: SettlementStep, held: Held, remittance: Rem
   const { account, remittances, statements } = held;
   const { number, micros } = remittance;
   const known = remittances.get(number);
+  if ((known?.revision ?? 0) > (remittance.revision ?? 0))
+    return 'the total has been corrected since; check it and try again';
   if (known !== undefined && !isMore(step, remittance, known))
     return known.micros > micros ? `${known.micros} micros have come in already, and not ${micros}` : null;
   const fault = findRemittanceFault(step, statements, remittance);
@@ -35,8 +37,10 @@ export function takeRemittance(step: SettlementStep, held: Held, remittance: Rem
   return null;
 }
 
-/** Of two that say what has come in, the one with more counts at every bridge. */
+/** Of two totals for a statement, every bridge keeps the later revision, then the larger amount. */
 function isMore({ node }: SettlementStep, remittance: Remittance, known: Remittance): boolean {
+  const later = (remittance.revision ?? 0) - (known.revision ?? 0);
+  if (later !== 0) return later > 0;
   if (remittance.micros !== known.micros) return remittance.micros > known.micros;
   return nameOf(node.pure, 'remittance', remittance) < nameOf(node.pure, 'remittance', known);
 }

@@ -5,8 +5,15 @@ import type { DecidedTariffs, NodeConfig } from '../schema/config.ts';
 import { genesisHash, termAt, termsOf } from '../trust/genesis.ts';
 import { countSigners } from '../trust/signatures.ts';
 import { isExact } from './amounts.ts';
-import { PURPOSES, type LedgerDocument, type Spending, type Tariff } from './documents.ts';
-import { isProposal, isStatement, nameOfDocument, subscriberOf, type Records } from './records.ts';
+import {
+  ENTRY_SORTS,
+  PURPOSES,
+  type LedgerDocument,
+  type Reversal,
+  type Spending,
+  type Tariff,
+} from './documents.ts';
+import { isProposal, isStatement, nameOfDocument, sortOf, subscriberOf, type Records } from './records.ts';
 import { findTariffFault } from './tariffs.ts';
 
 /**
@@ -20,9 +27,9 @@ export function findDocumentFault(
   document: LedgerDocument,
   terms: readonly Pick<Genesis, 'operators' | 'threshold'>[] = termsOf(genesis),
 ): string | null {
-  const { tariff, subscription, payment, spending } = document;
+  const { tariff, subscription, payment, spending, reversal } = document;
   if (!isStatement(document)) return 'a document states one thing';
-  const { genesis: cluster, signatures } = (tariff ?? subscription ?? payment ?? spending)!;
+  const { genesis: cluster, signatures } = (tariff ?? subscription ?? payment ?? spending ?? reversal)!;
   if (cluster !== genesisHash(pure, genesis)) return 'it is of another cluster';
   const account = subscriberOf(document);
   if (account !== null && account < 0) return 'no device has an account';
@@ -30,14 +37,43 @@ export function findDocumentFault(
     return 'it ends before it begins';
   const fault = spending === null ? null : findSpendingFault(spending);
   if (fault !== null) return fault;
-  // Any operator enters who has an account and what has come in; and a tariff on which all decide together.
+  // Any operator may propose a tariff on which all then vote.
   const isDecided = tariff !== null && decided !== null && isProposal(tariff, decided);
-  const isEntry = subscription !== null || payment !== null || isDecided;
+  const isEntry = takesOneSignature(document) || isDecided;
   const name = nameOfDocument(pure, document);
   const isSigned = terms.some(
     (term) => countSigners(pure, term, name, signatures) >= (isEntry ? 1 : term.threshold),
   );
   return isSigned ? null : 'too few operators have signed it';
+}
+
+/** Any one operator may enter a subscription or a payment, or reverse one. */
+export function takesOneSignature(document: LedgerDocument): boolean {
+  const sort = ENTRY_SORTS[document.reversal?.sort ?? sortOf(document)];
+  return sort === 'subscription' || sort === 'payment';
+}
+
+/**
+ * R2-8: subscribers rely on a tariff once it is in force. So only the latest tariff can be reversed, and only before it begins or before the
+ * first account is opened.
+ */
+export function findReversalFault(
+  { sort, entry }: Pick<Reversal, 'sort' | 'entry'>,
+  { tariffs, subscriptions, reversed }: Pick<Records, 'tariffs' | 'subscriptions' | 'reversed'>,
+  decided: DecidedTariffs | null,
+  wallUs: number,
+): string | null {
+  if (ENTRY_SORTS[sort] !== 'tariff' || reversed?.has(entry) === true) return null;
+  const last = tariffs.at(-1);
+  if (last?.name !== entry) return 'only the latest tariff can be reversed';
+  if (decided !== null && isProposal(last.tariff, decided))
+    return 'operators voted for this tariff; propose a later one to replace it';
+  const hasAccounts =
+    subscriptions.size > 0 ||
+    [...(reversed?.values() ?? [])].some(({ document }) => document.subscription !== null);
+  return hasAccounts && last.fromWallUs <= wallUs
+    ? 'this tariff is in force and accounts have been opened; enter a later tariff to replace it'
+    : null;
 }
 
 /** R2-3, R2-4. */
@@ -55,12 +91,14 @@ export function findEntryFault(
   { genesis, parameters, decided }: NodeConfig,
   wallUs: number,
   document: LedgerDocument,
-  { tariffs, payments, spendings }: Pick<Records, 'tariffs' | 'payments' | 'spendings'>,
+  records: Omit<Records, 'uses'>,
 ): string | null {
   const now = [termAt(genesis, wallUs)];
   const fault = findDocumentFault(pure, genesis, decided?.tariffs ?? null, document, now);
   if (fault !== null) return fault;
-  const { tariff, payment, spending } = document;
+  const { tariff, payment, spending, reversal } = document;
+  const { tariffs, payments, spendings } = records;
+  if (reversal) return findReversalFault(reversal, records, decided?.tariffs ?? null, wallUs);
   if (tariff !== null) {
     const isLate = wallUs > announcedUntil(tariff, tariffs.length === 0);
     return isLate ? 'it should have been announced before' : findTariffFault(tariff, tariffs, parameters);

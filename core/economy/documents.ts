@@ -27,7 +27,7 @@ const useTerms = {
   /** R2-7: the hash of who asks, the key of the request, what is asked, and until when that holds. A retry has the same, through whichever gateway. */
   id: documentId,
   subscriber: peer,
-  /** Until when the request holds, by the clock of whoever asks: its date. */
+  /** R2-8: when the gateway accepted the request, by its own clock. Records of earlier releases have the request's deadline here. */
   wallUs: integer,
   contextTokens: integer,
   generatedTokens: integer,
@@ -122,11 +122,34 @@ export const spendingTermsShape = record(spendingTerms);
 export const spendingShape = record({ ...spendingTerms, signatures });
 export type Spending = Readonly<Of<typeof spendingShape>>;
 
+/** The kinds of ledger entry, which a reversal names by index. */
+export const ENTRY_SORTS = ['tariff', 'subscription', 'payment', 'spending'] as const;
+export type EntrySort = (typeof ENTRY_SORTS)[number];
+
+const reversalTerms = {
+  genesis: documentId,
+  /** The name of the entry that is reversed. */
+  entry: documentId,
+  /**
+   * The entry's kind and subscriber, so that a node can check the signatures and decide who may read the reversal before it has the entry.
+   * A reversal that states them wrongly has no effect.
+   */
+  sort: upTo(ENTRY_SORTS.length - 1),
+  subscriber: optional(peer),
+  wallUs: integer,
+  reason: text(128),
+};
+export const reversalTermsShape = record(reversalTerms);
+/** A counter-entry. Both documents stay in the ledger, and the entry no longer counts. It needs as many signatures as the entry did. */
+export const reversalShape = record({ ...reversalTerms, signatures });
+export type Reversal = Readonly<Of<typeof reversalShape>>;
+
 /** One of what operators sign. */
 export const ledgerDocumentShape = record({
   tariff: optional(tariffShape),
   subscription: optional(subscriptionShape),
   payment: optional(paymentShape),
   spending: optional(spendingShape),
+  reversal: added(reversalShape),
 } satisfies Record<string, Shape>);
 export type LedgerDocument = Readonly<Of<typeof ledgerDocumentShape>>;

@@ -31,6 +31,8 @@ export const ledgerShape = record({
   nextPassUs: integer,
   nextRoundUs: integer,
   names: derived<NameSet | null>(),
+  /** The entries that reversals name, including those that have not arrived yet. */
+  reversedNames: derived<Set<string> | null>(),
   records: derived<{ readonly decided: DecidedTariffs | null; readonly records: Records } | null>(),
 });
 export type Ledger = Of<typeof ledgerShape>;
@@ -46,6 +48,7 @@ export function ledgerOf(step: LedgerStep): Ledger {
     nextPassUs: monoUs,
     nextRoundUs: monoUs,
     names: null,
+    reversedNames: null,
     records: null,
   });
 }
@@ -55,6 +58,9 @@ export function putDocument(step: LedgerStep, name: string, document: LedgerDocu
   const ledger = ledgerOf(step);
   ledger.names = withName(namesOf(ledger), name);
   ledger.documents.set(name, document);
+  // Only `gather` matches reversals with their entries, which may arrive in either order.
+  if (document.reversal || reversedNamesOf(ledger).has(name)) ledger.records = null;
+  if (document.reversal) reversedNamesOf(ledger).add(document.reversal.entry);
   if (ledger.records !== null) {
     const { decided, records } = ledger.records;
     ledger.records = { decided, records: withDocument(step.node.pure, records, document, decided) };
@@ -63,6 +69,12 @@ export function putDocument(step: LedgerStep, name: string, document: LedgerDocu
   if (!isNews) return;
   addNews(ledger.news, name);
   ledger.nextPassUs = Math.min(ledger.nextPassUs, step.now.monoUs);
+}
+
+function reversedNamesOf(ledger: Ledger): Set<string> {
+  return (ledger.reversedNames ??= new Set(
+    [...ledger.documents.values()].flatMap(({ reversal }) => reversal?.entry ?? []),
+  ));
 }
 
 export function namesOf(ledger: Ledger | null): NameSet {

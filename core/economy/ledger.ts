@@ -8,7 +8,7 @@ import { kindOf } from '../schema/kinds.ts';
 import { CONTROL, REPLICATION } from '../schema/message-classes.ts';
 import { isOperator, recordsOf } from './accounts.ts';
 import { findDocumentFault, findEntryFault } from './document-faults.ts';
-import { documentId, ledgerDocumentShape, type LedgerDocument } from './documents.ts';
+import { documentId, ENTRY_SORTS, ledgerDocumentShape, type LedgerDocument } from './documents.ts';
 import {
   beginExchange,
   compare,
@@ -100,6 +100,7 @@ export const ledger: Feature<Ledger, LedgerDocument> = {
     state.documents.set(name, document);
     // Others may have asked between two pages of the disk.
     state.names = null;
+    state.reversedNames = null;
     state.records = null;
   },
   nextWakeUs: ({ nextPassUs, nextRoundUs }) => Math.min(nextPassUs, nextRoundUs),
@@ -188,7 +189,8 @@ function pageAfter({ state, node }: LedgerStep, after: string, reader: Peer): Pa
   for (const [i, name] of names.entries()) {
     if (documents.length === MAX_PAGE || i === MAX_LOOKED_AT) return { documents, next: names[i - 1] };
     const document = state!.documents.get(name)!;
-    if (mayReadAll || document.tariff !== null || subscriberOf(document) === reader) documents.push(document);
+    const isPublic = document.tariff !== null || document.reversal?.sort === ENTRY_SORTS.indexOf('tariff');
+    if (mayReadAll || isPublic || subscriberOf(document) === reader) documents.push(document);
   }
   return { documents, next: null };
 }

@@ -32,7 +32,7 @@ import {
   type Held,
 } from './use-keeping.ts';
 import {
-  findMonth,
+  findUse,
   takeBack,
   takeUse,
   usageOf,
@@ -103,8 +103,9 @@ export const usage: Feature<Usage, Use> = {
   onWake: keepUses,
   rank: rankRequest,
   holdsAnswer(step, request, answer) {
-    if (!isCounted(step, request.origin)) return false;
-    const use = useOf(step, request, answer);
+    const { origin, acceptedWallUs = step.now.wallUs } = request;
+    if (!isCounted(step, origin) && !isCounted(step, origin, acceptedWallUs)) return false;
+    const use = useOf(step, request, answer, acceptedWallUs);
     sign(step, use, { use, originBoot: request.originBoot, n: request.n, isNew: true });
     return true;
   },
@@ -115,7 +116,7 @@ export const usage: Feature<Usage, Use> = {
     if (signed === undefined) return;
     signing.delete(n);
     const use = { ...signed.use, signature };
-    const isNew = findMonth(step, use)?.has(use.id) !== true;
+    const isNew = findUse(step, use) === undefined;
     if (signed.pending !== null) pending.set(use.id, { ...signed.pending, use, isNew });
     store(step, use);
     if (signed.pending === null) passOn(step, use, [], 0);
@@ -144,26 +145,27 @@ export function countUse(step: UsageStep, use: Omit<Use, 'cluster' | 'gateway' |
 }
 
 /** Where nobody pays nothing is counted, nor for people without an account: strangers cannot fill disks. */
-function isCounted({ node, now }: UsageStep, subscriber: Peer): boolean {
-  return tariffAt(node, now.wallUs) !== null && subscriptionOf(node, subscriber, now.wallUs) !== null;
+function isCounted({ node, now }: UsageStep, subscriber: Peer, wallUs = now.wallUs): boolean {
+  return tariffAt(node, wallUs) !== null && subscriptionOf(node, subscriber, wallUs) !== null;
 }
 
 /** What an agent does for its owner costs what its owner would pay for asking. */
 function countStep(step: UsageStep, done: StepDone): void {
-  const { owner: subscriber, beginByWallUs: wallUs, contextTokens, generatedTokens } = done;
+  const { owner: subscriber, beginByWallUs, contextTokens, generatedTokens } = done;
+  // R2-8: a step is never dated in the future, when another tariff may be in force.
+  const wallUs = Math.min(beginByWallUs, step.now.wallUs);
   const id = nameOfStep(step.node.pure, done);
-  if (!isCounted(step, subscriber) || findMonth(step, { subscriber, wallUs })?.has(id) === true) return;
+  if (!isCounted(step, subscriber) || findUse(step, { subscriber, id }) !== undefined) return;
   countUse(step, { id, subscriber, wallUs, contextTokens, generatedTokens, mibHours: null });
 }
 
-function useOf(step: UsageStep, request: AnsweredRequest, answer: Answer): Use {
+function useOf(step: UsageStep, request: AnsweredRequest, answer: Answer, wallUs: number): Use {
   const { node } = step;
-  const { origin, want } = request;
   const { contextTokens, generatedTokens, cluster } = answer;
   return {
     id: idOfUse(step, request),
-    subscriber: origin,
-    wallUs: want.notAfterWallUs,
+    subscriber: request.origin,
+    wallUs,
     contextTokens,
     generatedTokens,
     cluster,

@@ -7,6 +7,7 @@ import { podId } from '../schema/pod-terms.ts';
 import type { RequestSpec } from '../schema/request-spec.ts';
 import {
   paymentTermsShape,
+  reversalTermsShape,
   spendingTermsShape,
   subscriptionTermsShape,
   tariffTermsShape,
@@ -20,6 +21,7 @@ export const nameOf = nameBy({
   subscription: subscriptionTermsShape,
   payment: paymentTermsShape,
   spending: spendingTermsShape,
+  reversal: reversalTermsShape,
   use: useTermsShape,
   statement: statementTermsShape,
   remittance: remittanceTermsShape,

@@ -4,14 +4,15 @@ import { hasBegun, type Search } from '../requests/search-state.ts';
 import { refusal } from '../base/ending.ts';
 import { DEADLINE_EXCEEDED, OVERLOADED } from '../schema/outcomes.ts';
 import { ARREARS, LIFELINE, NO_ACCOUNT, PAID } from '../schema/priority.ts';
-import { MAX_DEADLINE_US, WALL_SKEW_BOUND_US, type RequestSpec } from '../schema/request-spec.ts';
+import { MAX_DEADLINE_US, WALL_SKEW_BOUND_US } from '../schema/request-spec.ts';
 import { dayOf, startOfDay } from './calendar.ts';
 import { subscriptionOf, tariffAt } from './accounts.ts';
 import { balanceOf } from './bill.ts';
+import { smallestCoinOf } from './currencies.ts';
 import { nameOfRequest, nameOfStream } from './names.ts';
 import {
   accountOf,
-  findMonth,
+  findUse,
   isKeeper,
   recordsOfSubscriber,
   requestsOf,
@@ -30,15 +31,14 @@ export function rankRequest(step: UsageStep, request: AnsweredRequest): Ranking 
   if (want.notAfterWallUs > now.wallUs + MAX_DEADLINE_US + WALL_SKEW_BOUND_US)
     return { priority: PAID, refused: refusal(DEADLINE_EXCEEDED, 'no request holds for so long', []) };
   const account = accountOf(usageOf(step), origin);
-  // Its date is when it stops to hold, as that of its use.
-  const dayOfRequest = ({ notAfterWallUs }: RequestSpec): number =>
-    dayOf(node.config.parameters, notAfterWallUs);
-  const day = dayOfRequest(want);
+  const { parameters } = node.config;
+  const day = dayOf(parameters, now.wallUs);
   const known = account.day === day ? account.requests : 0;
   // Those that are under way are no uses yet, but for those whose answer waits for a disk, or was lost.
-  const isOpen = (search: Search): boolean => dayOfRequest(search.want) === day && !hasUse(step, search);
+  const isOpen = (search: Search): boolean =>
+    dayOf(parameters, search.acceptedWallUs) === day && dayCounted(step, search) === null;
   const used = known + (node.gateway?.searcher.searches.of(origin).filter(isOpen).length ?? 0);
-  const isAgain = known > 0 && used === tariff.lifelineRequests && hasUse(step, request);
+  const isAgain = known > 0 && used === tariff.lifelineRequests && dayCounted(step, request) === day;
   if (used < tariff.lifelineRequests || isAgain) return { priority: LIFELINE, refused: null };
   return { priority: isInArrears(step, origin, account) ? ARREARS : PAID, refused: null };
 }
@@ -49,16 +49,14 @@ export function idOfUse(step: UsageStep, request: AnsweredRequest): string {
   const plain = nameOfRequest(pure, request);
   if (request.want.isStreamed !== true) return plain;
   const streamed = nameOfStream(pure, plain, self);
-  const month = findMonth(step, { subscriber: request.origin, wallUs: request.want.notAfterWallUs });
-  return [plain, streamed].find((id) => month?.has(id) === true) ?? (hasBegun(request) ? streamed : plain);
+  const isKnown = (id: string): boolean => findUse(step, { subscriber: request.origin, id }) !== undefined;
+  return [plain, streamed].find(isKnown) ?? (hasBegun(request) ? streamed : plain);
 }
 
-/** Whether the same has been answered before, and counts: who asks again after a crash is not to lose another lifeline. */
-function hasUse(step: UsageStep, request: AnsweredRequest): boolean {
-  const { origin, want } = request;
-  const month = findMonth(step, { subscriber: origin, wallUs: want.notAfterWallUs });
-  const use = month?.get(idOfUse(step, request));
-  return use !== undefined && requestsOf(use) > 0;
+/** The day on which a request already counts, or null. A retry after a crash must not cost another lifeline. */
+function dayCounted(step: UsageStep, request: AnsweredRequest): number | null {
+  const use = findUse(step, { subscriber: request.origin, id: idOfUse(step, request) });
+  return use !== undefined && requestsOf(use) > 0 ? dayOf(step.node.config.parameters, use.wallUs) : null;
 }
 
 /** Who has no account shares so many requests a day of this gateway with all others who have none. */
@@ -90,6 +88,7 @@ export function isInArrears(step: UsageStep, subscriber: Peer, account: Account)
   if (!isKeeper(step, subscriber)) return account.isInArrears;
   const untilWallUs = now.wallUs - parameters.arrearsNoticeUs;
   const known = recordsOfSubscriber(node, subscriber, untilWallUs);
-  account.isInArrears = (balanceOf(known, parameters, subscriber, untilWallUs, now.wallUs) ?? 0) < 0;
+  const coin = smallestCoinOf(known.tariffs.at(-1)?.tariff.currency ?? '');
+  account.isInArrears = (balanceOf(known, parameters, subscriber, untilWallUs, now.wallUs) ?? 0) <= -coin;
   return account.isInArrears;
 }

@@ -1,7 +1,16 @@
 import { append } from '../kernel/lists.ts';
 import type { Peer, Pure } from '../kernel/peers.ts';
 import type { DecidedTariffs } from '../schema/config.ts';
-import type { LedgerDocument, Payment, Spending, Subscription, Tariff, Use } from './documents.ts';
+import {
+  ENTRY_SORTS,
+  type LedgerDocument,
+  type Payment,
+  type Reversal,
+  type Spending,
+  type Subscription,
+  type Tariff,
+  type Use,
+} from './documents.ts';
 import { nameOf } from './names.ts';
 import type { TariffInForce } from './tariffs.ts';
 
@@ -13,23 +22,37 @@ export interface Records {
   readonly spendings: readonly Spending[];
   /** By whose they are; each in the order of date and id. */
   readonly uses: ReadonlyMap<Peer, readonly Use[]>;
+  /** Reversed entries by name. The lists above omit them. */
+  readonly reversed?: ReadonlyMap<string, Reversed>;
+}
+
+/** An entry that no longer counts, and the earliest of its reversals. */
+export interface Reversed {
+  readonly document: LedgerDocument;
+  readonly reversal: Reversal;
 }
 
 /** Whether it is one thing, as all good documents are. */
-export function isStatement({ tariff, subscription, payment, spending }: LedgerDocument): boolean {
-  return [tariff, subscription, payment, spending].filter((one) => one !== null).length === 1;
+export function isStatement({ tariff, subscription, payment, spending, reversal }: LedgerDocument): boolean {
+  return [tariff, subscription, payment, spending, reversal].filter((one) => one !== null).length === 1;
 }
 
 /** Whose account it is about; null: nobody's. */
-export function subscriberOf({ subscription, payment, spending }: LedgerDocument): Peer | null {
-  return (subscription ?? payment ?? spending)?.subscriber ?? null;
+export function subscriberOf({ subscription, payment, spending, reversal }: LedgerDocument): Peer | null {
+  return (subscription ?? payment ?? spending ?? reversal)?.subscriber ?? null;
+}
+
+/** The index in ENTRY_SORTS, or -1 for a reversal. */
+export function sortOf(document: LedgerDocument): number {
+  return ENTRY_SORTS.findIndex((sort) => document[sort] !== null);
 }
 
 export function nameOfDocument(pure: Pure, document: LedgerDocument): string {
-  const { tariff, subscription, payment, spending } = document;
+  const { tariff, subscription, payment, spending, reversal } = document;
   if (tariff !== null) return nameOf(pure, 'tariff', tariff);
   if (subscription !== null) return nameOf(pure, 'subscription', subscription);
-  return payment !== null ? nameOf(pure, 'payment', payment) : nameOf(pure, 'spending', spending!);
+  if (payment !== null) return nameOf(pure, 'payment', payment);
+  return spending !== null ? nameOf(pure, 'spending', spending) : nameOf(pure, 'reversal', reversal!);
 }
 
 /**
@@ -43,6 +66,8 @@ export function gather(
 ): Records {
   const byName = new Map<string, LedgerDocument>();
   for (const document of documents) byName.set(nameOfDocument(pure, document), document);
+  const reversed = findReversed(pure, byName, decided);
+  for (const name of reversed.keys()) byName.delete(name);
   const all = [...byName.values()];
   const subscriptions = all.flatMap(({ subscription }) => subscription ?? []);
   return {
@@ -51,10 +76,29 @@ export function gather(
     payments: all.flatMap(({ payment }) => payment ?? []).sort(ofPayments(pure)),
     spendings: all.flatMap(({ spending }) => spending ?? []).sort(ofSpendings(pure)),
     uses: bySubscriber(joinUses(pure, uses)),
+    reversed,
   };
 }
 
-/** The same with a document more, for whoever has many already. */
+function findReversed(
+  pure: Pure,
+  byName: ReadonlyMap<string, LedgerDocument>,
+  decided: DecidedTariffs | null,
+): Map<string, Reversed> {
+  const reversals = [...byName.values()].flatMap(({ reversal }) => reversal ?? []);
+  const reversed = new Map<string, Reversed>();
+  for (const reversal of reversals.sort(inOrder((one) => nameOf(pure, 'reversal', one)))) {
+    const document = byName.get(reversal.entry);
+    if (document === undefined || reversed.has(reversal.entry)) continue;
+    if (sortOf(document) !== reversal.sort || subscriberOf(document) !== reversal.subscriber) continue;
+    // Signatures cannot overrule a vote.
+    if (document.tariff !== null && decided !== null && isProposal(document.tariff, decided)) continue;
+    reversed.set(reversal.entry, { document, reversal });
+  }
+  return reversed;
+}
+
+/** The same with one more entry, which must not be a reversal or have one. Faster than `gather` for a large ledger. */
 export function withDocument(
   pure: Pure,
   records: Records,

@@ -1,4 +1,4 @@
-import { flag, integer, list, peer, record, text, type Of } from '../kernel/shape.ts';
+import { added, flag, integer, list, peer, record, text, type Of } from '../kernel/shape.ts';
 import { documentId } from './documents.ts';
 
 /** What two clusters say to one another about what they have served (R2-9). `left` is the one whose genesis record has the lower hash. */
@@ -61,8 +61,10 @@ const remittanceTerms = {
   wallUs: integer,
   reference: text(128),
 };
-export const remittanceTermsShape = record(remittanceTerms);
-export const remittanceShape = record({ ...remittanceTerms, operator: peer, signature: text(256) });
+/** How often the total has been lowered to correct a mistake; null: never. A higher revision replaces any total of a lower one. */
+const revision = added(integer);
+export const remittanceTermsShape = record({ ...remittanceTerms, revision });
+export const remittanceShape = record({ ...remittanceTerms, operator: peer, signature: text(256), revision });
 /** The debt of a statement has been paid, or a part of it. An operator of the cluster that got the money says so. */
 export type Remittance = Readonly<Of<typeof remittanceShape>>;
 

@@ -72,7 +72,8 @@ export function findRemittanceFault(
   const { leftMicros, rightMicros } = statement;
   const owed = Math.abs(leftMicros - rightMicros);
   if (owed === 0) return 'nobody owes anything by that statement';
-  if (micros < 1 || micros > owed) return `${owed} micros are owed by that statement, and not ${micros}`;
+  const least = (remittance.revision ?? 0) > 0 ? 0 : 1;
+  if (micros < least || micros > owed) return `${owed} micros are owed by that statement, and not ${micros}`;
   if (!isOperatorOf(node, leftMicros > rightMicros ? left : right, operator))
     return 'only an operator of the cluster that was owed the money can say that it has it';
   const isSigned = node.pure.verify(operator, nameOf(node.pure, 'remittance', remittance), signature);

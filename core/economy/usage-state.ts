@@ -88,12 +88,16 @@ export function accountOf({ accounts }: Usage, subscriber: Peer): Account {
   return account;
 }
 
-/** What is known here of a month, by id. */
-export function findMonth(
-  { state, node }: UsageStep,
-  { subscriber, wallUs }: Pick<Use, 'subscriber' | 'wallUs'>,
-): ReadonlyMap<string, Use> | undefined {
-  return state?.accounts.get(subscriber)?.months.get(monthOf(node.config.parameters, wallUs));
+/** The use that this node holds under an id. Gateways date a retried request differently, so it may be in any month. */
+export function findUse(
+  { state }: UsageStep,
+  { subscriber, id }: Pick<Use, 'subscriber' | 'id'>,
+): Use | undefined {
+  for (const uses of state?.accounts.get(subscriber)?.months.values() ?? []) {
+    const use = uses.get(id);
+    if (use !== undefined) return use;
+  }
+  return undefined;
 }
 
 /** R2-7: takes in a use. Null, if this node has had it, or one that counts before it. */
@@ -101,20 +105,27 @@ export function takeUse(step: UsageStep, use: Use): Use | null {
   const usage = usageOf(step);
   const { pure, config } = step.node;
   const account = accountOf(usage, use.subscriber);
-  const month = monthOf(config.parameters, use.wallUs);
-  let uses = account.months.get(month);
-  if (uses === undefined) account.months.set(month, (uses = new GrowingMap()));
-  const known = uses.get(use.id);
+  const known = findUse(step, use);
   const kept = known === undefined ? use : joinUse(pure, known, use);
   if (kept === known) return null;
-  uses.set(use.id, kept);
+  const month = monthOf(config.parameters, kept.wallUs);
   if (known === undefined) usage.uses++;
-  countRequests(
-    account,
-    dayOf(config.parameters, use.wallUs),
-    requestsOf(kept) - (known === undefined ? 0 : requestsOf(known)),
-  );
+  else {
+    countRequests(account, dayOf(config.parameters, known.wallUs), -requestsOf(known));
+    if (monthOf(config.parameters, known.wallUs) !== month) removeUse(step, account, known);
+  }
+  let uses = account.months.get(month);
+  if (uses === undefined) account.months.set(month, (uses = new GrowingMap()));
+  uses.set(use.id, kept);
+  countRequests(account, dayOf(config.parameters, kept.wallUs), requestsOf(kept));
   return kept;
+}
+
+function removeUse({ node }: UsageStep, { months }: Account, { id, wallUs }: Use): void {
+  const month = monthOf(node.config.parameters, wallUs);
+  const uses = months.get(month)!;
+  uses.delete(id);
+  if (uses.size === 0) months.delete(month);
 }
 
 /** What was refused is no request of its day. */
@@ -130,7 +141,8 @@ function countRequests(account: Account, day: number, more: number): void {
 /** Forgets the use of an answer that has not left. */
 export function takeBack(step: UsageStep, use: Use): void {
   const account = accountOf(usageOf(step), use.subscriber);
-  countRequests(account, dayOf(step.node.config.parameters, use.wallUs), -requestsOf(use));
+  const held = findUse(step, use) ?? use;
+  countRequests(account, dayOf(step.node.config.parameters, held.wallUs), -requestsOf(held));
   dropUse(step, use);
 }
 
@@ -146,17 +158,14 @@ function forgetWrites(writes: Usage['writes'], id: string): void {
   for (const [n, { use, isKept }] of writes) if (use.id === id && !isKept) writes.delete(n);
 }
 
-export function dropUse(step: UsageStep, { subscriber, id, wallUs }: Use): void {
+export function dropUse(step: UsageStep, use: Use): void {
   const usage = usageOf(step);
-  const { parameters } = step.node.config;
-  const { months } = accountOf(usage, subscriber);
-  const month = monthOf(parameters, wallUs);
-  const uses = months.get(month);
-  if (uses?.delete(id) !== true) return;
+  const held = findUse(step, use);
+  if (held === undefined) return;
+  removeUse(step, accountOf(usage, use.subscriber), held);
   usage.uses--;
-  if (uses.size === 0) months.delete(month);
-  forgetWrites(usage.writes, id);
-  step.keep(id, null);
+  forgetWrites(usage.writes, use.id);
+  step.keep(use.id, null);
 }
 
 /**

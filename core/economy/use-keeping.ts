@@ -14,7 +14,7 @@ import { tokensOf } from './records.ts';
 import {
   accountOf,
   dropUse,
-  findMonth,
+  findUse,
   gatewaysOf,
   isKeeper,
   keepersOf,
@@ -149,7 +149,7 @@ export function isOnDisk(step: UsageStep, use: Use): boolean {
   const isWriting = [...usageOf(step).writes.values()].some(
     (write) => write.use.id === use.id && !write.isKept,
   );
-  return !isWriting && findMonth(step, use)?.has(use.id) === true;
+  return !isWriting && findUse(step, use) !== undefined;
 }
 
 /** The disk has a use that another has brought. */
@@ -179,7 +179,7 @@ function tellHeld(step: UsageStep, to: Peer, uses: readonly Use[]): void {
     });
     const held = some.map((use) => ({
       id: use.id,
-      tokens: tokensOf(findMonth(step, use)?.get(use.id) ?? use),
+      tokens: tokensOf(findUse(step, use) ?? use),
     }));
     step.send(USES_HELD, to, { uses: held, accounts });
   }

@@ -104,6 +104,7 @@ export function openSearch(
     want,
     plan,
     path: path as string[],
+    acceptedWallUs: now.wallUs,
     deadlineUs: now.monoUs + want.timeLeftUs,
     stage: scope === SCOPE_OUTWARD ? STAGE_FEDERATION : STAGE_LOCAL,
     asked: NOBODY,

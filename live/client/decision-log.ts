@@ -1,4 +1,6 @@
 /** What operators of a cluster have decided and have yet to decide: read from a node or a file, and checked as nodes check it. */
+import { tariffShape, type Tariff } from '../../core/economy/documents.ts';
+import { nameOf as nameOfEntry } from '../../core/economy/names.ts';
 import { NO_DOCUMENT, openArchive, type Archive } from '../../core/governance/archive.ts';
 import { beginChain, extendChain, findCharterFault, type Chain } from '../../core/governance/chain.ts';
 import { CHANGES } from '../../core/governance/changes.ts';
@@ -44,11 +46,13 @@ export class DecisionLog {
   readonly archive: Archive | null = null;
   readonly steps: readonly DecidedStep[] = [];
   readonly faults: readonly LogFault[];
+  /** By their hash, which is computed here, so altered prices never match a proposal. Earlier releases send none. */
+  readonly tariffs = new Map<string, { readonly tariff: Tariff; readonly fromWallUs: number | null }>();
   private readonly names: Readonly<Record<string, unknown>>;
 
   /** Throws JsonFault if that is not what nodes tell and files hold. */
   constructor(json: unknown, ids: LiveIds, what: string) {
-    const { format, node, wallMs, genesis, names, documents } = fieldsOf(json, what);
+    const { format, node, wallMs, genesis, names, documents, tariffs } = fieldsOf(json, what);
     if (format !== 1 || !Array.isArray(documents) || typeof wallMs !== 'number')
       throw new JsonFault(`${what}: decisions are expected, as decisions --export writes them`);
     this.ids = ids;
@@ -56,6 +60,14 @@ export class DecisionLog {
     this.wallUs = Math.floor(wallMs) * 1_000;
     this.genesis = fromJson(genesisShape, genesis, ids, `${what}: genesis`);
     this.names = fieldsOf(names, `${what}: names`);
+    for (const one of Array.isArray(tariffs) ? tariffs : []) {
+      const { tariff: written, fromWallUs } = fieldsOf(one, `${what}: tariffs`);
+      const tariff = fromJson(tariffShape, written, ids, `${what}: tariffs`) as Tariff;
+      this.tariffs.set(nameOfEntry(ids, 'tariff', tariff), {
+        tariff,
+        fromWallUs: typeof fromWallUs === 'number' ? fromWallUs : null,
+      });
+    }
     const read = documents.map((one, i) => readDocument(one, ids, `${what}: documents[${i}]`));
     const charter = read.find((one) => one.charter !== null)?.charter;
     const fault = charter ? findCharterFault(ids, this.genesis, charter) : null;

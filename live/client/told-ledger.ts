@@ -7,7 +7,7 @@ import {
   type LedgerDocument,
   type Tariff,
 } from '../../core/economy/documents.ts';
-import { gather, type Records } from '../../core/economy/records.ts';
+import { gather, nameOfDocument, type Records } from '../../core/economy/records.ts';
 import type { TariffInForce } from '../../core/economy/tariffs.ts';
 import type { Ids } from '../../core/kernel/peers.ts';
 import type { Identity, LiveIds } from '../base/identity.ts';
@@ -18,7 +18,7 @@ import { GatewayCalls, GatewayRefused } from './gateway-calls.ts';
 const WAIT_MS = 5_000;
 
 export const NO_LEDGER_DOCUMENT: LedgerDocument = {
-  ...{ tariff: null, subscription: null, payment: null, spending: null },
+  ...{ tariff: null, subscription: null, payment: null, spending: null, reversal: null },
 };
 
 /** What every answer about money begins with. */
@@ -64,6 +64,8 @@ export interface ToldLedger extends ToldMoney {
   readonly balances: Readonly<Record<string, number>> | null;
   /** Told to operators alone; null: whoever has asked is none. */
   readonly records: Records | null;
+  /** All documents by name, including reversed entries and proposed tariffs. Empty unless an operator asks. */
+  readonly documents: ReadonlyMap<string, LedgerDocument>;
   readonly bills: readonly Transaction[];
   /** Gateways that have not answered. */
   readonly silent: readonly string[];
@@ -89,7 +91,8 @@ export async function readLedger(
   const { format, node, wallMs, cluster, genesis, billing, tariffs } = first;
   const prices = { format, node, wallMs, cluster, genesis, billing, tariffs };
   const told = { ...money, prices, balances };
-  if (!Array.isArray(first['documents'])) return { ...told, records: null, bills: [], silent: [] };
+  if (!Array.isArray(first['documents']))
+    return { ...told, records: null, documents: new Map(), bills: [], silent: [] };
   const others = (first['gateways'] as { name: string; url: string }[]).filter(
     ({ name }) => name !== money.node,
   );
@@ -106,13 +109,15 @@ export async function readLedger(
     }),
   );
   const all = [first, ...answers.flat()];
-  const documents = first['documents'].map((one, i) =>
-    readLedgerDocument(one, ids, `answer: documents[${i}]`),
-  );
-  const records = { ...gather(ids, documents), tariffs: money.tariffs };
+  // An entry that was just made may have reached only one gateway.
+  const documents = all
+    .flatMap((answer) => [answer['documents'], answer['reversed']].flatMap((list) => list ?? []))
+    .map((one, i) => readLedgerDocument(one, ids, `answer: documents[${i}]`));
+  const byName = new Map(documents.map((document) => [nameOfDocument(ids, document), document]));
+  const records = { ...gather(ids, byName.values()), tariffs: money.tariffs };
   // Bills of the running month are dated when a gateway tells of them, and others do so later than the first.
   const wallUs = Math.max(...all.map((answer) => Math.floor(Number(answer['wallMs'])) * 1_000));
-  return { ...told, wallUs, records, bills: joinBills(all), silent };
+  return { ...told, wallUs, records, documents: byName, bills: joinBills(all), silent };
 }
 
 export function readLedgerDocument(json: unknown, ids: Ids, place: string): LedgerDocument {

@@ -33,7 +33,7 @@ export async function readSettlements(
 export function transfersOf({ cluster, statements }: ToldSettlement): Transfer[] {
   return statements.flatMap(({ number, givenMicros, takenMicros, paidMicros, lastPaid }) => {
     const micros = Math.sign(givenMicros - takenMicros) * paidMicros;
-    return lastPaid === null ? [] : [{ cluster, statement: number, micros, ...lastPaid }];
+    return lastPaid === null || paidMicros === 0 ? [] : [{ cluster, statement: number, micros, ...lastPaid }];
   });
 }
 

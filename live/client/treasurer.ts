@@ -1,4 +1,5 @@
 /** What operators of a cluster sign about its money, with keys that stay where they are, and bring to a node, which spreads it. */
+import { takesOneSignature } from '../../core/economy/document-faults.ts';
 import { LEDGER_BROUGHT, LEDGER_TAKEN, type Taken } from '../../core/economy/ledger.ts';
 import type { LedgerDocument } from '../../core/economy/documents.ts';
 import { nameOfDocument } from '../../core/economy/records.ts';
@@ -54,7 +55,7 @@ export class Treasurer {
   lacking(document: LedgerDocument): number {
     const { authority, archive } = this.log;
     const [sort, { signatures }] = statedIn(document);
-    const isEntry = sort === 'subscription' || sort === 'payment' || (sort === 'tariff' && archive !== null);
+    const isEntry = takesOneSignature(document) || (sort === 'tariff' && archive !== null);
     const name = nameOfDocument(this.caller.ids, document);
     const signers = countSigners(this.caller.ids, authority, name, signatures);
     return Math.max(0, (isEntry ? 1 : authority.threshold) - signers);

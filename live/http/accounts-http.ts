@@ -45,7 +45,7 @@ export function routeAccounts(
       ...answers.describe(),
       ...{ accounts, kept, gateways: answers.gateways() },
       balances: books === null ? null : Object.fromEntries(sumUpSubscribers(books.balances)),
-      ...(mayReadAll ? { documents: answers.documents(), bills } : {}),
+      ...(mayReadAll ? { ...answers.documents(), bills } : {}),
     });
   });
   app.get('/v1/account', (request, response) =>
@@ -102,12 +102,20 @@ class AccountAnswers {
     }));
   }
 
-  documents(): unknown[] {
-    const ledger = this.live.driver.node.features['ledger'] as Ledger | null;
-    return [...(ledger?.documents.values() ?? [])].map((document) => {
+  /** Reversed entries and their reversals are listed apart, so a client that does not know reversals still gets the right sums. */
+  documents(): { documents: unknown[]; reversed: unknown[] } {
+    const { node } = this.live.driver;
+    const ledger = node.features['ledger'] as Ledger | null;
+    const { reversed } = recordsOf(node);
+    const told = { documents: [] as unknown[], reversed: [] as unknown[] };
+    for (const [name, document] of ledger?.documents ?? []) {
+      // A reversal without effect is left out.
+      if (document.reversal && reversed?.has(document.reversal.entry) !== true) continue;
       const fields = this.toJson(ledgerDocumentShape, document) as Record<string, unknown>;
-      return Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== null));
-    });
+      const list = document.reversal || reversed?.has(name) === true ? told.reversed : told.documents;
+      list.push(Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== null)));
+    }
+    return told;
   }
 
   /** Tells of an account whoever may know, at a gateway that keeps it: others lack some of what it takes. */

@@ -1,5 +1,8 @@
 /** What a node has of its cluster's decisions, whole: whoever reads it can check it without the node. */
 import type { Express } from 'express';
+import { recordsOf } from '../../core/economy/accounts.ts';
+import { tariffShape } from '../../core/economy/documents.ts';
+import type { Ledger } from '../../core/economy/ledger-state.ts';
 import { documentsIn } from '../../core/governance/archive.ts';
 import { CLUSTER, documentShape } from '../../core/governance/documents.ts';
 import type { Scopes } from '../../core/governance/governance-state.ts';
@@ -20,6 +23,8 @@ export interface ToldDecisions {
   /** How this node calls others, by id: nobody has signed that. */
   readonly names: Readonly<Record<string, string>>;
   readonly documents: readonly unknown[];
+  /** All tariffs, since proposals name them only by hash. `fromWallUs` is null unless the tariff has been adopted. */
+  readonly tariffs: readonly { readonly tariff: unknown; readonly fromWallUs: number | null }[];
 }
 
 /** What the node itself goes by. */
@@ -53,8 +58,20 @@ function tellDecisions(live: LiveNode): ToldDecisions & ToldSettings {
       const fields = toJson(documentShape, document, idOf) as Record<string, unknown>;
       return Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== null));
     }),
+    tariffs: tellTariffs(live),
     configured: node.given.parameters,
     inForce: node.config.parameters,
     divergences: governance === null ? [] : findDivergences(governance, genesis.region),
   };
+}
+
+function tellTariffs({ ids, driver: { node } }: LiveNode): ToldDecisions['tariffs'] {
+  const ledger = node.features['ledger'] as Ledger | null;
+  const adopted = new Map(recordsOf(node).tariffs.map(({ name, fromWallUs }) => [name, fromWallUs]));
+  return [...(ledger?.documents ?? [])]
+    .filter(([, { tariff }]) => tariff !== null)
+    .map(([name, { tariff }]) => ({
+      tariff: toJson(tariffShape, tariff, (peer) => ids.idOf(peer)),
+      fromWallUs: adopted.get(name) ?? null,
+    }));
 }

@@ -20,6 +20,8 @@ export interface ToldStatement extends Served {
   readonly wallUs: number;
   /** What has been paid of the difference so far. */
   readonly paidMicros: number;
+  /** How often that total has been corrected; absent: never. */
+  readonly revision?: number;
   /** The last part of that; null: nothing has been paid. */
   readonly lastPaid: { readonly wallUs: number; readonly reference: string } | null;
 }
@@ -80,6 +82,7 @@ function describe(held: Held, isLeft: boolean, cluster: string): ToldSettlement 
     return {
       ...{ number, wallUs, paidMicros: paid?.micros ?? 0 },
       ...{ givenMicros: isLeft ? leftMicros : rightMicros, takenMicros: isLeft ? rightMicros : leftMicros },
+      ...(paid?.revision ? { revision: paid.revision } : {}),
       lastPaid: paid === undefined ? null : { wallUs: paid.wallUs, reference: paid.reference },
     };
   };

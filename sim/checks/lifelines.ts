@@ -38,11 +38,11 @@ export function findLifelines(
   const days = new Map<string, UserRequest[]>();
   const lifelines = new Set<UserRequest>();
   for (const request of users.requests) {
-    const { user, want, askedUs } = request;
+    const { user, askedUs } = request;
     if (!subscribers.has(user)) continue;
-    const tariff = findTariff(tariffs, want.notAfterWallUs);
+    const tariff = findTariff(tariffs, WALL_EPOCH_US + askedUs);
     if (tariff === null) continue;
-    const day = `${user} ${dayOf(scenario.parameters, want.notAfterWallUs)}`;
+    const day = `${user} ${dayOf(scenario.parameters, WALL_EPOCH_US + askedUs)}`;
     const earlier = days.get(day) ?? [];
     days.set(day, earlier);
     const used = earlier.filter((one) => one.code <= OK || one.endedUs > askedUs).length;

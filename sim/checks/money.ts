@@ -1,6 +1,7 @@
 import { shareOf } from '../../core/economy/amounts.ts';
 import { balanceOf, billsOf, type Bill } from '../../core/economy/bill.ts';
 import { monthOf, startOfMonth } from '../../core/economy/calendar.ts';
+import { smallestCoinOf } from '../../core/economy/currencies.ts';
 import { PURPOSES, type Purpose, type Use } from '../../core/economy/documents.ts';
 import { joinUses, type Records } from '../../core/economy/records.ts';
 import type { Usage } from '../../core/economy/usage-state.ts';
@@ -261,7 +262,8 @@ function arrearsOf({ scenario: { parameters } }: World, { account, records }: Kn
   const { user } = account.payer;
   const uses = records.uses.get(user)!.filter((use) => use.wallUs <= untilUs);
   const known = { ...records, uses: new Map([[user, uses]]) };
-  return Math.max(0, -(balanceOf(known, parameters, user, untilUs, wallUs) ?? 0));
+  const owed = -(balanceOf(known, parameters, user, untilUs, wallUs) ?? 0);
+  return owed < smallestCoinOf(records.tariffs.at(-1)?.tariff.currency ?? '') ? 0 : owed;
 }
 
 function findKnown(world: World, cluster: number, account: Account): Known {

@@ -135,11 +135,14 @@ export class BillsTrue extends Invariant {
       this.violate(world, `${who} is billed for more than stands on a receipt`);
     // What was taken back later than that operators do not read again.
     const lately = uses.filter((use) => tokensOf(use) > 0 && use.wallUs >= sinceWallUs);
-    const dates = new Set(lately.map(({ wallUs }) => wallUs));
-    const own = world.users.requests.filter((request) => request.user === user);
-    // Two requests may be made in the same moment.
-    for (const request of own) if (!isRefused(world, request)) dates.delete(request.want.notAfterWallUs);
-    const refused = own.find(({ want, endedUs }) => dates.has(want.notAfterWallUs) && endedUs < untilUs);
+    const billed = new Set(lately.map(({ id }) => id));
+    const refused = world.users.requests.find(
+      (request) =>
+        request.user === user &&
+        request.endedUs < untilUs &&
+        isRefused(world, request) &&
+        world.payers.useIdsOf(request).some((id) => billed.has(id)),
+    );
     if (refused !== undefined) this.violate(world, `${who} is billed for what it was refused`, refused);
   }
 }

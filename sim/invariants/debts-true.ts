@@ -36,7 +36,7 @@ export class DebtsTrue extends Invariant {
       const { wallUs } = world.stepper.clockOf(machine);
       for (const [account, held] of state.accounts) {
         const key = `${machine.index} ${machine.lives} ${account}`;
-        const limitedWallUs = findLimit(held, bridge!.agreements.own, config.parameters, wallUs);
+        const limitedWallUs = findLimit(world, held, bridge!.agreements.own, config.parameters, wallUs);
         const { arrears, isLimited } = held;
         const isKnown = (arrears?.limitedWallUs ?? null) === limitedWallUs;
         this.checked++;
@@ -62,6 +62,7 @@ export class DebtsTrue extends Invariant {
 
 /** From when on less is served, by the oldest debt that is still beyond what is tolerated; null: there is none. */
 function findLimit(
+  world: World,
   { account, statements, settled, remittances, batches }: Held,
   own: string,
   { debtDueUs, debtNoticeUs, debtToleratedPpm, billingMonthUs }: Parameters,
@@ -100,7 +101,8 @@ function findLimit(
   for (const { endUs, micros } of debts.sort((left, right) => left.endUs - right.endUs)) {
     if (endUs + debtDueUs > wallUs) break;
     sum += micros;
-    const isTolerated = sum * 1_000_000 <= served * debtToleratedPpm;
+    const isTolerated =
+      sum * 1_000_000 <= served * debtToleratedPpm || sum < world.payers.coinOf(account.currency);
     limitedWallUs = isTolerated ? null : (limitedWallUs ?? endUs + debtDueUs + debtNoticeUs);
   }
   return limitedWallUs;

@@ -96,7 +96,7 @@ function beginOf(
   return decidedWallUs === undefined ? null : Math.max(fromWallUs, decidedWallUs + noticeUs);
 }
 
-/** Lifelines are counted by the day in which a request stops to hold. */
+/** Lifelines are counted by the day on which a gateway accepts the request. */
 export function dayOf({ scenario }: Pick<World, 'scenario'>, wallUs: number): number {
   return Math.floor(wallUs / (scenario.parameters.billingDayUs || DAY_US));
 }

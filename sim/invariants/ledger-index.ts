@@ -63,6 +63,12 @@ function addDocument(
 }
 
 /** The first signature of a document, which is of nothing else. */
-export function signatureOf({ tariff, subscription, payment, spending }: LedgerDocument): string | undefined {
-  return (tariff ?? subscription ?? payment ?? spending)!.signatures[0]?.signature;
+export function signatureOf({
+  tariff,
+  subscription,
+  payment,
+  spending,
+  reversal,
+}: LedgerDocument): string | undefined {
+  return (tariff ?? subscription ?? payment ?? spending ?? reversal)!.signatures[0]?.signature;
 }

@@ -46,6 +46,9 @@ export class LedgerShown extends Invariant {
   }
 }
 
-function isOpenTo({ tariff, subscription, payment, spending }: LedgerDocument, reader: Peer): boolean {
-  return tariff !== null || (subscription ?? payment ?? spending)?.subscriber === reader;
+function isOpenTo(
+  { tariff, subscription, payment, spending, reversal }: LedgerDocument,
+  reader: Peer,
+): boolean {
+  return tariff !== null || (subscription ?? payment ?? spending ?? reversal)?.subscriber === reader;
 }

@@ -19,6 +19,8 @@ const BUSY = /full|disk/;
 /** Purposes by number: what may be bought abroad, and what goes to a subscriber. */
 const MAY_LEAVE: readonly number[] = [0, 1];
 const REBATE = 4;
+/** The `sort` of a payment's reversal, which is the only reversal that simulated operators enter. */
+const PAYMENT = 2;
 
 /** What a node is to say of a document: '' if it is good, or why not; null: who knows. */
 type Expected = string | null;
@@ -86,10 +88,10 @@ function findHeld(machine: Machine, document: LedgerDocument): string | undefine
 function judge(
   world: World,
   machine: Machine,
-  { tariff, subscription, payment, spending }: LedgerDocument,
+  { tariff, subscription, payment, spending, reversal }: LedgerDocument,
   tariffs: readonly Begun[],
 ): Expected {
-  const { signatures } = (tariff ?? subscription ?? payment ?? spending)!;
+  const { signatures } = (tariff ?? subscription ?? payment ?? spending ?? reversal)!;
   const founding = world.operators.genesisOf(machine);
   // Where operators decide together others may be operators by now, and a tariff takes a vote.
   const isDecided = world.scenario.clusters[machine.cluster].governance !== undefined;
@@ -99,7 +101,8 @@ function judge(
       .filter((operator) => isDecided || founding.operators.includes(operator)),
   );
   const threshold = Math.min(founding.threshold, machine.node.config.genesis.threshold);
-  const isEntry = payment !== null || subscription !== null || (isDecided && tariff !== null);
+  const isEntry =
+    payment !== null || reversal?.sort === PAYMENT || subscription !== null || (isDecided && tariff !== null);
   if (signers.size < (isEntry ? 1 : threshold)) return 'too few of them have signed it';
   const fault = spending === null ? '' : judgeSpending(spending);
   if (fault !== '' || tariff === null) return fault !== '' || !isDecided ? fault : null;

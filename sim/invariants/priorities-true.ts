@@ -60,9 +60,8 @@ export class PrioritiesTrue extends Invariant {
   private readonly asked = new Map<string, Known>();
   /** Requests of people without an account, by gateway and day: all, and those that were passed on. */
   private readonly strangers = new Map<string, { asked: number; served: number }>();
-  /** By user and day: all requests, of which so many have been sorted. */
-  private readonly byDay = new Map<string, UserRequest[]>();
-  private sorted = 0;
+  /** By user and day: the requests that a gateway has received on that day of its clock. */
+  private readonly byDay = new Map<string, Set<UserRequest>>();
   /** What has been judged. */
   private readonly passedOn = new WeakSet<Known>();
   /** Accounts by gateway: when it last looked whether they are in arrears, and what it knew then. */
@@ -71,14 +70,17 @@ export class PrioritiesTrue extends Invariant {
   override onHandled(world: World, envelope: Envelope): void {
     if (world.treasurers.list.length === 0) return;
     const machine = world.machines[envelope.to];
-    if (machine === undefined || machine.adversary !== null) return;
+    if (machine === undefined) return;
     const { wallUs } = world.stepper.clockOf(machine);
+    const request = world.users.requestOf(envelope);
+    const day = `${request?.user} ${dayOf(world, wallUs)}`;
+    if (request !== null) this.byDay.set(day, (this.byDay.get(day) ?? new Set<UserRequest>()).add(request));
+    if (machine.adversary !== null) return;
     const strangers = `${machine.index} ${machine.lives} ${dayOf(world, wallUs)}`;
     const { asked, served } = this.strangers.get(strangers) ?? { asked: 0, served: 0 };
     const countStranger = (): unknown => this.strangers.set(strangers, { asked: asked + 1, served });
     if (envelope.kind === AGENT && this.accounts.termsOf(world, machine, envelope.origin) === null)
       countStranger();
-    const request = world.users.requestOf(envelope);
     if (request === null) return;
     const key = `${machine.index} ${machine.lives} ${request.index}`;
     if (this.asked.has(key)) return;
@@ -87,7 +89,7 @@ export class PrioritiesTrue extends Invariant {
     if (terms === null) countStranger();
     const lifelines = terms?.tariff.lifelineRequests ?? 0;
     const used = countUsed(world, machine, request, lifelines);
-    const most = used < lifelines ? this.countMost(world, machine, request, lifelines) : used;
+    const most = used < lifelines ? this.countMost(world, machine, request, day, lifelines) : used;
     const isInArrears = account?.isInArrears === true;
     this.asked.set(key, { terms, strangers, isInArrears, used, most });
   }
@@ -140,29 +142,22 @@ export class PrioritiesTrue extends Invariant {
     if (priority === ARREARS && !isInArrears) complain('and its user is not in arrears');
   }
 
-  private countMost(world: World, machine: Machine, request: UserRequest, enough: number): number {
+  private countMost(
+    world: World,
+    machine: Machine,
+    request: UserRequest,
+    day: string,
+    enough: number,
+  ): number {
     const isToldCounts = world.client.countGateways(machine.cluster) > ALL_KEEP;
     let most = 0;
-    for (const other of this.ofItsDay(world, request)) {
+    for (const other of this.byDay.get(day)!) {
       // Who hears only a count from a keeper cannot tell that what is asked again is in it already.
       if (isToldCounts && other.attempt > 1) most++;
       if (other !== request && !isRefused(other)) most++;
       if (most >= enough) break;
     }
     return most;
-  }
-
-  /** Requests of the same user and day. */
-  private ofItsDay({ users, scenario }: World, { user, want }: UserRequest): readonly UserRequest[] {
-    const keyOf = (of: Peer, wallUs: number): string => `${of} ${dayOf({ scenario }, wallUs)}`;
-    for (; this.sorted < users.requests.length; this.sorted++) {
-      const request = users.requests[this.sorted];
-      const key = keyOf(request.user, request.want.notAfterWallUs);
-      const ofDay = this.byDay.get(key);
-      if (ofDay === undefined) this.byDay.set(key, [request]);
-      else ofDay.push(request);
-    }
-    return this.byDay.get(keyOf(user, want.notAfterWallUs)) ?? [];
   }
 
   private countStranger(world: World, machine: Machine, request: UserRequest, known: Known): void {
@@ -239,7 +234,7 @@ export class PrioritiesTrue extends Invariant {
     this.looked.set(key, { wallUs: account.judgedWallUs, known });
     if (before?.known !== known || before.wallUs === account.judgedWallUs) return;
     this.checked++;
-    const owes = this.isOwing(machine, ownPeerOf(world, machine, user), uses, account.judgedWallUs);
+    const owes = this.isOwing(world, machine, ownPeerOf(world, machine, user), uses, account.judgedWallUs);
     if (owes === account.isInArrears) return;
     const who = world.identities.names[user];
     this.violate(
@@ -268,11 +263,18 @@ export class PrioritiesTrue extends Invariant {
       );
   }
 
-  private isOwing(machine: Machine, user: Peer, uses: readonly Use[], atWallUs: number): boolean {
+  private isOwing(
+    world: World,
+    machine: Machine,
+    user: Peer,
+    uses: readonly Use[],
+    atWallUs: number,
+  ): boolean {
     const { parameters } = machine.node.config;
     const ledger = machine.node.features['ledger'] as Ledger;
     const untilWallUs = atWallUs - parameters.arrearsNoticeUs;
-    const documents = [...ledger.documents.values()];
+    const reversed = new Set([...ledger.documents.values()].map(({ reversal }) => reversal?.entry));
+    const documents = [...ledger.documents].flatMap(([name, one]) => (reversed.has(name) ? [] : [one]));
     const subscriptions = documents
       .flatMap(({ subscription }) => (subscription?.subscriber === user ? [subscription] : []))
       .sort((left, right) => left.fromWallUs - right.fromWallUs);
@@ -282,31 +284,33 @@ export class PrioritiesTrue extends Invariant {
       const credit = payment ?? spending;
       return credit?.subscriber === user && credit.wallUs <= atWallUs ? sum + credit.micros : sum;
     }, 0);
-    return charges.reduce((sum, charge) => sum + microsOf(charge), 0) > paid;
+    const coin = world.payers.coinOf(world.scenario.clusters[machine.cluster].economy!.currency);
+    return charges.reduce((sum, charge) => sum + microsOf(charge), 0) - paid >= coin;
   }
 }
 
 /** Other requests of the same user and day of which a gateway has a use, or on which it is at work. */
-function countUsed(world: World, machine: Machine, { user, n, want }: UserRequest, enough: number): number {
+function countUsed(world: World, machine: Machine, request: UserRequest, enough: number): number {
+  const { user, n } = request;
   const account = accountOf(world, machine, user);
-  const day = dayOf(world, want.notAfterWallUs);
-  const dates: number[] = [];
+  const day = dayOf(world, world.stepper.clockOf(machine).wallUs);
+  const ownIds = world.payers.useIdsOf(request);
+  const months = [...(account?.months.values() ?? [])];
   let used = 0;
-  for (const uses of account?.months.values() ?? [])
+  // A gateway no longer counts days that are over.
+  for (const uses of account?.day === day ? months : [])
     for (const use of uses.values()) {
-      const { wallUs } = use;
       // A retry may have a use already.
-      if (wallUs === want.notAfterWallUs || tokensOf(use) === 0 || dayOf(world, wallUs) !== day) continue;
-      dates.push(wallUs);
-      // Those of days that are over it does not count any more.
-      if (account!.day === day && ++used >= enough) return used;
+      if (ownIds.includes(use.id) || tokensOf(use) === 0 || dayOf(world, use.wallUs) !== day) continue;
+      if (++used >= enough) return used;
     }
   const origin = ownPeerOf(world, machine, user);
   for (const search of machine.node.gateway?.searcher.searches.entries() ?? []) {
     if (search.origin !== origin || search.originBoot !== 0 || search.n === n) continue;
-    const { notAfterWallUs } = search.want;
+    const ids = world.payers.useIdsOf({ user, n: search.n, want: search.want });
     // An answer that waits for a disk has a use already.
-    if (dayOf(world, notAfterWallUs) === day && !dates.includes(notAfterWallUs)) used++;
+    const hasUse = ids.some((id) => months.some((uses) => uses.has(id) && tokensOf(uses.get(id)!) > 0));
+    if (dayOf(world, search.acceptedWallUs) === day && !hasUse) used++;
   }
   return used;
 }

@@ -9,16 +9,13 @@ import { KnownAccounts, usesOf } from './known-accounts.ts';
 /** By then a use lies where gateways keep it. */
 const TOLD_US = 15_000_000;
 
-/** What agents of one owner have done that were to begin by the same time. */
+/** The steps that the agents of one owner have done. */
 interface Done {
   readonly owner: Peer;
   readonly cluster: number;
-  readonly beginByWallUs: number;
   readonly steps: Set<string>;
-  /** When the last of them was seen. */
-  lastUs: number;
-  /** Whether its host knew of an account whenever one was done. */
-  isOwed: boolean;
+  /** For each step whose host knew of an account: when it was seen. */
+  readonly owedUs: number[];
 }
 
 /** R2-7: by what agents have done, on the disks of their hosts. */
@@ -38,54 +35,45 @@ export class StepsCounted extends Invariant {
     for (const { cluster } of treasurers.list) {
       const members = machines.filter((one) => one.cluster === cluster);
       if (members.some((one) => one.diskLostUs >= 0 || easeUs(world, one) < TOLD_US)) continue;
-      for (const done of this.done.values())
-        if (done.cluster === cluster && world.nowUs >= done.lastUs + TOLD_US)
-          this.judge(world, members, done);
+      for (const done of this.done.values()) if (done.cluster === cluster) this.judge(world, members, done);
     }
   }
 
   private note(world: World, machine: Machine): void {
     const { node, cluster } = machine;
-    for (const { origin, originBoot, n, released, plan } of node.agents?.agents.entries() ?? []) {
+    for (const { origin, originBoot, n, released } of node.agents?.agents.entries() ?? []) {
       const owner = worldPeerOf(world, machine, origin);
-      const { beginByWallUs } = plan;
-      const key = `${cluster} ${owner} ${beginByWallUs}`;
+      const key = `${cluster} ${owner}`;
       const done = this.done.get(key) ?? {
         owner,
         cluster,
-        beginByWallUs,
         steps: new Set(),
-        lastUs: 0,
-        isOwed: true,
+        owedUs: [],
       };
       this.done.set(key, done);
       for (let step = 0; step < released; step++) {
         const name = `${originBoot} ${n} ${step}`;
         if (done.steps.has(name)) continue;
         done.steps.add(name);
-        done.lastUs = world.nowUs;
-        done.isOwed &&= this.accounts.termsOf(world, machine, owner) !== null;
+        if (this.accounts.termsOf(world, machine, owner) !== null) done.owedUs.push(world.nowUs);
       }
     }
   }
 
-  private judge(
-    world: World,
-    members: readonly Machine[],
-    { owner, beginByWallUs, steps, isOwed }: Done,
-  ): void {
+  private judge(world: World, members: readonly Machine[], { owner, steps, owedUs }: Done): void {
     const ids = new Set(
       members.flatMap((machine) => {
         const usage = machine.node.features['usage'] as Usage | null;
         const uses = usesOf(usage?.accounts.get(ownPeerOf(world, machine, owner)));
-        return uses.flatMap(({ id, wallUs }) => (wallUs === beginByWallUs ? [id] : []));
+        return uses.flatMap(({ id, mibHours }) => (mibHours === null ? [id] : []));
       }),
     );
     this.checked++;
-    if (ids.size > steps.size || (isOwed && ids.size < steps.size))
+    const due = owedUs.filter((seenUs) => world.nowUs >= seenUs + TOLD_US).length;
+    if (ids.size > steps.size || ids.size < due)
       this.violate(
         world,
-        `${world.identities.names[owner]} is to pay for ${ids.size} steps of an agent that has done ${steps.size}`,
+        `${world.identities.names[owner]} is to pay for ${ids.size} steps, and its agents have done ${steps.size}`,
       );
   }
 }

@@ -1,6 +1,6 @@
 import type { Use } from '../../core/economy/documents.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
-import { ANSWER, type Answer } from '../../core/node/kinds.ts';
+import { ANSWER, ASK, type Answer } from '../../core/node/kinds.ts';
 import type { UserRequest } from '../people/users.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
@@ -19,13 +19,24 @@ export class UsesCounted extends Invariant {
   readonly name = 'uses-counted';
   readonly promise =
     'the answer of a subscriber leaves when its use is on a disk, and with a receipt for it; whoever asks again for the same has the same use, and no other request has it';
-  readonly watches = { sent: [ANSWER, RECEIPT], ticks: true } as const;
+  readonly watches = { handled: [ASK], sent: [ANSWER, RECEIPT], ticks: true } as const;
   private readonly accounts = new KnownAccounts();
   private readonly owed = new Map<UserRequest, Owed>();
   /** Gateways that have answered a request, each in one life: they say it again as often as they are asked. */
   private readonly answered = new Set<string>();
   private readonly requests = new Map<string, UserRequest>();
   private readonly ids = new Map<UserRequest, string>();
+  /** By request and gateway: the gateway's wall clock each time that it received the request. */
+  private readonly received = new Map<string, number[]>();
+
+  override onHandled(world: World, envelope: Envelope): void {
+    if (world.treasurers.list.length === 0) return;
+    const machine = world.machines[envelope.to];
+    const request = world.users.requestOf(envelope);
+    if (machine === undefined || request === null) return;
+    const key = `${request.index} ${machine.index}`;
+    this.received.set(key, [...(this.received.get(key) ?? []), world.stepper.clockOf(machine).wallUs]);
+  }
 
   override onSent(world: World, envelope: Envelope): void {
     if (world.treasurers.list.length === 0) return;
@@ -69,7 +80,8 @@ export class UsesCounted extends Invariant {
     this.owed.delete(request);
     if (owed !== undefined && owed.tokens !== tokens)
       complain(`counts ${tokens} tokens, and has answered with ${owed.tokens}`);
-    if (subscriber !== request.user || wallUs !== request.want.notAfterWallUs)
+    const isWhenAccepted = this.received.get(`${request.index} ${machine.index}`)?.includes(wallUs) === true;
+    if (subscriber !== request.user || !isWhenAccepted)
       complain('counts it as what somebody else has used, or at another time');
     const known = this.requests.get(id) ?? request;
     const before = this.ids.get(request) ?? id;

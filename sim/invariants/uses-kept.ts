@@ -93,7 +93,7 @@ export class UsesKept extends Invariant {
 
   /** Where the gateway has crashed since nobody could take back what it had written. */
   private judgeRefused(world: World, request: UserRequest): void {
-    const { user, cluster, code, askedUs, endedUs, want } = request;
+    const { user, cluster, code, askedUs, endedUs } = request;
     if (code <= OK || INDEFINITE.includes(code) || world.nowUs - endedUs < TAKEN_BACK_US) return;
     const gateways = world.machines.filter((one) => one.cluster === cluster && one.node.gateway !== null);
     const isQuiet =
@@ -104,7 +104,9 @@ export class UsesKept extends Invariant {
       const usage = gateway.node.features['usage'] as Usage | null;
       const months = usage?.accounts.get(ownPeerOf(world, gateway, user))?.months.values() ?? [];
       const uses = [...months].flatMap((month) => [...month.values()]);
-      return uses.filter(({ wallUs }) => wallUs === want.notAfterWallUs).map((use) => ({ gateway, use }));
+      return uses
+        .filter(({ id }) => world.payers.useIdsOf(request).includes(id))
+        .map((use) => ({ gateway, use }));
     });
     this.checked += held.length;
     const counted = held.filter(({ use }) => use.contextTokens + use.generatedTokens > 0);

@@ -145,7 +145,14 @@ export class Creditors implements Actor {
       nowUs >= Math.max(paying.fromUs, endWallUs - WALL_EPOCH_US + paying.afterUs) &&
       this.hasMoney(claim, micros)
     ) {
-      const terms = { ...account, number, micros, wallUs: WALL_EPOCH_US + nowUs, reference: `${number}` };
+      const terms = {
+        ...account,
+        number,
+        micros,
+        wallUs: WALL_EPOCH_US + nowUs,
+        reference: `${number}`,
+        revision: null,
+      };
       const signature = identities.mint(creditor, nameOf(identities, 'remittance', terms));
       claim.micros = micros;
       this.say(claim, REMITTANCE, { ...terms, operator: creditor, signature });

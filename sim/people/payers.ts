@@ -1,7 +1,10 @@
 import { recordsOf } from '../../core/economy/accounts.ts';
+import { smallestCoinOf } from '../../core/economy/currencies.ts';
+import { nameOfRequest, nameOfStream } from '../../core/economy/names.ts';
 import { findTariff, type TariffInForce } from '../../core/economy/tariffs.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import type { RequestSpec } from '../../core/schema/request-spec.ts';
+import { WALL_EPOCH_US } from '../base/clocks.ts';
 import { EXPONENTIAL_PPM } from '../engine/exponential.ts';
 import { drawKeyed, valueAtQuantile } from '../engine/seeds.ts';
 import type { ResolvedEconomy, ResolvedPayers } from '../scenario/resolved-economy.ts';
@@ -37,6 +40,8 @@ export class Payers {
   private readonly byUser = new Map<Peer, Payer>();
   /** By cluster, the tariffs that its gateways have shown last. */
   private readonly tariffs: (readonly TariffInForce[])[];
+  /** A cache for `useIdsOf`. */
+  private readonly useIds = new WeakMap<RequestSpec, readonly string[]>();
 
   constructor(world: World) {
     this.world = world;
@@ -113,10 +118,10 @@ export class Payers {
     const payer = this.byUser.get(user);
     if (payer === undefined) return true;
     const { scenario, nowUs } = this.world;
-    const tariff = findTariff(this.tariffsOf(cluster, user), want.notAfterWallUs);
+    const tariff = findTariff(this.tariffsOf(cluster, user), WALL_EPOCH_US + nowUs);
     if (tariff === null) return true;
     const tokens = want.contextTokens + want.maxTokens;
-    const micros = payer.priceOf(tokens, tariff, scenario.parameters, want.notAfterWallUs);
+    const micros = payer.priceOf(tokens, tariff, scenario.parameters, WALL_EPOCH_US + nowUs);
     const { worthMicros, incomeMicros } = scenario.clusters[cluster].economy!.people;
     const worth =
       (worthMicros * (payer.incomeMicros / incomeMicros) * valueAtQuantile(EXPONENTIAL_PPM, draw())) /
@@ -127,13 +132,32 @@ export class Payers {
   }
 
   /** Who has been answered counts along. */
-  note({ user, cluster, want, answer }: UserRequest): void {
+  note({ user, cluster, askedUs, answer }: UserRequest): void {
     const payer = this.byUser.get(user);
     if (payer === undefined) return;
-    const tariff = findTariff(this.tariffsOf(cluster, user), want.notAfterWallUs);
+    const tariff = findTariff(this.tariffsOf(cluster, user), WALL_EPOCH_US + askedUs);
     const { contextTokens, generatedTokens } = answer!;
     const { parameters } = this.world.scenario;
-    if (tariff !== null) payer.note(contextTokens + generatedTokens, tariff, parameters, want.notAfterWallUs);
+    if (tariff !== null)
+      payer.note(contextTokens + generatedTokens, tariff, parameters, WALL_EPOCH_US + askedUs);
+  }
+
+  /** The ids that a request's usage record can have. A stream that has begun has a different id at each gateway. */
+  useIdsOf({ user, n, want }: Pick<UserRequest, 'user' | 'n' | 'want'>): readonly string[] {
+    let ids = this.useIds.get(want);
+    if (ids !== undefined) return ids;
+    const { identities, machines } = this.world;
+    const plain = nameOfRequest(identities, { origin: user, originBoot: 0, n, want });
+    const gateways =
+      want.isStreamed === true ? machines.filter(({ spec }) => spec.types.includes('gateway')) : [];
+    ids = [plain, ...gateways.map(({ peer }) => nameOfStream(identities, plain, peer))];
+    this.useIds.set(want, ids);
+    return ids;
+  }
+
+  /** The smallest amount that can be paid in a currency, in micros. */
+  coinOf(currency: string): number {
+    return smallestCoinOf(currency);
   }
 
   /** What is in force, as a gateway shows it to whoever looks; while all are down, as one did last. */

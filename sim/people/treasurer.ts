@@ -1,4 +1,5 @@
 import {
+  ENTRY_SORTS,
   PURPOSES,
   type LedgerDocument,
   type Payment,
@@ -19,9 +20,10 @@ import { nameOf } from '../../core/economy/names.ts';
 import type { Records } from '../../core/economy/records.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
-import { NEVER_US } from '../../core/kernel/time.ts';
+import { NEVER_US, SECOND_US } from '../../core/kernel/time.ts';
 import { genesisHash } from '../../core/trust/genesis.ts';
 import { WALL_EPOCH_US } from '../base/clocks.ts';
+import { drawKeyed } from '../engine/seeds.ts';
 import type { ResolvedEconomy, ResolvedSpending, ResolvedTariff } from '../scenario/resolved-economy.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
@@ -32,6 +34,10 @@ import { signMoney } from './signed-money.ts';
 
 /** What is planned: to bring documents, then bills, then what is spent. */
 const BRING = 0;
+/** Draws about a payment are keyed by this plus its number, to keep them apart from other draws about the payer. */
+const MISTAKES = 1_000;
+/** A mistyped payment is reversed within this time. */
+const NOTICED_S = 30;
 
 /** The operators of a cluster in which people pay, as far as its money goes: what they sign, and bring to its nodes. */
 export class Treasurer {
@@ -53,6 +59,7 @@ export class Treasurer {
   /** The same of the page of the ledger that they wait for. */
   private askedAs = '';
   private wakeUs = Infinity;
+  private paymentCount = 0;
 
   constructor(world: World, cluster: number, economy: ResolvedEconomy) {
     this.world = world;
@@ -170,7 +177,29 @@ export class Treasurer {
     const terms = { genesis, subscriber, micros, wallUs: WALL_EPOCH_US + atUs, reference };
     const payment = signMoney(world.identities, 'payment', terms, [speaker]);
     this.bring({ payment }, atUs);
+    const word = drawKeyed(world.roots.users, world.keyOf(subscriber), MISTAKES + this.paymentCount++);
+    if ((word * 1_000_000) / 2 ** 32 < (this.economy.mistakesPpm ?? 0))
+      this.enterMistake(terms, atUs, (word % NOTICED_S) * SECOND_US);
     return payment;
+  }
+
+  /** Enters a payment a second time without its decimal point, and reverses that entry after `afterUs`. */
+  private enterMistake(right: Omit<Payment, 'signatures'>, atUs: number, afterUs: number): void {
+    const { world, genesis, speaker } = this;
+    const payment = signMoney(world.identities, 'payment', { ...right, micros: 100 * right.micros }, [
+      speaker,
+    ]);
+    const terms = {
+      ...{
+        genesis,
+        entry: nameOf(world.identities, 'payment', payment),
+        sort: ENTRY_SORTS.indexOf('payment'),
+      },
+      ...{ subscriber: right.subscriber, wallUs: right.wallUs + afterUs, reason: 'mistyped' },
+    };
+    // If both are due together the reversal goes first, so nodes see both orders.
+    this.bring({ reversal: signMoney(world.identities, 'reversal', terms, [speaker]) }, atUs + afterUs);
+    this.bring({ payment }, atUs);
   }
 
   /** Money that goes out now. */
@@ -198,7 +227,10 @@ export class Treasurer {
   }
 
   private bring(one: Partial<LedgerDocument>, atUs: number): void {
-    this.courier.bring({ tariff: null, subscription: null, payment: null, spending: null, ...one }, atUs);
+    this.courier.bring(
+      { tariff: null, subscription: null, payment: null, spending: null, reversal: null, ...one },
+      atUs,
+    );
     this.planBringing();
   }
 

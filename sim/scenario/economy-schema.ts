@@ -95,6 +95,9 @@ export const economySchema = mapField('What people pay in a cluster, and what be
     0,
     MOST_TOKENS,
   ).optional(),
+  mistakes: chanceField(
+    'Share of payments that an operator also enters with a wrong amount, and reverses within 30s. Default 0%.',
+  ).optional(),
   people: peopleSchema.optional(),
   tariffs: namedField('Later tariffs, by name.', NAME, tariffSchema).optional(),
   spending: listField(

@@ -110,6 +110,7 @@ function resolveOne(all: readonly Written[], operators: number, ground: Market):
     currency,
     tariffs,
     prepaidTokens: merged.prepaid ?? PREPAID_TOKENS,
+    ...(merged.mistakes === undefined ? {} : { mistakesPpm: merged.mistakes }),
     people: {
       accountsPpm: people.accounts ?? PEOPLE.accountsPpm,
       incomeMicros: people.income?.micros ?? PEOPLE.incomeMicros,

@@ -7,6 +7,8 @@ export interface ResolvedEconomy {
   readonly tariffs: readonly ResolvedTariff[];
   /** Tokens a month that the fixed charge pays for. */
   readonly prepaidTokens: number;
+  /** The share of payments that are also entered wrongly and then reversed; absent: none. */
+  readonly mistakesPpm?: number;
   readonly people: ResolvedPayers;
   readonly spending: readonly ResolvedSpending[];
 }

@@ -18,11 +18,19 @@ export function withEconomies(
   return { clusters: Object.fromEntries(own) };
 }
 
-function writeEconomy({ currency, tariffs, prepaidTokens, people, spending }: ResolvedEconomy): Written {
+function writeEconomy({
+  currency,
+  tariffs,
+  prepaidTokens,
+  mistakesPpm,
+  people,
+  spending,
+}: ResolvedEconomy): Written {
   const [first, ...later] = tariffs;
   return {
     ...writeTariff(first, currency),
     prepaid: prepaidTokens,
+    ...(mistakesPpm === undefined ? {} : { mistakes: writeShare(mistakesPpm) }),
     people: {
       accounts: writeShare(people.accountsPpm),
       income: writeAmount(people.incomeMicros, currency),

@@ -66,7 +66,7 @@ describe('watershed ledger settle', function () {
     expect(await says('settle', /owes \d/), 'owed').to.equal(true);
 
     expect(await ledger('settle germany 0.5EUR --reference 31')).to.contain('0.50 EUR came in');
-    expect(await ledger('settle germany 0.5EUR --reference 31')).to.contain('the same reference was entered');
+    expect(await ledger('settle germany 0.5EUR --reference 31')).to.contain('is already entered');
     expect(await says('--node france', /settlement germany +0\.00 +0\.50 +-0\.50/)).to.equal(true);
     expect(await says('--node germany', /settlement france +0\.50 +0\.00 +0\.50/)).to.equal(true);
     await ledger(`--csv books.csv --node ${nodeOf('france/door').url}`);
@@ -74,6 +74,10 @@ describe('watershed ledger settle', function () {
     const { money } = await federation.source.readMoney();
     const cashOf = (cluster: string): unknown => money.findLast((one) => one.cluster === cluster)!.cashMicros;
     expect(['france', 'germany'].map(cashOf)).to.deep.equal([500_000, -500_000]);
+
+    await ledger('settle germany 0.3EUR --reference wrong');
+    expect(await ledger('settle germany 0.3EUR --reverse')).to.contain('0.30 EUR is taken back');
+    expect(await ledger('settle germany 0.3EUR --reverse')).to.contain('already entered');
 
     process.kill(nodeOf('france/bridge').pid!, 'SIGKILL');
     expect(await ledger('settle germany 0.25EUR --reference 32')).to.contain('0.25 EUR came in');

@@ -220,8 +220,8 @@ describe('money in a live cluster', function () {
   it('refuses what would be booked twice, unseen, or in vain, and what would replace a file', async () => {
     const pay = `ledger pay ${ann.id.slice(0, 6)} 2EUR`;
     const refused: [string, RegExp][] = [
-      ['ledger spend 1 jobs --to Berthe --out ~/again.json', /the same was entered/],
-      ['ledger sign ~/twin.json --key 2', /the same was entered/],
+      ['ledger spend 1 jobs --to Berthe --out ~/again.json', /already entered as/],
+      ['ledger sign ~/twin.json --key 2', /already entered as/],
       ['ledger spend 2 jobs --to Berthe --out ~/books.csv', /there is such a file/],
       ['ledger spend 2 jobs --to Carl --import --out ~/away.json', /stays in the region/],
       ['ledger tariff --fixed 8EUR --out ~/dear.json', /can be 4\.0250 EUR at most/],

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { json } from 'node:stream/consumers';
 import { expect } from 'chai';
 import express from 'express';
-import { checkIsNew, spreadPayment } from '../../cli/debts.ts';
+import { checkIsNew, spreadPayment, takeBackPayment } from '../../cli/debts.ts';
 import { routeSettlements, type ToldSettlement } from '../../live/http/settlements-http.ts';
 import { BorderTrade, MONTH_US, REQUEST_MICROS } from '../core/economy/border-trade.ts';
 import { SECOND_US } from '../rig.ts';
@@ -72,6 +72,21 @@ describe('what a bridge tells of debts between clusters (R2-9)', () => {
       [2, 5],
       [3, 2],
     ]);
+  });
+
+  it('takes a payment back from the newest months first, once', () => {
+    const paid = { givenMicros: 5, takenMicros: 0, lastPaid: { wallUs: 7, reference: 'reversal a' } };
+    const statements = [
+      { ...paid, number: 1, paidMicros: 5, revision: 2 },
+      { ...paid, number: 2, paidMicros: 1 },
+    ];
+    const told = { cluster: 'france', currency: 'EUR', statements } as unknown as ToldSettlement;
+    expect(takeBackPayment(told, 3, 'b')).to.deep.equal([
+      { number: 2, micros: 0, revision: 1, wallUs: 7, reference: 'reversal b' },
+      { number: 1, micros: 3, revision: 3, wallUs: 7, reference: 'reversal b' },
+    ]);
+    expect(() => takeBackPayment(told, 3, 'a')).to.throw(/already entered/);
+    expect(() => takeBackPayment(told, 7, 'b')).to.throw(/no more can be taken back/);
   });
 
   it('takes no payment again that has the reference of the last', () => {

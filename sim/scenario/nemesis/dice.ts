@@ -7,6 +7,7 @@ export const PURPOSES = {
   asks: 503,
   money: 504,
   fullDisks: 505,
+  mistakes: 506,
   lostHosts: 601,
   fewPlaces: 604,
   moreOwners: 611,

@@ -49,6 +49,15 @@ const MOST_TARIFFS = 5;
  * operators who spend what they may not.
  */
 export function drawMoney(scenario: ResolvedScenario, seed: number): Money {
+  const money = drawPrices(scenario, seed);
+  // Under two thirds of the seeds operators mistype payments and reverse them.
+  const mistakesPpm = diceFor(seed, 'mistakes')(2) * 40 * PERCENT_PPM;
+  if (money.economies === undefined || mistakesPpm === 0) return money;
+  const economies = Object.entries(money.economies).map(([name, one]) => [name, { ...one, mistakesPpm }]);
+  return { ...money, economies: Object.fromEntries(economies) as Economies };
+}
+
+function drawPrices(scenario: ResolvedScenario, seed: number): Money {
   const { workloads, durationUs } = scenario;
   const draw = diceFor(seed, 'money');
   const isUsual = draw(3) === 0;

@@ -22,7 +22,7 @@ interface Traded {
 
 type Dice = (most: number) => number;
 
-const MOST_MICROS = 10_000;
+const MOST_MICROS = 1_000_000;
 /** What was settled is known for three months, and has to be for longer than a request can be asked again. */
 const LEAST_MONTH_US = 30 * SECOND_US;
 const PERCENT_PPM = 10_000;

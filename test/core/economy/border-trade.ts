@@ -142,7 +142,14 @@ export class BorderTrade {
   }
 
   /** An operator of a cluster says to a bridge that so many requests of a statement have been paid. Returns what is wrong with that. */
-  remit(by: string, node: string, other: string, number: number, requests: number): string {
+  remit(
+    by: string,
+    node: string,
+    other: string,
+    number: number,
+    requests: number,
+    revision: number | null = null,
+  ): string {
     const { rig } = this;
     const operator = rig.peer(`operator 1 of ${by}`);
     const { account } = this.held(node, other)!;
@@ -153,6 +160,7 @@ export class BorderTrade {
       micros: requests * REQUEST_MICROS,
       wallUs,
       reference: `bank ${number}`,
+      revision,
     };
     const signature = rig.cast.sign(operator, nameOf(rig.cast, 'remittance', terms));
     const remittance: Remittance = { ...terms, operator, signature };

@@ -112,7 +112,7 @@ describe('the ledger of a cluster', () => {
     const [ann, tariff] = [rig.peer('ann'), tariffOf({ fromWallUs: wallUs })];
     const payment = paymentOf(ann, 5);
     const foreign = treasury.sign({ payment }, 1);
-    const none = { tariff: null, subscription: null, payment: null, spending: null };
+    const none = { tariff: null, subscription: null, payment: null, spending: null, reversal: null };
     const rebate = spendingOf('rebate', 5, { subscriber: ann });
     const cases: [LedgerDocument, RegExp][] = [
       [treasury.sign({ payment }), /too few/],

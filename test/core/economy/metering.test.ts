@@ -5,6 +5,8 @@ import { nameOf } from '../../../core/economy/names.ts';
 import { joinUses, tokensOf } from '../../../core/economy/records.ts';
 import { USES_ASKED, USES_PAGE, type UsesPage } from '../../../core/economy/use-pages.ts';
 import { USES_BROUGHT } from '../../../core/economy/use-keeping.ts';
+import type { Usage } from '../../../core/economy/usage-state.ts';
+import type { Envelope } from '../../../core/kernel/envelope.ts';
 import * as kinds from '../../../core/node/kinds.ts';
 import { DISK_FULL } from '../../../core/schema/disk-conditions.ts';
 import { planOf } from '../../agent-plans.ts';
@@ -43,6 +45,36 @@ describe('the use of an answer', () => {
       ...[rig.peer('ann'), 100, 10, 'france'],
     ]);
     expect(rig.cast.verify(use.gateway, nameOf(rig.cast, 'use', use), use.signature)).to.equal(true);
+  });
+
+  it('R2-8: is dated when the gateway accepted the request, not by its answer or its deadline', () => {
+    const rig = startMetered();
+    const acceptedWallUs = rig.wallOffsetUs + rig.nowUs;
+    const late: Envelope[] = [];
+    rig.drops = (envelope) => envelope.kind === kinds.ANSWER && late.push(envelope) > 0;
+    ask(rig, 'front');
+    rig.advance(SECOND_US / 2);
+    rig.drops = () => false;
+    rig.deliver(late[0]);
+    rig.pump();
+    expect(receiptsOf(rig).map(({ wallUs }) => wallUs)).to.deep.equal([acceptedWallUs]);
+  });
+
+  it('R2-7: is held once if retries are accepted in different months', () => {
+    const rig = startMetered({ parameters: { billingDayUs: 5 * SECOND_US, billingMonthUs: 5 * SECOND_US } });
+    for (const gateway of GATEWAYS) {
+      ask(rig, gateway);
+      rig.advance(5 * SECOND_US);
+    }
+    rig.advance(30 * SECOND_US);
+    expect(new Set(receiptsOf(rig).map(({ wallUs }) => wallUs)).size).to.equal(GATEWAYS.length);
+    const held = GATEWAYS.flatMap((name) =>
+      [...(rig.node(name).features['usage'] as Usage).accounts.get(rig.peer('ann'))!.months.values()].flatMap(
+        (uses) => [...uses.values()],
+      ),
+    );
+    const [counted] = joinUses(rig.cast, receiptsOf(rig));
+    expect(held, 'one at each keeper').to.deep.equal([counted, counted]);
   });
 
   it('R2-7: is not made for people without an account, nor where no tariff is in force', () => {

@@ -66,5 +66,5 @@ export function useOf(subscriber: number, date: string, tokens: number, changes:
 }
 
 export function documentOf(one: Partial<LedgerDocument>): LedgerDocument {
-  return { tariff: null, subscription: null, payment: null, spending: null, ...one };
+  return { tariff: null, subscription: null, payment: null, spending: null, reversal: null, ...one };
 }

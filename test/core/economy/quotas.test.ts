@@ -1,4 +1,5 @@
 import { expect } from 'chai';
+import { smallestCoinOf } from '../../../core/economy/currencies.ts';
 import { findKeepers } from '../../../core/economy/standing.ts';
 import { USES_HELD } from '../../../core/economy/use-keeping.ts';
 import { HOUR_US } from '../../../core/kernel/time.ts';
@@ -90,12 +91,14 @@ describe('the priority of a request', () => {
     expect(found).to.deep.equal(['lifeline', 'lifeline', 'paid']);
   });
 
-  it('R2-5: is that of the day on which a request stops to hold, as its use is', () => {
+  it('R2-5: is that of the day on which the gateway accepts a request, as its use is', () => {
     const rig = startMetered();
     const untilMidnightUs = DAY_US - ((rig.wallOffsetUs + rig.nowUs) % DAY_US);
     rig.wallOffsetUs += untilMidnightUs - 20 * SECOND_US;
     const found = [1, 2, 3, 4].map((n) => priorityOf(rig, 'ann', 'front', n));
     expect(found).to.deep.equal(['lifeline', 'lifeline', 'lifeline', 'paid']);
+    rig.advance(21 * SECOND_US);
+    expect(priorityOf(rig, 'ann', 'front', 6), 'just after midnight').to.equal('lifeline');
     const nextWeek = { notAfterWallUs: rig.wallOffsetUs + 7 * DAY_US };
     rig.ask('ann', 'front', 5, nextWeek);
     rig.pump();
@@ -166,6 +169,24 @@ describe('the priority of a request', () => {
     expect(treasury.bring([treasury.sign({ payment }, 1)])).to.deep.equal(['']);
     rig.wallOffsetUs += DAY_US;
     expect(use(21)).to.deep.equal(['lifeline', 'lifeline', 'lifeline', 'paid']);
+  });
+
+  it('R2-5: falls behind others for a debt of one cent, and not for less', () => {
+    for (const [owedMicros, expected] of [
+      [9_999, 'paid'],
+      [10_000, 'arrears'],
+    ] as const) {
+      const rig = startMetered();
+      const [keeper] = findKeepers(rig.node('front'), rig.peer('ann'));
+      const gateway = GATEWAYS.find((name) => rig.peer(name) === keeper)!;
+      priorityOf(rig, 'ann', gateway, 1);
+      const treasury = new Treasury(rig, gateway);
+      const payment = paymentOf(rig.peer('ann'), 5_000_000 - owedMicros, { wallUs: rig.wallOffsetUs });
+      expect(treasury.bring([treasury.sign({ payment }, 1)])).to.deep.equal(['']);
+      rig.wallOffsetUs += 31 * DAY_US;
+      expect([2, 3, 4, 5].map((n) => priorityOf(rig, 'ann', gateway, n)).at(-1)).to.equal(expected);
+    }
+    expect(['JPY', 'KWD'].map(smallestCoinOf)).to.deep.equal([1_000_000, 1_000]);
   });
 
   it('R2-5: is the least for people without an account, who share some requests a day', () => {

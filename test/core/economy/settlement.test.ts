@@ -398,6 +398,31 @@ describe('settlement between clusters', () => {
         expect([...trade.held(node, otherOf(node))!.remittances.keys()], node).to.deep.equal([1]);
     });
 
+    it('are owed again when a payment is taken back, at every bridge', () => {
+      trade.months(2);
+      expect(trade.remit('spain', 'spain-1', 'france', 1, 3)).to.equal('');
+      trade.months(0.5);
+      expect(trade.remit('spain', 'spain-2', 'france', 1, 0, 1)).to.equal('');
+      trade.months(0.5);
+      expect(ALL.map(dueAt)).to.deep.equal([3, 3, 3, 3]);
+      expect(trade.remit('spain', 'spain-1', 'france', 1, 3), 'the old total').to.contain(
+        'has been corrected',
+      );
+      expect(trade.remit('spain', 'spain-1', 'france', 1, 2, 1)).to.equal('');
+      trade.months(0.5);
+      expect(ALL.map((node) => trade.held(node, otherOf(node))!.remittances.get(1)!.micros)).to.deep.equal(
+        ALL.map(() => 2 * REQUEST_MICROS),
+      );
+    });
+
+    it('limit nothing while less than a cent is left', () => {
+      trade.months(2);
+      expect(trade.remit('spain', 'spain-1', 'france', 1, 2.5)).to.equal('');
+      expect(serves()).to.equal(false);
+      expect(trade.remit('spain', 'spain-1', 'france', 1, 2.9375)).to.equal('');
+      expect(serves()).to.equal(true);
+    });
+
     it('may be paid in parts: what has come in counts, once', () => {
       trade.months(2);
       expect(trade.remit('spain', 'spain-1', 'france', 1, 2)).to.equal('');

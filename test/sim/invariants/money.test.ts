@@ -62,7 +62,7 @@ describe('what is promised about money', () => {
   it('money-entered sees a document that a node should not take, refuses though it is good, or has on no disk', () => {
     const documents = [...ledgerOf(first).documents.values()];
     const tariff = documents.find((one) => one.tariff !== null)!.tariff!;
-    const nothing = { tariff: null, subscription: null, payment: null, spending: null };
+    const nothing = { tariff: null, subscription: null, payment: null, spending: null, reversal: null };
     let n = 0;
     const bring = (document: Partial<LedgerDocument>, fault: string): Invariant => {
       const invariant = new MoneyEntered(new Lineage());
@@ -219,7 +219,11 @@ describe('what is promised about money', () => {
     const judge = (priority: number): Invariant => {
       const invariant = new PrioritiesTrue(new Lineage());
       const fields = { from: machine.peer, to: machine.peer };
-      invariant.onHandled(world, said(request, { ...fields, kind: ASK, body: request.want }));
+      const stepper = { clockOf: () => ({ wallUs: (asked.body as Use).wallUs }) };
+      invariant.onHandled(
+        { ...world, stepper } as unknown as World,
+        said(request, { ...fields, kind: ASK, body: request.want }),
+      );
       invariant.onSent(world, said(request, { ...fields, kind: RUN, body: { ...request.want, priority } }));
       return invariant;
     };

@@ -30,11 +30,14 @@ describe('what agents do', () => {
     };
     expect(breachesWith(() => {})).to.deep.equal([]);
     expect(breachesWith((uses) => uses.clear())[0]).to.match(
-      /is to pay for 0 steps of an agent that has done 1/,
+      /is to pay for 0 steps, and its agents have done [1-9]/,
     );
     const double = (uses: Map<string, unknown>): void => {
       for (const use of [...uses.values()]) uses.set('once more', use && { ...use, id: 'once more' });
     };
-    expect(breachesWith(double)[0]).to.match(/is to pay for 2 steps of an agent that has done 1/);
+    const [paid, done] = breachesWith(double)[0]!
+      .match(/\d+(?= steps|$)/g)!
+      .map(Number);
+    expect(paid).to.equal(done! + 1);
   });
 });

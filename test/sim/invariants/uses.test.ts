@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import type { Use } from '../../../core/economy/documents.ts';
 import { RECEIPT } from '../../../core/economy/metering.ts';
 import { Envelope, copyEnvelope } from '../../../core/kernel/envelope.ts';
-import { ANSWER, INFER, REFUSED, RUN } from '../../../core/node/kinds.ts';
+import { ANSWER, ASK, INFER, REFUSED, RUN } from '../../../core/node/kinds.ts';
 import { OK, OVERLOADED } from '../../../core/schema/outcomes.ts';
 import { LIFELINE, PAID } from '../../../core/schema/priority.ts';
 import { Lineage } from '../../../sim/checks/lineage.ts';
@@ -53,6 +53,8 @@ describe('what is promised about use', () => {
     const use = receipt.body as Use;
     const count = (changes: Partial<Use>): void =>
       invariant.onSent(world, Object.assign(new Envelope(), receipt, { body: { ...use, ...changes } }));
+    const stepper = { clockOf: () => ({ wallUs: use.wallUs }) };
+    invariant.onHandled({ ...world, stepper } as unknown as World, said(request, { kind: ASK, to: gateway }));
     invariant.onSent(world, answer);
     count({});
     invariant.onTick(world);
@@ -69,7 +71,7 @@ describe('what is promised about use', () => {
     const other = new UsesCounted(new Lineage());
     other.onSent(world, answer);
     other.onSent(world, Object.assign(new Envelope(), receipt, { body: { ...use, contextTokens: 1e6 } }));
-    expectToSee(other, /tokens, and has answered with/);
+    expect(other.breaches[0]!.what).to.match(/tokens, and has answered with/);
   });
 
   it('uses-kept sees a use that is lost, or lies on one disk, and one of a request that was refused', () => {
