@@ -21,7 +21,18 @@ import { reply, send } from '../base/speech.ts';
 import { integer, record, type Of } from '../kernel/shape.ts';
 import { roomFor, type Priority } from '../schema/priority.ts';
 import { isRegionAllowed } from '../schema/regions.ts';
-import { NO_ELIGIBLE_NODE, NOT_READY, OVERLOADED, TRUST_TOO_LOW } from '../schema/outcomes.ts';
+import {
+  NOT_READY,
+  REJECTED_CROSSED,
+  REJECTED_DEBT,
+  REJECTED_PEERING_LIMIT,
+  REJECTED_PODS,
+  REJECTED_REGION,
+  REJECTED_UNEXPORTED,
+  REJECTED_UNPEERED,
+  TRUST_TOO_LOW,
+  type RejectionReason,
+} from '../schema/outcomes.ts';
 import { refusal, replyOutcome, type Outcome } from '../base/ending.ts';
 import {
   createDuplicateCache,
@@ -30,6 +41,7 @@ import {
   cacheOutcome,
   type CachedOutcome,
 } from '../base/duplicate-cache.ts';
+import { errorOfRejections } from './decide.ts';
 import { closeSearch, isOfOneCluster, onSearchDue, onSearcherAlarm, openSearch } from './search.ts';
 import {
   createSearcher,
@@ -79,7 +91,7 @@ export function onCross(node: Node, bridge: Bridge, now: Now, out: Outbox, envel
   const isFromOutside = path.length > 0 || sessionWith(bridge.sessions, envelope.from) !== null;
   const refused =
     (want.pods.length > 0
-      ? refusal(NO_ELIGIBLE_NODE, 'data of pods do not leave their cluster', [])
+      ? refusalFor(node, REJECTED_PODS, 'data of pods do not leave their cluster')
       : null) ??
     (isFromOutside ? findBorderFault(node, bridge, now, envelope.from, want, path) : null) ??
     findTrustFault(node, now, want);
@@ -101,14 +113,14 @@ export function onCross(node: Node, bridge: Bridge, now: Now, out: Outbox, envel
   }
   if (isNew && isFromOutside && isAtLimit(bridge, sessionWith(bridge.sessions, from)!, priority)) {
     const detail = 'the other cluster has as many requests here as its peering allows';
-    replyOutcome(node, out, envelope, refusal(OVERLOADED, detail, []));
+    replyOutcome(node, out, envelope, refusalFor(node, REJECTED_PEERING_LIMIT, detail));
     return;
   }
   if (isNew && isFromOutside) {
     const cluster = sessionWith(bridge.sessions, from)!.genesis;
     const fault = node.hooks.findExportFault(node, now, out, cluster, priority);
     if (fault !== null) {
-      replyOutcome(node, out, envelope, refusal(NO_ELIGIBLE_NODE, fault, []));
+      replyOutcome(node, out, envelope, refusalFor(node, REJECTED_DEBT, fault));
       return;
     }
   }
@@ -133,6 +145,12 @@ export function onCross(node: Node, bridge: Bridge, now: Now, out: Outbox, envel
   else replyOutcome(node, out, envelope, outcome);
 }
 
+/** A refusal that lists this bridge with its reason, which the asker could not tell from the error code. */
+function refusalFor(node: Node, reason: RejectionReason, detail: string): Outcome {
+  const struck = [{ peer: node.self, cluster: node.config.manifest.cluster, reason }];
+  return refusal(errorOfRejections(struck), detail, struck);
+}
+
 /** Why a request of another cluster may not come in, or null. What is refused here has had no effect. */
 function findBorderFault(
   node: Node,
@@ -145,22 +163,22 @@ function findBorderFault(
   const session = sessionWith(bridge.sessions, from);
   if (session === null || agreementWith(node, bridge.agreements, session.genesis, now) === null) {
     countRefusal(node, REFUSAL_UNPEERED);
-    return refusal(NO_ELIGIBLE_NODE, 'no peering is in force with whoever brings the request', []);
+    return refusalFor(node, REJECTED_UNPEERED, 'no peering is in force with whoever brings the request');
   }
   // A request crosses one border only, directly from the cluster of its user.
   if (path.length !== 1 || path[0] !== session.cluster) {
     countRefusal(node, REFUSAL_REPLAYED);
-    return refusal(
-      NO_ELIGIBLE_NODE,
+    return refusalFor(
+      node,
+      REJECTED_CROSSED,
       'the request has crossed another border before, or come in a circle',
-      [],
     );
   }
   if (!isExportedTo(node, bridge, session, want.model, now))
-    return refusal(NO_ELIGIBLE_NODE, 'this cluster does not export the model', []);
+    return refusalFor(node, REJECTED_UNEXPORTED, 'this cluster does not export the model');
   // The asker should have checked this, so check it again (R5.3-4).
   if (!isRegionAllowed(want.allowedRegions, node.config.manifest.region))
-    return refusal(NO_ELIGIBLE_NODE, 'the request may not be brought to this region', []);
+    return refusalFor(node, REJECTED_REGION, 'the request may not be brought to this region');
   return null;
 }
 
@@ -224,7 +242,7 @@ function answerAgain(node: Node, out: Outbox, envelope: Envelope, { askers, answ
       node,
       out,
       envelope,
-      refusal(NO_ELIGIBLE_NODE, 'the request has been here, by another way', []),
+      refusalFor(node, REJECTED_CROSSED, 'the request has been here, by another way'),
     );
 }
 

@@ -11,17 +11,26 @@ import {
   OVERLOADED,
   REJECTED_ACCELERATOR,
   REJECTED_BUSY,
+  REJECTED_CROSSED,
+  REJECTED_DEBT,
   REJECTED_DRAINING,
   REJECTED_EJECTED,
+  REJECTED_INELIGIBLE,
   REJECTED_MEMORY,
   REJECTED_MODEL,
   REJECTED_NONE,
+  REJECTED_NOT_SOONER,
+  REJECTED_PEERING_LIMIT,
+  REJECTED_PODS,
   REJECTED_REFUSED,
   REJECTED_REGION,
   REJECTED_SILENT,
   REJECTED_TRUST,
+  REJECTED_UNEXPORTED,
+  REJECTED_UNPEERED,
   REJECTED_UNREACHABLE,
   REJECTED_UPSTREAM,
+  REJECTION_REASONS,
   TRUST_TOO_LOW,
   type ErrorCode,
   type RejectionReason,
@@ -119,14 +128,33 @@ export function expectedWaitUs(candidate: Candidate, ownInFlight: number, rttUs:
   return ((ownInFlight + decayed) * serviceUs) / Math.max(1, load.slots) + rttUs;
 }
 
+/** Reasons for which another cluster refuses a request even though its region is allowed. */
+const BORDER_REASONS = [REJECTED_DEBT, REJECTED_UNPEERED, REJECTED_UNEXPORTED, REJECTED_CROSSED];
+
+/** The detail of a refusal, for clients that do not show the list of rejections; empty if no other cluster refused. */
+export function describeBorderRefusal(struck: readonly RejectedCandidate[]): string {
+  const found = struck.find(({ reason }) => BORDER_REASONS.includes(reason));
+  return found === undefined ? '' : `another cluster refused the request: ${REJECTION_REASONS[found.reason]}`;
+}
+
 /** The error that says most about what would have to change: the rejection that came nearest to success. */
 export function errorOfRejections(struck: readonly RejectedCandidate[]): ErrorCode {
   const has = (...reasons: RejectionReason[]): boolean =>
     struck.some(({ reason }) => reasons.includes(reason));
-  if (has(REJECTED_BUSY, REJECTED_DRAINING)) return OVERLOADED;
+  if (has(REJECTED_BUSY, REJECTED_DRAINING, REJECTED_PEERING_LIMIT, REJECTED_NOT_SOONER)) return OVERLOADED;
   if (has(REJECTED_UNREACHABLE)) return CLUSTER_UNREACHABLE;
   if (has(REJECTED_SILENT, REJECTED_REFUSED, REJECTED_ACCELERATOR, REJECTED_EJECTED)) return NO_CAPABLE_NODE;
   if (has(REJECTED_TRUST)) return TRUST_TOO_LOW;
-  if (has(REJECTED_REGION, REJECTED_MEMORY, REJECTED_UPSTREAM)) return NO_ELIGIBLE_NODE;
+  if (
+    has(
+      REJECTED_REGION,
+      REJECTED_MEMORY,
+      REJECTED_UPSTREAM,
+      REJECTED_INELIGIBLE,
+      REJECTED_PODS,
+      ...BORDER_REASONS,
+    )
+  )
+    return NO_ELIGIBLE_NODE;
   return NO_CAPABLE_NODE;
 }

@@ -1,7 +1,7 @@
 import type { Candidate } from '../schema/kinds.ts';
 import type { Node } from './node.ts';
 import { UNKNOWN_SERVICE_US, type Decision } from './decide.ts';
-import { STAGE_FEDERATION, STAGE_LOCAL, REJECTED_BUSY } from '../schema/outcomes.ts';
+import { STAGE_FEDERATION, STAGE_LOCAL, REJECTED_NOT_SOONER } from '../schema/outcomes.ts';
 import { SCOPE_ALL, SCOPE_INWARD, reject, type Search, type Searcher } from './search-state.ts';
 
 /**
@@ -30,7 +30,9 @@ export function chooseOrLeave(
   const leastUs = waitUs(searcher, soonest);
   if (leastUs <= mostUs) return soonest;
   if (isGuest)
-    reject(search, [{ peer: soonest.peer, cluster: node.config.manifest.cluster, reason: REJECTED_BUSY }]);
+    reject(search, [
+      { peer: soonest.peer, cluster: node.config.manifest.cluster, reason: REJECTED_NOT_SOONER },
+    ]);
   else search.waitUs = leastUs;
   return null;
 }

@@ -34,7 +34,7 @@ export interface RequestHooks extends MembershipHooks {
     answer: Answer,
     crossed: Crossed,
   ): void;
-  /** Another cluster asks a bridge for something that is exported to it: why it is not served now, or null. */
+  /** Explains why a peered cluster is not served because of its debt, or returns null. Bridges report it as REJECTED_DEBT. */
   findExportFault(
     node: Node,
     now: Now,

@@ -36,8 +36,8 @@ import {
   STAGE_FEDERATION,
   STAGE_LOCAL,
   REJECTED_BUSY,
+  REJECTED_INELIGIBLE,
   REJECTED_REFUSED,
-  REJECTED_REGION,
   REJECTED_SILENT,
   REJECTED_TRUST,
   REJECTED_UNREACHABLE,
@@ -45,6 +45,7 @@ import {
   TRUST_TOO_LOW,
   UNKNOWN_OUTCOME,
   type ErrorCode,
+  type RejectionReason,
 } from '../schema/outcomes.ts';
 import {
   hasBegun,
@@ -261,7 +262,7 @@ export function onRefused(
   const own = {
     peer: envelope.from,
     cluster: clusterOf(node, envelope.from),
-    reason: isOfUpstream ? REJECTED_UPSTREAM : rejectionOfCode(code),
+    reason: struck.find(({ peer }) => peer === envelope.from)?.reason ?? rejectionOfCode(code),
   };
   if (search.stage === STAGE_FEDERATION) {
     // If nobody there offers the model, keep the rejections at home that came nearer to success.
@@ -412,12 +413,13 @@ function blame(node: Node, { targets }: Searcher, now: Now, out: Outbox, failed:
     note(node, out, null, NOTE_EJECTED, failed);
 }
 
-function rejectionOfCode(code: ErrorCode): number {
+/** The reason to record for a peer that gave none. It says no more than the error code does. */
+function rejectionOfCode(code: ErrorCode): RejectionReason {
   switch (code) {
     case OVERLOADED:
       return REJECTED_BUSY;
     case NO_ELIGIBLE_NODE:
-      return REJECTED_REGION;
+      return REJECTED_INELIGIBLE;
     case CLUSTER_UNREACHABLE:
       return REJECTED_UNREACHABLE;
     case TRUST_TOO_LOW:

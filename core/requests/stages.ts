@@ -22,7 +22,7 @@ import { loadOf } from '../inference/compute.ts';
 import { ownTrust } from '../trust/attestation.ts';
 import { findEjected, noteAsked } from './breaker.ts';
 import { chooseCrossing } from './crossing.ts';
-import { decide, errorOfRejections, type Asker } from './decide.ts';
+import { decide, describeBorderRefusal, errorOfRejections, type Asker } from './decide.ts';
 import { refusal, type Outcome } from '../base/ending.ts';
 import {
   DEADLINE_EXCEEDED,
@@ -84,7 +84,9 @@ export function advance(
   // Without a live bridge nobody here knows whether another cluster offers the model, so do not report that none does.
   if (search.scope === SCOPE_ALL && search.bridges.length === 0) reject(search, lostBridges(node));
   const isOfferedByNobody = search.struck.length === 0;
-  const detail = isOfferedByNobody ? `nobody in reach offers ${search.want.model} now` : '';
+  const detail = isOfferedByNobody
+    ? `nobody in reach offers ${search.want.model} now`
+    : describeBorderRefusal(search.struck);
   const code = errorOfRejections(search.struck);
   return refusal(code, detail, search.struck, code === OVERLOADED ? roomAfterUs(search) : 0);
 }

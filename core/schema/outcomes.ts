@@ -76,6 +76,14 @@ export const REJECTION_REASONS = [
   'not an answer for this node type',
   'failed too often of late',
   'upstream server not allowed',
+  'the asking cluster has unpaid bills',
+  'no peering in force',
+  'model not exported',
+  'request already crossed a border',
+  'request limit of the peering reached',
+  'would not answer sooner',
+  'not eligible',
+  'pod data may not leave its cluster',
 ] as const;
 
 export type RejectionReason = number;
@@ -93,6 +101,15 @@ export const REJECTED_ACCELERATOR = 10;
 export const REJECTED_TYPE = 11;
 export const REJECTED_EJECTED = 12;
 export const REJECTED_UPSTREAM = 13;
+export const REJECTED_DEBT = 14;
+export const REJECTED_UNPEERED = 15;
+export const REJECTED_UNEXPORTED = 16;
+export const REJECTED_CROSSED = 17;
+export const REJECTED_PEERING_LIMIT = 18;
+export const REJECTED_NOT_SOONER = 19;
+/** The node refused with NO_ELIGIBLE_NODE and gave no rejection reason. */
+export const REJECTED_INELIGIBLE = 20;
+export const REJECTED_PODS = 21;
 
 /** Where a request was answered, in the order in which it is tried (§5.3). */
 export const STAGES = ['local', 'cluster', 'federation'] as const;
