@@ -90,6 +90,16 @@ describe('the view of decisions', function () {
     expect(await page.locator(at('settings')).count()).to.equal(0);
   });
 
+  it('shows how each operator has voted so far', async () => {
+    const votesAt = async (seconds: number): Promise<string[]> => {
+      const page = await openPage(`#view=decisions&t=${seconds}&cluster=germany`);
+      await page.waitForSelector(`${at('operators')}:has-text("Vote on no-patience")`);
+      return page.locator(`${at('operators')} tbody tr > :last-child`).allTextContents();
+    };
+    expect(await votesAt(10)).to.deep.equal(['not voted', 'not voted', 'not voted']);
+    expect(await votesAt(40)).to.deep.equal(['no', 'yes', 'no']);
+  });
+
   it('names who has not heard of a decision', async () => {
     const frames = (await (await fetch(`${served.url}api/frames`)).json()) as {
       timeUs: number;

@@ -9,6 +9,7 @@ import type { Summary } from '../../sim/record/summary.ts';
 import { loadScenario } from '../../sim/scenario/load.ts';
 import { buildPage } from '../../viz/build.ts';
 import { MemoryFrameSource } from '../../viz/data/frame-source.ts';
+import { roundPercent } from '../../viz/words/shares.ts';
 import { flowsOf } from '../../viz/page/views/money/flows.ts';
 import { formatClock } from '../../viz/words/clock.ts';
 import { formatMoney } from '../../viz/words/money.ts';
@@ -68,6 +69,30 @@ describe('the view of money', function () {
           flows.reduce((all, flow) => (flow[side] === account ? all + flow.micros : all), 0);
         expect(sum('to'), account).to.equal(sum('from')).and.above(0);
       }
+  });
+
+  it('draws savings only where there were some', () => {
+    const [first] = summary.money!;
+    const nothing = Object.fromEntries(Object.keys(first!.spentMicros).map((purpose) => [purpose, 0]));
+    const cashFlows = (incomeMicros: number, operations: number, cashMicros: number): string[] =>
+      flowsOf({
+        ...first!,
+        incomeMicros,
+        cashMicros,
+        spentMicros: { ...nothing, operations },
+        leakedMicros: nothing,
+      } as never)
+        .filter(({ from, to }) => [from, to].includes('cash') && from !== 'bills' && to !== 'operations')
+        .map(({ from, to, micros }) => `${from === 'cash' ? to : from} ${micros}`);
+    expect(cashFlows(0, 100, -100)).to.deep.equal(['shortfall 100']);
+    expect(cashFlows(0, 100, -70)).to.deep.equal(['before 30', 'shortfall 70']);
+    expect(cashFlows(0, 100, 5)).to.deep.equal(['before 100']);
+    expect(cashFlows(100, 0, 30)).to.deep.equal(['kept 30', 'repaid 70']);
+  });
+
+  it('rounds percentages to the nearest, but never to none, all, or a missed target', () => {
+    expect([200 / 27, 0, 0.1, 99.9, 100].map((one) => roundPercent(one))).to.deep.equal([7, 0, 1, 99, 100]);
+    expect([66.7, 98.9, 99.6].map((one) => roundPercent(one, 99))).to.deep.equal([67, 98, 99]);
   });
 
   it('shows the month and the day of the moment, and fits on a phone', async () => {

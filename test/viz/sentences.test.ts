@@ -132,3 +132,12 @@ describe('times on the page', () => {
     ]);
   });
 });
+
+describe('a gateway that is its own bridge', () => {
+  it('turns to the federation, and is not said to answer the request', () => {
+    const steps = [step(3_000, 'france/door-1', 'asked', { stage: 'federation' })];
+    expect(tellSteps({ ...answered, outcome: 'NO_ELIGIBLE_NODE', steps }, naming)[0]!.text).to.equal(
+      'Nobody in France offers the model: door-1 turns to the federation, as its own bridge.',
+    );
+  });
+});

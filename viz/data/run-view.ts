@@ -233,7 +233,10 @@ async function indexFrames(
       offsets.push(line.offset);
     }
   }
-  if (header === null) throw new ViewError(`${path}: empty: the run was interrupted before it began`);
+  if (header === null)
+    throw new ViewError(
+      `${path}: empty: the run has not written anything yet; if it is still running, try again later`,
+    );
   return { header, timesUs, offsets };
 }
 

@@ -112,8 +112,8 @@ function tellAsked(
   story: RequestStory,
   naming: Naming,
 ): string {
-  if (about === null || step.about === null) return `${who} answers it itself.`;
-  const [here, there] = [naming.clusterOf(step.node), naming.clusterOf(step.about)];
+  if (about === null && step.stage !== 'federation') return `${who} tries to answer it itself.`;
+  const [here, there] = [naming.clusterOf(step.node), naming.clusterOf(step.about ?? step.node)];
   if (here !== there && there !== null)
     return `${who} carries it to ${naming.labelOf(there)}: asks ${about}.`;
   if (step.stage === 'federation') {
@@ -123,9 +123,10 @@ function tellAsked(
       step.struck.length === 0 ? `Nobody in ${home} offers the model` : `Nobody is left in ${home}`;
     const isFirst =
       story.steps.find(({ what, stage }) => what === 'asked' && stage === 'federation') === step;
+    const bridge = about === null ? 'as its own bridge' : `through ${about}`;
     return isFirst
-      ? `${nobody}: ${who} turns to the federation, through ${about}.`
-      : `${who} turns to the federation again, through ${about}.`;
+      ? `${nobody}: ${who} turns to the federation, ${bridge}.`
+      : `${who} turns to the federation again, ${bridge}.`;
   }
   return `${who} asks ${about}${here === story.cluster ? ', in the same cluster' : ''}.`;
 }

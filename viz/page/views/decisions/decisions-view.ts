@@ -158,7 +158,7 @@ class DecisionsPage {
     const list = drawProposals(decisions, this.proposals, store.positionUs, shown?.id ?? null);
     redraw(this.find('.proposals'), [list]);
     this.markRows();
-    redraw(this.find('.in-force'), drawInForce(store, decisions, cluster));
+    redraw(this.find('.in-force'), drawInForce(store, decisions, cluster, shown));
     this.markLinks();
     this.drawChart();
   }

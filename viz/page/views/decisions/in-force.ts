@@ -6,7 +6,7 @@ import type {
   ToldTrack,
 } from '../../../../sim/record/decisions.ts';
 import { formatClock } from '../../../words/clock.ts';
-import { findRules, isContested } from '../../decided.ts';
+import { findRules, isContested, isVotedOn } from '../../decided.ts';
 import { findGuidance } from '../../guidance.ts';
 import { sayDuration, sayShare, sayThing, sayValue } from '../../decision-words.ts';
 import { nodesOf } from '../../nodes.ts';
@@ -15,7 +15,12 @@ import type { Store } from '../../store.ts';
 import { linkOf, tableOf } from '../../table.ts';
 
 /** What a cluster goes by at the position, since when and by which decision; who decides, and how. */
-export function drawInForce(store: Store, decisions: Decisions, cluster: string): HTMLElement[] {
+export function drawInForce(
+  store: Store,
+  decisions: Decisions,
+  cluster: string,
+  shown: ProposalStory | undefined,
+): HTMLElement[] {
   const rules = findRules(decisions, cluster, store.positionUs);
   if (rules === null)
     return [
@@ -30,7 +35,7 @@ export function drawInForce(store: Store, decisions: Decisions, cluster: string)
     rules.settings.length === 0
       ? messageOf('Nothing has been decided yet: nodes go by what they were configured with.')
       : drawSettings(rules.settings, held, decisions.proposals),
-    drawOperators(rules, store.positionUs, selected),
+    drawOperators(rules, store.positionUs, selected, shown !== undefined && isVotedOn(shown) ? shown : null),
     drawTracks(rules.tracks),
   ];
 }
@@ -128,18 +133,25 @@ function drawOperators(
   { operators, threshold, quorum }: RulesStory,
   atUs: number,
   selected: string | null,
+  proposal: ProposalStory | null,
 ): HTMLElement {
   const table = tableOf(
     `Operators: it takes ${threshold} to admit a node, and the nodes of ${quorum} to count ballots`,
-    [{ heading: 'Operator' }, { heading: 'Counts for it' }, { heading: 'Ballot' }],
+    [
+      { heading: 'Operator' },
+      { heading: 'Validator' },
+      { heading: 'Voting right' },
+      ...(proposal === null ? [] : [{ heading: `Vote on ${proposal.title}` }]),
+    ],
     operators.map(({ name, node, votesFromUs }) => [
       name,
       linkOf('node', node, shortOf(node)),
       votesFromUs <= atUs
-        ? 'yes'
+        ? 'may vote'
         : operators.some((other) => other.name !== name && other.node === node)
-          ? 'no, its node counts for another'
+          ? 'none, its node counts for another'
           : `from ${formatClock(votesFromUs)}`,
+      ...(proposal === null ? [] : [describeVote(proposal, name, atUs)]),
     ]),
   );
   operators.forEach(({ node }, i) =>
@@ -147,6 +159,15 @@ function drawOperators(
   );
   table.dataset['test'] = 'operators';
   return table;
+}
+
+/** How an operator had voted on a proposal by the given time. */
+function describeVote({ said }: ProposalStory, operator: string, atUs: number): string {
+  const own = said.filter((one) => one.operator === operator && one.atUs <= atUs);
+  const choices = [...new Set(own.map(({ choice }) => choice))].filter((one) => one !== 'delegates');
+  if (choices.length > 0) return choices.length > 1 ? 'void: voted twice' : choices[0];
+  const delegate = own.at(-1)?.to ?? null;
+  return delegate === null ? 'not voted' : `delegated to ${delegate}`;
 }
 
 function drawTracks(tracks: readonly ToldTrack[]): HTMLElement {

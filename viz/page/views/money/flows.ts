@@ -14,6 +14,7 @@ export const PLACES: readonly Place[] = [
   { id: 'use', column: 0, label: 'Use' },
   { id: 'other-months', column: 0, label: 'Other months' },
   { id: 'before', column: 1, label: 'Kept before' },
+  { id: 'shortfall', column: 1, label: 'Shortfall' },
   { id: 'others', column: 1, label: 'Other clusters' },
   { id: 'bills', column: 1, label: 'Bills' },
   { id: 'cash', column: 2, label: 'Cash' },
@@ -24,6 +25,7 @@ export const PLACES: readonly Place[] = [
   { id: 'jobs', column: 3, label: 'Local jobs' },
   { id: 'levy', column: 3, label: 'Other regions' },
   { id: 'kept', column: 3, label: 'Kept' },
+  { id: 'repaid', column: 3, label: 'Earlier shortfall' },
   { id: 'served', column: 3, label: 'Served elsewhere' },
   { id: 'abroad', column: 3, label: 'Abroad' },
 ];
@@ -53,17 +55,23 @@ export function flowsOf(month: MonthOfMoney): Flow[] {
   // What is given back lowers what people owe: it does not come out of the cash.
   const unpaid = chargedMicros - incomeMicros - spentMicros.rebate;
   const kept = incomeMicros + fromOthersMicros - sumOf(spentMicros) - toOthersMicros;
+  // Live nodes do not publish their cash, so no savings or earlier shortfall can be shown for them.
+  const cashBefore = month.cashMicros === undefined ? 0 : month.cashMicros - kept;
+  const fromSavings = Math.max(0, Math.min(-kept, cashBefore));
+  const repaid = Math.max(0, Math.min(kept, -cashBefore));
   const flows: readonly (readonly [from: string, to: string, micros: number, means: string])[] = [
     ['fixed', 'bills', fixedMicros, 'Charged whatever is used'],
     ['use', 'bills', chargedMicros - fixedMicros, 'Charged for use'],
     ['other-months', 'bills', -unpaid, 'Paid or given back beyond what was charged'],
-    ['before', 'cash', -kept, 'Spent beyond what came in'],
+    ['before', 'cash', fromSavings, 'Spent from earlier savings'],
+    ['shortfall', 'cash', -kept - fromSavings, 'Spent beyond what came in'],
     ['others', 'cash', fromOthersMicros, 'Paid by other clusters, which were served here'],
     ['bills', 'cash', incomeMicros, 'Paid by subscribers'],
     ['bills', 'rebate', spentMicros.rebate, 'Given back to subscribers'],
     ['bills', 'unpaid', unpaid, 'Charged, and not paid this month'],
     ...purposes.map((one) => ['cash', one, spentMicros[one] - leakedMicros[one], OUTLAYS[one]] as const),
-    ['cash', 'kept', kept, 'Kept for later'],
+    ['cash', 'kept', kept - repaid, 'Kept for later'],
+    ['cash', 'repaid', repaid, 'Used to cover an earlier shortfall'],
     ['cash', 'served', toOthersMicros, 'Paid to other clusters for what they served'],
     ['cash', 'abroad', sumOf(leakedMicros), 'Paid abroad, whatever for'],
   ];

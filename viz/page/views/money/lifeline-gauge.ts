@@ -1,5 +1,6 @@
 import type { DayOfLifelines } from '../../../data/money.ts';
 import { formatCount } from '../../../words/clock.ts';
+import { roundPercent } from '../../../words/shares.ts';
 import { textOf } from '../../elements.ts';
 
 /** So many in a hundred lifelines are to begin within 5 s. */
@@ -25,8 +26,7 @@ export function drawGauge(day: DayOfLifelines): HTMLElement[] {
 
 function drawMeter(name: string, what: string, count: number, of: number, target?: number): HTMLElement {
   const share = (100 * count) / of;
-  // Not all is not 100, and some is not 0.
-  const rounded = share > 50 ? Math.floor(share) : Math.ceil(share);
+  const rounded = roundPercent(share, target);
   const meter = document.createElement('div');
   meter.className = `meter ${name}`;
   meter.dataset['test'] = `meter-${name}`;
@@ -42,7 +42,7 @@ function drawMeter(name: string, what: string, count: number, of: number, target
   if (target !== undefined) {
     const mark = textOf('target', '');
     mark.style.left = `${target}%`;
-    mark.title = `${target} % are to`;
+    mark.title = `Target: ${target} %`;
     bar.append(mark);
   }
   const counts = textOf('counts', `${formatCount(count)} of ${formatCount(of)}`);
