@@ -127,7 +127,7 @@ function printPods({ pods }: Summary, say: Say): void {
   say();
 }
 
-function printDecisions({ decisions }: Summary, say: Say): void {
+function printDecisions({ decisions, proposals = [] }: Summary, say: Say): void {
   if (decisions === undefined) return;
   say(`Decisions${pad(formatNumber(decisions.length), 11)}`);
   const rows = decisions.map(({ cluster, proposal, outcome, yes, no, electorate }) => [
@@ -137,6 +137,13 @@ function printDecisions({ decisions }: Summary, say: Say): void {
   ]);
   for (const line of alignColumns(rows.slice(0, MOST_DECISIONS), 78)) say(`  ${line}`);
   if (rows.length > MOST_DECISIONS) say(`  and ${rows.length - MOST_DECISIONS} more, in summary.json`);
+  const uncounted = proposals.filter(({ reason }) => reason !== null);
+  for (const { cluster, proposal, reason } of uncounted.slice(0, MOST_DECISIONS))
+    wrap(`${cluster}: ${proposal} was not counted: ${reason}`, 76).forEach((line, i) =>
+      say(`  ${i === 0 ? '' : '  '}${line}`),
+    );
+  if (uncounted.length > MOST_DECISIONS)
+    say(`  and ${uncounted.length - MOST_DECISIONS} more, in summary.json`);
   say();
 }
 

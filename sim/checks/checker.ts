@@ -17,6 +17,7 @@ import { KINDS } from '../../core/node/protocol.ts';
 import { AGENT_STATES } from '../../core/schema/agent-plan.ts';
 import { ERROR_CODES, OK, STAGES } from '../../core/schema/outcomes.ts';
 import { DetectorAccuracy } from './detector-accuracy.ts';
+import { describeUncounted } from './proposals.ts';
 import { Coverage } from './coverage.ts';
 import { witnessesOfDecisions } from './decisions.ts';
 import { witnessesOfMoney } from './money.ts';
@@ -266,6 +267,8 @@ export class Checker implements Watcher {
       if (fired === 0 && (mustFire || !waits)) reasons.push(`the fault “${label}” never came`);
       else if (mustFire && affected === 0) reasons.push(`the fault “${label}” touched nothing`);
     }
+    // Random faults may prevent any proposal, so it is no gap in a fuzzing run.
+    if (world.scenario.calm === undefined) reasons.push(...describeUncounted(world));
     if (okAtLeastPpm > 0 && endedOf(world.users.requests).length === 0)
       reasons.push('okAtLeast is about requests of users, and none has ended');
     for (const level of world.scenario.expectations.levels ?? []) {

@@ -1,12 +1,16 @@
 import { CLUSTER } from '../../core/governance/documents.ts';
 import { WALL_EPOCH_US } from '../base/clocks.ts';
 import type { Identities } from '../base/identities.ts';
+import { createRoots, drawKeyed, keyOfName } from '../engine/seeds.ts';
 import type { ResolvedAssembly, ResolvedGovernance } from '../scenario/resolved-governance.ts';
 import type { ResolvedCluster, ResolvedScenario } from '../scenario/resolved.ts';
 import { signCharter, type SignedDocument } from './signed-governance.ts';
 
 /** Of nodes that have never been restarted: none of them has counted before. */
 const FIRST_BOOT = 1;
+
+/** Keys the random draw of how long before the run a charter was signed: up to 2^32 µs, or 72 minutes. */
+const CHARTER_DATE = keyOfName('charter date');
 
 /** Those who decide on one chain: the operators of a cluster, of a region, or a council. */
 export class Scope {
@@ -46,12 +50,12 @@ export class Scope {
 
 /** All who decide in a scenario: clusters in their order, then regions, then the council. */
 export function createScopes(
-  { clusters, assemblies = [] }: ResolvedScenario,
+  { clusters, assemblies = [], seed }: ResolvedScenario,
   identities: Identities,
 ): readonly Scope[] {
   return [
     ...clusters.flatMap((one) => scopeOfCluster(one)),
-    ...assemblies.map((one) => scopeOfAssembly(one, identities)),
+    ...assemblies.map((one) => scopeOfAssembly(one, identities, seed)),
   ];
 }
 
@@ -61,13 +65,14 @@ function scopeOfCluster({ name, operators, governance }: ResolvedCluster): Scope
   return [new Scope({ name, governance }, name, members, null)];
 }
 
-function scopeOfAssembly(assembly: ResolvedAssembly, identities: Identities): Scope {
+function scopeOfAssembly(assembly: ResolvedAssembly, identities: Identities, seed: number): Scope {
   const { name, scope, tracks, tellers } = assembly;
   const members = assembly.members.map(({ cluster, number }) => `operator ${number} of ${cluster}`);
   const charter = signCharter(identities, {
     scope,
     genesis: '',
-    wallUs: WALL_EPOCH_US,
+    // The lot of a first election is the hash of the charter, so the charter's date has to depend on the seed.
+    wallUs: WALL_EPOCH_US - drawKeyed(createRoots(seed).users, keyOfName(name), CHARTER_DATE),
     tellers: tellers.map((teller, i) => ({
       operator: identities.find(members[i])!,
       teller: identities.find(teller)!,

@@ -5,6 +5,7 @@ import { ERROR_CODES, OK, STAGES } from '../../core/schema/outcomes.ts';
 import { findChecker } from '../checks/checker-first.ts';
 import type { DiscoveryReport, MembershipReport } from '../checks/detector-accuracy.ts';
 import { tellDecisions, type DecisionTold } from '../checks/decisions.ts';
+import { listProposalFates, type ProposalFate } from '../checks/proposals.ts';
 import { tellLifelines, type LifelinesTold } from '../checks/lifelines.ts';
 import {
   tellFifths,
@@ -95,6 +96,8 @@ export interface Summary {
   };
   /** What operators have decided; absent if no cluster decides. */
   readonly decisions?: readonly DecisionTold[];
+  /** Each proposal that the scenario plans, and how it ended; absent if no cluster decides. */
+  readonly proposals?: readonly ProposalFate[];
   /** What became of money, by cluster and month; absent if nobody pays. */
   readonly money?: readonly MoneyTold[];
   /** What those got for it who earn little, and those who earn much; absent if nobody pays. */
@@ -191,7 +194,7 @@ export function summarize(
     ...(world.owners.agents.length > 0 ? { agents: countAgents(world) } : {}),
     ...(world.podOwners.requests.length > 0 ? { pods: countPods(world) } : {}),
     ...(scenario.clusters.some(({ governance }) => governance !== undefined)
-      ? { decisions: tellDecisions(world) }
+      ? { decisions: tellDecisions(world), proposals: listProposalFates(world) }
       : {}),
     ...(world.treasurers.list.length > 0
       ? {

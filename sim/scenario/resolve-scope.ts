@@ -10,7 +10,7 @@ import type {
 } from './governance-schema.ts';
 import { resolveOperators, type Body } from './resolve-operators.ts';
 import { resolveProposals } from './resolve-proposals.ts';
-import type { ResolvedGovernance, ResolvedPeople } from './resolved-governance.ts';
+import type { ResolvedGovernance, ResolvedPeople, ResolvedProposal } from './resolved-governance.ts';
 import type { Place } from './source.ts';
 import { trackFrom } from './track-fields.ts';
 
@@ -22,6 +22,12 @@ const PLAIN = CLUSTER_TRACKS[1];
 export const FOLLOWING = 'decide-together';
 /** And those by which clusters are asked whether they are ready for changes of the protocol. */
 const ASKING = 'ask-clusters';
+
+/** Whether this is one of the proposals that are added automatically to set up regions and councils. */
+export function isSetupProposal({ name, changes }: ResolvedProposal): boolean {
+  const kind = name === FOLLOWING ? 'join' : name.startsWith(`${ASKING}-`) ? 'cluster' : null;
+  return changes.every(({ what }) => what === kind);
+}
 
 /** What is written for all clusters, or of one; or of a region or a council. */
 export interface Written {

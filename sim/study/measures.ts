@@ -1,6 +1,7 @@
 import { PHASES } from '../checks/phases.ts';
 import type { DecisionTold } from '../checks/decisions.ts';
 import type { FifthTold, MoneyTold } from '../checks/money.ts';
+import { NOT_COUNTED, type ProposalFate } from '../checks/proposals.ts';
 import type { Summary } from '../record/summary.ts';
 import type { Range } from './statistics.ts';
 
@@ -32,7 +33,7 @@ export function measure(summary: Summary): Measures {
       for (const rank of ['p50', 'p95', 'p99'] as const)
         measures[`time to first token ${rank}, s`] = inSeconds(summary.firstTokenMs[rank]);
   }
-  if (decisions !== undefined) Object.assign(measures, measureDecisions(decisions));
+  if (decisions !== undefined) Object.assign(measures, measureDecisions(decisions, summary.proposals ?? []));
   Object.assign(measures, measureMoney(summary));
   for (const [what, affair] of [
     ['pods', pods],
@@ -52,18 +53,34 @@ function share(count: number, of: number): number | null {
   return of === 0 ? null : (100 * count) / of;
 }
 
-/** Whether operators get what most of them truly want: of what most do not want, what passes; and of what they do, what does not. */
-function measureDecisions(all: readonly DecisionTold[]): Measures {
+/** The figures of all planned proposals together, and of each chain if several chains have some. */
+function measureDecisions(all: readonly DecisionTold[], fates: readonly ProposalFate[]): Measures {
   const final = all.filter(({ outcome }) => outcome !== 'extended');
+  const votes = final.filter(({ isPlannedVote }) => isPlannedVote);
+  const measures: Record<string, number | null> = { ...measureVotes(votes, fates), decisions: final.length };
+  const chains = new Set(fates.map(({ cluster }) => cluster));
+  for (const chain of chains.size > 1 ? chains : []) {
+    const isOwn = ({ cluster }: { readonly cluster: string }): boolean => cluster === chain;
+    for (const [name, value] of Object.entries(measureVotes(votes.filter(isOwn), fates.filter(isOwn))))
+      measures[`${chain}: ${name}`] = value;
+  }
+  return measures;
+}
+
+/** How often votes went against the wish of the majority, with the denominators of these shares. */
+function measureVotes(votes: readonly DecisionTold[], fates: readonly ProposalFate[]): Measures {
   const passed = (some: readonly DecisionTold[]): number =>
     some.filter(({ outcome }) => outcome === 'passed').length;
-  const wanted = final.filter(({ wantedBy, electorate }) => wantedBy !== null && 2 * wantedBy > electorate);
-  const unwanted = final.filter(({ wantedBy, electorate }) => wantedBy !== null && 2 * wantedBy < electorate);
+  const wanted = votes.filter(({ wantedBy, electorate }) => wantedBy !== null && 2 * wantedBy > electorate);
+  const unwanted = votes.filter(({ wantedBy, electorate }) => wantedBy !== null && 2 * wantedBy < electorate);
   return {
     'captured, %': share(passed(unwanted), unwanted.length),
     'blocked, %': share(wanted.length - passed(wanted), wanted.length),
-    'no quorum, %': share(final.filter(({ outcome }) => outcome === 'no quorum').length, final.length),
-    decisions: final.length,
+    'no quorum, %': share(votes.filter(({ outcome }) => outcome === 'no quorum').length, votes.length),
+    'proposals that most oppose': unwanted.length,
+    'proposals that most want': wanted.length,
+    'proposals voted on': votes.length,
+    'proposals not counted': fates.filter(({ fate }) => fate === NOT_COUNTED).length,
   };
 }
 

@@ -1,4 +1,4 @@
-import { DECISIONS } from './decision-tables.ts';
+import { DECISIONS, PROPOSALS } from './decision-tables.ts';
 import { FIFTHS, LIFELINES, MONEY } from './money-tables.ts';
 import { LOAD, NODE_TIMES, TRAFFIC } from './node-tables.ts';
 import { POD_COPIES, POD_GAPS, POD_REQUESTS } from './pod-tables.ts';
@@ -41,7 +41,7 @@ export const TABLES: readonly AnyTable[] = [
   ...[anyTable(RUNS), anyTable(REQUESTS), anyTable(FAULTS), anyTable(CLUSTERS), anyTable(NODES)],
   ...[anyTable(STEPS), anyTable(PASSED_OVER), anyTable(OUTCOMES), anyTable(PEERINGS), anyTable(LOAD)],
   ...[anyTable(TRAFFIC), anyTable(NODE_TIMES), anyTable(POD_REQUESTS), anyTable(POD_COPIES)],
-  ...[anyTable(POD_GAPS), anyTable(VOUCHES), anyTable(LEVELS), anyTable(DECISIONS)],
+  ...[anyTable(POD_GAPS), anyTable(VOUCHES), anyTable(LEVELS), anyTable(DECISIONS), anyTable(PROPOSALS)],
   ...[anyTable(MONEY), anyTable(FIFTHS), anyTable(LIFELINES)],
 ];
 

@@ -1,4 +1,5 @@
 import { tellDecisions, type DecisionTold } from '../checks/decisions.ts';
+import { listProposalFates, type ProposalFate } from '../checks/proposals.ts';
 import type { ProposalStory, ToldEntry } from '../record/decisions.ts';
 import type { RunRecord } from './record.ts';
 import { count, text, type Table } from './table.ts';
@@ -49,9 +50,9 @@ export const DECISIONS: Table<Decided> = {
     count('electorate', 'Operators that could vote', ({ electorate }) => electorate),
     count(
       'wanted_by',
-      'Founding operators that truly want it, whoever votes for them',
+      'Operators of the electorate that want it, whoever votes for them',
       ({ wantedBy }) => wantedBy,
-      'the scenario does not say, or operators have come or gone',
+      'it is not planned, or is no yes-or-no vote of all operators',
     ),
     text('author', 'Who has proposed it', ({ story }) => story?.author ?? null, NOT_RECORDED),
     text(
@@ -79,5 +80,19 @@ export const DECISIONS: Table<Decided> = {
       ({ entry }) => entry?.yesNeeded ?? null,
       NOT_RECORDED,
     ),
+  ],
+};
+
+export const PROPOSALS: Table<ProposalFate> = {
+  name: 'proposals',
+  row: 'a proposal that the scenario plans',
+  list: ({ world }) => listProposalFates(world),
+  columns: [
+    text('cluster', 'The cluster, region or council that is to decide it', ({ cluster }) => cluster),
+    text('proposal', 'Its name in the scenario', ({ proposal }) => proposal),
+    count('by', 'The number of the operator who is to submit it', ({ by }) => by),
+    count('planned_us', 'When it was to be submitted', ({ plannedUs }) => plannedUs),
+    text('fate', 'passed, rejected, no quorum, or not counted', ({ fate }) => fate),
+    text('reason', 'Why it was not counted', ({ reason }) => reason, 'it was counted'),
   ],
 };

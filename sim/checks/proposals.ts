@@ -1,0 +1,90 @@
+import type { Archive } from '../../core/governance/archive.ts';
+import { timesOf, trackOf } from '../../core/governance/chain.ts';
+import { EXTENDED, OUTCOMES } from '../../core/governance/documents.ts';
+import { rulesAt } from '../../core/governance/rules.ts';
+import { WALL_EPOCH_US } from '../base/clocks.ts';
+import type { Scope } from '../people/scopes.ts';
+import type { ResolvedProposal } from '../scenario/resolved-governance.ts';
+import { formatDuration } from '../scenario/units.ts';
+import type { World } from '../world/world.ts';
+import { archiveOf, plannedProposals } from './decisions.ts';
+
+export const NOT_COUNTED = 'not counted';
+
+/** A proposal that the scenario plans, and how it ended. */
+export interface ProposalFate {
+  /** The chain that is to decide it: a cluster, `region eu`, or `council`. */
+  readonly cluster: string;
+  /** Its name in the scenario. */
+  readonly proposal: string;
+  /** The number of its author among the operators of that chain. */
+  readonly by: number;
+  /** When the author was to submit it. */
+  readonly plannedUs: number;
+  /** `passed`, `rejected`, `no quorum` or `not counted`. */
+  readonly fate: string;
+  /** Why it was not counted; null: it was. */
+  readonly reason: string | null;
+}
+
+/** One entry for each planned proposal, whether or not it came to a vote. */
+export function listProposalFates(world: World): ProposalFate[] {
+  return world.scopes.flatMap((scope) => {
+    const archive = archiveOf(world, scope);
+    return plannedProposals(scope).map((planned) => {
+      const count = archive?.decisions.find(
+        ({ entry }) => entry.proposal?.title === planned.name && entry.count!.outcome !== EXTENDED,
+      )?.entry.count;
+      return {
+        cluster: scope.name,
+        proposal: planned.name,
+        by: planned.by,
+        plannedUs: planned.atUs,
+        fate: count ? OUTCOMES[count.outcome] : NOT_COUNTED,
+        reason: count ? null : explainUncounted(world, scope, archive, planned),
+      };
+    });
+  });
+}
+
+/**
+ * The reasons for a `vacuous` verdict: one for each planned proposal that was never counted. A scenario that removes the author
+ * is taken to show on purpose that the proposal is dropped.
+ */
+export function describeUncounted(world: World): string[] {
+  const isRemoved = (cluster: string, author: number): boolean =>
+    world.scopes
+      .find(({ name }) => name === cluster)!
+      .governance.proposals.flatMap(({ changes }) => changes)
+      .some(({ what, operator }) => what === 'remove-operator' && operator === author);
+  return listProposalFates(world).flatMap(({ cluster, proposal, by, reason }) =>
+    reason === null || isRemoved(cluster, by)
+      ? []
+      : `the proposal ${proposal} (${cluster}) was not counted: ${reason}`,
+  );
+}
+
+function explainUncounted(
+  world: World,
+  scope: Scope,
+  archive: Archive | null,
+  planned: ResolvedProposal,
+): string {
+  if (archive === null) return 'no node has the charter';
+  const { chain, open } = archive;
+  for (const [name, { proposal }] of open) {
+    if (proposal?.title !== planned.name) continue;
+    const track = trackOf(chain, proposal);
+    if (track === undefined) return 'its track no longer exists';
+    const closesUs = timesOf(chain, name, proposal, track).closesWallUs - WALL_EPOCH_US;
+    return closesUs >= world.nowUs
+      ? `its ballot closes at ${formatDuration(closesUs)}, and the run ends before the count`
+      : 'its ballot closed, but the validators had not agreed on a count when the run ended';
+  }
+  const author = world.identities.find(scope.nameOf(planned.by));
+  const hasSeatAt = (atUs: number): boolean =>
+    rulesAt(chain, chain.effects, WALL_EPOCH_US + atUs).seats.some(({ operator }) => operator === author);
+  if (!hasSeatAt(planned.atUs) || !hasSeatAt(world.nowUs))
+    return `its author, operator ${planned.by}, has no seat`;
+  return 'it did not reach a node, or was not valid under the rules in force';
+}
