@@ -4,11 +4,13 @@ import { LiveIds, passingIdentity, readIdentity } from '../live/base/identity.ts
 import { Caller, type NodeCard } from '../live/client/caller.ts';
 import { CharterDraft, tracksWith } from '../live/client/charter-draft.ts';
 import { bringDocument } from '../live/client/operator.ts';
+import { findShareWarnings } from '../sim/scenario/vote-shares.ts';
 import { ClusterAt, isReachable, keyFolder, type ClusterWhere } from './cluster-at.ts';
 import { describeTrack } from './decision-words.ts';
 import { quoted, say } from './lines.ts';
 import { readJsonInput, writeOutput } from './pod-files.ts';
 import { Misused } from './usage.ts';
+import { describeVotesNeeded } from './vote-counts.ts';
 
 export interface CharterOptions extends ClusterWhere {
   readonly ballot?: number;
@@ -32,10 +34,13 @@ export async function signCharter(files: readonly string[], options: CharterOpti
   let draft = isNew ? await draftCharter(ids, options) : new CharterDraft(readJsonInput(file), ids, file);
   const { cluster } = draft.log.genesis;
   for (const other of others) draft = draft.join(new CharterDraft(readJsonInput(other), ids, other), other);
+  const signedBefore = draft.signers.length;
   if (options.sign === true) draft = draft.signedBy(readIdentity(keyFolder(options, cluster)));
   const isChanged = isNew || others.length > 0 || options.sign === true;
   if (isChanged) writeOutput(file, Buffer.from(`${JSON.stringify(draft.toJson(), null, 1)}\n`), true);
   describeCharter(draft, file);
+  if (options.sign === true && draft.signers.length === signedBefore)
+    say('You had already signed this charter.');
   if (draft.isSigned && isReachable(options)) await bring(draft, { node: cluster, ...options });
   else if (draft.isSigned)
     say(`All have signed. Once the nodes run again, bring it: watershed charter ${file}`);
@@ -65,7 +70,11 @@ async function draftCharter(ids: LiveIds, options: CharterOptions): Promise<Char
 
 function describeCharter({ log, charter, signers, isSigned }: CharterDraft, file: string): void {
   say(`${log.genesis.cluster} is to decide by ballots of its operators:`);
-  for (const track of charter.tracks) say(`  ${track.name}: ${describeTrack(track)}`);
+  for (const track of charter.tracks) {
+    say(`  ${track.name}: ${describeTrack(track)}`);
+    say(`    ${describeVotesNeeded(track, charter.tellers.length)}`);
+    for (const warning of findShareWarnings(track)) say(`    warning: ${warning}`);
+  }
   for (const { operator, teller } of charter.tellers)
     say(
       `  ${log.callOperator(operator)}${signers.includes(operator) ? ' has signed' : ' has yet to sign'}; ${quoted(log.callNode(teller))} counts for it`,
@@ -77,9 +86,13 @@ async function bring({ charter, log: { ids } }: CharterDraft, options: CharterOp
   const { url, log } = await new ClusterAt(options).read(ids);
   const caller = await Caller.open(url, passingIdentity(), ids);
   try {
-    await bringDocument(caller, { charter });
+    const isNew = await bringDocument(caller, { charter });
+    say(
+      isNew
+        ? `All have signed. It is in force: ${quoted(log.node)} has it, and tells the others.`
+        : `This charter is already in force at ${quoted(log.node)}.`,
+    );
   } finally {
     caller.close();
   }
-  say(`All have signed. It is in force: ${quoted(log.node)} has it, and tells the others.`);
 }

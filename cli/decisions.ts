@@ -1,9 +1,12 @@
 /** `watershed decisions`: what operators have decided and are to decide, from a node or a file. */
+import { openOf } from '../core/governance/archive.ts';
+import { trackOf } from '../core/governance/chain.ts';
+import type { Proposal } from '../core/governance/documents.ts';
 import { genesisShape, type Genesis } from '../core/schema/admission-documents.ts';
 import { genesisHash } from '../core/trust/genesis.ts';
 import { LiveIds } from '../live/base/identity.ts';
 import { fieldsOf, fromJson } from '../live/base/json-shape.ts';
-import { DecisionLog } from '../live/client/decision-log.ts';
+import { DecisionLog, type DecidedStep } from '../live/client/decision-log.ts';
 import { ClusterAt, type ClusterWhere } from './cluster-at.ts';
 import {
   describeDecision,
@@ -16,6 +19,7 @@ import { findDecision, findProposal } from './find-proposal.ts';
 import { complain, counted, quoted, say } from './lines.ts';
 import { readJsonInput, writeOutput } from './pod-files.ts';
 import { Misused } from './usage.ts';
+import { describeLostVotes, describeVotesNeeded } from './vote-counts.ts';
 
 export interface DecisionsOptions extends ClusterWhere {
   readonly export?: string;
@@ -53,7 +57,7 @@ export async function showDecisions(which: string | undefined, options: Decision
   }
   const { proposals } = log;
   if (proposals.length > 0) say('\nTo be decided');
-  for (const [name, proposal] of proposals) tell(describeProposal(log, name, proposal));
+  for (const [name, proposal] of proposals) tell(describeOpen(log, name, proposal));
   if (log.steps.length > 0) say('\nDecided');
   for (const step of log.steps) say(`  ${describeDecision(log, step)}`);
   const rivals = describeRivals(log);
@@ -74,14 +78,31 @@ function ofCluster(told: Record<string, unknown>): unknown {
 function showOne(log: DecisionLog, which: string): number {
   const step = findDecision(log, which);
   if (step !== undefined) {
-    tell([describeDecision(log, step), ...describeEntry(log, step)]);
+    tell([describeDecision(log, step), ...describeCounted(log, step)]);
     return 0;
   }
   // Names of proposals are longer, and may begin with any digit.
   if (/^\d{1,3}$/.test(which)) throw new Misused(`there is no decision ${which} yet`);
   const [name, proposal] = findProposal(log, which);
-  tell(describeProposal(log, name, proposal));
+  tell(describeOpen(log, name, proposal));
   return 0;
+}
+
+function describeOpen(log: DecisionLog, name: string, proposal: Proposal): string[] {
+  const archive = log.archive!;
+  const { chain } = archive;
+  const track = trackOf(chain, proposal);
+  const ballots = openOf(archive, 'ballot').filter((one) => one.proposal === name);
+  return [
+    ...describeProposal(log, name, proposal),
+    ...describeLostVotes(chain, ballots, openOf(archive, 'delegation')),
+    ...(track === undefined ? [] : [describeVotesNeeded(track, chain.electorate.length)]),
+  ];
+}
+
+function describeCounted(log: DecisionLog, step: DecidedStep): string[] {
+  const { ballots, delegations } = step.decision.entry;
+  return [...describeEntry(log, step), ...describeLostVotes(step.before, ballots, delegations)];
 }
 
 function tell([head = '', ...more]: readonly string[]): void {
@@ -101,7 +122,8 @@ function verifyDecisions(file: string, genesisFile: string | undefined): number 
     complain(`That is not the cluster of ${genesisFile}: others have founded it.`);
     return REFUSED;
   }
-  for (const step of log.steps) tell([`${describeDecision(log, step)}: holds`, ...describeEntry(log, step)]);
+  for (const step of log.steps)
+    tell([`${describeDecision(log, step)}: holds`, ...describeCounted(log, step)]);
   for (const { what, reason } of log.faults) complain(`${what} does not hold: ${reason}`);
   if (log.archive === null && log.faults.length === 0) say('Its operators have no charter yet.');
   if (log.faults.length > 0) return REFUSED;

@@ -1,6 +1,7 @@
 /** Which proposal somebody means: by its title, the first letters of its name, or the number of its decision. */
 import { nameOf } from '../core/governance/names.ts';
 import type { DecidedStep, DecisionLog } from '../live/client/decision-log.ts';
+import { isSameText } from '../live/client/typed-names.ts';
 import { quoted } from './lines.ts';
 import { Misused } from './usage.ts';
 
@@ -45,7 +46,7 @@ function meantBy(log: DecisionLog, word: string): { open: Named[]; decided: Deci
       return proposal !== null && isMeant([nameOf(log.ids, 'proposal', proposal), proposal]);
     }),
   });
-  const titled = select(([, { title }]) => title === word);
+  const titled = select(([, { title }]) => isSameText(title, word));
   if (titled.open.length + titled.decided.length > 0 || NO_PREFIX.test(word)) return titled;
   return select(([name]) => name.startsWith(word.toLowerCase()));
 }

@@ -1,5 +1,7 @@
 /** What an operator of a live cluster signs at the terminal: proposals, votes, delegations, and who counts for it. */
 import { existsSync } from 'node:fs';
+import { isDeepStrictEqual } from 'node:util';
+import { openOf } from '../core/governance/archive.ts';
 import { timesOf, trackOf } from '../core/governance/chain.ts';
 import { MAX_COMMENT_BYTES, MAX_TITLE_BYTES, NO, YES } from '../core/governance/documents.ts';
 import { NEVER_US } from '../core/kernel/time.ts';
@@ -17,6 +19,8 @@ import {
 import type { DecisionLog } from '../live/client/decision-log.ts';
 import { Operator } from '../live/client/operator.ts';
 import { listModelsAt } from '../live/client/publisher.ts';
+import { isSameText } from '../live/client/typed-names.ts';
+import { findShareWarnings } from '../sim/scenario/vote-shares.ts';
 import { showBooks } from './books.ts';
 import { signCharter } from './charter.ts';
 import { ClusterAt, keyFolder, type ClusterWhere } from './cluster-at.ts';
@@ -32,6 +36,7 @@ import { describeFileFault, readJsonInput, writeOutput } from './pod-files.ts';
 import { checkNewName, checkSeats, takenTellers } from './seats.ts';
 import { findUnknownNames } from './unknown-names.ts';
 import { Misused, USAGE } from './usage.ts';
+import { changedTracks, checkDelegation, currentDelegates, describeVotesNeeded } from './vote-counts.ts';
 
 export interface ProposeOptions extends ClusterWhere, Omit<WantedChanges, 'admit'> {
   readonly admit?: readonly string[];
@@ -108,12 +113,26 @@ function propose(title: string, options: ProposeOptions): Promise<number> {
     const model = (await Promise.all((options.model ?? []).map((one) => withHashes(one, url)))).flat();
     const changes = readChanges({ ...options, model, admit: admit ?? [] }, log);
     if (changes.length === 0) throw new Misused('what is to change? watershed propose --help lists what can');
-    checkSeats(log, changes);
-    const { name, proposal } = await operator.propose(title, changes, options.track);
+    const known = log.proposals.find(
+      ([, one]) =>
+        isSameText(one.title, title) &&
+        one.track === (options.track ?? one.track) &&
+        isDeepStrictEqual(one.changes, changes),
+    );
+    if (known === undefined) checkSeats(log, changes);
+    const { name, proposal } =
+      known === undefined
+        ? await operator.propose(title, changes, options.track)
+        : { name: known[0], proposal: known[1] };
     const { closesWallUs } = timesOf(chain, name, proposal, trackOf(chain, proposal)!);
     const short = log.shortNameOf(name);
     say(`${short}  ${quoted(title)}`);
     for (const change of changes) say(`  ${quoted(sayChange(change, log))}`);
+    for (const track of changedTracks(chain, changes)) {
+      say(`  then, on ${track.name}: ${describeVotesNeeded(track, chain.electorate.length)}`);
+      for (const warning of findShareWarnings(track)) complain(`warning: ${warning}`);
+    }
+    if (known !== undefined) say('This has already been proposed, so no second proposal was made.');
     say(`Operators vote until ${sayTime(closesWallUs, log.wallUs)}: watershed vote ${short} yes`);
     for (const warning of await findUnknownNames(changes, at, log.genesis.cluster)) complain(quoted(warning));
   });
@@ -168,9 +187,10 @@ function vote(word: string, choice: string, where: ClusterWhere): Promise<number
     )?.ballot;
     if (cast && cast.choice.join() !== chosen.join())
       throw new CallFailed('you have voted otherwise: two different votes would count for nobody');
-    await operator.vote(name, chosen);
+    const isNew = await operator.vote(name, chosen);
     say(`${log.shortNameOf(name)}  ${quoted(proposal.title)}: ${choice}`);
-    if (log.wallUs >= closesWallUs)
+    if (!isNew) say('You had already cast this vote. It counts once.');
+    else if (log.wallUs >= closesWallUs)
       say(
         `Votes ended at ${sayTime(closesWallUs, log.wallUs)}: yours counts only if nobody has counted yet.`,
       );
@@ -186,6 +206,10 @@ function discuss(word: string, text: string, where: ClusterWhere): Promise<numbe
     const [name, { title }] = decided
       ? [nameOf(log.ids, 'proposal', decided), decided]
       : findProposal(log, word);
+    const isKnown = openOf(log.archive!, 'comment').some(
+      (one) => one.proposal === name && one.operator === operator.peer && isSameText(one.text, text),
+    );
+    if (isKnown) return say(`You have already made this comment on “${quoted(title)}”.`);
     await operator.comment(name, text);
     say(`All operators can read it beside “${quoted(title)}”: watershed decisions`);
   });
@@ -197,12 +221,14 @@ function delegate(word: string, where: ClusterWhere): Promise<number> {
     if (to === operator.peer) throw new Misused('you vote for yourself: watershed delegate nobody');
     if (to !== null && !log.authority.operators.includes(to))
       throw new Misused(`${word} is no operator by now`);
+    const { chain } = operator;
+    const isKnown = (currentDelegates(log, chain).get(operator.peer) ?? null) === to;
+    const notes = to === null ? [] : checkDelegation(log, chain, operator.peer, to);
+    // Sign it even if it is known: this node may not have received a different delegation yet.
     await operator.delegate(to);
-    say(
-      to === null
-        ? 'Nobody votes for you any more.'
-        : `${quoted(log.callOperator(to))} votes for you where you do not.`,
-    );
+    if (to === null) say(isKnown ? 'You already have no delegate.' : 'Nobody votes for you any more.');
+    else say(`${quoted(log.callOperator(to))} ${isKnown ? 'already ' : ''}votes for you where you do not.`);
+    for (const note of notes) say(note);
   });
 }
 
@@ -211,7 +237,7 @@ function settle(word: string, where: ClusterWhere): Promise<number> {
     const found = log.rivals.filter(([name]) => name.startsWith(word));
     if (log.rivals.length === 0) throw new Misused('no decisions contradict each other');
     if (found.length !== 1) throw new Misused(`${word} is none of them: watershed decisions shows which`);
-    await operator.settle(found[0]![0]);
+    if (!(await operator.settle(found[0]![0]))) say('You had already chosen this decision.');
     say('It stands once all operators have chosen it but those who are proved to have signed both.');
   });
 }
@@ -226,6 +252,7 @@ function appoint(node: string, where: ClusterWhere): Promise<number> {
       throw new Misused(
         `${card.name} counts for ${log.callOperator(other.operator)}: each needs a node of its own`,
       );
+    if (operator.hasAppointed(card)) return say(`You have already appointed ${quoted(card.name)}.`);
     await operator.appoint(card);
     say(`${quoted(card.name)} counts for you as soon as the others have noted it.`);
   });

@@ -101,7 +101,7 @@ export async function importArchive(
 ): Promise<number> {
   const archive = await readArchive(readInput(file), owner.ids);
   const known = records.pods.find(({ number }) => number === archive.number);
-  if (known?.goneWallUs === 0 && known.name !== name)
+  if (known?.goneWallUs === 0 && records.living(name) !== known)
     throw GatewayRefused.definitely('NAME_TAKEN', `your book calls this pod ${known.name}`);
   const namesake = records.living(name);
   const isTaken = namesake !== undefined && namesake !== known;

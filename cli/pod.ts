@@ -156,7 +156,7 @@ class PodCommands {
     if (options.out === undefined) process.stdout.write(chosen[0]!.bytes);
     else writeOutput(options.out, chosen[0]!.bytes, options.force);
     // The next write replaces what its writer has seen, so a read that shows nothing must not count.
-    const isOwn = this.records.pods.some((one) => one.name === name);
+    const isOwn = this.records.lookUp(name) !== undefined;
     const last = new Set(lastOf(found.versions).map(({ content }) => content.hash));
     if (isOwn && last.has(chosen[0]!.content.hash)) {
       this.records.update(this.records.find(name).number, { vector: [...found.vector] });
@@ -335,7 +335,7 @@ class PodCommands {
   }
 
   private async contentsOf(name: string, which: 'last' | 'all'): Promise<PodContents> {
-    if (this.records.pods.some((one) => one.name === name))
+    if (this.records.lookUp(name) !== undefined)
       return this.owner.read(this.records.find(name).number, this.owner.id, null, which);
     // A grant is long, and no name of a pod is like one.
     const grant = name.length > 256 ? readGrant(name) : null;

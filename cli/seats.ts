@@ -2,6 +2,7 @@
 import { CHANGES, type Change } from '../core/governance/changes.ts';
 import type { Peer } from '../core/kernel/peers.ts';
 import type { DecisionLog } from '../live/client/decision-log.ts';
+import { isSameText } from '../live/client/typed-names.ts';
 import { Misused } from './usage.ts';
 
 const admissionsIn = (changes: readonly Change[]): Change[] =>
@@ -20,7 +21,7 @@ export function takenTellers(log: DecisionLog): Peer[] {
 
 /** Operators are named by number or name wherever one is removed or trusted with a vote. Throws Misused. */
 export function checkNewName(log: DecisionLog, name: string, operator?: Peer): void {
-  const isTaken = log.operators.some((one) => one !== operator && log.callOperator(one) === name);
+  const isTaken = log.operators.some((one) => one !== operator && isSameText(log.callOperator(one), name));
   if (isTaken || /^((operator )?\d+|nobody)$/.test(name))
     throw new Misused(`${name}: that name would be taken for somebody else`);
 }

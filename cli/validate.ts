@@ -2,6 +2,7 @@ import type { ResolvedScenario } from '../sim/scenario/resolved.ts';
 import { loadScenarioOrLibrary } from '../sim/scenario/load.ts';
 import { formatDuration } from '../sim/scenario/units.ts';
 import { findSinglePoints } from '../sim/base/topology.ts';
+import { findScenarioShareWarnings } from '../sim/scenario/vote-shares.ts';
 import { counted } from './lines.ts';
 import { tellProblems, USAGE } from './errors.ts';
 import { findWantOfRoom } from './room.ts';
@@ -18,6 +19,7 @@ export function validateFiles(files: string[]): Promise<number> {
       const want = findWantOfRoom(scenario);
       if (want !== null) console.log(`  warning: ${want}`);
       for (const point of findSinglePoints(scenario)) console.log(`  warning: ${point}`);
+      for (const warning of findScenarioShareWarnings(scenario)) console.log(`  warning: ${warning}`);
     }
   }
   return Promise.resolve(wrong === 0 ? 0 : USAGE);

@@ -32,7 +32,7 @@ export function weighBallots(
   if (delegations.length > 0) {
     const delegates = findDelegates(places, delegations);
     followChains(said, delegates);
-    const most = 1 + Math.max(1, Math.floor(electorate.length / 10));
+    const most = 1 + delegateLimit(electorate.length);
     // Whom a full delegate leaves out makes no difference: all that it speaks for say the same.
     for (let i = 0; i < votes.length; i++) {
       const delegate = delegates[i];
@@ -45,6 +45,24 @@ export function weighBallots(
     if (ballot) papers.push({ choice: ballot.choice, votes: votes[i] });
   }
   return papers;
+}
+
+/** How many other operators' votes one delegate can carry (R8.2-8). */
+export function delegateLimit(electorate: number): number {
+  return Math.max(1, Math.floor(electorate / 10));
+}
+
+/** For each operator of the electorate, the operator that it currently delegates to, if any. */
+export function listDelegates(
+  electorate: readonly Peer[],
+  delegations: readonly SaidDelegation[],
+): Map<Peer, Peer> {
+  const places = new Map(electorate.map((operator, place) => [operator, place]));
+  return new Map(
+    findDelegates(places, delegations).flatMap((to, place) =>
+      to < 0 ? [] : [[electorate[place], electorate[to]] as const],
+    ),
+  );
 }
 
 /** The ballot of each operator: undefined if it has none, null if it has several that differ. */

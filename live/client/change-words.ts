@@ -7,6 +7,7 @@ import { HOUR_US, NEVER_US, SECOND_US } from '../../core/kernel/time.ts';
 import { PARAMETERS, type ParameterName } from '../../core/schema/parameters.ts';
 import { TRACK_FIELDS } from '../../sim/scenario/track-fields.ts';
 import { DURATION, formatDuration, parseQuantity, SHARE } from '../../sim/scenario/units.ts';
+import { fractionToPercent } from '../../sim/scenario/vote-shares.ts';
 import type { DecisionLog } from './decision-log.ts';
 
 const DAY_US = 24 * HOUR_US;
@@ -59,7 +60,13 @@ export function readTrackRule(text: string): { track: string; word: string; fiel
   const words = Object.keys(TRACK_FIELDS);
   const field = (TRACK_FIELDS as Record<string, string>)[word];
   if (field === undefined) throw new RangeError(`a track has no ${word}${hintOf(word, words)}`);
-  return { track, word, field, value: readNumber(value, unitOf(field), `${track}.${word}`) };
+  const unit = unitOf(field);
+  return {
+    track,
+    word,
+    field,
+    value: readNumber(unit === 'ppm' ? fractionToPercent(value) : value, unit, `${track}.${word}`),
+  };
 }
 
 export function hintOf(word: string, known: readonly string[]): string {

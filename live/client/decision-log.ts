@@ -19,6 +19,7 @@ import { genesisShape, type Genesis } from '../../core/schema/admission-document
 import { succeedGenesis } from '../../core/trust/genesis.ts';
 import type { LiveIds } from '../base/identity.ts';
 import { fieldsOf, fromJson, JsonFault } from '../base/json-shape.ts';
+import { findNamed } from './typed-names.ts';
 
 /** An entry of the chain, and the chain as it was before. */
 export interface DecidedStep {
@@ -145,8 +146,9 @@ export class DecisionLog {
   /** By number or name. */
   findOperator(word: string): Peer | undefined {
     const { operators } = this;
+    // Reversed, so that the earliest operator of that name is found.
     return (
-      operators.find((one) => this.callOperator(one) === word) ??
+      findNamed(operators.toReversed(), word, (one) => this.callOperator(one)) ??
       operators[Number(word.replace(/^operator /, '')) - 1]
     );
   }

@@ -8,6 +8,7 @@ import { GOVERNANCE_BROUGHT, GOVERNANCE_TAKEN, type Taken } from '../../core/gov
 import { nameOf, type Sort } from '../../core/governance/names.ts';
 import { doesDecide, type Track } from '../../core/governance/tracks.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
+import { NEVER_US } from '../../core/kernel/time.ts';
 import { signHash } from '../base/identity.ts';
 import { CallFailed, type Caller, type NodeCard } from './caller.ts';
 import type { DecisionLog } from './decision-log.ts';
@@ -81,10 +82,10 @@ export class Operator {
     );
   }
 
-  /** One ballot an operator: a second that says something else would count for nobody, and is not signed. */
-  async vote(proposal: string, choice: number[]): Promise<void> {
+  /** One ballot an operator: a second that says something else would count for nobody, and is not signed. Returns false if the node had it already. */
+  vote(proposal: string, choice: number[]): Promise<boolean> {
     const terms = { proposal, operator: this.peer, choice };
-    await this.bring({ ballot: { ...terms, signature: this.sign('ballot', terms) } });
+    return this.bring({ ballot: { ...terms, signature: this.sign('ballot', terms) } });
   }
 
   /** It counts for nothing, and is shown beside the proposal. */
@@ -100,6 +101,16 @@ export class Operator {
     await this.bring({ delegation: { ...terms, signature: this.sign('delegation', terms) } });
   }
 
+  /** Whether this operator's latest appointment, pending or in force, is of that node in its current boot. */
+  hasAppointed({ id, bootNumber }: NodeCard): boolean {
+    const seat = this.chain.rules.seats.find(({ operator }) => operator === this.peer)!;
+    const pending = this.all('appointment')
+      .filter(({ operator }) => operator === this.peer)
+      .sort((left, right) => right.version - left.version);
+    const latest = pending[0] ?? (seat.votesFromWallUs === NEVER_US ? null : seat);
+    return latest?.teller === this.caller.ids.peerOf(id) && latest.boot === bootNumber;
+  }
+
   /** Another node counts for this operator from the next entry on. */
   async appoint({ id, bootNumber }: NodeCard): Promise<void> {
     const { appointed } = this.chain;
@@ -111,10 +122,10 @@ export class Operator {
     await this.bring({ appointment: { ...terms, signature: this.sign('appointment', terms) } });
   }
 
-  /** Of two entries after one this is to stand. */
-  async settle(entry: string): Promise<void> {
+  /** Of two entries after one this is to stand. Returns false if the node had this choice already. */
+  async settle(entry: string): Promise<boolean> {
     const terms = { chain: this.chain.id, height: this.chain.height + 1, entry, operator: this.peer };
-    await this.bring({ resolution: { ...terms, signature: this.sign('resolution', terms) } });
+    return this.bring({ resolution: { ...terms, signature: this.sign('resolution', terms) } });
   }
 
   /** A date, so that what was signed at another machine, and has not come here, is older. */
@@ -130,15 +141,16 @@ export class Operator {
     return signHash(this.caller.identity, nameOf(this.caller.ids, sort, terms));
   }
 
-  private bring(document: Partial<GovernanceDocument>): Promise<void> {
+  private bring(document: Partial<GovernanceDocument>): Promise<boolean> {
     return bringDocument(this.caller, document);
   }
 }
 
-/** Rejects with what the node says is wrong with it. What it knows already is welcome. */
-export async function bringDocument(caller: Caller, document: Partial<GovernanceDocument>): Promise<void> {
+/** Rejects with what the node says is wrong with it. Returns false if the node had the document already. */
+export async function bringDocument(caller: Caller, document: Partial<GovernanceDocument>): Promise<boolean> {
   const documents = [documentOf(document)];
   const { faults } = await caller.ask<Taken>(GOVERNANCE_BROUGHT, { documents }, GOVERNANCE_TAKEN);
   const fault = faults[0] ?? '';
   if (fault !== '' && fault !== KNOWN) throw new CallFailed(`${caller.card.name} does not take it: ${fault}`);
+  return fault !== KNOWN;
 }

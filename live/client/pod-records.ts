@@ -9,6 +9,7 @@ import { writeDurably } from '../base/durable-file.ts';
 import { underLock } from '../base/file-lock.ts';
 import { fieldsOf, JsonFault } from '../base/json-shape.ts';
 import { GatewayRefused, type KnownPod, type PodOwner } from './pod-owner.ts';
+import { findNamed } from './typed-names.ts';
 
 export const RECORDS_FILE = 'pods.json';
 const FORMAT = 2;
@@ -52,7 +53,7 @@ export class PodRecords {
 
   /** Of pods that were called so the one that is not gone, or the last that was. */
   lookUp(name: string): RecordedPod | undefined {
-    return this.living(name) ?? this.noted.findLast((pod) => pod.name === name);
+    return this.living(name) ?? findNamed(this.noted, name, (pod) => pod.name);
   }
 
   /** The same; throws GatewayRefused if there is none. */
@@ -107,7 +108,8 @@ export class PodRecords {
   }
 
   living(name: string): RecordedPod | undefined {
-    return this.noted.find((pod) => pod.name === name && pod.goneWallUs === 0);
+    const living = this.noted.filter(({ goneWallUs }) => goneWallUs === 0);
+    return findNamed(living, name, (pod) => pod.name);
   }
 
   private note(name: string, policy: PodPolicy, isBegun: boolean): RecordedPod {

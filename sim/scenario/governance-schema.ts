@@ -21,9 +21,17 @@ import {
 } from './fields.ts';
 import { parametersSchema } from './parameters-schema.ts';
 import { nodesField } from './places/place-fields.ts';
+import { fractionToPercent, VOTE_SHARE_PATTERN } from './vote-shares.ts';
 import { operatorField } from './word-fields.ts';
 
 /** How clusters, regions and councils decide, and what their operators want, as it is written. */
+
+/** A share of votes, in ppm: a percentage, or a fraction such as `2/3` or `two thirds`. */
+function voteShareField(about: string) {
+  return z
+    .preprocess((value) => (typeof value === 'string' ? fractionToPercent(value) : value), chanceField(about))
+    .meta({ description: about, pattern: VOTE_SHARE_PATTERN });
+}
 
 const trackFields = {
   discussion: durationField('From a proposal to the first ballot. Default 0s.').optional(),
@@ -31,14 +39,14 @@ const trackFields = {
     'How long ballots are cast. Default 7 days. Other times of a track that are not given are as long in proportion.',
     1_000_000,
   ).optional(),
-  quorum: chanceField(
+  quorum: voteShareField(
     'The share of operators that must have voted. Default a third; in an emergency two thirds.',
   ).optional(),
-  yes: chanceField('The share of all operators that must have said yes. Default 0%.').optional(),
-  passes: chanceField(
+  yes: voteShareField('The share of all operators that must have said yes. Default 0%.').optional(),
+  passes: voteShareField(
     'The share of yes among yes and no that passes. Default more than half; of members, and in an emergency, two thirds.',
   ).optional(),
-  passesUnheard: chanceField(
+  passesUnheard: voteShareField(
     'The same where hardly anybody has voted; in between it changes with the turnout. Default as passes.',
   ).optional(),
   endsEarly: flagField(

@@ -1,7 +1,11 @@
 import { expect } from 'chai';
+import { findNeeded } from '../../core/governance/tally.ts';
 import { CLUSTER_TRACKS } from '../../core/governance/tracks.ts';
 import { SECOND_US } from '../../core/kernel/time.ts';
+import { tracksWith } from '../../live/client/charter-draft.ts';
 import type { ResolvedGovernance } from '../../sim/scenario/resolved-governance.ts';
+import { findScenarioShareWarnings } from '../../sim/scenario/vote-shares.ts';
+import { SHARE_NAMES } from '../../viz/words/shares.ts';
 import { changed, load, problemsOf, told } from './scenario-text.ts';
 
 const forAll = (governance: string): string => changed('expect:', `governance: { ${governance} }\nexpect:`);
@@ -23,6 +27,36 @@ describe('how operators decide, as it is written', () => {
     });
     expect(tracks[2]).to.include({ lastsUs: Number.MAX_SAFE_INTEGER, swingUs: 5 * SECOND_US });
     expect(lookUs).to.equal(Math.floor((70 * SECOND_US) / 12));
+  });
+
+  it('reads shares of votes as fractions, and every share that is printed', () => {
+    const passes = (text: string): number => resolved(`passes: ${text}`).tracks[1]!.passPpm;
+    for (const text of ['2/3', '2 / 3', '4/6', '⅔', 'two thirds', 'Two-thirds'])
+      expect(passes(text), text).to.equal(666_666);
+    for (const [ppm, name] of Object.entries(SHARE_NAMES)) expect(passes(name), name).to.equal(Number(ppm));
+    expect(tracksWith(undefined, ['policy.quorum=3/4'])[1]!.quorumPpm).to.equal(750_000);
+    for (const text of ['3/2', '1/0', 'most'])
+      expect(problemsOf(forAll(`passes: ${text}`)), text).to.have.length(1);
+  });
+
+  it('a fraction is met by exactly that share of the votes', () => {
+    for (let electorate = 1; electorate <= 16; electorate++)
+      for (let yes = 1; yes <= electorate; yes++) {
+        const track = tracksWith(undefined, [`policy.passes=${yes}/${electorate}`])[1]!;
+        expect(
+          findNeeded(track, { outcome: 0, yes: electorate, no: 0, abstained: 0, electorate })[1],
+        ).to.equal(yes);
+      }
+  });
+
+  it('warns of percentages that miss a third, or let a tie pass', () => {
+    const warnings = (rule: string): string[] =>
+      findScenarioShareWarnings(load(forAll(`tracks: { policy: { ${rule} } }`)));
+    expect(warnings('passes: 66.67%')).to.deep.equal([
+      'policy.passes is 66.67%, so 2 votes of 3 would not be enough; write 2/3 if it should be',
+    ]);
+    expect(warnings('passes: 50%').join()).to.contain('a tie passes');
+    expect(warnings('passes: 2/3, quorum: 50%')).to.deep.equal([]);
   });
 
   it('a cluster has its way, and what all propose besides', () => {
