@@ -3,10 +3,10 @@ import { expect } from 'chai';
 import { openIdentity } from '../../live/base/identity.ts';
 import { PodOwner } from '../../live/client/pod-owner.ts';
 import { PodRecords } from '../../live/client/pod-records.ts';
+import { AT_HOME } from '../pods.ts';
 import { makeFolder, removeFolder } from './pilot.ts';
 
 const [COMPOSED, DECOMPOSED] = ['caf\u00e9', 'cafe\u0301'];
-AT_HOME_HERE
 
 describe('pod names with accents', () => {
   let folder: string;
@@ -21,7 +21,10 @@ describe('pod names with accents', () => {
     return new PodRecords(folder, owner);
   }
 
-  for (const [form, stored, typed] of [['composed', COMPOSED, DECOMPOSED], ['decomposed', DECOMPOSED, COMPOSED]] as const)
+  for (const [form, stored, typed] of [
+    ['composed', COMPOSED, DECOMPOSED],
+    ['decomposed', DECOMPOSED, COMPOSED],
+  ] as const)
     it(`a name stored ${form} is found, and taken, in the other form`, () => {
       const records = recordsOf(stored);
       expect(records.find(typed).name).to.equal(stored);

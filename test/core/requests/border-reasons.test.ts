@@ -18,13 +18,15 @@ describe('a bridge that refuses a request', () => {
       const rig = new Rig().start();
       const body = { want: rig.want(want as never), path, waitUs: null };
       const sent = rig.deliver(envelopeOf(CROSS, rig.peer(from), rig.peer('brazil-front'), body));
-      expect(sent.map((one) => describeRefusal(one.body as Refused))).to.deep.equal([`NO_ELIGIBLE_NODE: ${reason}`]);
+      expect(sent.map((one) => describeRefusal(one.body as Refused))).to.deep.equal([
+        `NO_ELIGIBLE_NODE: ${reason}`,
+      ]);
     });
 
   it('tells the user of unpaid bills, and not of the region', () => {
     const { world } = simulate(loadScenario('scenarios/neighbour-owes.yaml'));
     const refused = world.users.requests.filter(({ code }) => ERROR_CODES[code] === 'NO_ELIGIBLE_NODE');
-    expect([...new Set(refused.map(({ detail }) => detail))]).to.deep.equal([
+    expect([...new Set(refused.map((one) => one.refused!.detail))]).to.deep.equal([
       'another cluster refused the request: the asking cluster has unpaid bills',
     ]);
   }).timeout(60_000);
