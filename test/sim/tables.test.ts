@@ -61,7 +61,7 @@ describe('the tables of a run', () => {
     expect(Math.abs(half - Number(run.latency_p50_us))).to.be.below(100);
   });
 
-  it('do not set what founders want against the votes of other operators', () => {
+  it('count the wishes of operators who were admitted later', () => {
     const joined = loadScenarioText(
       `
 scenario: joined
@@ -81,7 +81,7 @@ governance:
     const told = tablesOf(joined).of('decisions');
     expect(told.map(({ electorate, wanted_by }) => [electorate, wanted_by])).to.deep.equal([
       ['2', '2'],
-      ['3', ''],
+      ['3', '3'],
     ]);
   });
 
