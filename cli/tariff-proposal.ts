@@ -11,7 +11,7 @@ export function describeProposedTariff(
   name: string,
 ): string[] {
   const proposed = tariffs.get(name)?.tariff;
-  if (proposed === undefined) return ['its prices are not included here; ask another node with --node'];
+  if (proposed === undefined) return ['its prices are missing here; a node that has the tariff shows them'];
   const { fromWallUs, noticeUs } = proposed;
   const before = [...tariffs.values()]
     .filter((one) => one.fromWallUs !== null && one.tariff.fromWallUs < fromWallUs)
@@ -24,7 +24,7 @@ export function describeProposedTariff(
   const notice = noticeUs === 0 ? 'the decision' : `${sayDuration(noticeUs)} after the decision`;
   return [
     `from ${sayTime(fromWallUs, wallUs)}, but no earlier than ${notice}:`,
-    ...terms.map((line) => `  ${oldTerms.includes(line) ? 'same' : 'new '}  ${quoted(line)}`),
-    ...oldTerms.filter((line) => !terms.includes(line)).map((line) => `  old   ${quoted(line)}`),
+    ...terms.map((line) => `  ${oldTerms.includes(line) ? 'same' : 'new'}: ${quoted(line)}`),
+    ...oldTerms.filter((line) => !terms.includes(line)).map((line) => `  old: ${quoted(line)}`),
   ];
 }

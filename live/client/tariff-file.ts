@@ -1,6 +1,6 @@
 /** Reads a tariff file, which uses the keys of `economy` in scenarios. */
 import { isAlias, isMap, isNode, isScalar, isSeq, LineCounter, parseDocument } from 'yaml';
-import { findMisreadings } from '../../sim/scenario/misreadings.ts';
+import { findMisreadings, findTypo } from '../../sim/scenario/misreadings.ts';
 import { hintOf } from './change-words.ts';
 import { TERMS, type WantedTariff } from './tariff-words.ts';
 
@@ -18,7 +18,10 @@ export function readTariffFile(written: string, file: string): WantedTariff {
     throw new RangeError(`${placeOf(node)}: ${reason}`);
   };
   const [syntax] = document.errors;
-  if (syntax !== undefined) throw new RangeError(`${placeAt(syntax.pos[0])}: not YAML: ${syntax.message}`);
+  if (syntax !== undefined) {
+    const reason = findTypo(text, syntax.pos[0])?.join('; expected ') ?? `not YAML: ${syntax.message}`;
+    throw new RangeError(`${placeAt(syntax.pos[0])}: ${reason}`);
+  }
   const { misread, twice } = findMisreadings(document, text);
   const fault = misread ?? twice[0];
   if (fault !== undefined)

@@ -103,7 +103,7 @@ export function readPrices(wanted: WantedTariff, last: Prices): Prices {
 
 /** Earlier releases accepted any name, so a cluster may keep the one that it has. */
 function readCurrency(text: string, current: string): string {
-  const code = text.trim().toUpperCase();
+  const code = text.normalize('NFKC').trim().toUpperCase();
   if (CURRENCY_CODE.test(code) || code === current) return code;
   throw new RangeError(`${text}: expected a three-letter code, e.g. EUR or JPY`);
 }

@@ -163,7 +163,9 @@ export function parseSource(file: string, written: string): { source?: Source; p
   };
   if (misread !== null) return { problems: [tell(misread)] };
   try {
-    const data = keepAmbiguousNumbers(document).toJS({ maxAliasCount: 1_000 }) as Record<string, unknown>;
+    // Most files have no such number, and need no second walk.
+    if (/\d\.\d\d0/.test(text)) keepAmbiguousNumbers(document);
+    const data = document.toJS({ maxAliasCount: 1_000 }) as Record<string, unknown>;
     return {
       source: { file, text, document, lines, data },
       problems: twice.map(tell),

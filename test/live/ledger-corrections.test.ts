@@ -91,7 +91,7 @@ describe('corrections and repeats in a live ledger', function () {
     expect(await type(propose)).to.contain('Already proposed');
     const shown = await type('decisions');
     expect(shown, shown).to.match(
-      /-01-01 00:00 UTC.* new +3\.77 EUR a month same +20 answers .* old +3\.50 EUR a month/,
+      /-01-01 00:00 UTC.* new: 3\.77 EUR a month same: 20 answers .* old: 3\.50 EUR a month/,
     );
     expect(shown.match(/proposed by/g)).to.have.length(1);
   });

@@ -63,6 +63,7 @@ describe('tariffs, as operators write them', () => {
       ['blocks: [{ price: 0,002EUR }]', /t.yaml:2: the comma in 0,002EUR ends the number/],
       ['fixed: 0x10', /t.yaml:2: fixed 0x10: an amount is expected/],
       ['fixed: [3]', /t.yaml:2: fixed takes a single value/],
+      ['fixed:\u00a03EUR\nlevy: 1%', /t.yaml:2: a no-break space/],
       ['fixd: 3EUR', /t.yaml:2: .*do you mean fixed/],
       ['currency:', /t.yaml:2: nothing stands after currency/],
       ['blocks: [0.1EUR]', /t.yaml:2: blocks: a list/],
