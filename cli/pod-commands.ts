@@ -1,5 +1,6 @@
 /** The verbs of `watershed pod`, for the one table of commands. */
 import { InvalidArgumentError, Option, type Command } from 'commander';
+import type { HostOptions } from './pod-hosts.ts';
 import { DEFAULT_OWNER } from './usage.ts';
 
 /** Here rather than imported, so that no other command loads libraries of RDF. */
@@ -97,6 +98,35 @@ export function addPodCommands(program: Command): void {
   );
   addAgentCommands(add, run);
   addCarryingCommands(add, alone, run);
+  addHostCommands(pod);
+}
+
+/** Commands about pod hosts. They need no owner's key. */
+function addHostCommands(pod: Command): void {
+  const add = (usage: string, description: string): Command =>
+    pod
+      .command(usage)
+      .description(description)
+      .addOption(
+        new Option(
+          '--at <place>',
+          'the URL of a node, or the folder of a live federation; else the newest in runs/',
+        ).env('WATERSHED_AT'),
+      );
+  add('hosts', 'show which pod hosts are in quarantine or have an unconfirmed clock').action(
+    async (options: HostOptions) => {
+      process.exitCode = await (await import('./pod-hosts.ts')).showHosts(options);
+    },
+  );
+  for (const [verb, description] of [
+    ['release', 'operators: end a quarantine; uncertified deletions may reappear'],
+    ['confirm-clock', 'operators: confirm the time after a jump, so that expired pods are erased'],
+  ] as const)
+    add(`${verb} <host...>`, description)
+      .option('--key <dir>', "the folder of the operator's key (default: the one in the federation's folder)")
+      .action(async (hosts: string[], options: HostOptions) => {
+        process.exitCode = await (await import('./pod-hosts.ts')).overrideHosts(verb, hosts, options);
+      });
 }
 
 type Add = (usage: string, description: string) => Command;

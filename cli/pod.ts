@@ -221,12 +221,17 @@ class PodCommands {
   async where(name: string): Promise<number> {
     const places = await this.owner.where(this.records.find(name).number);
     const width = Math.max(0, ...places.map(({ host }) => host.length)) + 2;
-    for (const { host, isSilent, region, sizes } of places) {
+    for (const { host, isSilent, region, sizes, isQuarantined } of places) {
       const bytes = sizes.reduce((sum, size) => sum + size, 0);
       const held =
         sizes.length === 0 ? 'nothing' : `${counted(sizes.length, 'version')}, ${counted(bytes, 'byte')}`;
-      console.log(`${host.padEnd(width)}${isSilent ? 'does not answer' : `${region}  ${held}`}`);
+      const state = isQuarantined === true ? '  in quarantine' : '';
+      console.log(`${host.padEnd(width)}${isSilent ? 'does not answer' : `${region}  ${held}${state}`}`);
     }
+    if (places.some(({ isQuarantined }) => isQuarantined === true))
+      console.log(
+        'A host in quarantine keeps its replica but does not serve it.\nFor details, run: watershed pod hosts',
+      );
     const silent = places.filter(({ isSilent }) => isSilent).map(({ host }) => host);
     if (places.length > 0 && silent.length === 0) return 0;
     console.error(

@@ -98,9 +98,15 @@ export function signConsent(cast: Cast, owner: Peer, number: number, reader: Pee
 }
 
 /** Both locks opened for a gateway to seal and to open a pod of its owner's. */
-export function signOpening(cast: Cast, owner: Peer, number: number, gateway: Peer): Consent {
+export function signOpening(
+  cast: Cast,
+  owner: Peer,
+  number: number,
+  gateway: Peer,
+  untilWallUs = WALL_START_US + 1e12,
+): Consent {
   const proposal = openingHash(cast, podIdOf(cast, owner, number), gateway);
-  const terms = { owner, proposal, authorisation: 0, untilWallUs: WALL_START_US + 1e12 };
+  const terms = { owner, proposal, authorisation: 0, untilWallUs };
   return {
     ...terms,
     understood: cast.sign(owner, understandingHash(cast, owner, proposal)),

@@ -25,6 +25,7 @@ import { onPodGiven } from '../inference/compute.ts';
 import { reply } from '../base/speech.ts';
 import { onConsentChecked } from '../inference/consent-watch.ts';
 import { hasMemberType } from '../membership/members.ts';
+import { watchClock } from '../pods/pod-absence.ts';
 import { checkRunningUse } from '../pods/pod-giving.ts';
 import type { PodCheck } from '../schema/pod-records.ts';
 import { nextPodHostUs, onPodHostAlarm, onPodKeys, onPods } from '../pods/pod-host.ts';
@@ -35,6 +36,7 @@ import { nextPodHostUs, onPodHostAlarm, onPodKeys, onPods } from '../pods/pod-ho
 export function receivePods(node: Node, now: Now, out: Outbox, envelope: Envelope): boolean {
   const { pods, gateway, podClient } = node;
   const { kind, from, origin } = envelope;
+  if (pods !== null) watchClock(node, pods, now, out);
   if (kind === POD_CHECKED) return onConsentChecked(node, now, out, envelope);
   if (kind === POD_CHECK) {
     if (pods === null || from !== origin || !hasMemberType(node, from, 'compute')) return false;
@@ -64,7 +66,10 @@ export function receivePods(node: Node, now: Now, out: Outbox, envelope: Envelop
 export function receiveKeys(node: Node, now: Now, out: Outbox, envelope: Envelope): boolean {
   const { pods, podClient } = node;
   if (podClient !== null) onPodClientKeys(node, podClient, now, out, envelope);
-  if (pods !== null) onPodKeys(node, pods, now, out, envelope);
+  if (pods !== null) {
+    watchClock(node, pods, now, out);
+    onPodKeys(node, pods, now, out, envelope);
+  }
   return podClient !== null || pods !== null;
 }
 

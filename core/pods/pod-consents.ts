@@ -27,7 +27,7 @@ import { WALL_SKEW_BOUND_US } from '../schema/request-spec.ts';
 import { joinCopies } from './pod-merging.ts';
 import { fault, GONE, refuse, type Fault } from './pod-faults.ts';
 import { consentedFor } from './pod-giving.ts';
-import { isOver, learnMetadata } from './pod-metadata.ts';
+import { goneFault, isOver, learnMetadata } from './pod-metadata.ts';
 import { EMPTY_COPY, type PodConsent, type PodMetadata } from '../schema/pod-records.ts';
 import { CONSENTING, isHeld, type PodEntry, type PodHost } from './pod-state.ts';
 import { createOperation } from './pod-operations.ts';
@@ -87,7 +87,7 @@ function findFault(
   if (isAsking && origin !== owner && !hasPart(node, entry, owner, origin)) return STRANGE;
   if (entry === undefined || (entry.law.policy === null && entry.law.deletion === null))
     return fault(NO_CAPABLE_NODE, 'nothing is known of the pod here');
-  if (isOver(entry, now)) return GONE;
+  if (isOver(entry, now)) return goneFault(node, entry, now);
   if (origin === owner && entry.copy === null)
     return fault(NO_CAPABLE_NODE, 'there is no copy of the pod here, nor receipts of its uses');
   const isOwners = told.patterns.length + told.withdrawals.length + taken.length > 0 || told.all !== null;

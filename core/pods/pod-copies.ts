@@ -187,6 +187,7 @@ function mayKeep(node: Node, pods: PodHost, entry: PodEntry, now: Now, isAsked: 
 function reasonNotKept(node: Node, entry: PodEntry, now: Now): string {
   const rule = ruleOf(entry.law);
   if (rule === null || isOver(entry, now)) return 'it is no more';
+  if (node.pods!.isQuarantined) return 'this host is in quarantine';
   const { region } = node.config.manifest;
   const own = ownPlace(node, now);
   if (rule.isSealed && !own.seals) return 'it declares no encryption';
@@ -298,7 +299,7 @@ function isConfirmedSince({ others, revision }: PodEntry, sinceUs: number): bool
 /** A copy in excess goes when all who are to hold it do, with its keys; one that may not be here any more when all do that take it. */
 export function isToLetGo(node: Node, pods: PodHost, entry: PodEntry, now: Now): boolean {
   const rule = holdersRuleOf(entry);
-  if (rule === null) return false;
+  if (rule === null || pods.isQuarantined) return false;
   const holders = holdersFor(node, pods, entry, now);
   if (holders.some(({ peer }) => peer === node.self)) return false;
   if (pods.works.entries().some(({ pod }) => pod === entry.pod)) return false;

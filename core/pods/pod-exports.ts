@@ -50,6 +50,7 @@ export function mayOffer(
   byWallUs: number,
 ): boolean {
   const rule = ruleOf(entry.law);
+  if (pods.isQuarantined) return false;
   if (rule === null || place === undefined || isOver(entry, now) || !pods.isCircleStored) return false;
   return mayHold(rule, place) && (hasLease(node, pods, now) || now.wallUs < byWallUs);
 }

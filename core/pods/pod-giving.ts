@@ -23,10 +23,11 @@ import {
   OVERLOADED,
 } from '../schema/outcomes.ts';
 import { WALL_SKEW_BOUND_US } from '../schema/request-spec.ts';
+import { confirmedTime, QUARANTINED } from './pod-absence.ts';
 import { hasSealed, SEALED_AT_HOST } from './pod-exports.ts';
 import { fault, GONE, type Fault } from './pod-faults.ts';
 import { hasLease, leaseLeftUs } from './pod-lease.ts';
-import { isOver } from './pod-metadata.ts';
+import { goneFault, isOver } from './pod-metadata.ts';
 import { numberReceipt } from './pod-past.ts';
 import { sharersOf } from './pod-placement.ts';
 import { canCount, hasRoom, shareOf, spentAt } from './pod-receipts.ts';
@@ -115,6 +116,7 @@ export function checkRunningUse(
   if (shut !== null) return { refusal: shut };
   if (entry === undefined) return null;
   if (isOver(entry, now)) return { refusal: GONE };
+  if (pods.isQuarantined) return null;
   return hasLease(node, pods, now) ? { refusal: null } : null;
 }
 
@@ -165,7 +167,8 @@ function decideKnown(
   if (now.wallUs >= notAfterWallUs + WALL_SKEW_BOUND_US)
     return fault(DEADLINE_EXCEEDED, 'it was to be read earlier');
   if (entry === undefined) return fault(NO_CAPABLE_NODE, 'nothing is known of the pod here');
-  if (isOver(entry, now)) return GONE;
+  if (pods.isQuarantined) return QUARANTINED;
+  if (isOver(entry, now)) return goneFault(node, entry, now);
   const rule = ruleOf(entry.law);
   if (rule === null || entry.copy === null || entry.wanted === null)
     return fault(NO_CAPABLE_NODE, 'there is no copy of the pod here');
@@ -200,7 +203,7 @@ function findCountFault(
       OVERLOADED,
       'the owner has to look at the log first: it holds as many uses of yours as it may',
     );
-  if (limits.length > 0 && !canCount(copy, limits, now.wallUs - 2 * WALL_SKEW_BOUND_US))
+  if (limits.length > 0 && !canCount(copy, limits, confirmedTime(pods, now).wallUs - 2 * WALL_SKEW_BOUND_US))
     return fault(
       OVERLOADED,
       'so many uses are counted of the pod already that one of them has to run out first',

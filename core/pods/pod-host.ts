@@ -2,12 +2,13 @@ import { store } from '../base/questions.ts';
 import { DISK } from '../kernel/peers.ts';
 import { NEVER_US, type Now } from '../kernel/time.ts';
 import { DISK_FINE } from '../schema/disk-conditions.ts';
-import { MAX_DISK_WRITES, recordOf, type DiskRecord } from '../schema/disk-records.ts';
+import { MAX_DISK_WRITES, recordOf, type DiskRecord, type DiskWrite } from '../schema/disk-records.ts';
 import { memberStateOf } from '../membership/members.ts';
 import type { Envelope, Outbox } from '../kernel/envelope.ts';
 import * as kinds from '../schema/kinds.ts';
 import type { Node } from './node.ts';
 import { NOT_READY, OVERLOADED } from '../schema/outcomes.ts';
+import { onPodOverride, QUARANTINED, reconcile, recordIntervalUs, watchClock } from './pod-absence.ts';
 import { onPodCopy, onPodKept, onPodOffer, pushEntry } from './pod-copies.ts';
 import { onKeysDestroyed, onRepairAlarm } from './pod-repair.ts';
 import { diskFault, fault, refuse } from './pod-faults.ts';
@@ -33,6 +34,7 @@ import {
 } from './pod-metadata.ts';
 import { countAnew } from './pod-past.ts';
 import {
+  ABSENCE_KEY,
   KNOWN_HOSTS_KEY,
   KEPT,
   pastKey,
@@ -76,6 +78,10 @@ export function restorePods(node: Node, pods: PodHost, key: string, record: Disk
     pods.seenWallUs = record.circle.seenWallUs;
     pods.isCircleStored = true;
   }
+  if (record.podAbsence !== null) {
+    pods.isQuarantined = record.podAbsence.isQuarantined;
+    pods.unconfirmedUs = record.podAbsence.unconfirmedUs;
+  }
   if (record.podLaw !== null) {
     const law = record.podLaw as PodEntry['law'];
     const entry = pods.entries.get(law.pod) ?? createEntry(pods, law);
@@ -112,6 +118,11 @@ function entryOf(pods: PodHost, pod: string): PodEntry {
  * Unreadable records are erased too: other hosts have the data, and the record may be of a pod that was to be deleted.
  */
 export function noteRotten(pods: PodHost, keys: readonly string[]): void {
+  // The unreadable record may have said that this host is in quarantine.
+  if (keys.includes(ABSENCE_KEY)) {
+    pods.isQuarantined = true;
+    pods.unconfirmedUs = 0;
+  }
   for (const key of keys) {
     const prefix = [podKey(''), pastKey('')].find((start) => key.startsWith(start));
     const pod = key.slice(prefix?.length);
@@ -120,17 +131,13 @@ export function noteRotten(pods: PodHost, keys: readonly string[]): void {
   }
 }
 
-/** It is ready. Whoever was away for longer than backups may be comes back empty (R6.2-2). */
+/** Starts the pod host once its disk has been read. */
 export function startPods(node: Node, pods: PodHost, now: Now, out: Outbox): void {
-  const { podAwayUs, podRepairUs, podLeaseUs } = node.config.parameters;
-  const isLongGone = pods.seenWallUs > 0 && now.wallUs - pods.seenWallUs > podAwayUs;
-  pods.isLongGone = isLongGone;
+  const { podRepairUs, podLeaseUs } = node.config.parameters;
+  watchClock(node, pods, now, out);
   for (const entry of pods.entries.values()) {
     // After a restart it does not know what it has given out, also of copies that it has let go since, so assume that all of it is in use.
     entry.inUseUntilUs = now.monoUs + podLeaseUs;
-    if (entry.copy === null || !isLongGone) continue;
-    entry.wanted = null;
-    countAnew(node, entry, now);
   }
   startKeys(node, out);
   eraseRotten(node, pods, now, out);
@@ -157,8 +164,15 @@ function eraseRotten(node: Node, pods: PodHost, now: Now, out: Outbox): void {
 
 /** False if the envelope is none for a pod host, or from nobody who may say it. */
 export function onPods(node: Node, pods: PodHost, now: Now, out: Outbox, envelope: Envelope): boolean {
+  if (envelope.kind === kinds.POD_OVERRIDE) {
+    onPodOverride(node, pods, now, out, envelope);
+    return true;
+  }
   if (envelope.kind !== kinds.LEASE && isRequest(envelope.kind)) {
-    if (now.monoUs >= pods.readyUs) onRequest(node, pods, now, out, envelope);
+    // Deletions and policies reveal no data, and an owner must be able to delete a pod or place a legal hold at any time.
+    const isMetadata = envelope.kind === kinds.POD_DELETE || envelope.kind === kinds.POD_RULE;
+    if (pods.isQuarantined && !isMetadata) refuse(node, out, envelope, QUARANTINED);
+    else if (now.monoUs >= pods.readyUs) onRequest(node, pods, now, out, envelope);
     else refuse(node, out, envelope, fault(NOT_READY, 'it has just started'));
     return true;
   }
@@ -254,6 +268,7 @@ function onPodMetadata(node: Node, pods: PodHost, now: Now, out: Outbox, envelop
 export function onPodStored(node: Node, now: Now, out: Outbox, n: number, condition: number): void {
   const pods = node.pods!;
   const isFine = condition === DISK_FINE;
+  watchClock(node, pods, now, out);
   if (n === pods.circleStoring) {
     pods.circleStoring = 0;
     pods.isCircleStored = isFine && pods.circleFlying === pods.circle.length;
@@ -344,16 +359,23 @@ function storeKnownHosts(node: Node, pods: PodHost, now: Now, out: Outbox): void
   pods.circleFlying = pods.circle.length;
   pods.seenWallUs = now.wallUs;
   const circle = { hosts: [...pods.circle], seenWallUs: lacksMetadata(node, pods, now) ? 0 : now.wallUs };
-  const writes = [{ key: KNOWN_HOSTS_KEY, record: recordOf({ circle }) }];
+  const writes: DiskWrite[] = [{ key: KNOWN_HOSTS_KEY, record: recordOf({ circle }) }];
+  const { isQuarantined, unconfirmedUs } = pods;
+  // The same STORE replaces the old time, so a crash cannot lose the evidence of a gap.
+  if (unconfirmedUs !== null) {
+    const isOpen = isQuarantined || unconfirmedUs > 0;
+    const record = isOpen ? recordOf({ podAbsence: { isQuarantined, unconfirmedUs } }) : null;
+    writes.push({ key: ABSENCE_KEY, record });
+  }
   pods.circleStoring = store(node, out, 'pods', writes);
 }
 
-/** Between two times that the disk is told that this host is there. */
-const SEEN_US = 3_600_000_000;
-
 export function onPodHostAlarm(node: Node, pods: PodHost, now: Now, out: Outbox): void {
+  watchClock(node, pods, now, out);
   onRenewAlarm(node, pods, now, out);
-  if (!pods.isCircleStored || now.wallUs - pods.seenWallUs > SEEN_US) storeKnownHosts(node, pods, now, out);
+  reconcile(node, pods, now, out);
+  const isTimeOld = now.wallUs - pods.seenWallUs > recordIntervalUs(node);
+  if (!pods.isCircleStored || isTimeOld) storeKnownHosts(node, pods, now, out);
   onWorksAlarm(node, pods, now, out);
   onRepairAlarm(node, pods, now, out);
 }

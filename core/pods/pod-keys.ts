@@ -93,7 +93,7 @@ export function onKeysListed(node: Node, pods: PodHost, out: Outbox, { keys, nex
   }
   pods.areKeysListed = true;
   for (const entry of entriesInOrder(pods)) {
-    if (!pods.isLongGone && entry.law.deletion === null) continue;
+    if (entry.law.deletion === null) continue;
     letGo(node, pods, entry, out);
     if (entry.wanted !== entry.copy && entry.storing === 0) save(node, entry, out);
   }

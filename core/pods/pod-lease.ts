@@ -10,6 +10,7 @@ import { countRefusal, REFUSAL_LATE } from '../base/refusals.ts';
 import { reply, send } from '../base/speech.ts';
 import { MAX_DEADLINE_US, WALL_SKEW_BOUND_US } from '../schema/request-spec.ts';
 import { EXPERIMENTAL, keepValid, ownTrust } from '../trust/attestation.ts';
+import { hasUnconfirmedClock, hearClock } from './pod-absence.ts';
 import { learnMetadata } from './pod-metadata.ts';
 import { MAX_KNOWN_HOSTS, MAX_METADATA_TOLD, type Lease, type Leased } from '../schema/pod-records.ts';
 import { createOther, type PeerHost, type PeerHosts, type PodHost } from './pod-state.ts';
@@ -99,6 +100,7 @@ function noteMetadata(node: Node, pods: PodHost, now: Now): void {
  * @param isAsked whether the pod's owner waits for it
  */
 export function mayTakeIn(node: Node, pods: PodHost, now: Now, isAsked: boolean): boolean {
+  if (pods.isQuarantined) return false;
   return !lacksMetadata(node, pods, now) && (isAsked || hasLease(node, pods, now));
 }
 
@@ -133,7 +135,8 @@ function askLease(
   const peerHost = peerHostOf(peerHosts, peer);
   peerHost.askedUs = now.monoUs;
   const { boot, seen } = peerHost;
-  const body: Lease = { boot, seen, wantsLaws, region: node.config.manifest.region };
+  const wantsClock = wantsLaws && hasUnconfirmedClock(node.pods!) ? true : null;
+  const body: Lease = { boot, seen, wantsLaws, region: node.config.manifest.region, wantsClock };
   peerHost.askedN = send(node, out, LEASE, peer, body);
 }
 
@@ -153,6 +156,7 @@ function peerHostOf(peerHosts: PeerHosts, peer: Peer): PeerHost {
       hasTold: false,
       askedUs: 0,
       askedN: 0,
+      isQuarantined: null,
     };
     peerHosts.set(peer, peerHost);
   }
@@ -172,6 +176,7 @@ export function onLease(node: Node, pods: PodHost, now: Now, out: Outbox, envelo
       : [];
   const told = news.slice(0, MAX_METADATA_TOLD);
   const isAll = told.length === news.length;
+  const wantsClock = (envelope.body as Lease).wantsClock === true;
   const storage = node.config.manifest.podStorage!;
   const body: Leased = {
     boot: node.bootCount,
@@ -184,6 +189,8 @@ export function onLease(node: Node, pods: PodHost, now: Now, out: Outbox, envelo
     attestations: boot === node.bootCount ? [] : (node.config.attestations as Leased['attestations']),
     agreement: storage.encryption ? pods.agreement : '',
     isLeaving: isDeparting(node),
+    isQuarantined: pods.isQuarantined ? true : null,
+    clock: wantsClock ? { wallUs: now.wallUs, isUnconfirmed: hasUnconfirmedClock(pods) } : null,
   };
   reply(node, out, envelope, LEASED, body);
 }
@@ -199,7 +206,7 @@ export function hearPeerHost(
   // Numbers begin anew with each boot: the answer may be to what this node asked before it crashed, and knew then.
   const isAwaited = peerHost?.askedN === envelope.n && envelope.originBoot === node.bootCount;
   if (peerHost === undefined || !isAwaited) return null;
-  const { boot, region, trust, attestations, agreement, isLeaving } = envelope.body as Leased;
+  const { boot, region, trust, attestations, agreement, isLeaving, isQuarantined } = envelope.body as Leased;
   peerHost.askedN = 0;
   peerHost.heardUs = now.monoUs;
   peerHost.region = region;
@@ -208,6 +215,7 @@ export function hearPeerHost(
   if (boot !== peerHost.boot) peerHost.attestations = keepValid(node, { id: envelope.from }, attestations);
   peerHost.agreement = agreement;
   peerHost.isLeaving = isLeaving;
+  peerHost.isQuarantined = isQuarantined === true ? true : null;
   return peerHost;
 }
 
@@ -235,7 +243,8 @@ export function onLeased(node: Node, pods: PodHost, now: Now, out: Outbox, envel
     countRefusal(node, REFUSAL_LATE);
     return;
   }
-  const { boot, seen, isComplete, laws } = envelope.body as Leased;
+  const { boot, seen, isComplete, laws, clock } = envelope.body as Leased;
+  if (clock !== null) hearClock(node, pods, now, out, envelope.from, clock);
   if (peerHost.boot !== boot) doubt(pods, envelope.from);
   let isAllTaken = true;
   for (const law of laws) if (learnMetadata(node, pods, now, out, law) === null) isAllTaken = false;

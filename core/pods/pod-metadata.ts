@@ -10,6 +10,8 @@ import { EMPTY_CONSENT_LOG } from '../schema/consent-documents.ts';
 import { expiryOf } from '../schema/location-policy.ts';
 import { findPodPolicyFault, isDeletionSigned, podIdOf } from '../schema/pod-documents.ts';
 import type { PodPolicy } from '../schema/pod-terms.ts';
+import { CLOCK_UNCONFIRMED, confirmedTime } from './pod-absence.ts';
+import { GONE, type Fault } from './pod-faults.ts';
 import { noteStored } from './pod-notes.ts';
 import { keepCounts } from './pod-past.ts';
 import { EMPTY_COPY, metadataKey, pastKey, podKey, type PodMetadata } from '../schema/pod-records.ts';
@@ -36,7 +38,8 @@ export function learnMetadata(
 ): PodEntry | null {
   if (said.policy === null && said.deletion === null) return null;
   const known = pods.entries.get(said.pod);
-  const told = pruneMetadata(said, now);
+  const confirmed = confirmedTime(pods, now);
+  const told = pruneMetadata(said, confirmed);
   if (known !== undefined && !isNews(node, told, known.law)) return known;
   if (!isSigned(node, told, known?.law ?? null)) return null;
   if (known === undefined) {
@@ -45,7 +48,7 @@ export function learnMetadata(
     save(node, entry, out);
     return entry;
   }
-  known.law = joinMetadata(node.pure, pruneMetadata(known.law, now), told) as PodEntry['law'];
+  known.law = joinMetadata(node.pure, pruneMetadata(known.law, confirmed), told) as PodEntry['law'];
   known.lawSeq = ++pods.lawSeq;
   if (known.law.deletion !== null) letGo(node, pods, known, out);
   save(node, known, out);
@@ -104,6 +107,11 @@ export function isOver({ law }: Pick<PodEntry, 'law'>, now: Now): boolean {
   const { policy, sinceWallUs } = law.policy.terms;
   const expiryWallUs = expiryOf(policy, sinceWallUs);
   return expiryWallUs !== null && now.wallUs >= expiryWallUs;
+}
+
+/** The refusal for a pod that `isOver`. A pod that has expired only because of an unconfirmed clock jump is still there. */
+export function goneFault({ pods }: Node, entry: PodEntry, now: Now): Fault {
+  return isOver(entry, confirmedTime(pods!, now)) ? GONE : CLOCK_UNCONFIRMED;
 }
 
 /** Which version of the policy is known; 0 when there is none any more. */

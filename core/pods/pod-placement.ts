@@ -103,7 +103,7 @@ function tierOf(rule: PlaceRule, place: Place): number {
   return (isDurablePlace(rule, place.region) ? 1 : 2) + (rule.isSealed && !mayHaveKey(place) ? 2 : 0);
 }
 
-/** Where the pod may be, in its order. */
+/** Where the pod may be, in its order. Other hosts that are in quarantine take no copies, so they are left out. */
 export function eligiblePlaces(
   node: Node,
   peerHosts: PeerHosts,
@@ -111,7 +111,9 @@ export function eligiblePlaces(
   pod: string,
   rule: PlaceRule,
 ): Place[] {
-  const may = placesOf(node, peerHosts, now).filter((place) => mayHold(rule, place));
+  const may = placesOf(node, peerHosts, now).filter(
+    (place) => mayHold(rule, place) && peerHosts.get(place.peer)?.isQuarantined !== true,
+  );
   return rankPlaces(node, pod, may).sort((left, right) => tierOf(rule, left) - tierOf(rule, right));
 }
 

@@ -3,6 +3,7 @@ import type { Envelope, Outbox } from '../kernel/envelope.ts';
 import { isDeparting } from '../membership/affiliation.ts';
 import type { KeysDestroyed } from '../schema/kinds.ts';
 import type { Node } from './node.ts';
+import { confirmedTime } from './pod-absence.ts';
 import { hasLease } from './pod-lease.ts';
 import { isOver, letGo, save } from './pod-metadata.ts';
 import { noteAstray, notePlacement } from './pod-notes.ts';
@@ -35,7 +36,7 @@ export function onRepairAlarm(node: Node, pods: PodHost, now: Now, out: Outbox):
     )
       partWith(node, pods, entry, now, out);
     else {
-      dropSuperseded(entry);
+      if (!pods.isQuarantined) dropSuperseded(entry);
       pushEntry(node, pods, entry, now, out);
     }
     const rule = holdersRuleOf(entry);
@@ -51,9 +52,12 @@ export function onRepairAlarm(node: Node, pods: PodHost, now: Now, out: Outbox):
 
 /**
  * A deleted pod goes at once. An expired one goes when this host has a lease, since a later policy may keep it longer
- * (R6.1-5); a host that gets none waits `podMoveUs` for one.
+ * (R6.1-5); a host that gets none waits `podMoveUs` for one. Unconfirmed clock jumps do not count, and nothing expires in
+ * quarantine, where the host may have missed a legal hold (R6.2-2).
  */
-function isToErase(node: Node, pods: PodHost, entry: PodEntry, now: Now): boolean {
+function isToErase(node: Node, pods: PodHost, entry: PodEntry, clock: Now): boolean {
+  if (pods.isQuarantined) return entry.law.deletion !== null;
+  const now = confirmedTime(pods, clock);
   if (!isOver(entry, now)) return false;
   if (entry.law.deletion !== null || hasLease(node, pods, now)) return true;
   const { podMoveUs } = node.config.parameters;
@@ -111,7 +115,7 @@ export function onKeysDestroyed(node: Node, pods: PodHost, now: Now, out: Outbox
   entry.keys = [];
   // What has come since the keys were to go nobody else may have yet.
   const isSettled = entry.wanted === entry.copy;
-  const isToGo = isOver(entry, now) || pods.isLongGone || (isSettled && isToLetGo(node, pods, entry, now));
+  const isToGo = isOver(entry, confirmedTime(pods, now)) || (isSettled && isToLetGo(node, pods, entry, now));
   if (!isToGo) return;
   entry.wanted = null;
   save(node, entry, out);

@@ -14,7 +14,7 @@ import { hasSealed, isSealed } from './pod-exports.ts';
 import { fault, findPlaceFault, GONE, noRoom, refuse, type Fault } from './pod-faults.ts';
 import { decideGiving, receiptFor, receiptOf } from './pod-giving.ts';
 import { findOpeningFault, giveFound } from './pod-keys.ts';
-import { isOver, learnMetadata, NO_CONSENT_LOG } from './pod-metadata.ts';
+import { goneFault, isOver, learnMetadata, NO_CONSENT_LOG } from './pod-metadata.ts';
 import { baseOf, numberWrite } from './pod-past.ts';
 import { countUnheard, eligiblePlaces, mayHold, ownPlace, placesOf, type Place } from './pod-placement.ts';
 import {
@@ -245,7 +245,7 @@ function findRuleFault(
 ): Fault | null {
   const { terms } = policy;
   if (terms.owner !== origin) return fault(NOT_ADMITTED, 'the policy of a pod is set by its owner');
-  if (entry !== undefined && isOver(entry, now)) return GONE;
+  if (entry !== undefined && isOver(entry, now)) return goneFault(node, entry, now);
   const refusal = findPodPolicyFault(node.pure, policy);
   if (refusal !== null) return fault(NO_ELIGIBLE_NODE, refusal);
   const known = entry?.law.policy ?? null;

@@ -7,6 +7,7 @@ import type { Node } from './node.ts';
 import { agreementKey, MAX_POD_KEYS } from '../schema/key-kinds.ts';
 import { RequestTable } from '../kernel/request-table.ts';
 import {
+  added,
   flag,
   integer,
   list,
@@ -143,6 +144,8 @@ const peerHostShape = record({
   hasTold: flag,
   askedUs: integer,
   askedN: integer,
+  /** True while it reports that it is in quarantine, and null otherwise. */
+  isQuarantined: added(flag),
 });
 export type PeerHost = Of<typeof peerHostShape>;
 
@@ -245,10 +248,12 @@ export const podHostShape = record({
   agreement: agreementKey,
   /** Whether KEYS has named all keys that it holds from before. */
   areKeysListed: flag,
-  /** Whether it was away for so long that nothing of it counts. */
-  isLongGone: flag,
+  /** Whether it withholds its replicas after a long absence: see pod-absence. */
+  isQuarantined: flag,
   /** By the number of the question. */
   keyAsks: table(integer, keyAskShape),
+  /** The total length of the clock jumps that nobody has confirmed. Null until this boot sees a jump or loads one from disk. */
+  unconfirmedUs: added(integer),
 });
 export type PodHost = Of<typeof podHostShape>;
 
@@ -274,8 +279,9 @@ export function createPodHost(node: Pick<Node, 'self'>): PodHost {
     works: new RequestTable(operationShape),
     agreement: '',
     areKeysListed: false,
-    isLongGone: false,
+    isQuarantined: false,
     keyAsks: new Map(),
+    unconfirmedUs: null,
   };
 }
 

@@ -8,7 +8,7 @@ import { DEADLINE_EXCEEDED, NO_ELIGIBLE_NODE, NOT_ADMITTED } from '../schema/out
 import { WALL_SKEW_BOUND_US } from '../schema/request-spec.ts';
 import { fault, findPlaceFault, GONE, noRoom, type Fault } from './pod-faults.ts';
 import { isSealed } from './pod-exports.ts';
-import { isOver, learnMetadata, NO_CONSENT_LOG } from './pod-metadata.ts';
+import { goneFault, isOver, learnMetadata, NO_CONSENT_LOG } from './pod-metadata.ts';
 import type { PodMetadata } from '../schema/pod-records.ts';
 import { ruleOf, type PodEntry, type PodHost } from './pod-state.ts';
 
@@ -26,7 +26,7 @@ export function findWriterFault(
   if (policy.terms.owner !== origin) return fault(NOT_ADMITTED, 'a pod is written by its owner');
   if (now.wallUs >= notAfterWallUs + WALL_SKEW_BOUND_US)
     return fault(DEADLINE_EXCEEDED, 'it was to be written earlier');
-  if (entry !== undefined && isOver(entry, now)) return GONE;
+  if (entry !== undefined && isOver(entry, now)) return goneFault(node, entry, now);
   const refusal = findPodPolicyFault(node.pure, policy);
   if (refusal !== null) return fault(NO_ELIGIBLE_NODE, refusal);
   if ((entry?.law.policy?.terms.version ?? 0) > policy.terms.version)

@@ -3,7 +3,7 @@ import { modelRecordShape } from './model-record.ts';
 import { agentRecordShape } from './agent-plan.ts';
 import { certificateShape, seedShape } from './admission-documents.ts';
 import { added, flag, integer, list, optional, record, text, type Of } from '../kernel/shape.ts';
-import { knownHostsRecordShape, podLawShape, podRecordShape } from './pod-records.ts';
+import { absenceRecordShape, knownHostsRecordShape, podLawShape, podRecordShape } from './pod-records.ts';
 
 /** What a node holds on its disk: records by key, each of one sort. Keys are texts, `node` or `agent/…`, compared by code units. */
 export const MAX_DISK_KEY_BYTES = 160;
@@ -44,6 +44,7 @@ export const diskRecordShape = record({
   evidence: optional(evidenceRecordShape),
   conduct: optional(conductRecordShape),
   feature: added(featureRecordShape),
+  podAbsence: added(absenceRecordShape),
 });
 export type DiskRecord = Readonly<Of<typeof diskRecordShape>>;
 
@@ -70,6 +71,7 @@ export function recordOf(sort: Partial<DiskRecord>): DiskRecord {
     evidence: sort.evidence ?? null,
     conduct: sort.conduct ?? null,
     feature: sort.feature ?? null,
+    podAbsence: sort.podAbsence ?? null,
   };
 }
 

@@ -45,6 +45,8 @@ export const NOTES = [
   'reminded',
   'limited',
   'paid',
+  'pod-absence',
+  'pod-override',
 ] as const;
 export const NOTE_OPENED = 0;
 export const NOTE_ASKED = 1;
@@ -131,6 +133,11 @@ export const NOTE_SETTLED = 39;
 export const NOTE_REMINDED = 40;
 export const NOTE_LIMITED = 41;
 export const NOTE_PAID = 42;
+
+/** A pod host's quarantine began or ended, or its clock jumped or was confirmed (R6.2-2). NOTED.why says which. */
+export const NOTE_POD_ABSENCE = 43;
+/** The operator NOTED.chosen released a pod host's quarantine or confirmed its clock. NOTED.why says which. */
+export const NOTE_POD_OVERRIDE = 44;
 
 /** How a pod host stands to a pod, for the one that looks after it. */
 export const PLACEMENTS = [

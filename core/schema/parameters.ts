@@ -347,7 +347,7 @@ export const PARAMETERS = {
     30 * 1_440 * MINUTE_US,
     400 * 1_440 * MINUTE_US,
     'R6.2-2',
-    'a holder that was away for longer comes back empty',
+    'a pod host that was away for longer quarantines its replicas',
   ),
   emergencyUs: us(
     60 * MINUTE_US,

@@ -13,6 +13,9 @@ export const POD_WRITE = REQUEST * 32 + 16;
 export const POD_READ = REQUEST * 32 + 17;
 export const POD_DELETE = REQUEST * 32 + 18;
 export const POD_RULE = REQUEST * 32 + 19;
+/** An operator releases a pod host's quarantine or confirms its clock. */
+export const POD_OVERRIDE = REQUEST * 32 + 20;
+export const POD_OVERRIDDEN = ANNOUNCE * 32 + 18;
 export const POD_CONSENT = REQUEST * 32 + 22;
 /** The last of each type are of the keys of pods. */
 export const POD_KEY = REQUEST * 32 + 23;
@@ -145,6 +148,24 @@ export function podRows(checkUs: number): readonly KindRow[] {
       REQUESTS,
       checkUs + 20,
       'R6.2-4',
+    ],
+    [
+      POD_OVERRIDE,
+      'pod-override',
+      'operator → own node',
+      pods.podOverrideBody,
+      CONTROL,
+      checkUs + 5,
+      'R6.2-2',
+    ],
+    [
+      POD_OVERRIDDEN,
+      'pod-override',
+      'pod host → operator',
+      pods.podOverrideBody,
+      CONTROL,
+      checkUs + 5,
+      'R6.2-2',
     ],
     [POD_KEY, 'pod-key', 'gateway → pod host', pods.podKeyBody, REQUESTS, checkUs + 3 * policyUs, 'R6.1-4'],
     [POD_KEY_GIVEN, 'pod-key', 'pod host → gateway', pods.podKeyGivenBody, REQUESTS, checkUs + 15, 'R6.1-4'],

@@ -91,9 +91,12 @@ export type PodMetadata = Readonly<Of<typeof podLawShape>>;
 
 /** On disk: which pod hosts this node has ever known, and when it was last there. */
 export const knownHostsRecordShape = record({ hosts: list(peer, MAX_KNOWN_HOSTS), seenWallUs: integer });
+/** On disk while a host is in quarantine or has an unconfirmed clock jump, whose length is `unconfirmedUs` (R6.2-2). */
+export const absenceRecordShape = record({ isQuarantined: flag, unconfirmedUs: integer });
 export const podRecordShape = record({ pod: podId, copy: podCopyShape });
 
 export const KNOWN_HOSTS_KEY = 'pods';
+export const ABSENCE_KEY = 'pods-absence';
 export const podKey = (pod: string): string => `pod/${pod}`;
 export const metadataKey = (pod: string): string => `pod-law/${pod}`;
 /** What a host has counted of a pod that it holds no more (see pod-past): a copy with nothing else in it. */
@@ -108,7 +111,15 @@ export const leaseBody = record({
   /** Whether it wants them: gateways do not. */
   wantsLaws: flag,
   region: name,
+  /** True if the asker's clock has jumped, and it wants to compare clocks. */
+  wantsClock: late(flag),
 });
+/** A pod host's wall clock, and whether that clock has an unconfirmed jump of its own. */
+const clockReadingShape = record({ wallUs: integer, isUnconfirmed: flag });
+export type ClockReading = Readonly<Of<typeof clockReadingShape>>;
+/** An operator's order to a pod host. The reply has the same fields, and says which parts changed anything. */
+export const podOverrideBody = record({ release: flag, confirmClock: flag });
+export type PodOverride = Readonly<Of<typeof podOverrideBody>>;
 export const MAX_METADATA_TOLD = 8;
 export const leasedBody = record({
   boot: integer,
@@ -123,6 +134,10 @@ export const leasedBody = record({
   agreement: agreementKey,
   /** It is to have no more copies, and gives away what it has (R5.1-3). */
   isLeaving: flag,
+  /** True while the host is in quarantine (R6.2-2), so that other hosts take over its pods. */
+  isQuarantined: late(flag),
+  /** Present if the asker wanted it. */
+  clock: late(clockReadingShape),
 });
 export const podWriteBody = record({
   policy: podPolicyShape,

@@ -63,6 +63,8 @@ export interface PodPlace {
   readonly isOpen: boolean;
   readonly policyVersion: number;
   readonly isDeleted: boolean;
+  /** Present if the host keeps its replicas but does not serve them (R6.2-2). */
+  readonly isQuarantined?: true;
 }
 
 /** What hosts say of a pod on their disk, and of pods that they know. */
@@ -72,6 +74,7 @@ export interface CopyTold {
   readonly versions: readonly { readonly sizeBytes: number; readonly isSealed?: boolean }[];
   readonly policyVersion: number;
   readonly isDeleted: boolean;
+  readonly isQuarantined?: true;
 }
 /** Pods of an owner; `next` is where the next page begins, if there is one. */
 export interface PageTold {

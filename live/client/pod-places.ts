@@ -45,7 +45,8 @@ export class PodPlaces {
       const { region, versions, policyVersion, isDeleted } = told;
       const sizes = versions.map(({ sizeBytes }) => sizeBytes);
       const isOpen = versions.some(({ isSealed }) => isSealed !== true);
-      return { host, isSilent: false, region, sizes, isOpen, policyVersion, isDeleted };
+      const place = { host, isSilent: false, region, sizes, isOpen, policyVersion, isDeleted };
+      return told.isQuarantined === true ? { ...place, isQuarantined: true } : place;
     });
   }
 

@@ -7,6 +7,7 @@ import type { Of } from '../../core/kernel/shape.ts';
 import { podPolicyShape } from '../../core/schema/pod-terms.ts';
 import { nameOf, sendFault } from './http-replies.ts';
 import type { LiveNode } from '../node/live-node.ts';
+import { describeAbsence } from '../node/pod-counts.ts';
 import { toJson } from '../base/json-shape.ts';
 import type { Authenticator, PodVisit } from './pod-visits.ts';
 
@@ -76,11 +77,12 @@ export function routeInventory(app: Express, live: LiveNode, authenticator: Auth
       })),
       policyVersion: entry?.law.policy?.terms.version ?? 0,
       isDeleted: entry !== undefined && entry.law.deletion !== null,
+      ...(node.pods!.isQuarantined ? { isQuarantined: true } : {}),
     });
   });
 }
 
-/** `GET /v1/pod-hosts`: who keeps pods in the cluster of this node, as it knows them. */
+/** `GET /v1/pod-hosts`: who keeps pods in the cluster of this node, as it knows them. A pod host adds its own state as `self`. */
 export function routePodHosts(app: Express, live: LiveNode): void {
   app.get('/v1/pod-hosts', (_request, response) => {
     const { node } = live.driver;
@@ -93,7 +95,9 @@ export function routePodHosts(app: Express, live: LiveNode): void {
         ? node.pods !== null
         : hasMemberType(node, peer, 'pod-host') && memberStateOf(node, peer) !== LEFT,
     );
+    const self = describeAbsence(node, live.names);
     response.json({
+      ...(self === null ? {} : { self }),
       hosts: hosts.map((peer) => ({
         id: node.pure.idOf(peer),
         name: nameOf(live, peer),

@@ -1,4 +1,5 @@
 import type { Node } from '../../core/node/node-state.ts';
+import { awaitedHosts } from '../../core/pods/pod-absence.ts';
 import { eligiblePlaces } from '../../core/pods/pod-placement.ts';
 import { DELETING, ruleOf, type PodEntry, type PodHost } from '../../core/pods/pod-state.ts';
 import { missingOf } from '../../core/pods/pod-confirmations.ts';
@@ -13,6 +14,30 @@ export interface PodCounts {
   /** Deletions that it was asked for and that are not certified; and the names of those who have not confirmed, each once. */
   readonly deleting: number;
   readonly missing: readonly string[];
+}
+
+/** A pod host's state after a long absence or a clock jump (R6.2-2). */
+export interface PodAbsence {
+  readonly isQuarantined: boolean;
+  /** The names of the hosts whose metadata it needs before the quarantine ends. */
+  readonly waitingFor: readonly string[];
+  /** The length of the clock jumps that retention ignores until they are confirmed; 0 if there are none. */
+  readonly unconfirmedMs: number;
+  /** The time on its clock. */
+  readonly wallMs: number;
+}
+
+/** Returns null if the node is no pod host. */
+export function describeAbsence(node: Node, names: ReadonlyMap<string, string>): PodAbsence | null {
+  const { pods } = node;
+  if (pods === null) return null;
+  const ids = pods.isQuarantined ? awaitedHosts(node, pods).map((peer) => node.pure.idOf(peer)) : [];
+  return {
+    isQuarantined: pods.isQuarantined,
+    waitingFor: ids.map((id) => names.get(id) ?? id),
+    unconfirmedMs: Math.ceil((pods.unconfirmedUs ?? 0) / 1_000),
+    wallMs: Date.now(),
+  };
 }
 
 /** Null if the node is no pod host. */

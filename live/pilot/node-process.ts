@@ -6,7 +6,15 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { recordsOf } from '../../core/economy/accounts.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
-import { NOTE_EXPIRED, NOTE_OUTCOME, NOTE_READY, NOTES, type Noted } from '../../core/node/kinds.ts';
+import {
+  NOTE_EXPIRED,
+  NOTE_OUTCOME,
+  NOTE_POD_ABSENCE,
+  NOTE_POD_OVERRIDE,
+  NOTE_READY,
+  NOTES,
+  type Noted,
+} from '../../core/node/kinds.ts';
 import { READY } from '../../core/node/node-state.ts';
 import { certificateOf } from '../../core/membership/affiliation.ts';
 import { hasType } from '../../core/schema/manifest.ts';
@@ -124,6 +132,8 @@ function onNoted(envelope: Envelope, wallUs: number): void {
   if (liar !== null) log.warn({ liar }, 'it handed out what is not true of a model, and is not asked again');
   if (noted.note === NOTE_EXPIRED && noted.chosen === envelope.from)
     log.error('its admission has run out: it is in no cluster until its operators renew it');
+  if (noted.note === NOTE_POD_ABSENCE) log.warn({ status: 'watershed pod hosts' }, noted.why);
+  if (noted.note === NOTE_POD_OVERRIDE) log.warn({ operator: live?.ids.idOf(noted.chosen) }, noted.why);
   if (live === null || noted.note > NOTE_OUTCOME) return;
   const node = live;
   tellLater({

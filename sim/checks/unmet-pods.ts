@@ -211,7 +211,9 @@ function isTooLarge(world: World, holders: readonly Machine[], pod: OwnedPod): b
   return holders.some(({ spec }) => spec.podStorage!.maxPodBytes < bytes);
 }
 
+/** A host in quarantine may be waiting for one that never returns. `pods-quarantined` checks that it waits for nothing else. */
 function isThere(world: World, host: Machine, core: readonly Machine[]): boolean {
+  if (host.node.pods?.isQuarantined === true) return false;
   return isLive(host) && isMember(world, host) && core.includes(host);
 }
 

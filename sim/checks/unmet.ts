@@ -187,7 +187,8 @@ function unmetByDirectories(world: World, machines: readonly Machine[]): string[
 
 /** R6.1-6: that the last safe write of a pod lies on three disks of hosts that are up, or as many as may have it. */
 function unmetByPodHosts(world: World, machines: readonly Machine[]): string[] {
-  const members = membersOf(world, machines);
+  // A host in quarantine neither sends nor takes copies. `pods-quarantined` checks that it does not stay there needlessly.
+  const members = membersOf(world, machines).filter(({ node }) => node.pods?.isQuarantined !== true);
   return flatMap(world.podOwners.pods, (pod) => {
     const write = lastSafeWrite(pod);
     if (write === null || pod.deletedUs < Infinity || mayBeOver(world, pod)) return [];

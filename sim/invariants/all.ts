@@ -74,6 +74,7 @@ import { ReceiptsTrue } from './receipts-true.ts';
 import { RecordsAuthentic } from './records-authentic.ts';
 import { QuarantineHolds } from './quarantine-holds.ts';
 import { RefusedForCause } from './refused-for-cause.ts';
+import { PodsQuarantined } from './pods-quarantined.ts';
 import { RetentionKept } from './retention-kept.ts';
 import { RegionsHonoured } from './regions-honoured.ts';
 import { TablesBounded } from './tables-bounded.ts';
@@ -203,6 +204,7 @@ export function createInvariants(lineage: Lineage, isChecking: boolean): Invaria
     new JobsRun(lineage),
     new DeletionTrue(lineage),
     new RetentionKept(lineage),
+    new PodsQuarantined(lineage),
     new AccessConsented(lineage),
     new UsesAwaited(lineage),
     new UsesLimited(lineage),

@@ -114,13 +114,16 @@ export class CopiesSought extends Invariant {
     const { pods, membership, config } = machine.node;
     const key = machine.index * world.machines.length + other.index;
     const peer = ownPeerOf(world, machine, other.peer);
-    const { heardUs = 0, isLeaving = false } = pods!.peerHosts.get(peer) ?? {};
+    const { heardUs = 0, isLeaving = false, isQuarantined = null } = pods!.peerHosts.get(peer) ?? {};
     const silentUs = world.stepper.clockOf(machine).monoUs - heardUs;
     const row = membership?.table.find(peer) ?? -1;
     const isThere =
       row >= 0 &&
       membership!.table.stateAt(row) === ALIVE &&
       !isLeaving &&
+      // A host in quarantine neither sends nor takes copies (R6.2-2).
+      isQuarantined !== true &&
+      !pods!.isQuarantined &&
       silentUs < 3 * config.parameters.podRenewUs;
     if (!isThere) this.heardSinceUs.delete(key);
     else if (!this.heardSinceUs.has(key)) this.heardSinceUs.set(key, world.nowUs);

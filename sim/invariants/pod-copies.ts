@@ -125,6 +125,7 @@ export function findAble(
     // Who lies about its region says that it lies elsewhere, and who is found out that it is worth less.
     const isKnown =
       peerHost?.isLeaving === false &&
+      peerHost.isQuarantined !== true &&
       peerHost.heardUs > sinceUs &&
       allows(policy, peerHost.region) &&
       (adversary === null || peerHost.trust >= COMMUNITY);

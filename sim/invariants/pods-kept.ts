@@ -278,8 +278,6 @@ export class PodsKept extends Invariant {
     this.checked++;
     if (policies !== null && policies.deletion !== null) return;
     this.judgePast(world, machine, pod, before, writes);
-    // Whoever was away for too long begins anew (R6.2-2).
-    if (machine.node.pods?.isLongGone === true) return;
     const others = podHostsOf(world, machine.cluster).filter((other) => other !== machine);
     if (isHarmedLately(world, others)) return;
     const policy = policies?.policy ?? null;

@@ -55,7 +55,7 @@ export class PrimariesFound extends Invariant {
     // Where two copies are to be in one region, a host that takes itself to be alone there takes nothing.
     const isCounted = ({ peer }: Machine): boolean => {
       const heard = host.node.pods?.peerHosts.get(ownPeerOf(world, host, peer));
-      return heard !== undefined && heard.region !== '' && !heard.isLeaving;
+      return heard !== undefined && heard.region !== '' && !heard.isLeaving && heard.isQuarantined !== true;
     };
     if (policy.document.terms.policy.requiredRegion !== null && !there.some(isCounted)) return;
     this.checked++;

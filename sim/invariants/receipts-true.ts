@@ -212,7 +212,8 @@ export class ReceiptsTrue extends Invariant {
     const isTold = ({ peer, adversary }: Machine): boolean =>
       world.nowUs - (told?.get(peer) ?? -Infinity) < TOLD_US &&
       adversary === null &&
-      host.node.pods?.peerHosts.get(ownPeerOf(world, host, peer))?.isLeaving !== true;
+      host.node.pods?.peerHosts.get(ownPeerOf(world, host, peer))?.isLeaving !== true &&
+      host.node.pods?.peerHosts.get(ownPeerOf(world, host, peer))?.isQuarantined !== true;
     const others = hosts.filter((other) => other !== host);
     const awaited = [...others.filter(isTold), ...findAble(world, host, pod, others)];
     // Back from a split, one may speak of pods before it has renewed a lease, by which it counts as a holder again.

@@ -29,6 +29,9 @@ export class RetentionKept extends Invariant {
   /** When each host was last seen with an expired pod and without a lease. */
   private readonly unleasedUs = new Map<Machine, number>();
 
+  /** When each host was last seen in quarantine, or with an unconfirmed clock jump. */
+  private readonly waitedUs = new Map<Machine, number>();
+
   override onSent(world: World, envelope: Envelope): void {
     const { from, to, body } = envelope;
     const machine = world.machines[from];
@@ -43,6 +46,11 @@ export class RetentionKept extends Invariant {
   }
 
   override onTick(world: World): void {
+    for (const machine of world.machines) {
+      const { pods } = machine.node;
+      if (pods !== null && (pods.isQuarantined || (pods.unconfirmedUs ?? 0) > 0))
+        this.waitedUs.set(machine, world.nowUs);
+    }
     for (const pod of world.podOwners.pods) {
       if (pod.policies.some(({ document }) => document.terms.policy.retention.legalHold))
         for (const machine of world.machines) this.judgeOld(world, machine, pod);
@@ -51,12 +59,17 @@ export class RetentionKept extends Invariant {
         const policy = policiesOn(machine, pod.id)?.policy ?? null;
         if (policy === null || copyOn(machine, pod.id) === null) continue;
         this.checked++;
-        const sinceUs = Math.min(overSinceUs(world, machine, endOf(policy)), easeUs(world, machine));
+        const sinceUs = Math.min(overSinceUs(world, machine, endOf(policy)), this.freeUs(world, machine));
         if (sinceUs >= 0 && mayLackLease(world, machine)) this.unleasedUs.set(machine, world.nowUs);
         if (sinceUs >= ERASED_US && !this.mayWait(world, machine, sinceUs))
           this.say(world, machine, policy, 'still has it');
       }
     }
+  }
+
+  /** How long the host has been free to erase. After a long absence or a clock jump it must wait (R6.2-2). */
+  private freeUs(world: World, machine: Machine): number {
+    return Math.min(easeUs(world, machine), world.nowUs - (this.waitedUs.get(machine) ?? -Infinity));
   }
 
   /** A host without a lease waits to hear of a later policy. */
@@ -78,7 +91,7 @@ export class RetentionKept extends Invariant {
     this.checked++;
     const sinceUs = this.oldSinceUs.get(key) ?? world.nowUs;
     this.oldSinceUs.set(key, sinceUs);
-    if (Math.min(world.nowUs - sinceUs, easeUs(world, machine)) < ERASED_US) return;
+    if (Math.min(world.nowUs - sinceUs, this.freeUs(world, machine)) < ERASED_US) return;
     this.oldSinceUs.set(key, world.nowUs);
     this.violate(
       world,

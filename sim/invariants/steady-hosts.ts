@@ -60,7 +60,7 @@ function isInTouch(world: World, machine: Machine, hosts: readonly Machine[]): b
   if (phase !== READY || (affiliation?.leaving ?? null) !== null || easeUs(world, machine) === 0)
     return false;
   const { monoUs } = world.stepper.clockOf(machine);
-  if (pods !== null && monoUs < pods.readyUs) return false;
+  if (pods !== null && (monoUs < pods.readyUs || pods.isQuarantined)) return false;
   return hosts.every((host) => {
     if (host === machine) return true;
     if (isAlive(world, machine, host.peer) !== host.isUp) return false;

@@ -1,6 +1,6 @@
 import type { Peer } from '../../core/kernel/peers.ts';
 import type { Agreement } from '../../core/peering/agreements.ts';
-import { FIND_CLUSTERS, PEERING } from '../../core/node/kinds.ts';
+import { POD_OVERRIDE, FIND_CLUSTERS, PEERING } from '../../core/node/kinds.ts';
 import { MODEL_ORDERS } from '../../core/schema/model-bodies.ts';
 import { SET } from '../../core/settings/settings.ts';
 import type { Genesis } from '../../core/schema/admission-documents.ts';
@@ -102,6 +102,10 @@ export class Orders implements Actor {
       }
       case 'withdrawConsents':
         consentFlows.withdrawAll(podOwners.pods[pod]);
+        return;
+      case 'releasePods':
+        for (const machine of this.among(order.nodes, cluster))
+          operators.order(machine, POD_OVERRIDE, { release: true, confirmClock: true }, null);
         return;
       case 'takeReceipts':
         consentFlows.takeReceipts(podOwners.pods[pod]);

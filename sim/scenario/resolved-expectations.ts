@@ -80,6 +80,7 @@ export const INVARIANTS = [
   'jobs-run',
   'deletion-true',
   'retention-kept',
+  'pods-quarantined',
   'access-consented',
   'uses-awaited',
   'uses-limited',

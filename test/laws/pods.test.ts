@@ -178,6 +178,7 @@ describe('laws of pods', () => {
         seen: 0,
         grantedUs: 0,
         hasTold: true,
+        isQuarantined: null,
       };
       const peerHosts: PeerHosts = new Map();
       for (const [i, region] of places.entries()) {

@@ -66,6 +66,7 @@ const IDLE = [
   'jobs-run',
   'deletion-true',
   'retention-kept',
+  'pods-quarantined',
   'access-consented',
   'uses-awaited',
   'uses-limited',

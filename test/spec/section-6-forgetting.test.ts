@@ -177,7 +177,7 @@ describe('pod hosts that have lost their disks', () => {
   it('R6.1-3: are not told that there are no laws by a host that does not know them as one yet', () => {
     const rig = new Rig(podCluster(['eu/fr'])).start();
     const ask = (wantsLaws: boolean): number[] => {
-      const body = { boot: 0, seen: 0, wantsLaws, region: 'eu/fr' };
+      const body = { boot: 0, seen: 0, wantsLaws, region: 'eu/fr', wantsClock: null };
       const asking = envelopeOf(kinds.LEASE, rig.peer('front'), rig.peer('host-1'), body);
       return rig.deliver(asking).map(({ kind }) => kind);
     };

@@ -401,19 +401,4 @@ describe('§6.1 Encryption', () => {
     rig.advance(20 * SECOND_US);
     expect(holdersOf(rig, ann.podId())).to.deep.equal([]);
   });
-
-  it('R6.2-2: who was away for longer than 30 days destroys the keys that it had', () => {
-    const { rig, ann, sealed } = stage([...FRANCE, 'eu/fr']);
-    ann.write(sealed, 'diary');
-    rig.advance(10 * SECOND_US);
-    const [gone] = holdersOf(rig, ann.podId());
-    rig.crash(gone);
-    rig.drops = ({ kind }) => kind === kinds.POD_COPY || kind === kinds.POD_KEY_COPY;
-    rig.wallOffsetUs += 31 * 86_400 * SECOND_US;
-    rig.boot(gone);
-    rig.pump();
-    rig.advance(10 * SECOND_US);
-    expect(holdersOf(rig, ann.podId())).not.to.include(gone);
-    expect(keyholdersOf(rig, ann.podId())).not.to.include(gone);
-  });
 });

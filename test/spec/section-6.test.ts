@@ -29,6 +29,7 @@ import {
   isDurablePlace,
 } from '../../core/schema/location-policy.ts';
 import { AT_HOME, contentOf, holdersOf, podCluster, PodOwner, signConsent, signPolicy } from '../pods.ts';
+import { WALL_START_US } from '../genesis.ts';
 import { envelopeOf, Rig, SECOND_US } from '../rig.ts';
 
 function stage(regions: readonly string[]) {
@@ -284,9 +285,11 @@ describe('§6 Data sovereignty', () => {
   it('R6.1-5: a host that has no lease erases what is over after ten minutes', () => {
     const { rig, ann } = stage(['eu/fr', 'eu/de', 'eu/de']);
     ann.write(signPolicy(rig.cast, ann.peer, 1, 1, { retention: { maxDays: 1, legalHold: false } }), 'one');
+    // The other hosts confirm this jump, which ends one minute before the pod expires.
+    rig.wallOffsetUs = WALL_START_US + (86_400 - 60) * SECOND_US - rig.nowUs;
+    rig.advance(5 * SECOND_US);
     for (const name of ['host-2', 'host-3']) rig.crash(name);
-    rig.advance(30 * SECOND_US);
-    rig.wallOffsetUs += 86_400 * SECOND_US;
+    rig.advance(55 * SECOND_US);
     rig.advance(480 * SECOND_US);
     expect(holdersOf(rig, ann.podId())).to.deep.equal(['host-1']);
     expect(bodyOf<kinds.Refused>(ann.read()).code).to.equal(NO_ELIGIBLE_NODE);
@@ -575,19 +578,5 @@ describe('§6 Data sovereignty', () => {
     rig.advance(100 * SECOND_US);
     const copies = rig.sent.slice(sent).filter(({ kind, from }) => kind === kinds.POD_COPY && from === far);
     expect(copies).to.deep.equal([]);
-  });
-
-  it('R6.2-2: who was away for longer than 30 days comes back empty', () => {
-    const { rig, ann, home } = stage(['eu/fr', 'eu/fr', 'eu/fr', 'eu/fr']);
-    ann.write(home, 'one');
-    rig.advance(10 * SECOND_US);
-    const [gone] = holdersOf(rig, ann.podId());
-    rig.crash(gone);
-    rig.drops = ({ kind }) => kind === kinds.POD_COPY;
-    rig.wallOffsetUs += 31 * 86_400 * SECOND_US;
-    rig.boot(gone);
-    rig.pump();
-    rig.advance(10 * SECOND_US);
-    expect(holdersOf(rig, ann.podId())).not.to.include(gone);
   });
 });

@@ -17,6 +17,7 @@ export const PURPOSES = {
   agentBudgets: 615,
   takings: 616,
   agentResults: 617,
+  podAbsences: 631,
   deciding: 602,
   trade: 603,
   ownHarm: 701,

@@ -39,6 +39,7 @@ import type {
 import { createRoots, drawKeyed, keyOfName } from '../../engine/seeds.ts';
 import { withVariant, type Variant } from './variants.ts';
 import { drawMorePods, withMorePods, type MorePods } from './more-pods.ts';
+import { drawPodAbsences } from './pod-absences.ts';
 import { drawPodTroubles } from './pod-troubles.ts';
 
 export type { FaultKind, MaliciousRole };
@@ -188,6 +189,7 @@ export function drawStorm(scenario: ResolvedScenario, seed: number): Storm {
   const plots = drawPlots(told, swarmOf(told), seed, money.economies !== undefined);
   const begun = withVariant(told, plots.variant);
   const troubles = drawPodTroubles(begun, seed);
+  const away = drawPodAbsences(begun, seed);
   const storm = drawOver(begun, seed);
   const own = drawOwnHarm(scenario, seed);
   const lost = drawLostHosts(begun, swarmOf(begun), seed);
@@ -207,6 +209,7 @@ export function drawStorm(scenario: ResolvedScenario, seed: number): Storm {
     ...lost,
     ...places.faults,
     ...troubles.faults,
+    ...away.faults,
     ...counting,
     ...releases.faults,
     ...lostUses,
@@ -222,6 +225,7 @@ export function drawStorm(scenario: ResolvedScenario, seed: number): Storm {
     ...(storm.orders ?? []),
     ...places.orders,
     ...troubles.orders,
+    ...away.orders,
     ...(traded.orders ?? []),
     ...absence.orders,
   ];
@@ -253,6 +257,7 @@ export function drawStorm(scenario: ResolvedScenario, seed: number): Storm {
       ...releases.parameters,
       ...places.parameters,
       ...troubles.parameters,
+      ...away.parameters,
       ...traded.parameters,
       ...money.parameters,
     },

@@ -257,6 +257,8 @@ export const ORDER_NEMESES: Readonly<Record<OrderKind, DrawOrder>> = {
   check: onModel('check'),
   update: onModel('update'),
   deletePods: onPods('deletePods', 2),
+  // Only useful after a long absence, so pod-absences.ts draws it.
+  releasePods: () => null,
   takeReceipts: onPods('takeReceipts', 5),
   stopAgents: inClusters('stopAgents', hasAgents),
   revokeAgents: inClusters('revokeAgents', hasAgents),

@@ -4,14 +4,14 @@ import { podsOf } from './order-nemeses.ts';
 import type { ResolvedFault } from '../faults/resolved-faults.ts';
 import type { ResolvedOrder, ResolvedScenario } from '../resolved.ts';
 
-interface Trouble {
+export interface Trouble {
   readonly faults: readonly ResolvedFault[];
   readonly orders: readonly ResolvedOrder[];
   readonly parameters: Partial<Parameters>;
 }
 
 /** Where, and from when until when, people are busy with pods or agents before any calm comes. */
-interface Scene {
+export interface Scene {
   readonly cluster: string;
   /** Pod hosts, or the nodes that run agents, in an order that is drawn. */
   readonly nodes: readonly string[];
@@ -211,7 +211,7 @@ function drawTakings(scenario: ResolvedScenario, seed: number): ResolvedOrder[] 
   }));
 }
 
-function drawTrouble(
+export function drawTrouble(
   scenario: ResolvedScenario,
   groups: readonly { readonly cluster: string; readonly fromUs: number }[],
   type: string,

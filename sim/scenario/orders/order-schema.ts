@@ -74,6 +74,9 @@ const orderFields = {
   withdrawConsents: podsField(
     'Owners take back at once whatever they have authorised of these pods.',
   ).optional(),
+  releasePods: nodesField(
+    'Operators release the quarantine of these pod hosts, and confirm their clocks.',
+  ).optional(),
   takeReceipts: podsField('Owners take over the receipts of all uses of these pods.').optional(),
   stopAgents: placesField('All agents there are stopped by their owners.').optional(),
   revokeAgents: placesField('All consents to agents there are withdrawn by their owners.').optional(),

@@ -63,9 +63,12 @@ function resolveOrder({ place, value }: Item<WrittenOrder>, stage: Stage): Resol
   return effects.map((effect) => ({ ...effect, atUs: value.at }) as ResolvedOrder);
 }
 
-const toNodes = (words: readonly string[], place: Place, stage: Stage, kind: 'join' | 'leave'): Effect[] => [
-  { kind, nodes: resolveNodeWords(words, place, stage) },
-];
+const toNodes = (
+  words: readonly string[],
+  place: Place,
+  stage: Stage,
+  kind: 'join' | 'leave' | 'releasePods',
+): Effect[] => [{ kind, nodes: resolveNodeWords(words, place, stage) }];
 
 const onModel = (
   { nodes, model }: NonNullable<WrittenOrder['pull']>,
@@ -147,6 +150,7 @@ const RESOLVE: Resolve = {
   },
   deletePods: ofPods,
   withdrawConsents: ofPods,
+  releasePods: toNodes,
   takeReceipts: ofPods,
   stopAgents: inClusters,
   revokeAgents: inClusters,

@@ -9,6 +9,8 @@ import type { DataLocationPolicy } from '../../../core/schema/location-policy.ts
 export type ResolvedOrder =
   /** Operators tell nodes to join their cluster, or to leave it. */
   | ({ readonly kind: 'join' | 'leave'; readonly nodes: readonly string[] } & Timed)
+  /** Operators release the quarantine of pod hosts, and confirm their clocks. */
+  | ({ readonly kind: 'releasePods'; readonly nodes: readonly string[] } & Timed)
   /** Operators tell nodes other numbers of the protocol. */
   | ({
       readonly kind: 'set';

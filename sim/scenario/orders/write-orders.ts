@@ -27,7 +27,7 @@ export function writeOrder(order: ResolvedOrder, told: Told): Record<string, unk
   return { at: writeDuration(order.atUs), [order.kind]: write(order, told) };
 }
 
-const toNodes: Write<'join' | 'leave'> = ({ nodes }, told) => writeNodes(nodes, told);
+const toNodes: Write<'join' | 'leave' | 'releasePods'> = ({ nodes }, told) => writeNodes(nodes, told);
 const onModel: Write<'pull' | 'remove' | 'check' | 'update'> = ({ nodes, model }, told) => ({
   nodes: writeNodes(nodes, told),
   model,
@@ -59,6 +59,7 @@ const ORDERS: { readonly [K in OrderKind]: Write<K> } = {
   setPolicy: ({ pods, policy }, told) => ({ pods: writePods(pods, told), ...writePolicy(policy) }),
   deletePods: ofPods,
   withdrawConsents: ofPods,
+  releasePods: toNodes,
   takeReceipts: ofPods,
   stopAgents: inClusters,
   revokeAgents: inClusters,
