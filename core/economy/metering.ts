@@ -8,7 +8,7 @@ import type { Answer } from '../schema/request-bodies.ts';
 import { useShape, type Use } from './documents.ts';
 import { subscriptionOf, tariffAt } from './accounts.ts';
 import { nameOf, nameOfStep } from './names.ts';
-import { idOfUse, rankRequest } from './quotas.ts';
+import { acceptedAt, idOfUse, rankRequest } from './quotas.ts';
 import { tokensOf } from './records.ts';
 import {
   broughtShape,
@@ -103,7 +103,8 @@ export const usage: Feature<Usage, Use> = {
   onWake: keepUses,
   rank: rankRequest,
   holdsAnswer(step, request, answer) {
-    const { origin, acceptedWallUs = step.now.wallUs } = request;
+    const { origin } = request;
+    const acceptedWallUs = acceptedAt(step, request);
     if (!isCounted(step, origin) && !isCounted(step, origin, acceptedWallUs)) return false;
     const use = useOf(step, request, answer, acceptedWallUs);
     sign(step, use, { use, originBoot: request.originBoot, n: request.n, isNew: true });

@@ -36,11 +36,16 @@ export function rankRequest(step: UsageStep, request: AnsweredRequest): Ranking 
   const known = account.day === day ? account.requests : 0;
   // Those that are under way are no uses yet, but for those whose answer waits for a disk, or was lost.
   const isOpen = (search: Search): boolean =>
-    dayOf(parameters, search.acceptedWallUs) === day && dayCounted(step, search) === null;
+    dayOf(parameters, acceptedAt(step, search)) === day && dayCounted(step, search) === null;
   const used = known + (node.gateway?.searcher.searches.of(origin).filter(isOpen).length ?? 0);
   const isAgain = known > 0 && used === tariff.lifelineRequests && dayCounted(step, request) === day;
   if (used < tariff.lifelineRequests || isAgain) return { priority: LIFELINE, refused: null };
   return { priority: isInArrears(step, origin, account) ? ARREARS : PAID, refused: null };
+}
+
+/** R2-8: when the gateway accepted a request. If it knew of no tariff then, it has not noted the time, and goes by when the request was sent. */
+export function acceptedAt({ now }: UsageStep, { acceptedWallUs, want }: AnsweredRequest): number {
+  return acceptedWallUs ?? Math.max(0, Math.min(now.wallUs, want.notAfterWallUs - want.timeLeftUs));
 }
 
 /** The id of a request's use. A request that this gateway has billed before keeps its id, whether or not it streams this time. */

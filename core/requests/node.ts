@@ -57,8 +57,8 @@ export interface AnsweredRequest {
   readonly n: number;
   readonly want: RequestSpec;
   readonly stream?: Stream | null;
-  /** Absent while the request is being ranked, before the node has accepted it. */
-  readonly acceptedWallUs?: number;
+  /** See `Search`. Absent while the request is being ranked. */
+  readonly acceptedWallUs?: number | null;
 }
 
 export interface Ranking {

@@ -70,8 +70,6 @@ export const searchShape = record({
   plan: optional(shared(planShape)),
   /** The clusters that the request has come through. */
   path: shared(list(name, 8)),
-  /** When this node accepted the request, which decides its price (R2-8). */
-  acceptedWallUs: integer,
   deadlineUs: integer,
   stage: upTo(STAGES.length - 1),
   /** Whom the search waits for, or NOBODY; under which attempt; and when it stops waiting. */
@@ -103,6 +101,8 @@ export const searchShape = record({
   stream: added(streamShape),
   /** True once the asker has cancelled. */
   isCancelled: added(flag),
+  /** When this node accepted the request, which decides its price (R2-8). Null if the node knew of no tariff in force. */
+  acceptedWallUs: added(integer),
 });
 export type Search = Of<typeof searchShape>;
 

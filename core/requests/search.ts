@@ -105,7 +105,6 @@ export function openSearch(
     want,
     plan,
     path: path as string[],
-    acceptedWallUs: now.wallUs,
     deadlineUs: now.monoUs + want.timeLeftUs,
     stage: scope === SCOPE_OUTWARD ? STAGE_FEDERATION : STAGE_LOCAL,
     asked: NOBODY,
@@ -128,6 +127,7 @@ export function openSearch(
     held: null,
     stream: null,
     isCancelled: null,
+    acceptedWallUs: priority === null ? null : now.wallUs,
   };
   searches.add(search, search.deadlineUs);
   if (searcher.nextWorkingUs === NEVER_US)

@@ -310,7 +310,8 @@ function countUsed(world: World, machine: Machine, request: UserRequest, enough:
     const ids = world.payers.useIdsOf({ user, n: search.n, want: search.want });
     // An answer that waits for a disk has a use already.
     const hasUse = ids.some((id) => months.some((uses) => uses.has(id) && tokensOf(uses.get(id)!) > 0));
-    if (dayOf(world, search.acceptedWallUs) === day && !hasUse) used++;
+    // A search that began before the gateway knew of a tariff has no time, and may or may not count.
+    if (search.acceptedWallUs !== null && dayOf(world, search.acceptedWallUs) === day && !hasUse) used++;
   }
   return used;
 }

@@ -28,6 +28,8 @@ export class UsesCounted extends Invariant {
   private readonly ids = new Map<UserRequest, string>();
   /** By request and gateway: the gateway's wall clock each time that it received the request. */
   private readonly received = new Map<string, number[]>();
+  /** The same keys, where the gateway knew of no tariff yet and so did not note the time. */
+  private readonly untimed = new Set<string>();
 
   override onHandled(world: World, envelope: Envelope): void {
     if (world.treasurers.list.length === 0) return;
@@ -35,7 +37,10 @@ export class UsesCounted extends Invariant {
     const request = world.users.requestOf(envelope);
     if (machine === undefined || request === null) return;
     const key = `${request.index} ${machine.index}`;
-    this.received.set(key, [...(this.received.get(key) ?? []), world.stepper.clockOf(machine).wallUs]);
+    const { wallUs } = world.stepper.clockOf(machine);
+    if (!this.accounts.tariffsOf(machine).some(({ fromWallUs }) => fromWallUs <= wallUs))
+      this.untimed.add(key);
+    this.received.set(key, [...(this.received.get(key) ?? []), wallUs]);
   }
 
   override onSent(world: World, envelope: Envelope): void {
@@ -80,7 +85,8 @@ export class UsesCounted extends Invariant {
     this.owed.delete(request);
     if (owed !== undefined && owed.tokens !== tokens)
       complain(`counts ${tokens} tokens, and has answered with ${owed.tokens}`);
-    const isWhenAccepted = this.received.get(`${request.index} ${machine.index}`)?.includes(wallUs) === true;
+    const key = `${request.index} ${machine.index}`;
+    const isWhenAccepted = this.untimed.has(key) || this.received.get(key)?.includes(wallUs) === true;
     if (subscriber !== request.user || !isWhenAccepted)
       complain('counts it as what somebody else has used, or at another time');
     const known = this.requests.get(id) ?? request;
