@@ -93,7 +93,7 @@ describe('the view of decisions', function () {
   it('shows how each operator has voted so far', async () => {
     const votesAt = async (seconds: number): Promise<string[]> => {
       const page = await openPage(`#view=decisions&t=${seconds}&cluster=germany`);
-      await page.waitForSelector(`${at('operators')}:has-text("Vote on no-patience")`);
+      await page.waitForSelector(`${at('ballots')}:has-text("no-patience")`);
       return page.locator(`${at('operators')} tbody tr > :last-child`).allTextContents();
     };
     expect(await votesAt(10)).to.deep.equal(['not voted', 'not voted', 'not voted']);

@@ -141,7 +141,7 @@ function drawOperators(
       { heading: 'Operator' },
       { heading: 'Validator' },
       { heading: 'Voting right' },
-      ...(proposal === null ? [] : [{ heading: `Vote on ${proposal.title}` }]),
+      ...(proposal === null ? [] : [{ heading: 'Vote on the proposal shown' }]),
     ],
     operators.map(({ name, node, votesFromUs }) => [
       name,
