@@ -69,6 +69,8 @@ export class DecisionsTold extends Invariant {
     this.settle(world);
     const [other, machine] = [world.machines[from], world.machines[to]];
     if (kind === BROUGHT) {
+      // An adversary's invalid documents must not displace the news that is being watched.
+      if ((other?.adversary ?? null) !== null) return;
       const signature = signatureOf((body as Told).documents[0]);
       // Who knows nobody yet has nobody to tell: others learn of it by comparing.
       if (signature === '' || !hasFellow(machine) || hasSigned(world, machine, signature)) return;

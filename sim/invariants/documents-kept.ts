@@ -63,6 +63,8 @@ export class DocumentsKept extends Invariant {
     // In runs that check a node has numbers of its own for others.
     if (machine.adversary !== null || machine.wire !== null || machine.node.phase !== READY) return;
     const isOfNode = from < world.machines.length;
+    // An adversary's documents may be forged.
+    if (isOfNode && world.machines[from].adversary !== null) return;
     // Whom other clusters listen to is up to their sessions.
     if (isOfNode && (world.machines[from].cluster !== machine.cluster || !listensTo(world, machine, from)))
       return;

@@ -41,6 +41,8 @@ export class MoneyEntered extends Invariant {
     const { documents } = envelope.body as Brought;
     const tariffs = [...this.accounts.tariffsOf(machine)];
     const expected = documents.map((document) => {
+      if (Object.values(document).filter((one) => one !== null).length !== 1)
+        return 'it does not state exactly one thing';
       // What it has already it takes again.
       if (findHeld(machine, document) !== undefined) return '';
       const fault = judge(world, machine, document, tariffs);
@@ -61,7 +63,7 @@ export class MoneyEntered extends Invariant {
     const { faults } = envelope.body as Taken;
     told.documents.forEach((document, i) => {
       const [said, expected] = [faults[i], told.expected[i]];
-      const what = Object.entries(document).find(([, one]) => one !== null)![0];
+      const what = Object.entries(document).find(([, one]) => one !== null)?.[0] ?? 'blank document';
       this.checked++;
       if (said === '') {
         if (expected !== '' && expected !== null)
@@ -91,8 +93,12 @@ function judge(
   { tariff, subscription, payment, spending, reversal }: LedgerDocument,
   tariffs: readonly Begun[],
 ): Expected {
-  const { signatures } = (tariff ?? subscription ?? payment ?? spending ?? reversal)!;
+  const { signatures, genesis } = (tariff ?? subscription ?? payment ?? spending ?? reversal)!;
   const founding = world.operators.genesisOf(machine);
+  const treasurer = world.treasurers.list.find(({ cluster }) => cluster === machine.cluster);
+  if (treasurer !== undefined && genesis !== treasurer.genesis) return 'it is of another cluster';
+  if (subscription !== null && subscription.untilWallUs <= subscription.fromWallUs)
+    return 'it ends before it begins';
   // Where operators decide together others may be operators by now, and a tariff takes a vote.
   const isDecided = world.scenario.clusters[machine.cluster].governance !== undefined;
   const signers = new Set(

@@ -20,8 +20,10 @@ export class RevokedNotServed extends Invariant {
   /** By version: the earliest bound that a node was told, by wall clocks. */
   private readonly told = new Lives(() => new Map<string, number>());
 
-  override onHandled(world: World, { to, body }: Envelope): void {
+  override onHandled(world: World, { from, to, body }: Envelope): void {
     const machine = world.machines[to];
+    // An adversary's withdrawals may be forged.
+    if ((world.machines[from]?.adversary ?? null) !== null) return;
     if (machine?.node.phase !== READY) return;
     const bounds = this.told.of(machine);
     for (const { id, untilWallUs } of (body as ModelNews).withdrawals)

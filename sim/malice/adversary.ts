@@ -8,17 +8,20 @@ import type { Machine } from '../world/machine.ts';
 import type { MaliciousRole, ResolvedMalice } from '../scenario/malice/resolved-malice.ts';
 import { drawKeyed, keyOfName } from '../engine/seeds.ts';
 import type { World } from '../world/world.ts';
+import { WALL_EPOCH_US } from '../base/clocks.ts';
 import { AddressBorrower } from './address-borrower.ts';
 import { CertificateForger } from './certificate-forger.ts';
 import { CapturedVoucher } from './captured-voucher.ts';
 import { CapabilityLiar } from './capability-liar.ts';
 import { ConsentForger } from './consent-forger.ts';
 import { EquivocatingIndex } from './equivocating-index.ts';
+import { DocumentForger } from './document-forger.ts';
 import { DoubleTeller } from './double-teller.ts';
 import { Equivocator } from './equivocator.ts';
 import { Forger } from './forger.ts';
 import type { Guise, Malice, Scene } from './malice.ts';
 import { KeepingHolder } from './keeping-holder.ts';
+import { KeyThief } from './key-thief.ts';
 import { LyingHolder } from './lying-holder.ts';
 import { PeeringForger } from './peering-forger.ts';
 import { RecordForger } from './record-forger.ts';
@@ -57,6 +60,10 @@ function createMalice(role: MaliciousRole): Malice {
       return new PeeringForger();
     case 'double-teller':
       return new DoubleTeller();
+    case 'document-forger':
+      return new DocumentForger();
+    case 'key-thief':
+      return new KeyThief();
     case 'consent-forger':
       return new ConsentForger();
     case 'lying-holder':
@@ -139,6 +146,10 @@ export class Adversary implements Scene, Guise {
     return Math.floor(this.world.nowUs / 1_000_000);
   }
 
+  get wallUs(): number {
+    return WALL_EPOCH_US + this.world.nowUs;
+  }
+
   /** Between two ticks, µs; 0: none. */
   get tickUs(): number {
     return this.malice.tickUs;
@@ -182,6 +193,10 @@ export class Adversary implements Scene, Guise {
 
   sign(hash: string): string {
     return this.world.identities.mint(this.self, hash);
+  }
+
+  signWithStolenKey(operator: Peer, hash: string): string {
+    return this.world.identities.mint(operator, hash);
   }
 
   get pure(): Pure {

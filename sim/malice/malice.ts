@@ -2,6 +2,7 @@ import type { Peer, Pure } from '../../core/kernel/peers.ts';
 import type { Manifest, ManifestVersion } from '../../core/schema/manifest.ts';
 import type { Genesis } from '../../core/schema/admission-documents.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
+import type { Choices } from './alterations.ts';
 
 /**
  * A malicious role: it sits between an honest node and the network, and wraps nothing but envelopes. It may change the
@@ -47,6 +48,8 @@ export interface Scene {
   readonly models: readonly string[];
   /** Whole seconds of the world, for draws that are to change with time. */
   readonly second: number;
+  /** The true time of the world, as documents are dated. */
+  readonly wallUs: number;
   /** What documents are hashed with. */
   readonly pure: Pure;
   /** Where another node listens. */
@@ -57,12 +60,23 @@ export interface Scene {
   draw(first: number, second: number, third?: number): number;
   /** Whether a draw falls into the share that it is to harm. */
   isInShare(first: number, second: number): boolean;
-  /** A signature in its own name: nobody can make another's. */
+  /** Signs with the node's own key. */
   sign(hash: string): string;
+  /** Signs with an operator's key. Only the role `key-thief` has such keys. */
+  signWithStolenKey(operator: Peer, hash: string): string;
   /** What a manifest is signed by. */
   hashOf(manifest: Manifest, version: ManifestVersion): string;
   /** Sends an envelope now. In the name of another it is a forgery, and refused by whoever gets it. */
   send(envelope: Readonly<Omit<Envelope, 'sizeBytes'>>): void;
   /** Counts one thing that it has harmed. */
   touch(): void;
+}
+
+/** Returns a sequence of random choices that depends only on the scene and on the number of the occasion. */
+export function choicesOf(scene: Scene, occasion: number): Choices {
+  let draws = 0;
+  return {
+    draw: (most) => scene.draw(occasion, 1, ++draws) % (most + 1),
+    peers: [scene.self, ...scene.neighbours.slice(0, 2), ...scene.genesis.operators],
+  };
 }

@@ -1,5 +1,6 @@
 import { drawKeyed, keyOfName } from '../engine/seeds.ts';
 import type {
+  Behaviour,
   ResolvedGovernance,
   ResolvedPeople,
   ResolvedProposal,
@@ -39,6 +40,12 @@ export class Opinions {
     return this.electors.governance.people.findLast(({ operators }) => operators.includes(number)) ?? HONEST;
   }
 
+  /** Returns true if an operator behaves in this way, as its main behaviour or as a further habit. */
+  hasHabit(number: number, habit: Behaviour): boolean {
+    const { are, also } = this.peopleOf(number);
+    return are === habit || also?.some((one) => one === habit) === true;
+  }
+
   /** Who decides for an operator: itself, who leads it, who has bribed it, or whose other name it is. */
   controllerOf(number: number): number {
     const { are, operators, whom, pays } = this.peopleOf(number);
@@ -73,14 +80,14 @@ export class Opinions {
 
   /** Whether it votes for that, as whoever decides for it wants. */
   isFor(number: number, proposal: ResolvedProposal): boolean {
-    if (this.peopleOf(number).are === 'rubber-stamping') return true;
+    if (this.hasHabit(number, 'rubber-stamping')) return true;
     return this.wants(this.controllerOf(number), proposal);
   }
 
   /** Places of candidates on a ballot, those first who wish for what the operator does: itself, if it stands. */
   prefer(number: number, candidates: readonly number[]): number[] {
     const places = candidates.map((_, place) => place);
-    if (this.peopleOf(number).are === 'rubber-stamping') return places;
+    if (this.hasHabit(number, 'rubber-stamping')) return places;
     const [x, y] = this.wishOf(this.controllerOf(number));
     const distances = candidates.map((candidate) => {
       const [toX, toY] = this.wishOf(candidate);

@@ -53,7 +53,7 @@ export class Treasurer {
   /** Operators by the genesis record. */
   private readonly founders: readonly Peer[];
   /** The hash of the genesis record. */
-  private readonly genesis: string;
+  readonly genesis: string;
   /** Under which key a node answers to what it was brought last. */
   private broughtAs = '';
   /** The same of the page of the ledger that they wait for. */

@@ -172,16 +172,15 @@ export class Voter {
   private vote(name: string, meant: ResolvedProposal, opensUs: number, closesUs: number): void {
     const { opinions, voters } = this;
     const { identities } = voters.world;
-    const { are } = opinions.peopleOf(this.number);
     const [choice, contrary] = this.choicesOn(meant);
     const leftUs = Math.max(0, closesUs - opensUs);
     let atUs = opensUs + this.draw(leftUs * IN_TIME, MOMENT, keyOfName(name));
-    if (are === 'late')
+    if (opinions.hasHabit(this.number, 'late'))
       atUs = Math.max(opensUs, closesUs - Math.max(LEAST_LAST_US, Math.floor(leftUs * LAST)));
-    if (are === 'rubber-stamping') atUs = opensUs;
+    else if (opinions.hasHabit(this.number, 'rubber-stamping')) atUs = opensUs;
     this.messenger.bring(signBallot(identities, name, this.operator, choice), atUs, closesUs);
     // Whoever has stolen the key goes to another node, and says the contrary.
-    if (are === 'captured')
+    if (opinions.hasHabit(this.number, 'captured'))
       this.messenger.bring(signBallot(identities, name, this.operator, contrary), atUs, closesUs, 1);
   }
 
@@ -206,6 +205,10 @@ export class Voter {
     const terms = { chain: this.read.chain!.id, operator: this.operator, to, version: turn + 1 };
     const untilUs = world.nowUs + everyUs;
     this.messenger.bring(signDelegation(world.identities, terms), world.nowUs, untilUs);
+    if (!this.opinions.hasHabit(this.number, 'captured')) return;
+    // The thief signs the opposite delegation with the same version, and takes it to another node.
+    const contrary = { ...terms, to: to === null ? this.voters.operatorOf(this.deciding, whom!) : null };
+    this.messenger.bring(signDelegation(world.identities, contrary), world.nowUs, untilUs, 1);
   }
 
   /** An operator whose node is down for long, or counts for somebody else by now, has another one count for it; and so has whoever likes to. */

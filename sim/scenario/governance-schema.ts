@@ -102,6 +102,9 @@ export const BEHAVIOURS = [
   'sybils',
 ] as const;
 
+/** The behaviours that can be combined with any other. */
+export const EXTRA_HABITS = ['late', 'captured', 'rubber-stamping'] as const;
+
 const peopleSchema = mapField('What some of the operators are like.', {
   operators: electorsField(
     'Which, by number. Who is admitted in the course of the story has the next number.',
@@ -115,6 +118,11 @@ const peopleSchema = mapField('What some of the operators are like.', {
       'captured: somebody else has their keys, too, and votes against them. sybils: they are all one person.',
     ].join(' '),
     BEHAVIOURS,
+  ).optional(),
+  also: listField(
+    'Further habits that they combine with that.',
+    choiceField('A habit.', EXTRA_HABITS),
+    1,
   ).optional(),
   votes: chanceField(
     'How many of the ballots they take part in. Default 100%, and 0% of delegating ones.',

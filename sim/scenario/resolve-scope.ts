@@ -135,6 +135,7 @@ function resolvePeople(
   {
     operators,
     are = 'honest',
+    also,
     votes: votesPpm = are === 'delegating' ? 0 : ALL_PPM,
     to,
     by,
@@ -159,6 +160,7 @@ function resolvePeople(
   return {
     operators: resolveOperators(operators, place.at('operators'), count, body),
     are,
+    ...(also === undefined ? {} : { also }),
     votesPpm,
     ...(whom === undefined ? {} : { whom }),
     ...(are === 'bribed' ? { pays: pays ?? 1 } : {}),

@@ -1,6 +1,6 @@
 import type { ChangeName } from '../../core/governance/changes.ts';
 import type { Track } from '../../core/governance/tracks.ts';
-import type { BEHAVIOURS } from './governance-schema.ts';
+import type { BEHAVIOURS, EXTRA_HABITS } from './governance-schema.ts';
 
 /**
  * How the operators of a cluster decide together, and what they want. Plain JSON. Operators are called by their number, from 1; those who
@@ -39,6 +39,8 @@ export type Behaviour = (typeof BEHAVIOURS)[number];
 export interface ResolvedPeople {
   readonly operators: readonly number[];
   readonly are: Behaviour;
+  /** Further habits that they combine with `are`. */
+  readonly also?: readonly (typeof EXTRA_HABITS)[number][];
   readonly votesPpm: number;
   /** Of delegating ones: to whom; of bribed ones: who pays; of sybils: who they are. */
   readonly whom?: number;

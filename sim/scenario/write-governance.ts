@@ -90,10 +90,11 @@ function writeField(field: string, value: number | boolean): unknown {
 }
 
 function writePeople(people: ResolvedPeople): Written {
-  const { operators, are, votesPpm, whom, pays, everyUs, commentsPpm, movesUs } = people;
+  const { operators, are, also, votesPpm, whom, pays, everyUs, commentsPpm, movesUs } = people;
   return {
     operators: [...operators],
     are,
+    ...(also === undefined ? {} : { also: [...also] }),
     votes: writeShare(votesPpm),
     ...(whom === undefined ? {} : { [are === 'delegating' ? 'to' : 'by']: whom }),
     ...(pays === undefined ? {} : { pays }),

@@ -98,6 +98,8 @@ describe('malice', () => {
       'certificate-forger',
       'address-borrower',
       'double-teller',
+      'document-forger',
+      'key-thief',
     ];
     const roles = [...ALL.map(({ as }) => as), ...elsewhere];
     expect(new Set(roles)).to.deep.equal(new Set(MALICIOUS_ROLES));

@@ -71,7 +71,7 @@ function groundFor(role: MaliciousRole): ResolvedScenario {
   if (role === 'keeping-holder') return podScenario({ deletesPpm: 300_000, fromUs: 5_000_000 });
   if (role === 'region-lying-host') return podScenario();
   if (role === 'consent-forger') return withPodUsers();
-  if (role === 'double-teller') return load(DECISIONS);
+  if (['double-teller', 'document-forger', 'key-thief'].includes(role)) return load(DECISIONS);
   const base = tinyScenario({ agents: [tinyAgents()] });
   if (role !== 'address-borrower') return base;
   const newcomer = tinyNode('france/newcomer', 'france', 'eu/fr', ['compute'], ['a']);

@@ -1,4 +1,5 @@
 import { expect } from 'chai';
+import { DOCUMENT_ROLES } from '../../sim/scenario/nemesis/forgeries.ts';
 import { DRAWN_KINDS, drawStorm } from '../../sim/scenario/nemesis/nemesis.ts';
 import { hashScenario } from '../../sim/scenario/hash.ts';
 import { loadScenarioText } from '../../sim/scenario/load.ts';
@@ -27,8 +28,8 @@ describe('a swarm', () => {
       // A briefer run has its harm sooner.
       if (storm.durationUs !== calm.durationUs) continue;
       compared++;
-      expect(storm).to.deep.include({ malice });
       // A storm draws more than that.
+      expect(storm.malice.filter(({ as }) => !DOCUMENT_ROLES.includes(as))).to.deep.equal(malice);
       expect(storm.orders).to.include.deep.members([...orders]);
       expect(storm.faults).to.include.deep.members([...faults]);
       expect(faults.map(({ atUs }) => atUs)).to.deep.equal(

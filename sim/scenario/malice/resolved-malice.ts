@@ -19,6 +19,8 @@ export const MALICIOUS_ROLES = [
   'region-lying-host',
   'consent-forger',
   'double-teller',
+  'document-forger',
+  'key-thief',
 ] as const;
 export type MaliciousRole = (typeof MALICIOUS_ROLES)[number];
 
@@ -43,6 +45,8 @@ export const TYPE_OF_ROLE: Readonly<Record<MaliciousRole, string | null>> = {
   'region-lying-host': 'pod-host',
   'consent-forger': 'compute',
   'double-teller': null,
+  'document-forger': null,
+  'key-thief': null,
 };
 
 /** They say that they are elsewhere; of a host its manifest says so, from the start. */

@@ -7,7 +7,7 @@ import {
 } from '../../../core/governance/tracks.ts';
 import { MS_US, SECOND_US } from '../../../core/kernel/time.ts';
 import { diceFor } from './dice.ts';
-import { BEHAVIOURS } from '../governance-schema.ts';
+import { BEHAVIOURS, EXTRA_HABITS } from '../governance-schema.ts';
 import { FROM_US } from '../resolve-governance.ts';
 import { decidedUs, FOLLOWING } from '../resolve-scope.ts';
 import { trackFrom } from '../track-fields.ts';
@@ -66,7 +66,11 @@ export function drawDeciding(scenario: ResolvedScenario, untilUs: number): { rea
     );
   }
   const drawMove = diceFor(scenario.seed, 'moves');
-  const moving = Object.entries(deciding).map(([name, one]) => [name, withMoves(one, drawMove)]);
+  const drawHabit = diceFor(scenario.seed, 'mixedHabits');
+  const moving = Object.entries(deciding).map(([name, one]) => [
+    name,
+    withMixedHabits(withMoves(one, drawMove), drawHabit),
+  ]);
   return { deciding: Object.fromEntries(moving) };
 }
 
@@ -217,6 +221,15 @@ function withMoves(governance: ResolvedGovernance, draw: Dice): ResolvedGovernan
   const own = people.findLast(({ operators }) => operators.includes(number)) ?? honest;
   const all = own === honest ? [...people, honest] : people;
   return { ...governance, people: all.map((one) => (one === own ? { ...one, movesUs } : one)) };
+}
+
+/** Gives each group of operators each further habit with a probability of one in four. */
+function withMixedHabits(governance: ResolvedGovernance, draw: Dice): ResolvedGovernance {
+  const people = governance.people.map((one) => {
+    const also = EXTRA_HABITS.filter((habit) => draw(3) === 0 && habit !== one.are);
+    return also.length === 0 ? one : Object.assign({}, one, { also });
+  });
+  return { ...governance, people };
 }
 
 /** A third of them are not honest, or not always there; now and then half of them delegate, so that there are chains and circles. */

@@ -43,6 +43,8 @@ export const PURPOSES = {
   keepers: 906,
   settlings: 907,
   streams: 908,
+  forgers: 951,
+  mixedHabits: 952,
 } as const;
 
 /** What a part of the storm under a seed is drawn with: numbers from 0 to the one that is asked for. */

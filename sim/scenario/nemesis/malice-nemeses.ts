@@ -18,7 +18,7 @@ export function malicesOf(role: MaliciousRole, ground: Ground): fc.Arbitrary<Res
   const elsewhere = (own: string): string[] => regions.filter((region) => region !== own);
   const liars = fit.filter(({ name, region, joinsUs, wantedModels = [] }) => {
     if (LIARS_ABOUT_REGIONS.includes(role)) return elsewhere(region).length > 0;
-    if (role === 'double-teller') return ground.tellers.includes(name);
+    if (role === 'double-teller' || role === 'key-thief') return ground.tellers.includes(name);
     if (role === 'address-borrower') return joinsUs !== undefined;
     if (role === 'consent-forger' && !ground.hasPodUsers) return false;
     return role !== 'lying-holder' || wantedModels.length > 0;

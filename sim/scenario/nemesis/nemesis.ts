@@ -10,6 +10,7 @@ import { drawDeciding, type Deciding } from './deciding.ts';
 import { drawDivision } from './divisions.ts';
 import { drawHabits, type Habits } from './habits.ts';
 import { drawFewPlaces } from './few-places.ts';
+import { DOCUMENT_ROLES, withForgers } from './forgeries.ts';
 import { groundOf, type Draw, type Focus, type Ground } from './ground.ts';
 import { drawHardware, type Hardware } from './hardware.ts';
 import { drawKeepers, withGateways, type Keepers } from './keepers.ts';
@@ -74,6 +75,8 @@ export const NEMESES: Readonly<Record<FaultKind, Draw>> = { ...LINK_NEMESES, ...
 
 export const DRAWN_KINDS = Object.keys(NEMESES) as FaultKind[];
 
+const DRAWN_ROLES = MALICIOUS_ROLES.filter((role) => !DOCUMENT_ROLES.includes(role));
+
 const MOST_FAULTS = 10;
 const MOST_ADVERSARIES = 1;
 const MOST_ORDERS = 8;
@@ -104,7 +107,7 @@ export function swarmOf({ swarm, durationUs, start }: ResolvedScenario): Resolve
 export function stormsOver(
   scenario: ResolvedScenario,
   kinds: readonly FaultKind[] = swarmOf(scenario).kinds,
-  roles: readonly MaliciousRole[] = MALICIOUS_ROLES,
+  roles: readonly MaliciousRole[] = DRAWN_ROLES,
 ): fc.Arbitrary<Storm> {
   const swarm = swarmOf(scenario);
   return stormsOn(groundOf(scenario, swarm), swarm, kinds, roles);
@@ -174,7 +177,7 @@ export function drawKinds(seed: number, kinds: readonly FaultKind[] = DRAWN_KIND
 }
 
 export function drawRoles(seed: number): MaliciousRole[] {
-  return drawHalf(MALICIOUS_ROLES, seed);
+  return drawHalf(DRAWN_ROLES, seed);
 }
 
 /** The storm of a seed, how the scenario begins under it, and on what it runs. */
@@ -229,6 +232,11 @@ export function drawStorm(scenario: ResolvedScenario, seed: number): Storm {
     ...(traded.orders ?? []),
     ...absence.orders,
   ];
+  const malice = withAccomplices(
+    begun,
+    [plots.malice ?? [], own.malice, storm.malice].find(({ length }) => length > 0) ?? [],
+    seed,
+  );
   return {
     ...storm,
     ...(traded.trade === undefined ? {} : { trade: traded.trade }),
@@ -236,10 +244,10 @@ export function drawStorm(scenario: ResolvedScenario, seed: number): Storm {
       (left, right) => left.atUs - right.atUs,
     ),
     faults: faults.toSorted((left, right) => left.atUs - right.atUs),
-    malice: withAccomplices(
-      begun,
-      [plots.malice ?? [], own.malice, storm.malice].find(({ length }) => length > 0) ?? [],
-      seed,
+    malice: withForgers(
+      { ...deciders, ...decideBy(deciders, decided.deciding ?? {}) },
+      swarmOf(begun),
+      malice,
     ),
     ...(plots.variant === undefined ? {} : { variant: plots.variant }),
     ...beginning,

@@ -1,0 +1,92 @@
+import { LEDGER_TOLD } from '../../core/economy/ledger-spreading.ts';
+import { SETTLEMENT_TOLD } from '../../core/economy/settlement-messages.ts';
+import { USES_BROUGHT } from '../../core/economy/use-keeping.ts';
+import { documentOf } from '../../core/governance/archive.ts';
+import { entryShape, type Offer } from '../../core/governance/documents.ts';
+import { nameOf } from '../../core/governance/names.ts';
+import { GOVERNANCE_TOLD, type Told } from '../../core/governance/spreading.ts';
+import { copyEnvelope, Envelope } from '../../core/kernel/envelope.ts';
+import { MS_US } from '../../core/kernel/time.ts';
+import { MODEL_NEWS } from '../../core/node/kinds.ts';
+import { KINDS } from '../../core/node/protocol.ts';
+import { alterSigned, type Choices } from './alterations.ts';
+import { choicesOf, type Malice, type Scene } from './malice.ts';
+
+/**
+ * The messages that the forger records. Before you add one, make sure that the invariants that watch it do not
+ * take an adversary's documents for genuine.
+ */
+const FORGED_KINDS: readonly number[] = [
+  GOVERNANCE_TOLD,
+  LEDGER_TOLD,
+  USES_BROUGHT,
+  SETTLEMENT_TOLD,
+  MODEL_NEWS,
+];
+
+/** The number of messages of each kind that the forger remembers. */
+const KEPT = 64;
+
+/**
+ * A node that records the signed documents that it sends and receives, and sends them again later: either
+ * unchanged, so that they are stale and out of order, or with one field altered. If the node is a teller, it also
+ * signs offers of altered entries. Receivers must ignore all of these.
+ */
+export class DocumentForger implements Malice {
+  readonly tickUs = 100 * MS_US;
+  /** Recorded messages by kind, oldest first. Each is addressed to the node that sent or received the original. */
+  private readonly recorded = new Map<number, Envelope[]>();
+  private events = 0;
+
+  onOutgoing(envelope: Envelope, scene: Scene): boolean {
+    if (FORGED_KINDS.includes(envelope.kind)) this.record(copyEnvelope(envelope, new Envelope()), scene);
+    if (envelope.kind === GOVERNANCE_TOLD) this.forgeOffers(envelope, scene);
+    return true;
+  }
+
+  onIncoming(envelope: Envelope, scene: Scene): boolean {
+    if (!FORGED_KINDS.includes(envelope.kind)) return true;
+    const returned = { from: scene.self, origin: scene.self, to: envelope.from };
+    this.record(Object.assign(copyEnvelope(envelope, new Envelope()), returned), scene);
+    return true;
+  }
+
+  onTick(scene: Scene): void {
+    if (this.recorded.size === 0 || !scene.isInShare(++this.events, 0)) return;
+    const choices = choicesOf(scene, this.events);
+    const { draw } = choices;
+    const kinds = [...this.recorded.keys()].sort((left, right) => left - right);
+    const messages = this.recorded.get(kinds[draw(kinds.length - 1)])!;
+    // Receivers check the latest documents most deeply, because those are still open.
+    const envelope = draw(1) === 0 ? messages.at(-1)! : messages[draw(messages.length - 1)];
+    const altered = draw(2) === 0 ? null : alterSigned(KINDS[envelope.kind]!.body, envelope.body, choices);
+    scene.send({ ...envelope, body: altered ?? envelope.body });
+    scene.touch();
+  }
+
+  private record(envelope: Envelope, scene: Scene): void {
+    const messages = this.recorded.get(envelope.kind) ?? [];
+    if (messages.length === KEPT) messages.splice(scene.draw(++this.events, 0) % KEPT, 1);
+    this.recorded.set(envelope.kind, [...messages, envelope]);
+  }
+
+  private forgeOffers(envelope: Envelope, scene: Scene): void {
+    const { documents } = envelope.body as Told;
+    const forged = documents.map((document) => {
+      const { offer } = document;
+      if (offer === null || offer.signature !== scene.sign(nameOf(scene.pure, 'offer', offer)))
+        return document;
+      if (!scene.isInShare(offer.height, offer.round)) return document;
+      scene.touch();
+      return documentOf({ offer: forgeOffer(offer, scene, choicesOf(scene, ++this.events)) });
+    });
+    envelope.body = { documents: forged };
+  }
+}
+
+/** Returns a correctly signed offer of an entry that contains a forged document. */
+function forgeOffer(offer: Offer, scene: Scene, choices: Choices): Offer {
+  const content = alterSigned(entryShape, offer.content, choices) ?? offer.content;
+  const terms = { ...offer, content, entry: nameOf(scene.pure, 'entry', content) };
+  return { ...terms, signature: scene.sign(nameOf(scene.pure, 'offer', terms)) };
+}

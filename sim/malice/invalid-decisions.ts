@@ -1,0 +1,106 @@
+import { documentOf } from '../../core/governance/archive.ts';
+import { CHANGES, type Change, type ChangeName } from '../../core/governance/changes.ts';
+import type { Charter, GovernanceDocument, Proposal } from '../../core/governance/documents.ts';
+import { nameOf, type Sort } from '../../core/governance/names.ts';
+import type { Peer } from '../../core/kernel/peers.ts';
+import { HOUR_US } from '../../core/kernel/time.ts';
+import { pick, type Choices } from './alterations.ts';
+import type { Scene } from './malice.ts';
+
+const HUGE = 2 ** 50;
+const UNKNOWN = 'unknown';
+
+type Fields = Partial<Omit<Change, 'what'>>;
+
+/** A change with none of its fields is invalid for every kind. These are the other ways to get each kind wrong. */
+function listInvalidFields(node: Peer): Partial<Record<ChangeName, readonly Fields[]>> {
+  const notSwitch = [{ name: UNKNOWN, value: 2 }];
+  return {
+    'admit-operator': [{ subject: node }, { subject: node, teller: node }],
+    'remove-operator': [{ subject: node }],
+    threshold: [{ value: 0 }, { value: HUGE }],
+    parameter: [{ name: 'retries', value: HUGE }, { name: 'constructor' }],
+    track: ['policy', 'membership', 'emergency'].flatMap((track) => [
+      { name: `${track}.quorumPpm` },
+      { name: `${track}.quorumPpm`, value: HUGE },
+      { name: `${track}.ballotUs`, value: 0 },
+      { name: `${track}.endsEarly`, value: 2 },
+      { name: `${track}.name`, value: 1 },
+    ]),
+    ...{ export: notSwitch, peering: notSwitch, model: notSwitch, ready: notSwitch, objection: notSwitch },
+    join: [{ name: `region eu@${UNKNOWN}`, value: 2 }, ...notSwitch],
+    limit: [{ name: 'retries.most', value: HUGE }, { name: 'retries' }, { name: `${UNKNOWN}.least` }],
+    node: [{ subject: node, value: 2 }],
+    stand: [{ subject: node }, { subject: node, teller: node }],
+    seat: [{ subject: node }, { name: 'eu.1@0', subject: node, teller: node }],
+    recall: [{ name: 'eu.99' }],
+    election: [{ name: 'method' }, { name: 'method', value: HUGE }, { name: 'seatsOfController', value: 0 }],
+    release: [{ name: UNKNOWN, value: 1 }],
+    protocol: notSwitch,
+    cluster: [{ name: UNKNOWN, value: 1 }, { name: 'two words', value: 0 }, ...notSwitch],
+    implementation: [{ name: `overflow ${UNKNOWN} unsigned`, value: 1, subject: node }],
+    tariff: [{ name: UNKNOWN, value: 1 }],
+  };
+}
+
+/** What a thief has overheard of one chain of decisions. */
+export interface OverheardChain {
+  readonly id: string;
+  readonly charter: Charter;
+  /** The name of the proposal that it heard last, or ''. */
+  proposal: string;
+}
+
+/** Returns a document that carries an operator's true signature and breaks a rule of R8.2. */
+export function makeInvalidDecision(
+  chain: OverheardChain,
+  scene: Scene,
+  choices: Choices,
+): GovernanceDocument {
+  const { operator, teller } = pick(choices, chain.charter.tellers);
+  const { proposal, id } = chain;
+  const { wallUs, self } = scene;
+  const sign = (
+    sort: Sort & keyof GovernanceDocument,
+    terms: object,
+    signer = operator,
+  ): GovernanceDocument => {
+    const signature = scene.signWithStolenKey(signer, nameOf(scene.pure, sort, terms as never));
+    return documentOf({ [sort]: { ...terms, signature } });
+  };
+  if (choices.draw(3) > 0) return sign('proposal', makeInvalidProposal(chain, operator, scene, choices));
+  return pick(choices, [
+    () => sign('comment', { proposal, operator, wallUs, text: ' ' }),
+    () => sign('comment', { proposal, operator, wallUs: wallUs + HOUR_US, text: 'postdated' }),
+    () => sign('comment', { proposal: UNKNOWN, operator, wallUs, text: 'about nothing' }),
+    () => sign('appointment', { chain: id, operator, teller, boot: 1, version: 0 }),
+    () => sign('resolution', { chain: id, height: HUGE, entry: UNKNOWN, operator }),
+    // The thief's node signs these with its own key, although it is no operator.
+    () => sign('ballot', { proposal, operator: self, choice: [1] }, self),
+    () => sign('delegation', { chain: id, operator: self, to: operator, version: 1 }, self),
+    () => sign('appointment', { chain: id, operator: self, teller: self, boot: 1, version: 1 }, self),
+    () => sign('resolution', { chain: id, height: 1, entry: UNKNOWN, operator: self }, self),
+    () => sign('comment', { proposal, operator: self, wallUs, text: 'from a stranger' }, self),
+  ])();
+}
+
+function makeInvalidProposal(
+  { id, charter }: OverheardChain,
+  author: Peer,
+  scene: Scene,
+  choices: Choices,
+): Omit<Proposal, 'signature'> {
+  const track = pick(choices, charter.tracks);
+  const makeChange = (what: number): Change => ({
+    ...{ what, name: '', value: null, subject: null, teller: null },
+    ...pick(choices, [{}, ...(listInvalidFields(scene.self)[CHANGES[what]] ?? [])]),
+  });
+  const anyChange = (): Change => makeChange(choices.draw(CHANGES.length - 1));
+  const changes = track.decides.length === 0 ? [] : [makeChange(pick(choices, track.decides))];
+  const terms = { chain: id, author, track: track.name, title: 'invalid', changes, wallUs: scene.wallUs };
+  if (choices.draw(3) > 0) return terms;
+  return {
+    ...terms,
+    ...pick(choices, [{ track: UNKNOWN }, { changes: [] }, { changes: [anyChange(), ...changes] }]),
+  };
+}
