@@ -156,7 +156,7 @@ program
   .argument('<file>', 'scenario, YAML')
   .option('--seed <n>', 'the seed that fails under the storm that `fuzz` draws for it', wholeNumber)
   .option('--no-storm', 'the story with its own faults, as `run` has it; so without --seed, too')
-  .option('--out <file>', 'instead of runs/found-<scenario>-<seed>.yaml')
+  .option('--out <file>', 'instead of runs/found-<scenario>-<seed>.yaml and .json')
   .action(async (file: string, options: object) => {
     const { shrinkFinding } = await import('./shrink.ts');
     process.exitCode = await shrinkFinding(file, options);

@@ -1,6 +1,13 @@
 /** Errors in OpenAI's format: `{ error: { message, type, param, code } }`. */
 import type { Response } from 'express';
-import { ERROR_CODES, isDefinite, isRetryable, type ErrorName } from '../../../core/schema/outcomes.ts';
+import {
+  ERROR_CODES,
+  isDefinite,
+  isRetryable,
+  REJECTED_REGION,
+  REJECTION_REASONS,
+  type ErrorName,
+} from '../../../core/schema/outcomes.ts';
 import { INVALID_REQUEST_CODES } from '../../inference/task.ts';
 import type { Ending } from '../gateway-user.ts';
 import { STATUS } from '../http-replies.ts';
@@ -69,6 +76,12 @@ export function errorOfEnding({ code, refused, question }: Ending, hasStreamed: 
       known ?? 'invalid_value',
       detail.slice(known === undefined ? 0 : known.length + 2),
     );
+  }
+  const reasons = new Set(refused?.struck.map(({ reason }) => reason));
+  // Other regions help only if a region was the reason, and not a debt or a missing peering.
+  if (name === 'NO_ELIGIBLE_NODE' && reasons.size > 0 && !reasons.has(REJECTED_REGION)) {
+    const message = `No node may serve this request: ${[...reasons].map((reason) => REJECTION_REASONS[reason]).join('; ')}.`;
+    return new ApiError(STATUS[name], name.toLowerCase(), message);
   }
   const cause = hasStreamed
     ? 'The stream broke before the answer was complete.'
