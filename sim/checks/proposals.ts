@@ -86,5 +86,5 @@ function explainUncounted(
     rulesAt(chain, chain.effects, WALL_EPOCH_US + atUs).seats.some(({ operator }) => operator === author);
   if (!hasSeatAt(planned.atUs) || !hasSeatAt(world.nowUs))
     return `its author, operator ${planned.by}, has no seat`;
-  return 'it did not reach a node, or was not valid under the rules in force';
+  return 'it did not reach a node, was not valid under the rules in force, or was lost with a fork of the chain';
 }

@@ -54,7 +54,10 @@ describe('chains that have parted on two sides of a split', () => {
     const simulation = simulate(
       loadScenario(fileURLToPath(new URL('./decided-twice.yaml', import.meta.url))),
     );
-    expect(simulation.verdict()).to.deep.equal({ verdict: 'pass', reasons: [] });
+    // One of the two decisions is discarded, and the verdict reports that and nothing else.
+    const { verdict, reasons } = simulation.verdict();
+    expect([verdict, reasons.length]).to.deep.equal(['vacuous', 1]);
+    expect(reasons[0]).to.match(/proposal-2 .* lost with a fork/);
     const heads = simulation.world.machines.map((machine) => decisionsOf(machine)!.archive.chain.head);
     expect(new Set(heads).size).to.equal(1);
   });
