@@ -141,14 +141,12 @@ describe('rolling out a version', () => {
     expect(versions(rig)).to.deep.equal([2, 2, 2]);
     // A second canary, which was cut off, has found the version bad.
     for (const name of NODES)
-      rig
-        .node(name)
-        .models!.registry.verdicts.set(second.id, {
-          id: second.id,
-          judge: rig.peer('c3'),
-          isGood: false,
-          signature: '',
-        });
+      rig.node(name).models!.registry.verdicts.set(second.id, {
+        id: second.id,
+        judge: rig.peer('c3'),
+        isGood: false,
+        signature: '',
+      });
     rig.advance(5 * SECOND_US);
     expect(versions(rig)).to.deep.equal([0, 0, 0]);
     for (const name of NODES) expect(isWhole(rig.node(name).models!, second.id), name).to.equal(true);
