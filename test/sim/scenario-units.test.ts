@@ -80,7 +80,7 @@ describe('quantities of the scenario language', () => {
   it('takes commas, points and spaces in numbers for what they are in different countries', () => {
     const meant = (text: string) => suggestQuantity(SIZE, text);
     expect(meant('24,5GB')).to.deep.equal(['24.5GB']);
-    expect(meant('1,000MB')).to.deep.equal(['1000MB', '1.000MB']);
+    expect(meant('1,000MB')).to.deep.equal(['1000MB', '1MB']);
     expect(meant('1,234,567B')).to.deep.equal(['1234567B']);
     expect(meant('1.234,5 GB')).to.deep.equal(['1234.5GB']);
     expect(meant('1 000 MB')).to.deep.equal(['1000MB']);
