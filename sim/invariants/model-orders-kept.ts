@@ -77,7 +77,9 @@ export class ModelOrdersKept extends Invariant {
         if (one.id === id) one.unsure = one.unsure.filter((promised) => !isCovered(region, [promised]));
     } else {
       const { order, model } = body as ModelOrder;
-      const id = models.currents.get(model)?.id ?? '';
+      const current = models.currents.get(model);
+      // A node that runs no version may still store one for its region, and a removal is then about that one.
+      const id = current?.id || (order === REMOVE ? (current?.previous ?? '') : '');
       const sequence = models.registry.channels.get(model)?.sequence ?? 0;
       const keptIn = order === REMOVE ? (world.library!.find(id)?.entry.keptIn ?? []) : [];
       const unsure = keptIn.filter((one) => isCovered(machine.node.config.manifest.region, [one]));
