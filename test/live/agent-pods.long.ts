@@ -162,7 +162,9 @@ describe('agents over HTTP that are given pods of whom they act for', function (
   function resultsKept(): string[] {
     const contents = join(nodeOf(WORKER).folder, 'contents');
     if (!existsSync(contents)) return [];
-    return readdirSync(contents).filter((file) => readIfThere(join(contents, file)).includes('{"keys":'));
+    return readdirSync(contents).filter((file) =>
+      /"keys":|"kind":"embeddings"/.test(readIfThere(join(contents, file)).toString()),
+    );
   }
 
   it('R4-6, R6.2-4: each step is given what the plan names, under a consent that its receipt names', async () => {
