@@ -1,6 +1,6 @@
 import type { Outbox } from '../kernel/envelope.ts';
 import type { Now } from '../kernel/time.ts';
-import { isLoadOf, loadOf } from '../inference/compute.ts';
+import { isLoadOf, loadOf } from '../inference/load.ts';
 import { versionOf } from '../membership/announcing.ts';
 import { indexNodesOf } from '../membership/members.ts';
 import type { Node } from './node.ts';

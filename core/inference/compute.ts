@@ -1,15 +1,13 @@
 import { ACCELERATOR } from '../kernel/peers.ts';
 import { NEVER_US, type Now } from '../kernel/time.ts';
 import { isDeparting } from '../membership/affiliation.ts';
-import { MAX_MODELS, type Load } from '../schema/manifest.ts';
 import type { Envelope, Outbox } from '../kernel/envelope.ts';
 import { ANSWER, INFER, REFUSED, WORKING, type Answer, type Infer, type Inferred } from '../schema/kinds.ts';
 import type { Node } from './node.ts';
 import { countRefusal, REFUSAL_LATE } from '../base/refusals.ts';
 import { added, integer, list, record, type Of } from '../kernel/shape.ts';
 import { reply } from '../base/speech.ts';
-import { countJob, findVersion, isReadyToRun, movingModels } from '../models/model-host.ts';
-import { freeBytes } from '../models/loading.ts';
+import { countJob, findVersion, isReadyToRun } from '../models/model-host.ts';
 import { AGENT_USE, COMPUTE_USE } from '../schema/consent-documents.ts';
 import { isRegionAllowed } from '../schema/regions.ts';
 import {
@@ -59,6 +57,7 @@ import { findUpstreamFault, regionOfModel } from './upstreams.ts';
 import { createFetches, hasPods, takePod } from './pod-context.ts';
 import { findPodsFault } from '../consent/pods-of-request.ts';
 import { isRateLimited, leastTrust, mayDo, servingOf } from '../trust/operations.ts';
+import { roomIn } from './load.ts';
 
 /** Runs models (§4.1), `slots` at once: the most protected first, and among equals first come, first served. */
 export const computeShape = record({
@@ -272,53 +271,6 @@ export function onComputeAlarm(node: Node, compute: Compute, now: Now, out: Outb
     const body = { by: node.self, ahead };
     out.send(WORKING, node.self, job.asker, job.origin, job.originBoot, job.n, job.attempt, body);
   });
-}
-
-/** What a node says of its load with each heartbeat. */
-export function loadOf(node: Node, now: Now): Load {
-  const { compute, config } = node;
-  const waiting = compute === null ? 0 : compute.jobs.length - compute.running;
-  const reserved = config.models.reduce(
-    (sum, model) => (config.installedModels.includes(model.name) ? sum + model.requiredMemoryBytes : sum),
-    0,
-  );
-  const moving = movingModels(node, now);
-  return {
-    running: compute?.running ?? 0,
-    queued: waiting,
-    slots: compute === null ? 0 : config.slots,
-    room: compute === null ? 0 : roomIn(node, compute),
-    serviceUs: compute?.serviceUs ?? 0,
-    freeMemoryBytes:
-      node.models !== null
-        ? freeBytes(node, node.models)
-        : Math.max(0, (config.manifest.compute?.gpuMemoryBytes ?? 0) - reserved),
-    installedModels: withMoving(config.installedModels, moving.installed),
-    loadedModels: withMoving(config.installedModels, moving.loaded),
-    draining: isDeparting(node),
-  };
-}
-
-/** Whether a load that the node has told of is still its own: all else in it is configuration. */
-export function isLoadOf(node: Node, load: Load): boolean {
-  const { compute } = node;
-  if (load.draining !== isDeparting(node)) return false;
-  if (compute === null) return true;
-  // Models that move come and go, and are withdrawn by the calendar.
-  if (node.models !== null) return false;
-  const { running, serviceUs, jobs } = compute;
-  return load.running === running && load.queued === jobs.length - running && load.serviceUs === serviceUs;
-}
-
-/** Names in order, those that are held for good and those that move. */
-function withMoving(pinned: readonly string[], moving: readonly string[]): string[] {
-  if (moving.length === 0) return pinned as string[];
-  const all = new Set([...pinned, ...moving]);
-  return [...all].sort((left, right) => (left < right ? -1 : 1)).slice(0, MAX_MODELS);
-}
-
-function roomIn(node: Node, compute: Compute): number {
-  return Math.max(0, node.config.slots + node.config.queueLimit - compute.jobs.length);
 }
 
 interface Reason {

@@ -18,7 +18,7 @@ import {
 } from '../schema/kinds.ts';
 import type { Node } from './node.ts';
 import { noteRequest } from '../base/speech.ts';
-import { loadOf } from '../inference/compute.ts';
+import { loadOf } from '../inference/load.ts';
 import { ownTrust } from '../trust/attestation.ts';
 import { findEjected, noteAsked } from './breaker.ts';
 import { chooseCrossing } from './crossing.ts';

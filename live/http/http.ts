@@ -4,7 +4,7 @@ import express, { type ErrorRequestHandler, type Express, type Request, type Res
 import { isStarted } from '../../core/membership/members.ts';
 import { READY, type Node } from '../../core/node/node-state.ts';
 import type { Refused } from '../../core/node/kinds.ts';
-import { loadOf } from '../../core/inference/compute.ts';
+import { loadOf } from '../../core/inference/load.ts';
 import { OVERLOADED } from '../../core/schema/outcomes.ts';
 import { effectiveTrust, TRUST_LEVELS } from '../../core/trust/attestation.ts';
 import { isHostAllowed } from '../../viz/own-names.ts';

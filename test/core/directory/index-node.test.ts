@@ -4,7 +4,7 @@ import { hashManifest } from '../../../core/schema/manifest-hash.ts';
 import type { Envelope } from '../../../core/kernel/envelope.ts';
 import * as kinds from '../../../core/node/kinds.ts';
 import type { REFUSALS } from '../../../core/base/refusals.ts';
-import { loadOf } from '../../../core/inference/compute.ts';
+import { loadOf } from '../../../core/inference/load.ts';
 import {
   attest,
   envelopeOf,

@@ -9,7 +9,7 @@ import * as kinds from '../../../core/node/kinds.ts';
 import { nameOfKind } from '../../../core/node/protocol.ts';
 import { DOWN, LOADING, READY, SIGNING, STORING } from '../../../core/node/node-state.ts';
 import { hashManifest } from '../../../core/schema/manifest-hash.ts';
-import { loadOf } from '../../../core/inference/compute.ts';
+import { loadOf } from '../../../core/inference/load.ts';
 import { NOT_READY } from '../../../core/schema/outcomes.ts';
 import { envelopeOf, FEDERATION, pageOf, Rig, countRefusals } from '../../rig.ts';
 import { WALL_START_US } from '../../genesis.ts';

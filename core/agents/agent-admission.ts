@@ -1,0 +1,70 @@
+import type { Peer } from '../kernel/peers.ts';
+import { type Now } from '../kernel/time.ts';
+import type { Node } from './node.ts';
+import { findVersion } from '../models/model-host.ts';
+import { AGENT_USE } from '../schema/consent-documents.ts';
+import { isRegionAllowed } from '../schema/regions.ts';
+import {
+  CONSENT_REQUIRED,
+  DEADLINE_EXCEEDED,
+  NO_CAPABLE_NODE,
+  NO_ELIGIBLE_NODE,
+  OVERLOADED,
+  type ErrorCode,
+} from '../schema/outcomes.ts';
+import { WALL_SKEW_BOUND_US } from '../schema/request-spec.ts';
+import { type Plan } from '../schema/agent-plan.ts';
+import { findPlanFault, podsOfStep } from '../consent/agent-proposal.ts';
+import { hostOf } from './agent-state.ts';
+import { findPodsFault } from '../consent/pods-of-request.ts';
+
+/** The checks that a host applies to a whole plan before it accepts an agent. */
+
+/** R4-6, R5.3-4: what an agent will do is looked at as a whole before anything of it is done. */
+export function findFault(
+  node: Node,
+  now: Now,
+  asked: Plan,
+  owner: Peer,
+): { code: ErrorCode; detail: string } | null {
+  const { manifest, parameters } = node.config;
+  const { plan, beginByWallUs } = asked;
+  const refusal = findPlanFault(node.pure, now, asked, owner);
+  if (refusal !== null) return { code: CONSENT_REQUIRED, detail: refusal };
+  if (now.wallUs >= beginByWallUs + WALL_SKEW_BOUND_US)
+    return { code: DEADLINE_EXCEEDED, detail: 'it was to be begun earlier' };
+  if (!isRegionAllowed(plan.allowedRegions, manifest.region))
+    return { code: NO_ELIGIBLE_NODE, detail: 'it may not be at work in this region' };
+  if (plan.steps.length === 0 || plan.steps[0].prompt === null)
+    return { code: NO_ELIGIBLE_NODE, detail: 'its first step is given nothing' };
+  const shut = findShutPods(node, now, asked, owner);
+  if (shut !== null) return shut;
+  const absent = plan.steps.find(({ model }) => findVersion(node, model, now) === null);
+  if (absent !== undefined)
+    return { code: NO_CAPABLE_NODE, detail: `the model ${absent.model} is not installed here` };
+  if (hostOf(node).agents.size >= parameters.maxAgents)
+    return { code: OVERLOADED, detail: 'there are as many agents here as there may be' };
+  return null;
+}
+
+/** Why a step could not be given its pods, as far as that can be known before they are asked for (R6.2-4). */
+function findShutPods(
+  node: Node,
+  now: Now,
+  asked: Plan,
+  owner: Peer,
+): { code: ErrorCode; detail: string } | null {
+  const { region } = node.config.manifest;
+  for (const [step, { model }] of asked.plan.steps.entries()) {
+    const pods = podsOfStep(node.pure, asked, step);
+    // Another host may lie where the owner has been asked about.
+    if (pods.some(({ permission }) => !isRegionAllowed(permission!.proposal.terms.regions, region)))
+      return {
+        code: NO_ELIGIBLE_NODE,
+        detail: 'the owner of a pod that it touches was asked about other places',
+      };
+    const detail = findPodsFault(node, now, { model, pods }, owner, AGENT_USE);
+    if (detail !== null) return { code: CONSENT_REQUIRED, detail };
+  }
+  return null;
+}

@@ -1,0 +1,56 @@
+import { type Now } from '../kernel/time.ts';
+import { isDeparting } from '../membership/affiliation.ts';
+import { MAX_MODELS, type Load } from '../schema/manifest.ts';
+import type { Node } from './node.ts';
+import { movingModels } from '../models/model-host.ts';
+import { freeBytes } from '../models/loading.ts';
+import type { Compute } from './compute.ts';
+
+/** The load that a compute node reports in its heartbeats. */
+
+/** What a node says of its load with each heartbeat. */
+export function loadOf(node: Node, now: Now): Load {
+  const { compute, config } = node;
+  const waiting = compute === null ? 0 : compute.jobs.length - compute.running;
+  const reserved = config.models.reduce(
+    (sum, model) => (config.installedModels.includes(model.name) ? sum + model.requiredMemoryBytes : sum),
+    0,
+  );
+  const moving = movingModels(node, now);
+  return {
+    running: compute?.running ?? 0,
+    queued: waiting,
+    slots: compute === null ? 0 : config.slots,
+    room: compute === null ? 0 : roomIn(node, compute),
+    serviceUs: compute?.serviceUs ?? 0,
+    freeMemoryBytes:
+      node.models !== null
+        ? freeBytes(node, node.models)
+        : Math.max(0, (config.manifest.compute?.gpuMemoryBytes ?? 0) - reserved),
+    installedModels: withMoving(config.installedModels, moving.installed),
+    loadedModels: withMoving(config.installedModels, moving.loaded),
+    draining: isDeparting(node),
+  };
+}
+
+/** Whether a load that the node has told of is still its own: all else in it is configuration. */
+export function isLoadOf(node: Node, load: Load): boolean {
+  const { compute } = node;
+  if (load.draining !== isDeparting(node)) return false;
+  if (compute === null) return true;
+  // Models that move come and go, and are withdrawn by the calendar.
+  if (node.models !== null) return false;
+  const { running, serviceUs, jobs } = compute;
+  return load.running === running && load.queued === jobs.length - running && load.serviceUs === serviceUs;
+}
+
+/** Names in order, those that are held for good and those that move. */
+function withMoving(pinned: readonly string[], moving: readonly string[]): string[] {
+  if (moving.length === 0) return pinned as string[];
+  const all = new Set([...pinned, ...moving]);
+  return [...all].sort((left, right) => (left < right ? -1 : 1)).slice(0, MAX_MODELS);
+}
+
+export function roomIn(node: Node, compute: Compute): number {
+  return Math.max(0, node.config.slots + node.config.queueLimit - compute.jobs.length);
+}
