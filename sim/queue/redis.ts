@@ -107,6 +107,8 @@ export async function connect(
     reconnectOnError: ({ message }: Error) => {
       if (!wasReady || !FAILOVER_REPLY.test(message)) return false;
       reportOutage('is not accepting writes, as in a failover');
+      // BullMQ's copies of this connection share this handler. If one of them failed, this connection will not emit `ready` again.
+      setTimeout(() => redis.status === 'ready' && void confirmRecovery(), RECHECK_MS).unref();
       return patience.maxRetriesPerRequest === null ? RECONNECT_AND_RESEND : RECONNECT;
     },
   });
@@ -135,6 +137,8 @@ export async function connect(
   redis.on('ready', () => void confirmRecovery());
   return redis;
 }
+
+const RECHECK_MS = 1_000;
 
 /** Deletes two keys that never exist. A replica refuses the write, and a cluster refuses keys from different hash slots. */
 async function probe(redis: Redis): Promise<void> {

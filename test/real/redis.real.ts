@@ -125,11 +125,14 @@ describe('a Redis server', function () {
     primary = successor;
     expect(await asker.status, asker.text()).to.equal(0);
     expect(runsWritten()).to.equal(3);
-    for (const one of [asker, staying])
-      expect(one.text().match(/trying again|there again/g), one.text()).to.deep.equal([
-        'trying again',
-        'there again',
-      ]);
+    // A worker has two connections, which may notice the failover at different times.
+    const newsOf = (one: typeof asker): string =>
+      one
+        .text()
+        .match(/trying again|there again/g)!
+        .join();
+    expect(newsOf(asker), asker.text()).to.match(/^trying again,there again/);
+    while (!newsOf(staying).endsWith('there again')) await delay(100);
     proxy.close();
   });
 
