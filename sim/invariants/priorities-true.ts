@@ -232,6 +232,8 @@ export class PrioritiesTrue extends Invariant {
     const tokens = uses.reduce((sum, use) => sum + tokensOf(use), 0);
     const known = `${machine.lives} ${ledger.documents.size} ${uses.length} ${tokens} ${tariffs}`;
     this.looked.set(key, { wallUs: account.judgedWallUs, known });
+    // Only gateways keep accounts and rank requests. An adversary can make an agent's host look at an account, too.
+    if (machine.node.gateway === null) return;
     if (before?.known !== known || before.wallUs === account.judgedWallUs) return;
     this.checked++;
     const owes = this.isOwing(world, machine, ownPeerOf(world, machine, user), uses, account.judgedWallUs);
