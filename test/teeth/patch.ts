@@ -12,19 +12,24 @@ export interface Mutated {
   readonly position: number;
 }
 
-/** Replaces the one place in `source` that reads as the mutation says. */
+const isCode = (line: string): boolean => !/^\s*(\/\/|\/\*\*|\*( |\/|$))/.test(line);
+
+/**
+ * Applies a mutation at the one place in `source` that matches it.
+ * Comment lines are ignored on both sides, so that rewording a comment does not invalidate a mutation.
+ */
 export function applyMutation(source: string, mutation: Mutation): Mutated {
   const lines = source.split('\n');
-  const places: number[] = [];
-  for (let i = 0; i + mutation.before.length <= lines.length; i++) {
-    if (mutation.before.every((line, j) => lines[i + j] === line)) places.push(i);
-  }
+  const code = [...lines.keys()].filter((i) => isCode(lines[i]));
+  const before = mutation.before.filter(isCode);
+  const places = [...code.keys()].filter((i) => before.every((line, j) => lines[code[i + j]] === line));
   if (places.length === 0) throw new PatchError(`${mutation.file} no longer reads so`);
   if (places.length > 1)
     throw new PatchError(`${mutation.file} reads so in ${places.length} places: add lines of context`);
-  const [place] = places;
-  lines.splice(place, mutation.before.length, ...mutation.after);
-  const changed = place + mutation.firstChanged;
+  const first = code[places[0]];
+  const last = code[places[0] + before.length - 1];
+  lines.splice(first, last - first + 1, ...mutation.after.filter(isCode));
+  const changed = first + mutation.after.slice(0, mutation.firstChanged).filter(isCode).length;
   const start = lines.slice(0, changed).reduce((sum, line) => sum + line.length + 1, 0);
   const indent = /^\s*/.exec(lines[changed] ?? '')![0].length;
   return { source: lines.join('\n'), position: start + indent };
