@@ -9,7 +9,7 @@ import { MODELS } from '../sim/conform/models-suite.ts';
 import { tellReport, type ConformanceReport } from '../sim/conform/report.ts';
 import { putTesterBeside } from '../sim/conform/simulated.ts';
 import type { Wire } from '../sim/conform/wire.ts';
-import { nearestSpelling } from '../core/kernel/spelling.ts';
+import { nearestSpelling } from '../core/kernel/did-you-mean.ts';
 import { decodeText, SAVE_AS_UTF8 } from '../sim/scenario/text-encoding.ts';
 import { loadForCli, USAGE } from './errors.ts';
 import { complain, say } from './lines.ts';

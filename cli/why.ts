@@ -1,4 +1,4 @@
-import { nearestSpelling } from '../core/kernel/spelling.ts';
+import { nearestSpelling } from '../core/kernel/did-you-mean.ts';
 import { parseDuration } from '../sim/scenario/units.ts';
 import { ViewError } from '../viz/data/view.ts';
 import { explain, SUBJECTS, type Reasons, type Subject } from '../viz/why/why.ts';

@@ -10,7 +10,7 @@ import {
   type Withdrawal,
 } from '../core/schema/model-documents.ts';
 import { channelHash, hashOfPage, idOfEntry, pagesOf, withdrawalHash } from '../core/models/hashes.ts';
-import { refOfChunk } from '../core/models/holding.ts';
+import { refOfChunk } from '../core/models/local-copies.ts';
 import type { ModelNews } from '../core/schema/model-bodies.ts';
 import {
   channelKey,

@@ -1,4 +1,4 @@
-import { store } from '../base/questions.ts';
+import { store } from '../base/device-calls.ts';
 import type { Peer } from '../kernel/peers.ts';
 import { NEVER_US, type Now } from '../kernel/time.ts';
 import { DISK_FINE } from '../schema/disk-conditions.ts';
@@ -18,7 +18,7 @@ import {
   type Refused,
 } from '../schema/kinds.ts';
 import type { Node } from './node.ts';
-import { reply } from '../base/speech.ts';
+import { reply } from '../base/send.ts';
 import {
   CONSENT_REQUIRED,
   isRetryable,

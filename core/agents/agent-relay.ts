@@ -3,7 +3,7 @@ import { hasMemberType, liveMembersOf } from '../membership/members.ts';
 import type { Envelope, Outbox } from '../kernel/envelope.ts';
 import { AGENTS, AGENTS_FOUND, REFUSED, type Refused } from '../schema/kinds.ts';
 import type { Node } from './node.ts';
-import { reply } from '../base/speech.ts';
+import { reply } from '../base/send.ts';
 import { NO_ELIGIBLE_NODE } from '../schema/outcomes.ts';
 import { MAX_ASKED } from '../schema/agent-plan.ts';
 

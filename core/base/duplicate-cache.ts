@@ -4,7 +4,7 @@ import { answerShape, refusedShape } from '../schema/kinds.ts';
 import type { Parameters } from '../schema/parameters.ts';
 import { RequestTable } from '../kernel/request-table.ts';
 import { agentStateShape } from '../schema/agent-plan.ts';
-import type { Outcome } from './ending.ts';
+import type { Outcome } from './request-outcome.ts';
 import { added, integer, list, optional, own, peer, record, shared, type Of } from '../kernel/shape.ts';
 
 const MAX_ASKERS = 8;

@@ -2,7 +2,7 @@ import type { Peer, Pure } from '../kernel/peers.ts';
 import type { RandomState } from '../kernel/rng.ts';
 import type { NodeConfig } from '../schema/config.ts';
 import type { Presence } from './presence.ts';
-import type { Asker } from './questions.ts';
+import type { Asker } from './device-calls.ts';
 
 /**
  * What every part of a node may read. Each room above this one adds its own state in a `node.ts`, and does not see the

@@ -6,7 +6,7 @@ import type { Announcement } from '../schema/kinds.ts';
 import { foldValue } from '../kernel/snapshot.ts';
 import type { Own } from '../kernel/shape.ts';
 import { loadShape, hasType, type Load, type Manifest, type ManifestVersion } from '../schema/manifest.ts';
-import { PeerPlaces } from './peer-places.ts';
+import { PeerPlaces } from './peer-slots.ts';
 import { grown, RankedSlots } from './ranked-slots.ts';
 
 /** Flags of a slot. */

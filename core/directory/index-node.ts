@@ -3,13 +3,13 @@ import { drawBelow } from '../kernel/rng.ts';
 import { NEVER_US, type Now } from '../kernel/time.ts';
 import { hearOtherwise } from '../membership/detector.ts';
 import { Directory } from './directory.ts';
-import { onExchangeAlarm, startExchange } from './exchange.ts';
+import { onExchangeAlarm, startExchange } from './anti-entropy.ts';
 import { compareVersions, hasType, MAX_MODELS, NODE_TYPES, type Load } from '../schema/manifest.ts';
 import type { RankedSlots } from './ranked-slots.ts';
-import { createKeepsakes, keepsakesShape, saveKeepsakes } from './keepsakes.ts';
+import { createKeepsakes, keepsakesShape, saveKeepsakes } from './persistence.ts';
 import { evidenceShape } from '../schema/registry-bodies.ts';
 import { dropMember, isGone, learn, onPassAlarm, passOn } from './registry.ts';
-import { onStandingSweep, trustAt } from './testimony.ts';
+import { onStandingSweep, trustAt } from './trust-reports.ts';
 import type { Envelope, Outbox } from '../kernel/envelope.ts';
 import { memoryOf } from '../models/registry.ts';
 import {
@@ -26,7 +26,7 @@ import {
 } from '../schema/kinds.ts';
 import type { Node } from './node.ts';
 import { flag, integer, optional, own, peer, record, shared, table, type Of } from '../kernel/shape.ts';
-import { noteAlone, reply } from '../base/speech.ts';
+import { noteAlone, reply } from '../base/send.ts';
 import { isRegionAllowed } from '../schema/regions.ts';
 import { NOT_READY, TRUST_TOO_LOW, type ErrorCode } from '../schema/outcomes.ts';
 import { EXPERIMENTAL } from '../trust/attestation.ts';

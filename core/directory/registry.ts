@@ -11,11 +11,11 @@ import {
   REFUSAL_MALFORMED,
   REFUSAL_MISPLACED,
 } from '../base/refusals.ts';
-import { note, send } from '../base/speech.ts';
+import { note, send } from '../base/send.ts';
 import type { IndexNode } from './index-node.ts';
 import { countValid, EXPERIMENTAL, validMask } from '../trust/attestation.ts';
 import { fingerprintOf } from './directory.ts';
-import { evidenceChanged, saveEvidence } from './keepsakes.ts';
+import { evidenceChanged, saveEvidence } from './persistence.ts';
 import { indexNodesOf } from '../membership/members.ts';
 import { compareVersions } from '../schema/manifest.ts';
 import { hashManifest } from '../schema/manifest-hash.ts';

@@ -1,5 +1,5 @@
 import { namesIn, type NameSet } from '../kernel/name-set.ts';
-import { takeNews } from '../kernel/news.ts';
+import { takeNews } from '../kernel/gossip-queue.ts';
 import type { Peer } from '../kernel/peers.ts';
 import { flag, integer, list, record, shared, upTo, type Of } from '../kernel/shape.ts';
 import { NEVER_US } from '../kernel/time.ts';

@@ -2,7 +2,7 @@ import { replyAddressShape } from '../base/reply-address.ts';
 import type { Step } from '../feature/feature.ts';
 import { GrowingMap } from '../kernel/growing-map.ts';
 import { nameSetOf, NO_NAMES, withName, type NameSet } from '../kernel/name-set.ts';
-import { addNews, newsShape } from '../kernel/news.ts';
+import { addNews, newsShape } from '../kernel/gossip-queue.ts';
 import { derived, integer, list, record, shared, table, text, type Of } from '../kernel/shape.ts';
 import type { DecidedTariffs } from '../schema/config.ts';
 import { documentId, ledgerDocumentShape, type LedgerDocument } from './documents.ts';

@@ -1,4 +1,4 @@
-import { noteWhy } from '../base/speech.ts';
+import { noteWhy } from '../base/send.ts';
 import { nameOfOther } from './settlement-parties.ts';
 import type { Held, SettlementStep } from './settlement-state.ts';
 

@@ -1,7 +1,7 @@
 import type { Peer } from '../kernel/peers.ts';
 import type { AnsweredRequest, Ranking } from '../requests/node.ts';
 import { hasBegun, type Search } from '../requests/search-state.ts';
-import { refusal } from '../base/ending.ts';
+import { refusal } from '../base/request-outcome.ts';
 import { DEADLINE_EXCEEDED, OVERLOADED } from '../schema/outcomes.ts';
 import { ARREARS, LIFELINE, NO_ACCOUNT, PAID } from '../schema/priority.ts';
 import { MAX_DEADLINE_US, WALL_SKEW_BOUND_US } from '../schema/request-spec.ts';

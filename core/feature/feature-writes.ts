@@ -1,4 +1,4 @@
-import { store } from '../base/questions.ts';
+import { store } from '../base/device-calls.ts';
 import type { Outbox } from '../kernel/envelope.ts';
 import { flag, integer, optional, record, type Of } from '../kernel/shape.ts';
 import { NEVER_US, type Now } from '../kernel/time.ts';

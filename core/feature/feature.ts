@@ -1,4 +1,4 @@
-import { sign } from '../base/questions.ts';
+import { sign } from '../base/device-calls.ts';
 import type { Envelope, Outbox } from '../kernel/envelope.ts';
 import type { Peer } from '../kernel/peers.ts';
 import { writeDocument } from '../kernel/document-codec.ts';
@@ -15,7 +15,7 @@ import type { Priority } from '../schema/priority.ts';
 import { write } from './feature-writes.ts';
 import type { MessageClass } from '../schema/message-classes.ts';
 import { forgetNextWake, type Node } from './node.ts';
-import { reply, send, type Asked } from '../base/speech.ts';
+import { reply, send, type Asked } from '../base/send.ts';
 
 /** A message of a feature. */
 export interface FeatureMessage<State, Body> {

@@ -1,5 +1,5 @@
 import type { Step } from '../feature/feature.ts';
-import { addNews, newsShape } from '../kernel/news.ts';
+import { addNews, newsShape } from '../kernel/gossip-queue.ts';
 import {
   added,
   derived,

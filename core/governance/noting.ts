@@ -1,6 +1,6 @@
 import { NOTE_CONTESTED, NOTE_DECIDED, NOTE_DIVERGED, NOTE_SETTING } from '../schema/notes.ts';
 import { PARAMETERS, type ParameterName } from '../schema/parameters.ts';
-import { noteWhy } from '../base/speech.ts';
+import { noteWhy } from '../base/send.ts';
 import { CHANGES } from './changes.ts';
 import type { Governance, GovernanceStep } from './governance-state.ts';
 import { doesCouncilSettle, type Divergence } from './guidance.ts';

@@ -1,5 +1,5 @@
 import { Digest } from '../kernel/digest.ts';
-import { takeNews } from '../kernel/news.ts';
+import { takeNews } from '../kernel/gossip-queue.ts';
 import type { Peer } from '../kernel/peers.ts';
 import { integer, list, record, shared, text, upTo, type Of } from '../kernel/shape.ts';
 import { NEVER_US } from '../kernel/time.ts';

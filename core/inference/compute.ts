@@ -6,7 +6,7 @@ import { ANSWER, INFER, REFUSED, WORKING, type Answer, type Infer, type Inferred
 import type { Node } from './node.ts';
 import { countRefusal, REFUSAL_LATE } from '../base/refusals.ts';
 import { added, integer, list, record, type Of } from '../kernel/shape.ts';
-import { reply } from '../base/speech.ts';
+import { reply } from '../base/send.ts';
 import { countJob, findVersion, isReadyToRun } from '../models/model-host.ts';
 import { AGENT_USE, COMPUTE_USE } from '../schema/consent-documents.ts';
 import { isRegionAllowed } from '../schema/regions.ts';

@@ -9,7 +9,7 @@ import { MAX_PODS_OF_REQUEST, type RequestSpec } from '../schema/request-spec.ts
 import { isStep } from '../schema/agent-plan.ts';
 import type { PodFound, PodRead } from '../schema/pod-records.ts';
 import { MAX_SIBLINGS, onePerWrite } from '../schema/pod-version.ts';
-import { send } from '../base/speech.ts';
+import { send } from '../base/send.ts';
 
 /**
  * What a model is given of pods besides its prompt (R6.2-4). A compute node asks for it when it is about to run, pod by pod, and has to

@@ -6,7 +6,7 @@ import type { Envelope, Outbox } from '../kernel/envelope.ts';
 import { DIAL, JOIN, JOINED, PENDING, REFUSED, ROUTE, type Dialled, type Refused } from '../schema/kinds.ts';
 import type { Node } from '../directory/node.ts';
 import { countRefusal, REFUSAL_LATE, REFUSAL_UNADMITTED } from '../base/refusals.ts';
-import { reply, send } from '../base/speech.ts';
+import { reply, send } from '../base/send.ts';
 import { CLUSTER_UNREACHABLE, isRetryable, NOT_ADMITTED, OVERLOADED } from '../schema/outcomes.ts';
 import { admit } from '../trust/admission.ts';
 import { MAX_SEEDS, type Certificate, type Seed } from '../schema/admission-documents.ts';

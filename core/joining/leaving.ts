@@ -3,7 +3,7 @@ import type { Envelope, Outbox } from '../kernel/envelope.ts';
 import { LEFT, REFUSED } from '../schema/kinds.ts';
 import type { Node } from '../directory/node.ts';
 import { countRefusal, REFUSAL_UNADMITTED } from '../base/refusals.ts';
-import { reply } from '../base/speech.ts';
+import { reply } from '../base/send.ts';
 import { NOT_ADMITTED, OVERLOADED } from '../schema/outcomes.ts';
 import {
   affiliationOf,

@@ -15,7 +15,7 @@ import {
   REFUSAL_UNADMITTED,
   REFUSAL_UNREACHED,
 } from '../base/refusals.ts';
-import { reply, send } from '../base/speech.ts';
+import { reply, send } from '../base/send.ts';
 import { NOT_ADMITTED, NOT_READY, OVERLOADED } from '../schema/outcomes.ts';
 import { WALL_SKEW_BOUND_US } from '../schema/request-spec.ts';
 import { admissionHash, admit } from '../trust/admission.ts';

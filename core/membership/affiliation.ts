@@ -1,4 +1,4 @@
-import { store } from '../base/questions.ts';
+import { store } from '../base/device-calls.ts';
 import { MAX_STAYING, pendingShape, type Joined } from './affiliation-bodies.ts';
 import type { Peer } from '../kernel/peers.ts';
 import { NEVER_US, SECOND_US, type Now } from '../kernel/time.ts';
@@ -7,7 +7,7 @@ import { AFFILIATION_KEY, recordOf, type AffiliationRecord } from '../schema/dis
 import type { Outbox } from '../kernel/envelope.ts';
 import { JOINED, NOTE_UNSTORED } from '../schema/kinds.ts';
 import type { Node } from './node.ts';
-import { note } from '../base/speech.ts';
+import { note } from '../base/send.ts';
 import { podId } from '../schema/pod-terms.ts';
 import { flag, integer, list, optional, peer, record, shared, text, upTo, type Of } from '../kernel/shape.ts';
 import {

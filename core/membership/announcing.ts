@@ -3,7 +3,7 @@ import type { Peer } from '../kernel/peers.ts';
 import { drawBelow } from '../kernel/rng.ts';
 import type { Now } from '../kernel/time.ts';
 import type { Node } from './node.ts';
-import { send } from '../base/speech.ts';
+import { send } from '../base/send.ts';
 import { MANIFEST, type Announcement } from '../schema/kinds.ts';
 import { manifestVersionShape, type ManifestVersion } from '../schema/manifest.ts';
 import { validMask } from '../trust/attestation.ts';

@@ -3,7 +3,7 @@ import { NEVER_US, type Now } from '../kernel/time.ts';
 import type { Envelope, Outbox } from '../kernel/envelope.ts';
 import * as kinds from '../schema/kinds.ts';
 import type { Node } from './node.ts';
-import { note, send } from '../base/speech.ts';
+import { note, send } from '../base/send.ts';
 import { certificateOf, hasLeft, hasRunOut } from './affiliation.ts';
 import {
   announceLeave,

@@ -3,7 +3,7 @@ import type { Outbox } from '../kernel/envelope.ts';
 import { NOTE_EXPIRED } from '../schema/kinds.ts';
 import type { Node } from './node.ts';
 import { countRefusal, REFUSAL_UNADMITTED } from '../base/refusals.ts';
-import { note } from '../base/speech.ts';
+import { note } from '../base/send.ts';
 import { admit, isAdmitted } from '../trust/admission.ts';
 import type { Certificate } from '../schema/admission-documents.ts';
 import { isRemoved } from '../trust/genesis.ts';

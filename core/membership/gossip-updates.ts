@@ -11,7 +11,7 @@ import { roughSizeBytes, type Member } from './member.ts';
 import { hearOf } from './transitions.ts';
 import { memberAt, sayerOf } from './updates.ts';
 import type { Membership } from './membership-state.ts';
-import { send } from '../base/speech.ts';
+import { send } from '../base/send.ts';
 
 /** What a probe carries beside itself: it stays within a packet. A message of news carries as many as it may. */
 export const MAX_PIGGYBACK = 8;

@@ -5,7 +5,7 @@ import { mixWord } from '../kernel/rng.ts';
 import { NEVER_US } from '../kernel/time.ts';
 import type { Own } from '../kernel/shape.ts';
 import type { Certificate } from '../schema/admission-documents.ts';
-import { keepTerm, recallTerm } from './known-terms.ts';
+import { keepTerm, recallTerm } from './checksum-cache.ts';
 import { ALIVE, isLiveState, type Member } from './member.ts';
 
 /** Columns of a row that are 32 bits wide: who, what is thought of it, how it was last reached, and when it is probed. */

@@ -12,7 +12,7 @@ import {
   REFUSAL_LATE,
   REFUSAL_STRANGER,
 } from '../base/refusals.ts';
-import { reply, send } from '../base/speech.ts';
+import { reply, send } from '../base/send.ts';
 import { changeScore, probeIntervalUs, scoreOfFailure } from './health.ts';
 import type { MemberTable } from './member-table.ts';
 import { ALIVE, LEFT } from './member.ts';

@@ -14,7 +14,7 @@ import { hasRoom, memberAt, ownMember, sayerOf } from './updates.ts';
 import type { Membership } from './membership-state.ts';
 import { drawMembers } from './members.ts';
 import { isDoubted } from './probe.ts';
-import { send } from '../base/speech.ts';
+import { send } from '../base/send.ts';
 
 /** Up to so many members tables are compared at the basic rate; with more, ever more rarely. */
 const UNSCALED_LOG2 = 5;

@@ -4,7 +4,7 @@ import type { Outbox } from '../kernel/envelope.ts';
 import { NOTE_DEAD, NOTE_LEFT, NOTE_SUSPECTED, type RejectedCandidate } from '../schema/kinds.ts';
 import type { Node } from './node.ts';
 import { countRefusal, REFUSAL_FULL, REFUSAL_MALFORMED, REFUSAL_UNADMITTED } from '../base/refusals.ts';
-import { note, noteWhy } from '../base/speech.ts';
+import { note, noteWhy } from '../base/send.ts';
 import { isAdmitted } from '../trust/admission.ts';
 import { hearRenewal } from './expiry.ts';
 import { beginOutage, endOutage } from './health.ts';

@@ -3,7 +3,7 @@ import { NEVER_US, type Now } from '../kernel/time.ts';
 import type { Outbox } from '../kernel/envelope.ts';
 import { NOTE_REFUTED } from '../schema/kinds.ts';
 import type { Node } from './node.ts';
-import { note } from '../base/speech.ts';
+import { note } from '../base/send.ts';
 import { ALIVE, bitOfType, DEAD, isLiveState, SUSPECT, type Member } from './member.ts';
 import { MemberTable } from './member-table.ts';
 import type { Membership } from './membership-state.ts';

@@ -1,10 +1,10 @@
-import { reply, send } from '../base/speech.ts';
+import { reply, send } from '../base/send.ts';
 import type { Envelope, Outbox } from '../kernel/envelope.ts';
 import type { Now } from '../kernel/time.ts';
 import { liveMembersOf } from '../membership/members.ts';
 import { CANARY, FIND_CANARY } from '../schema/kinds.ts';
 import type { Canary, FindCanary } from '../schema/model-bodies.ts';
-import { isAllowedHere } from './holding.ts';
+import { isAllowedHere } from './local-copies.ts';
 import { wouldFit } from './loading.ts';
 import { entryOf, MOST_POLLED, type Current, type ModelHost } from './model-state.ts';
 import { isCrowdedOut } from './next-pull.ts';

@@ -4,11 +4,11 @@ import type { Envelope, Outbox } from '../kernel/envelope.ts';
 import { LOAD_MODEL, UNLOAD_MODEL } from '../schema/kinds.ts';
 import type { Node } from './node.ts';
 import { countRefusal, REFUSAL_LATE } from '../base/refusals.ts';
-import { chunksOf, isWhole } from './holding.ts';
+import { chunksOf, isWhole } from './local-copies.ts';
 import type { LoadModel, ModelLoaded } from '../schema/model-bodies.ts';
 import { entryOf, LEAVING, LOADED, LOADING, type Current, type ModelHost } from './model-state.ts';
 import { planLoad, reservableBytes, type Reservation } from './reservations.ts';
-import { send } from '../base/speech.ts';
+import { send } from '../base/send.ts';
 
 /** After a load that has failed the next one waits for so long, then for twice as long each time, up to the most. */
 const FIRST_REST_US = 2_000_000;

@@ -6,14 +6,14 @@ import * as kinds from '../schema/kinds.ts';
 import type { Node } from './node.ts';
 import { onCanary, onFindCanary } from './canary.ts';
 import { idOfEntry } from './hashes.ts';
-import { checkRestored, eraseHeld, isWhole, restoreHeld } from './holding.ts';
+import { checkRestored, eraseHeld, isWhole, restoreHeld } from './local-copies.ts';
 import { onChunkWanted, onFindHolders, onPageWanted } from './serving.ts';
 import { isLoaded, onModelLoaded, onModelUnloaded, wantLoaded } from './loading.ts';
 import type { ModelLoaded } from '../schema/model-bodies.ts';
 import { noteStarted } from './model-notes.ts';
 import type { ModelRecord } from '../schema/model-record.ts';
 import { createModelHost, createTally, keysInOrder, type ModelHost } from './model-state.ts';
-import { onKeeper, onModelOrder, onRemovalAlarm, settleOrders } from './orders.ts';
+import { onKeeper, onModelOrder, onRemovalAlarm, settleOrders } from './commands.ts';
 import { keepsRegistry, onModelNews, onModelRound, onRoundAlarm } from './registry.ts';
 import {
   createCurrent,
@@ -24,8 +24,8 @@ import {
   storeCurrent,
   versionFor,
 } from './rollout.ts';
-import { resumePassing } from './passing.ts';
-import { onModelStock, onStockStored } from './stocking.ts';
+import { resumePassing } from './relay.ts';
+import { onModelStock, onStockStored } from './upload.ts';
 import {
   nextPullUs,
   onChunk,

@@ -9,7 +9,7 @@ import {
   NOTE_MODEL_RUNS,
 } from '../schema/kinds.ts';
 import type { Node } from './node.ts';
-import { noteWhy } from '../base/speech.ts';
+import { noteWhy } from '../base/send.ts';
 import { entryOf, type Current, type ModelHost, type ModelTally, type Pull } from './model-state.ts';
 
 /** What a node tells its observer of the models that it has, and why: nothing here changes what it does. */

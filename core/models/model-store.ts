@@ -1,4 +1,4 @@
-import { store } from '../base/questions.ts';
+import { store } from '../base/device-calls.ts';
 import { MAX_DISK_WRITES, recordOf, type DiskWrite } from '../schema/disk-records.ts';
 import type { Outbox } from '../kernel/envelope.ts';
 import type { Node } from './node.ts';

@@ -1,7 +1,7 @@
 import type { Now } from '../kernel/time.ts';
 import type { Outbox } from '../kernel/envelope.ts';
 import type { Node } from './node.ts';
-import { eraseHeld, heldBytes } from './holding.ts';
+import { eraseHeld, heldBytes } from './local-copies.ts';
 import { entryOf, keysInOrder, type Held, type ModelHost, type Pull } from './model-state.ts';
 import { startPull, stopPull } from './pull.ts';
 

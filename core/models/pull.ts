@@ -1,6 +1,6 @@
 import type { Now } from '../kernel/time.ts';
 import { type ModelEntry, MAX_PAGE } from '../schema/model-documents.ts';
-import { openHeld } from './holding.ts';
+import { openHeld } from './local-copies.ts';
 import type { ModelHost, Pull, Wanted } from './model-state.ts';
 
 /**

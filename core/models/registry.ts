@@ -29,7 +29,7 @@ import {
 } from '../schema/model-record.ts';
 import { entryOf, keysInOrder, stableOf, type ModelHost, type Registry } from './model-state.ts';
 import { storeModels } from './model-store.ts';
-import { send } from '../base/speech.ts';
+import { send } from '../base/send.ts';
 
 /**
  * The registry of models (R7.1-1): a CRDT of signed documents. Of a version it keeps the entry with that hash, of a

@@ -1,4 +1,4 @@
-import { sign } from '../base/questions.ts';
+import { sign } from '../base/device-calls.ts';
 import { NEVER_US, type Now } from '../kernel/time.ts';
 import type { Outbox } from '../kernel/envelope.ts';
 import type { Node } from './node.ts';
@@ -6,7 +6,7 @@ import type { Channel } from '../schema/model-documents.ts';
 import { isRegionAllowed } from '../schema/regions.ts';
 import { isOwnTurn } from './canary.ts';
 import { verdictHash } from './hashes.ts';
-import { eraseHeld, isAllowedHere, isWhole } from './holding.ts';
+import { eraseHeld, isAllowedHere, isWhole } from './local-copies.ts';
 import { isAtWork, isLoaded, isResting, preload, unload, wantLoaded, wouldFit } from './loading.ts';
 import {
   compareTallies,
@@ -31,7 +31,7 @@ import {
 import { storeModels } from './model-store.ts';
 import { choosePull, isInVain } from './next-pull.ts';
 import { learnVerdict, spreadVerdict } from './registry.ts';
-import { duePassing } from './passing.ts';
+import { duePassing } from './relay.ts';
 
 /**
  * Which version of a model runs here (R7.2-1, R7.2-2). Nodes follow the publisher's pointer, but not all at once: of those that

@@ -7,14 +7,14 @@ import type { Envelope, Outbox } from '../kernel/envelope.ts';
 import { CHUNK_WANTED, FIND_HOLDERS, NOTE_LIED, PAGE_WANTED } from '../schema/kinds.ts';
 import type { Node } from './node.ts';
 import { countRefusal, REFUSAL_LATE } from '../base/refusals.ts';
-import { note, send } from '../base/speech.ts';
+import { note, send } from '../base/send.ts';
 import { isRegionAllowed } from '../schema/regions.ts';
 import { MAX_PAGE, type ModelEntry } from '../schema/model-documents.ts';
-import { completes, refOfChunk, storePage, takePage } from './holding.ts';
+import { completes, refOfChunk, storePage, takePage } from './local-copies.ts';
 import type { ChunkBrought, ContentFalse, FindHolders, Holder, PageBrought } from '../schema/model-bodies.ts';
 import { notePulled } from './model-notes.ts';
 import { entryOf, MAX_HOLDERS, type ModelHost, type Pull, type Wanted } from './model-state.ts';
-import { canHold, findBeyond, tellAskers } from './passing.ts';
+import { canHold, findBeyond, tellAskers } from './relay.ts';
 import { stopPull, forget } from './pull.ts';
 
 export function nextPullUs({ pull }: ModelHost): number {

@@ -1,6 +1,6 @@
 import { onAgentStored } from '../agents/agent-host.ts';
-import { takeAsker, type Asker } from '../base/questions.ts';
-import { onKeepsakesStored } from '../directory/keepsakes.ts';
+import { takeAsker, type Asker } from '../base/device-calls.ts';
+import { onKeepsakesStored } from '../directory/persistence.ts';
 import type { Envelope, Outbox } from '../kernel/envelope.ts';
 import type { Now } from '../kernel/time.ts';
 import { onAffiliationStored } from '../membership/affiliation.ts';

@@ -2,7 +2,7 @@ import type { Peer } from '../kernel/peers.ts';
 import { NEVER_US, type Now } from '../kernel/time.ts';
 import type { Outbox } from '../kernel/envelope.ts';
 import type { Node } from './node-state.ts';
-import { startExchange } from '../directory/exchange.ts';
+import { startExchange } from '../directory/anti-entropy.ts';
 import { bitOfType, isLiveState } from '../membership/member.ts';
 import { announceTo } from '../membership/announcing.ts';
 import { dropMember } from '../directory/registry.ts';

@@ -22,7 +22,7 @@ import {
 } from '../pods/pod-client.ts';
 import { createPodClient } from '../pods/pod-client-state.ts';
 import { onPodGiven } from '../inference/compute.ts';
-import { reply } from '../base/speech.ts';
+import { reply } from '../base/send.ts';
 import { onConsentChecked } from '../inference/consent-watch.ts';
 import { hasMemberType } from '../membership/members.ts';
 import { watchClock } from '../pods/pod-absence.ts';

@@ -3,7 +3,7 @@ import { NEVER_US, type Now } from '../kernel/time.ts';
 import { hasLeft, restoreAffiliation } from '../membership/affiliation.ts';
 import { startDetector } from '../membership/detector.ts';
 import { INCARNATIONS, membershipRecordOf } from '../membership/incarnation.ts';
-import { restoreIndexNode } from '../directory/keepsakes.ts';
+import { restoreIndexNode } from '../directory/persistence.ts';
 import { startPresence } from '../membership/announcing.ts';
 import { hashManifest } from '../schema/manifest-hash.ts';
 import * as models from '../models/model-host.ts';
@@ -27,7 +27,7 @@ import { forgetFeatures, restoreFeature, startFeatures } from './feature-steps.t
 import * as kinds from '../schema/kinds.ts';
 import { LOADING, NO_KNOWN, READY, SIGNING, STORING, type Node } from './node-state.ts';
 import { countRefusal, REFUSAL_LATE, REFUSAL_STARTING } from '../base/refusals.ts';
-import { note, reply, send } from '../base/speech.ts';
+import { note, reply, send } from '../base/send.ts';
 
 /** From power on to ready: what the disk has kept is taken over, what will be said is stored and signed. */
 

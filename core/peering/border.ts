@@ -12,7 +12,7 @@ import {
 } from '../schema/kinds.ts';
 import type { Node } from './node.ts';
 import { countRefusal, REFUSAL_MISPLACED } from '../base/refusals.ts';
-import { noteAlone, reply } from '../base/speech.ts';
+import { noteAlone, reply } from '../base/send.ts';
 import { agreementWith, proveAgreement, startAgreements, takePeering } from './agreements.ts';
 import {
   ageOf,

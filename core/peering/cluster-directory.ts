@@ -5,7 +5,7 @@ import { CLUSTER_NEWS, MAX_NEWS, type ClusterNews, type NewsItem } from '../sche
 import type { Node } from './node.ts';
 import { countRefusal, REFUSAL_FORGED, REFUSAL_FULL } from '../base/refusals.ts';
 import { integer, list, peer, record, shared, table, text, type Of } from '../kernel/shape.ts';
-import { noteDiscovered, send } from '../base/speech.ts';
+import { noteDiscovered, send } from '../base/send.ts';
 import { genesisHash } from '../trust/genesis.ts';
 import { clusterRecordShape, type ClusterRecord } from '../schema/border-documents.ts';
 import { findRecordFault } from './cluster-record.ts';

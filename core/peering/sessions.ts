@@ -17,7 +17,7 @@ import {
 import type { Node } from './node.ts';
 import { countRefusal, REFUSAL_UNPEERED } from '../base/refusals.ts';
 import { flag, integer, list, peer, record, shared, text, type Of } from '../kernel/shape.ts';
-import { note, noteAlone, send } from '../base/speech.ts';
+import { note, noteAlone, send } from '../base/send.ts';
 import { agreementWith, peeredKeys, type Agreement, type Agreements } from './agreements.ts';
 import type { ClusterRecord } from '../schema/border-documents.ts';
 import { recordOf, type ClusterDirectory } from './cluster-directory.ts';

@@ -1,7 +1,7 @@
 import type { Peer } from '../kernel/peers.ts';
 import { HOUR_US, type Now } from '../kernel/time.ts';
 import type { Envelope, Outbox } from '../kernel/envelope.ts';
-import { noteWhy, reply } from '../base/speech.ts';
+import { noteWhy, reply } from '../base/send.ts';
 import { isOrderedBy } from '../membership/affiliation.ts';
 import { addressOf } from '../membership/members.ts';
 import { NOTE_POD_ABSENCE, NOTE_POD_OVERRIDE, POD_OVERRIDDEN } from '../schema/kinds.ts';

@@ -4,7 +4,7 @@ import { isDeparting } from '../membership/affiliation.ts';
 import type { Envelope, Outbox } from '../kernel/envelope.ts';
 import * as kinds from '../schema/kinds.ts';
 import type { Node } from './node.ts';
-import { reply, send } from '../base/speech.ts';
+import { reply, send } from '../base/send.ts';
 import { findPodPolicyFault, podIdOf } from '../schema/pod-documents.ts';
 import {
   DEADLINE_EXCEEDED,

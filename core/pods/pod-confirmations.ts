@@ -1,4 +1,4 @@
-import { sign } from '../base/questions.ts';
+import { sign } from '../base/device-calls.ts';
 import type { Peer } from '../kernel/peers.ts';
 import type { Now } from '../kernel/time.ts';
 import type { Envelope, Outbox } from '../kernel/envelope.ts';
@@ -6,7 +6,7 @@ import { memberStateOf } from '../membership/members.ts';
 import { LEFT } from '../membership/member.ts';
 import { NOTE_POD_DELETED, POD_CONSENTED, POD_DELETED, POD_LAW, POD_RULED } from '../schema/kinds.ts';
 import type { Node } from './node.ts';
-import { noteWhy, send } from '../base/speech.ts';
+import { noteWhy, send } from '../base/send.ts';
 import { certificateHash } from '../schema/pod-documents.ts';
 import { consentedFor } from './pod-giving.ts';
 import { isClean, versionOf } from './pod-metadata.ts';

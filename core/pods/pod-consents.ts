@@ -4,7 +4,7 @@ import { hashDocument } from '../kernel/document-codec.ts';
 import type { Envelope, Outbox } from '../kernel/envelope.ts';
 import { POD_CONSENTED } from '../schema/kinds.ts';
 import type { Node } from './node.ts';
-import { reply } from '../base/speech.ts';
+import { reply } from '../base/send.ts';
 import { findLogFault, isEmptyLog, joinLogs, pruneLog, visibleLog } from '../consent/consent-log.ts';
 import {
   consentLogShape,

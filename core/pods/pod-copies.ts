@@ -6,7 +6,7 @@ import { memberStateOf } from '../membership/members.ts';
 import { POD_COPY, POD_KEPT, POD_OFFER } from '../schema/kinds.ts';
 import type { Node } from './node.ts';
 import { countRefusal, REFUSAL_LATE } from '../base/refusals.ts';
-import { reply, send } from '../base/speech.ts';
+import { reply, send } from '../base/send.ts';
 import { allowsStorage } from '../schema/location-policy.ts';
 import { podIdOf } from '../schema/pod-documents.ts';
 import { WALL_SKEW_BOUND_US } from '../schema/request-spec.ts';

@@ -4,7 +4,7 @@ import type { Envelope, Outbox } from '../kernel/envelope.ts';
 import { REFUSED } from '../schema/kinds.ts';
 import type { Node } from './node.ts';
 import { countRefusal, REFUSAL_UNADMITTED } from '../base/refusals.ts';
-import { reply } from '../base/speech.ts';
+import { reply } from '../base/send.ts';
 import { allowsStorage, isDurablePlace, type PlaceRule } from '../schema/location-policy.ts';
 import {
   NO_CAPABLE_NODE,

@@ -1,4 +1,4 @@
-import { store } from '../base/questions.ts';
+import { store } from '../base/device-calls.ts';
 import { DISK } from '../kernel/peers.ts';
 import { NEVER_US, type Now } from '../kernel/time.ts';
 import { DISK_FINE } from '../schema/disk-conditions.ts';
@@ -67,7 +67,7 @@ import {
 } from './pod-confirmations.ts';
 import { refuseOperation } from './pod-operations.ts';
 import { onKept, onWorksAlarm, proceedOperation } from './pod-progress.ts';
-import { send } from '../base/speech.ts';
+import { send } from '../base/send.ts';
 
 /** A pod host (§4.1) holds what people entrust to their cluster, where they have said that it may be (§6.1). */
 

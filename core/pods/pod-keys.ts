@@ -58,7 +58,7 @@ import {
   type PodHost,
 } from './pod-state.ts';
 import { findWriterFault, openPod } from './pod-writers.ts';
-import { send } from '../base/speech.ts';
+import { send } from '../base/send.ts';
 import { replyTo, replyAddressOf, type ReplyAddress } from '../base/reply-address.ts';
 
 /**

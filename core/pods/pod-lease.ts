@@ -7,7 +7,7 @@ import type { Envelope, Outbox } from '../kernel/envelope.ts';
 import { LEASE, LEASED } from '../schema/kinds.ts';
 import type { Node } from './node.ts';
 import { countRefusal, REFUSAL_LATE } from '../base/refusals.ts';
-import { reply, send } from '../base/speech.ts';
+import { reply, send } from '../base/send.ts';
 import { MAX_DEADLINE_US, WALL_SKEW_BOUND_US } from '../schema/request-spec.ts';
 import { EXPERIMENTAL, keepValid, ownTrust } from '../trust/attestation.ts';
 import { hasUnconfirmedClock, hearClock } from './pod-absence.ts';

@@ -2,7 +2,7 @@ import type { Now } from '../kernel/time.ts';
 import type { Outbox } from '../kernel/envelope.ts';
 import { NOTE_POD_ASTRAY } from '../schema/kinds.ts';
 import type { Node } from './node.ts';
-import { noteWhy } from '../base/speech.ts';
+import { noteWhy } from '../base/send.ts';
 import { entriesInOrder, type PodEntry } from './pod-state.ts';
 
 /**

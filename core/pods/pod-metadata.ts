@@ -1,4 +1,4 @@
-import { store } from '../base/questions.ts';
+import { store } from '../base/device-calls.ts';
 import { KEYS, type Peer, type Pure } from '../kernel/peers.ts';
 import type { Now } from '../kernel/time.ts';
 import { recordOf, type DiskWrite } from '../schema/disk-records.ts';
@@ -23,7 +23,7 @@ import {
   type PodHost,
   type Task,
 } from './pod-state.ts';
-import { send } from '../base/speech.ts';
+import { send } from '../base/send.ts';
 
 /**
  * Takes in what an owner has said of a pod, whoever brings it: the highest version of the policy holds, and a deletion beats

@@ -28,7 +28,7 @@ import {
   type RejectedCandidate,
 } from '../schema/kinds.ts';
 import type { Node } from './node.ts';
-import { noteWhy } from '../base/speech.ts';
+import { noteWhy } from '../base/send.ts';
 import { allowsStorage, type PlaceRule } from '../schema/location-policy.ts';
 import {
   isAlive,

@@ -3,7 +3,7 @@ import type { Now } from '../kernel/time.ts';
 import type { Envelope, Outbox } from '../kernel/envelope.ts';
 import { POD_WRITTEN } from '../schema/kinds.ts';
 import type { Node } from './node.ts';
-import { reply } from '../base/speech.ts';
+import { reply } from '../base/send.ts';
 import { isDurablePlace } from '../schema/location-policy.ts';
 import { findPodPolicyFault, isDeletionSigned, podIdOf } from '../schema/pod-documents.ts';
 import type { PodPolicy } from '../schema/pod-terms.ts';

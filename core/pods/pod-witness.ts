@@ -1,4 +1,4 @@
-import { store } from '../base/questions.ts';
+import { store } from '../base/device-calls.ts';
 import type { Peer } from '../kernel/peers.ts';
 import { DISK_FINE } from '../schema/disk-conditions.ts';
 import { recordOf, type DiskRecord } from '../schema/disk-records.ts';

@@ -17,7 +17,7 @@ import type { Envelope, Outbox } from '../kernel/envelope.ts';
 import { ANSWER, FIND_OFFERS, type Cross, type Offered } from '../schema/kinds.ts';
 import type { Node } from './node.ts';
 import { countRefusal, REFUSAL_REPLAYED, REFUSAL_UNPEERED } from '../base/refusals.ts';
-import { reply, send } from '../base/speech.ts';
+import { reply, send } from '../base/send.ts';
 import { integer, record, type Of } from '../kernel/shape.ts';
 import { roomFor, type Priority } from '../schema/priority.ts';
 import { isRegionAllowed } from '../schema/regions.ts';
@@ -33,7 +33,7 @@ import {
   TRUST_TOO_LOW,
   type RejectionReason,
 } from '../schema/outcomes.ts';
-import { refusal, replyOutcome, type Outcome } from '../base/ending.ts';
+import { refusal, replyOutcome, type Outcome } from '../base/request-outcome.ts';
 import {
   createDuplicateCache,
   findCachedOutcome,

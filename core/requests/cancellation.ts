@@ -1,5 +1,5 @@
-import { refusal, type Outcome } from '../base/ending.ts';
-import { reply } from '../base/speech.ts';
+import { refusal, type Outcome } from '../base/request-outcome.ts';
+import { reply } from '../base/send.ts';
 import type { Envelope, Outbox } from '../kernel/envelope.ts';
 import { NOBODY } from '../kernel/peers.ts';
 import { CANCEL, type Cancel } from '../schema/kinds.ts';

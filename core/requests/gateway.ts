@@ -5,7 +5,7 @@ import { CLUSTERS, FIND_CLUSTERS, NOTE_OUTCOME } from '../schema/kinds.ts';
 import type { Node } from './node.ts';
 import { countRefusal, REFUSAL_FORGED } from '../base/refusals.ts';
 import { added, record, type Of } from '../kernel/shape.ts';
-import { noteRequest, reply } from '../base/speech.ts';
+import { noteRequest, reply } from '../base/send.ts';
 import { isDeparting } from '../membership/affiliation.ts';
 import {
   CONSENT_REQUIRED,
@@ -19,7 +19,7 @@ import {
   TRUST_TOO_LOW,
   UNKNOWN_MODEL,
 } from '../schema/outcomes.ts';
-import { refusal, replyOutcome, type Outcome } from '../base/ending.ts';
+import { refusal, replyOutcome, type Outcome } from '../base/request-outcome.ts';
 import { closeSearch, onSearchDue, onSearcherAlarm, openSearch } from './search.ts';
 import { cancelled, cancelSearch, findAsked } from './cancellation.ts';
 import {

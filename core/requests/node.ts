@@ -3,7 +3,7 @@ import type { Outbox } from '../kernel/envelope.ts';
 import type { Peer } from '../kernel/peers.ts';
 import type { Now } from '../kernel/time.ts';
 import type { MembershipHooks } from '../membership/node.ts';
-import type { Outcome } from '../base/ending.ts';
+import type { Outcome } from '../base/request-outcome.ts';
 import type { Priority } from '../schema/priority.ts';
 import type { Answer } from '../schema/request-bodies.ts';
 import type { RequestSpec } from '../schema/request-spec.ts';

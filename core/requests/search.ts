@@ -18,11 +18,11 @@ import {
 } from '../schema/kinds.ts';
 import type { Node } from './node.ts';
 import { countRefusal, REFUSAL_REPLAYED } from '../base/refusals.ts';
-import { note, noteRequest, reply } from '../base/speech.ts';
+import { note, noteRequest, reply } from '../base/send.ts';
 import type { AgentState, Plan } from '../schema/agent-plan.ts';
 import { noteFailure, noteRoundTrip, noteSuccess } from './breaker.ts';
 import { errorOfRejections } from './decide.ts';
-import { bodyOf, kindOfOutcome, refusal, type Outcome } from '../base/ending.ts';
+import { bodyOf, kindOfOutcome, refusal, type Outcome } from '../base/request-outcome.ts';
 import {
   CLUSTER_UNREACHABLE,
   CONSENT_REQUIRED,
@@ -57,7 +57,7 @@ import {
   type Search,
   type Searcher,
 } from './search-state.ts';
-import { comeHome, isAway } from './leaving.ts';
+import { comeHome, isAway } from './spillover.ts';
 import { keepAnswer, noteSilence } from './index-cache.ts';
 import { advance, isPast, roomAfterUs } from './stages.ts';
 import { roomFor, type Priority } from '../schema/priority.ts';

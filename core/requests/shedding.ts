@@ -1,6 +1,6 @@
 import { integer, list, record, text, type Of } from '../kernel/shape.ts';
 import type { Now } from '../kernel/time.ts';
-import { refusal, type Outcome } from '../base/ending.ts';
+import { refusal, type Outcome } from '../base/request-outcome.ts';
 import { OVERLOADED } from '../schema/outcomes.ts';
 import { LIFELINE, priorityShape, type Priority } from '../schema/priority.ts';
 import type { RequestSpec } from '../schema/request-spec.ts';

@@ -17,13 +17,13 @@ import {
   type RejectedCandidate,
 } from '../schema/kinds.ts';
 import type { Node } from './node.ts';
-import { noteRequest } from '../base/speech.ts';
+import { noteRequest } from '../base/send.ts';
 import { loadOf } from '../inference/load.ts';
 import { ownTrust } from '../trust/attestation.ts';
 import { findEjected, noteAsked } from './breaker.ts';
-import { chooseCrossing } from './crossing.ts';
+import { chooseCrossing } from './bridge-choice.ts';
 import { decide, describeBorderRefusal, errorOfRejections, type Asker } from './decide.ts';
-import { refusal, type Outcome } from '../base/ending.ts';
+import { refusal, type Outcome } from '../base/request-outcome.ts';
 import {
   DEADLINE_EXCEEDED,
   NOT_READY,
@@ -47,7 +47,7 @@ import {
   type Search,
   type Searcher,
 } from './search-state.ts';
-import { chooseOrLeave, comeHome, isAway } from './leaving.ts';
+import { chooseOrLeave, comeHome, isAway } from './spillover.ts';
 import { findAnswer, nextIndex } from './index-cache.ts';
 import { isTooLate, type RequestSpec, type Run } from '../schema/request-spec.ts';
 

@@ -1,4 +1,4 @@
-import { refusal, type Outcome } from '../base/ending.ts';
+import { refusal, type Outcome } from '../base/request-outcome.ts';
 import type { Outbox } from '../kernel/envelope.ts';
 import type { Now } from '../kernel/time.ts';
 import { MAX_KEPT_PIECES, PIECE, RESEND, type Piece } from '../schema/kinds.ts';

@@ -2,7 +2,7 @@
 import { CHANGES, numberOfChange, type Change, type ChangeName } from '../../core/governance/changes.ts';
 import { placeOfSeat } from '../../core/governance/scopes.ts';
 import { METHODS } from '../../core/governance/seats.ts';
-import { nearestSpelling } from '../../core/kernel/spelling.ts';
+import { nearestSpelling } from '../../core/kernel/did-you-mean.ts';
 import { HOUR_US, NEVER_US, SECOND_US } from '../../core/kernel/time.ts';
 import { PARAMETERS, type ParameterName } from '../../core/schema/parameters.ts';
 import { TRACK_FIELDS } from '../../sim/scenario/track-fields.ts';

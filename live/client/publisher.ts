@@ -18,7 +18,7 @@ import {
   pagesOf,
   withdrawalHash,
 } from '../../core/models/hashes.ts';
-import { refOfChunk } from '../../core/models/holding.ts';
+import { refOfChunk } from '../../core/models/local-copies.ts';
 import type { Holder, ModelNews, Stock } from '../../core/schema/model-bodies.ts';
 import { CallFailed, fetchFrom, readFrom, type Caller } from './caller.ts';
 import { pathOf } from '../net/content-fetch.ts';

@@ -2,7 +2,7 @@
 import { MAX_NAME_BYTES } from '../../core/schema/manifest.ts';
 import { TRUST_LEVELS } from '../../core/trust/attestation.ts';
 import { MAX_DEADLINE_US, WALL_SKEW_BOUND_US } from '../../core/schema/request-spec.ts';
-import { didYouMean, nearestSpelling } from '../../core/kernel/spelling.ts';
+import { didYouMean, nearestSpelling } from '../../core/kernel/did-you-mean.ts';
 import type { Question } from './gateway-user.ts';
 
 const FIELDS = ['model', 'text', 'minTrust', 'regions', 'deadlineMs', 'untilMs', 'maxTokens', 'stream'];

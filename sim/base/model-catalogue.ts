@@ -11,7 +11,7 @@ import {
   type Withdrawal,
 } from '../../core/schema/model-documents.ts';
 import { channelHash, hashOfPage, idOfEntry, pagesOf, withdrawalHash } from '../../core/models/hashes.ts';
-import { refOfChunk } from '../../core/models/holding.ts';
+import { refOfChunk } from '../../core/models/local-copies.ts';
 import {
   channelKey,
   currentKey,

@@ -8,7 +8,7 @@ import { readText } from './read-text.ts';
 import type { ResolvedScenario } from './resolved.ts';
 import { readResolved } from './resolved-file.ts';
 import { ScenarioError } from './scenario-error.ts';
-import { didYouMean, nearestSpelling } from '../../core/kernel/spelling.ts';
+import { didYouMean, nearestSpelling } from '../../core/kernel/did-you-mean.ts';
 import { LIBRARY_SECTIONS, MAX_INCLUDED } from './schema.ts';
 import { SectionReader } from './sections.ts';
 import { parseSource, Place, problemOfFile, type Source } from './source.ts';

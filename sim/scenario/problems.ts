@@ -5,7 +5,7 @@ import { STRANGE_SPACE } from './misreadings.ts';
 import { AN_AMOUNT, ONE_AMOUNT } from './money.ts';
 import { numbersOf } from './numbers.ts';
 import { type Problem } from './scenario-error.ts';
-import { didYouMean, nearestSpelling } from '../../core/kernel/spelling.ts';
+import { didYouMean, nearestSpelling } from '../../core/kernel/did-you-mean.ts';
 import type { Path, Place } from './source.ts';
 import { BANDWIDTH, DURATION, RATE, SHARE, SIZE, suggestQuantity } from './units.ts';
 

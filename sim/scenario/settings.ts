@@ -2,7 +2,7 @@ import { parseDocument } from 'yaml';
 import { keepAmbiguousNumbers } from './misreadings.ts';
 import type { Problems } from './problems.ts';
 import { ScenarioError } from './scenario-error.ts';
-import { didYouMean, nearestSpelling } from '../../core/kernel/spelling.ts';
+import { didYouMean, nearestSpelling } from '../../core/kernel/did-you-mean.ts';
 import { problemOfFile, type Source } from './source.ts';
 
 /** A value in place of the one that a scenario has, by the path of keys that leads there: `clusters.leeds.nodes.gateway`. */

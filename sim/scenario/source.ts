@@ -13,7 +13,7 @@ import {
 } from 'yaml';
 import { findMisreadings, findTypo, keepAmbiguousNumbers, type Misreading } from './misreadings.ts';
 import { type Problem } from './scenario-error.ts';
-import { didYouMean } from '../../core/kernel/spelling.ts';
+import { didYouMean } from '../../core/kernel/did-you-mean.ts';
 
 export type Path = readonly (string | number)[];
 

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
-import { editDistance, nearestSpelling } from '../../core/kernel/spelling.ts';
+import { editDistance, nearestSpelling } from '../../core/kernel/did-you-mean.ts';
 import {
   BANDWIDTH,
   DURATION,

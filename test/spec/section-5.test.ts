@@ -4,7 +4,7 @@ import { copyEnvelope, Envelope } from '../../core/kernel/envelope.ts';
 import * as kinds from '../../core/node/kinds.ts';
 import { freeOf, KINDS, nameOfKind } from '../../core/node/protocol.ts';
 import { foldNode } from '../../core/node/node-state.ts';
-import { refusal } from '../../core/base/ending.ts';
+import { refusal } from '../../core/base/request-outcome.ts';
 import * as outcomes from '../../core/schema/outcomes.ts';
 import { envelopeOf, FEDERATION, Rig, SECOND_US, type NodeSpec, countRefusals } from '../rig.ts';
 

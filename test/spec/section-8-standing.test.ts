@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { hashManifest } from '../../core/schema/manifest-hash.ts';
-import { trustAt } from '../../core/directory/testimony.ts';
+import { trustAt } from '../../core/directory/trust-reports.ts';
 import * as kinds from '../../core/node/kinds.ts';
 import { REFUSAL_FORGED } from '../../core/base/refusals.ts';
 import { DEFAULT_PARAMETERS } from '../../core/schema/parameters.ts';

@@ -1,6 +1,6 @@
 import type { z } from 'zod';
 import { coversRegion } from '../../../core/schema/regions.ts';
-import { nearestSpelling, didYouMean } from '../../../core/kernel/spelling.ts';
+import { nearestSpelling, didYouMean } from '../../../core/kernel/did-you-mean.ts';
 import type { Problems } from '../problems.ts';
 import type { ResolvedNetwork, ResolvedRegion } from '../resolved.ts';
 import type { Cluster, networkSchema, Region } from '../schema.ts';

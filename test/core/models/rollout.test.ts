@@ -3,7 +3,7 @@ import { ACCELERATOR } from '../../../core/kernel/peers.ts';
 import * as kinds from '../../../core/node/kinds.ts';
 import { previousOf } from '../../../core/schema/model-documents.ts';
 import { ORDER_CHECK, ORDER_PULL, ORDER_REMOVE, ORDER_UPDATE } from '../../../core/schema/model-bodies.ts';
-import { isWhole } from '../../../core/models/holding.ts';
+import { isWhole } from '../../../core/models/local-copies.ts';
 import { LOADED } from '../../../core/models/model-state.ts';
 import { FAILURE_INVALID, FAILURE_TIMED_OUT } from '../../../core/schema/infer-failures.ts';
 import { ERROR_CODES } from '../../../core/schema/outcomes.ts';

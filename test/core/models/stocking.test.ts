@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import * as kinds from '../../../core/node/kinds.ts';
 import { pagesOf } from '../../../core/models/hashes.ts';
-import { refOfChunk } from '../../../core/models/holding.ts';
+import { refOfChunk } from '../../../core/models/local-copies.ts';
 import type { Stock } from '../../../core/schema/model-bodies.ts';
 import { ERROR_CODES } from '../../../core/schema/outcomes.ts';
 import {

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import type { Asker } from '../../../core/base/questions.ts';
+import type { Asker } from '../../../core/base/device-calls.ts';
 import { findAskers } from '../../../core/node/device-answers.ts';
 import { simulate } from '../../../sim/explore/simulate.ts';
 import { loadScenario } from '../../../sim/scenario/load.ts';

@@ -15,7 +15,7 @@ import {
   MODEL_UNLOADED,
   UNLOAD_MODEL,
 } from '../../../core/node/kinds.ts';
-import { refOfChunk } from '../../../core/models/holding.ts';
+import { refOfChunk } from '../../../core/models/local-copies.ts';
 import type { ModelNews } from '../../../core/schema/model-bodies.ts';
 import { newsOf } from '../../publisher.ts';
 import { wipeDisk } from '../../../sim/devices/disk.ts';

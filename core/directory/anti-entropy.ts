@@ -8,9 +8,9 @@ import type { IndexNode } from './index-node.ts';
 import { PARTS, partOf, ranksOfPart, type Directory } from './directory.ts';
 import { compareVersions } from '../schema/manifest.ts';
 import { MAX_HELD, type DirectoryPart, type Held } from '../schema/registry-bodies.ts';
-import { sendTestimonySum } from './testimony.ts';
+import { sendTestimonySum } from './trust-reports.ts';
 import { otherIndexNodes, rowOf, sendEvidence, sendRows } from './registry.ts';
-import { send } from '../base/speech.ts';
+import { send } from '../base/send.ts';
 
 /**
  * Anti-entropy between the index nodes of a cluster (R3-2). One opens with what each part of its directory sums up to; the other

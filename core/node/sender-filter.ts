@@ -15,7 +15,7 @@ import {
 import { KINDS } from './protocol.ts';
 import type { Node } from './node-state.ts';
 import { countRefusal, REFUSAL_OUTSIDE, REFUSAL_STRANGER } from '../base/refusals.ts';
-import { reply } from '../base/speech.ts';
+import { reply } from '../base/send.ts';
 import { NOT_ADMITTED, NOT_READY } from '../schema/outcomes.ts';
 import { certificateOf, hasLeft, hasRunOut } from '../membership/affiliation.ts';
 import { LEFT } from '../membership/member.ts';

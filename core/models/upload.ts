@@ -5,7 +5,7 @@ import type { Envelope, Outbox } from '../kernel/envelope.ts';
 import { HOLDER, REFUSED } from '../schema/kinds.ts';
 import { countRefusal, REFUSAL_UNADMITTED } from '../base/refusals.ts';
 import type { Node } from './node.ts';
-import { reply } from '../base/speech.ts';
+import { reply } from '../base/send.ts';
 import {
   isRetryable,
   NO_CAPABLE_NODE,
@@ -25,7 +25,7 @@ import {
   refOfChunk,
   storePage,
   takePage,
-} from './holding.ts';
+} from './local-copies.ts';
 import type { Holder, Stock } from '../schema/model-bodies.ts';
 import { MAX_STOCKING, type ModelHost } from './model-state.ts';
 import { learnNews } from './registry.ts';

@@ -7,7 +7,7 @@ import { LEVEL, TESTIMONY, TESTIMONY_SUM } from '../schema/kinds.ts';
 import type { Node } from './node.ts';
 import { countRefusal, REFUSAL_FORGED, REFUSAL_MISPLACED } from '../base/refusals.ts';
 import { foldValue } from '../kernel/snapshot.ts';
-import { noteLevel, send } from '../base/speech.ts';
+import { noteLevel, send } from '../base/send.ts';
 import type { IndexNode } from './index-node.ts';
 import { effectiveTrust, EXPERIMENTAL, keepMasked, keepValid, ownTrust } from '../trust/attestation.ts';
 import { mayDo } from '../trust/operations.ts';

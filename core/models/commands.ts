@@ -6,7 +6,7 @@ import type { Envelope, Outbox } from '../kernel/envelope.ts';
 import { FIND_HOLDERS, MODEL_STATE, REFUSED } from '../schema/kinds.ts';
 import type { Node } from './node.ts';
 import { countRefusal, REFUSAL_UNADMITTED } from '../base/refusals.ts';
-import { reply, send } from '../base/speech.ts';
+import { reply, send } from '../base/send.ts';
 import { coversRegion } from '../schema/regions.ts';
 import {
   isRetryable,
@@ -17,7 +17,7 @@ import {
   UNKNOWN_MODEL,
   type ErrorCode,
 } from '../schema/outcomes.ts';
-import { eraseHeld, isAllowedHere, isWhole } from './holding.ts';
+import { eraseHeld, isAllowedHere, isWhole } from './local-copies.ts';
 import { isLoaded, unload, wouldFit } from './loading.ts';
 import {
   ORDER_CHECK,

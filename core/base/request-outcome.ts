@@ -1,7 +1,7 @@
 import type { Envelope, Outbox } from '../kernel/envelope.ts';
 import { AGENT_STATE, ANSWER, REFUSED, type Answer, type Refused } from '../schema/kinds.ts';
 import type { Node } from './node.ts';
-import { reply } from './speech.ts';
+import { reply } from './send.ts';
 import type { AgentState } from '../schema/agent-plan.ts';
 import { isRetryable, type ErrorCode } from '../schema/outcomes.ts';
 

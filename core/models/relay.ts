@@ -11,11 +11,11 @@ import { isRegionAllowed } from '../schema/regions.ts';
 import { ownTrust } from '../trust/attestation.ts';
 import { mayDo } from '../trust/operations.ts';
 import type { ModelEntry } from '../schema/model-documents.ts';
-import { eraseHeld, isWhole } from './holding.ts';
+import { eraseHeld, isWhole } from './local-copies.ts';
 import type { Holder } from '../schema/model-bodies.ts';
 import { entryOf, keysInOrder, MAX_ASKERS, type ModelHost } from './model-state.ts';
 import { stopPull } from './pull.ts';
-import { send } from '../base/speech.ts';
+import { send } from '../base/send.ts';
 
 /**
  * Who hands a copy to whom (R7.2-1, R8.1-2), and how versions come over borders (R5.2-4). Only bridges speak between clusters, so a

@@ -5,7 +5,7 @@ import { versionOf } from '../membership/announcing.ts';
 import { indexNodesOf } from '../membership/members.ts';
 import type { Node } from './node.ts';
 import { BEAT, beatBody, type Beat } from '../schema/kinds.ts';
-import { sayWhatIsDue } from './testimony.ts';
+import { sayWhatIsDue } from './trust-reports.ts';
 
 /** The heartbeats of a node to the index nodes of its cluster. */
 export function onPresenceAlarm(node: Node, now: Now, out: Outbox): void {

@@ -3,7 +3,7 @@ import { DISK, KEYS } from '../kernel/peers.ts';
 import type { DiskWrite } from '../schema/disk-records.ts';
 import { SIGN, STORE } from '../schema/kinds.ts';
 import type { Node } from './node.ts';
-import { send } from './speech.ts';
+import { send } from './send.ts';
 
 /** The parts of a node that have its disk store something, or KEYS sign it: the answer goes to whoever asked. */
 export type Asker =

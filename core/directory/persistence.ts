@@ -1,4 +1,4 @@
-import { store } from '../base/questions.ts';
+import { store } from '../base/device-calls.ts';
 import type { Peer } from '../kernel/peers.ts';
 import type { Now } from '../kernel/time.ts';
 import { DISK_FINE } from '../schema/disk-conditions.ts';
