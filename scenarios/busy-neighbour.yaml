@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=./scenario.schema.json
 #
 # A small cluster with more work than its one machine can do, beside two larger ones that have time. When should what people ask
-# there leave home? docs/when-to-leave-home.md asks that of this file.
+# there leave home? docs/studies/overflow-threshold.md asks that of this file.
 
 scenario: busy-neighbour
 about: A small cluster beside two larger ones that have time.

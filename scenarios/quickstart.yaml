@@ -89,7 +89,7 @@ faults:
     for: 2min
     cut: { between: [eu, americas] }
 
-# Nobody waits long at home while a neighbour has time: docs/when-to-leave-home.md says how the value was found.
+# Nobody waits long at home while a neighbour has time: docs/studies/overflow-threshold.md says how the value was found.
 parameters:
   leaveAfter: 500ms
 

@@ -2,7 +2,7 @@
 #
 # Sixteen organisations run a cluster together, and most of them seldom vote. A few have agreed among themselves: they always do, for
 # what helps them and against what helps the others. Which rule of counting lets the cluster do what most of its operators want?
-# docs/quorum-and-turnout.md asks that of this file.
+# docs/studies/quorum-and-turnout.md asks that of this file.
 
 scenario: quorum-and-turnout
 about: Most operators seldom vote, and a few who have agreed among themselves always do.

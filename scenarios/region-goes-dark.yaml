@@ -60,7 +60,7 @@ users:
 faults:
   - { name: blackout, at: 2min, for: 2min, mustFire: true, crash: [korea, japan/helper, japan/thinker] }
 
-# Nobody waits long at home while a neighbour has time: docs/when-to-leave-home.md says how the value was found.
+# Nobody waits long at home while a neighbour has time: docs/studies/overflow-threshold.md says how the value was found.
 parameters:
   leaveAfter: 500ms
 

@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=./scenario.schema.json
 #
 # A city has a machine that answers, some people with much money, and many with little. A valley has neither, and the city serves it: what that
-# costs, a levy on its income pays. Which tariff serves those who have little, who pays for it, and does the money suffice? docs/who-pays.md asks
+# costs, a levy on its income pays. Which tariff serves those who have little, who pays for it, and does the money suffice? docs/studies/tariffs.md asks
 # that of this file.
 #
 # A month lasts 100 seconds here, and has five days. A question stands for twenty.

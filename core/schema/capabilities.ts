@@ -12,7 +12,7 @@ interface Capability {
  * never given to anything else.
  */
 export const CAPABILITIES: Readonly<Record<string, Capability>> = {
-  /** Bridges of early releases cannot read how long a request would wait. `docs/when-to-leave-home.md` compares other values. */
+  /** Bridges of early releases cannot read how long a request would wait. `docs/studies/overflow-threshold.md` compares other values. */
   overflow: {
     about: 'a request that would wait at home is offered to clusters that have room',
     usual: { leaveAfterUs: 500 * MS_US },

@@ -1,4 +1,4 @@
-/** Runs a live node's ONNX models with onnxruntime, in a worker thread. See docs/accelerators.md. */
+/** Runs a live node's ONNX models with onnxruntime, in a worker thread. See docs/reference/accelerators.md. */
 import '../base/no-telemetry.ts';
 import { Worker } from 'node:worker_threads';
 import { findProgram } from '../base/fresh-build.ts';

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 const ROOT = fileURLToPath(new URL('../../', import.meta.url));
-const PAGE = readFileSync(join(ROOT, 'docs/experiments.md'), 'utf8');
+const PAGE = readFileSync(join(ROOT, 'docs/guides/experiments.md'), 'utf8');
 
 /** How each language of the page is asked whether it is here, and given the tables. */
 const TOOLS = {

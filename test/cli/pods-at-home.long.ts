@@ -10,9 +10,9 @@ import { expect } from 'chai';
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 const CLI = join(ROOT, 'cli', 'watershed.js');
 
-/** The blocks of a section of docs/pods.md: what is typed, and what is then seen. */
+/** The blocks of a section of docs/guides/pods.md: what is typed, and what is then seen. */
 function blocksOf(title: string): { typed: string[]; seen: string[] } {
-  const page = readFileSync(join(ROOT, 'docs/pods.md'), 'utf8');
+  const page = readFileSync(join(ROOT, 'docs/guides/pods.md'), 'utf8');
   const [, section] = page.split(`\n## ${title}\n`);
   const [text] = section!.split('\n## ');
   const blocks = [...text!.matchAll(/```(sh)?\n([^`]*)```/g)];
@@ -26,7 +26,7 @@ function isAsShown(said: readonly string[], shown: readonly string[]): boolean {
   return shown.every((line, at) => line.split('…').every((part) => said[at]?.includes(part) === true));
 }
 
-describe('the pod of docs/pods.md', function () {
+describe('the pod of docs/guides/pods.md', function () {
   this.timeout(180_000);
   const { typed, seen } = blocksOf('Try it');
   const folder = mkdtempSync(join(tmpdir(), 'watershed-home-'));

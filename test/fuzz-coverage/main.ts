@@ -1,6 +1,6 @@
 /**
  * `npm run fuzz:coverage [-- SCENARIO… --seeds A..B --only FOLDER --source]` runs a fixed fuzz campaign
- * under V8 block coverage, and lists the branches of `core/` that no run takes. See docs/fuzzing.md.
+ * under V8 block coverage, and lists the branches of `core/` that no run takes. See docs/guides/fuzzing.md.
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import { Session } from 'node:inspector/promises';

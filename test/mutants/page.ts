@@ -33,7 +33,7 @@ export function describeHunts(results: readonly Result[]): string {
     '# Bugs that fuzzing finds',
     '',
     `\`npm run test:mutants\` puts the bugs of \`test/mutants/bugs/blind.md\` into the core, one at a time, and runs`,
-    `seeds of a scenario until one is found, 300 of them or for 90 s. It found ${found} of ${results.length}. \`-- --write docs/mutants.md\` writes this page;`,
+    `seeds of a scenario until one is found, 300 of them or for 90 s. It found ${found} of ${results.length}. \`-- --write docs/internals/mutation-testing.md\` writes this page;`,
     '[Fuzzing](fuzzing.md#how-much-it-finds) says how the bugs were written, and why some stay unfound.',
     '',
     '## Each bug',

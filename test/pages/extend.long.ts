@@ -1,4 +1,4 @@
-/** Whoever writes what docs/extend.md shows must see it work. */
+/** Whoever writes what docs/internals/extending.md shows must see it work. */
 import { expect } from 'chai';
 import { spawnSync } from 'node:child_process';
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
@@ -11,7 +11,7 @@ const COPIED = ['core', 'sim', 'viz', 'test', 'package.json', 'tsconfig.json'];
 /** Is checked with the names of browsers. */
 const PAGE = 'viz/page/';
 
-describe('docs/extend.md', function () {
+describe('docs/internals/extending.md', function () {
   this.timeout(120_000);
   let copy: string;
 
@@ -25,7 +25,9 @@ describe('docs/extend.md', function () {
 
   it('shows what has right types, and passes its tests', () => {
     const written: string[] = [];
-    for (const [, language, text] of readHouse('docs/extend.md').matchAll(/^```(ts|diff)\n([^]*?)^```$/gm)) {
+    for (const [, language, text] of readHouse('docs/internals/extending.md').matchAll(
+      /^```(ts|diff)\n([^]*?)^```$/gm,
+    )) {
       if (language === 'ts') {
         const [first, ...lines] = text!.split('\n');
         const path = first!.replace('// ', '');

@@ -1,4 +1,4 @@
-/** Whoever types docs/governance.md from top to end must see what it shows. */
+/** Whoever types docs/guides/governance.md from top to end must see what it shows. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -19,7 +19,7 @@ const plain = (line: string): string =>
     .replace(/\d\d:\d\d:\d\d UTC([+-]\d\d:\d\d)?/g, 'TIME')
     .replace(/in \d+ \w+/, 'in a while');
 
-describe('docs/governance.md', function () {
+describe('docs/guides/governance.md', function () {
   this.timeout(90_000);
   const folder = makeFolder();
   after(() => removeFolder(folder));
@@ -46,7 +46,7 @@ describe('docs/governance.md', function () {
   }
 
   it('works as it is shown', async () => {
-    const page = readFileSync(join(ROOT, 'docs/governance.md'), 'utf8');
+    const page = readFileSync(join(ROOT, 'docs/guides/governance.md'), 'utf8');
     const blocks = [...page.matchAll(/^```(\w*)\n([^]*?)^```$/gm)].map(([, ...block]) => block);
     const [, scenario = ''] = blocks.find(([language]) => language === 'yaml')!;
     const federation = await startFederation(loadScenarioText(scenario, join(ROOT, 'scenarios/page.yaml')), {

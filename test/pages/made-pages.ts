@@ -10,8 +10,8 @@ import { readFields, type Declared } from './declared-fields.ts';
 const ROOT = new URL('../../', import.meta.url);
 const pathOf = (file: string): string => fileURLToPath(new URL(file, ROOT));
 
-export const RUN_FILES_PAGE = pathOf('docs/run-files.md');
-export const MADE_PAGES: readonly string[] = [RUN_FILES_PAGE, pathOf('docs/messages.md')];
+export const RUN_FILES_PAGE = pathOf('docs/reference/run-files.md');
+export const MADE_PAGES: readonly string[] = [RUN_FILES_PAGE, pathOf('docs/reference/messages.md')];
 
 /** `<!-- fields: NAME -->`, and what was made of it, up to `<!-- end -->`. */
 const MADE = /(<!-- (fields|top|columns|messages|play): (\S+) -->\n)[^]*?(<!-- end -->)/g;

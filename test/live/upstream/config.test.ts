@@ -98,7 +98,7 @@ describe('upstream configuration', () => {
   });
 
   it('reads the examples in the documentation', () => {
-    const page = readFileSync(new URL('../../../docs/upstreams.md', import.meta.url), 'utf8');
+    const page = readFileSync(new URL('../../../docs/guides/upstreams.md', import.meta.url), 'utf8');
     const examples = [...page.matchAll(/^```yml\n([^]*?)^```$/gm)];
     expect(examples.map(([, text]) => readUpstreamsFile(save(text))[0].server)).to.deep.equal([
       'llama.cpp',
