@@ -1,11 +1,11 @@
 /** What whoever has an account types: to ask, and to see what that has cost. */
 import { randomUUID } from 'node:crypto';
 import { existsSync } from 'node:fs';
-import type { Bill } from '../core/economy/bill.ts';
-import { monthOf } from '../core/economy/calendar.ts';
-import { useShape, type Use } from '../core/economy/documents.ts';
-import { tokensOf } from '../core/economy/records.ts';
-import { findTariff } from '../core/economy/tariffs.ts';
+import type { Bill } from '../core/economy/billing/bill.ts';
+import { monthOf } from '../core/economy/billing/calendar.ts';
+import { useShape, type Use } from '../core/economy/ledger/documents.ts';
+import { tokensOf } from '../core/economy/ledger/records.ts';
+import { findTariff } from '../core/economy/billing/tariffs.ts';
 import { isRegionAllowed } from '../core/schema/regions.ts';
 import { KeyFault, LiveIds, passingIdentity, type Identity } from '../live/base/identity.ts';
 import { fieldsOf, JsonFault, toJson } from '../live/base/json-shape.ts';

@@ -13,7 +13,7 @@ export interface BankLine {
   readonly reference: string;
 }
 
-/** Of a reference or a payee (core/economy/documents.ts): a node drops a message with more. */
+/** Of a reference or a payee (core/economy/ledger/documents.ts): a node drops a message with more. */
 const MAX_TEXT_BYTES = 128;
 const DAY_US = 24 * HOUR_US;
 

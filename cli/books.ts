@@ -1,9 +1,14 @@
 /** `watershed ledger`: what use costs in a cluster, and its books; as tables for spreadsheets, too. */
 import { dirname, join, parse as parsePath } from 'node:path';
-import { keepBooks, reversedTransactions, type Books, type Transaction } from '../core/economy/books.ts';
-import { PURPOSES } from '../core/economy/documents.ts';
-import { nameOf } from '../core/economy/names.ts';
-import type { Records } from '../core/economy/records.ts';
+import {
+  keepBooks,
+  reversedTransactions,
+  type Books,
+  type Transaction,
+} from '../core/economy/billing/bookkeeping.ts';
+import { PURPOSES } from '../core/economy/ledger/documents.ts';
+import { nameOf } from '../core/economy/ledger/names.ts';
+import type { Records } from '../core/economy/ledger/records.ts';
 import { LiveIds, type Identity } from '../live/base/identity.ts';
 import { sayMonth } from '../live/base/months.ts';
 import { decimalOf, sayAmount } from '../live/client/amount-words.ts';

@@ -1,7 +1,11 @@
 /** `watershed ledger settle`: what a cluster and its neighbours owe one another, and what one of them has paid (R2-9). */
-import { REMITTANCE, REMITTANCE_TAKEN, type RemittanceTaken } from '../core/economy/debts.ts';
-import { nameOf } from '../core/economy/names.ts';
-import type { Remittance } from '../core/economy/settlement-documents.ts';
+import {
+  REMITTANCE,
+  REMITTANCE_TAKEN,
+  type RemittanceTaken,
+} from '../core/economy/settlement/remittances.ts';
+import { nameOf } from '../core/economy/ledger/names.ts';
+import type { Remittance } from '../core/economy/settlement/documents.ts';
 import { LiveIds, readIdentity, signHash, type Identity } from '../live/base/identity.ts';
 import { readAmount, sayAmount } from '../live/client/amount-words.ts';
 import { Caller, CallFailed } from '../live/client/caller.ts';

@@ -1,7 +1,7 @@
 /** What operators of a cluster have decided, and what they have yet to decide, in lines for people. */
-import { openOf } from '../core/governance/archive.ts';
-import { timesOf, trackOf, quorumOfChain, type Chain } from '../core/governance/chain.ts';
-import { CHANGES } from '../core/governance/changes.ts';
+import { openOf } from '../core/governance/documents/archive.ts';
+import { timesOf, trackOf, quorumOfChain, type Chain } from '../core/governance/log/chain.ts';
+import { CHANGES } from '../core/governance/rules/changes.ts';
 import {
   EXTENDED,
   NO,
@@ -12,9 +12,9 @@ import {
   type Delegation,
   type Entry,
   type Proposal,
-} from '../core/governance/documents.ts';
-import { nameOf } from '../core/governance/names.ts';
-import type { Track } from '../core/governance/tracks.ts';
+} from '../core/governance/documents/documents.ts';
+import { nameOf } from '../core/governance/documents/hashes.ts';
+import type { Track } from '../core/governance/rules/tracks.ts';
 import { NEVER_US } from '../core/kernel/time.ts';
 import { sayChange, sayDuration, sayNumber } from '../live/client/change-words.ts';
 import type { DecidedStep, DecisionLog } from '../live/client/decision-log.ts';

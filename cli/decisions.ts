@@ -1,7 +1,7 @@
 /** `watershed decisions`: what operators have decided and are to decide, from a node or a file. */
-import { openOf } from '../core/governance/archive.ts';
-import { trackOf } from '../core/governance/chain.ts';
-import type { Proposal } from '../core/governance/documents.ts';
+import { openOf } from '../core/governance/documents/archive.ts';
+import { trackOf } from '../core/governance/log/chain.ts';
+import type { Proposal } from '../core/governance/documents/documents.ts';
 import { genesisShape, type Genesis } from '../core/schema/admission-documents.ts';
 import { genesisHash } from '../core/trust/genesis.ts';
 import { LiveIds } from '../live/base/identity.ts';

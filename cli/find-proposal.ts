@@ -1,5 +1,5 @@
 /** Which proposal somebody means: by its title, the first letters of its name, or the number of its decision. */
-import { nameOf } from '../core/governance/names.ts';
+import { nameOf } from '../core/governance/documents/hashes.ts';
 import type { DecidedStep, DecisionLog } from '../live/client/decision-log.ts';
 import { isSameText } from '../live/client/typed-names.ts';
 import { quoted } from './lines.ts';

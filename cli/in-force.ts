@@ -1,9 +1,9 @@
 /** `watershed settings`: what is in force at a node, by which decision, since when, and what it was before. */
-import { keyOf, rulesAt, type Effect } from '../core/governance/rules.ts';
-import { CHANGES } from '../core/governance/changes.ts';
-import type { Divergence } from '../core/governance/guidance.ts';
-import type { Settled } from '../core/governance/in-force.ts';
-import type { Track } from '../core/governance/tracks.ts';
+import { keyOf, rulesAt, type Effect } from '../core/governance/rules/rules.ts';
+import { CHANGES } from '../core/governance/rules/changes.ts';
+import type { Divergence } from '../core/governance/councils/guidance.ts';
+import type { Settled } from '../core/governance/effects.ts';
+import type { Track } from '../core/governance/rules/tracks.ts';
 import { NEVER_US } from '../core/kernel/time.ts';
 import { PARAMETERS, type ParameterName, type Parameters } from '../core/schema/parameters.ts';
 import { LiveIds } from '../live/base/identity.ts';

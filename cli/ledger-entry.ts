@@ -1,10 +1,10 @@
 /** How a document about money gets from an operator to the cluster: signed, told in words, and brought or passed on. */
-import { findReversalFault, findSpendingFault } from '../core/economy/document-faults.ts';
-import { ledgerDocumentShape, type LedgerDocument } from '../core/economy/documents.ts';
-import { nameOf } from '../core/economy/names.ts';
-import { nameOfDocument } from '../core/economy/records.ts';
-import { findTariffFault } from '../core/economy/tariffs.ts';
-import { numberOfChange } from '../core/governance/changes.ts';
+import { findReversalFault, findSpendingFault } from '../core/economy/ledger/validation.ts';
+import { ledgerDocumentShape, type LedgerDocument } from '../core/economy/ledger/documents.ts';
+import { nameOf } from '../core/economy/ledger/names.ts';
+import { nameOfDocument } from '../core/economy/ledger/records.ts';
+import { findTariffFault } from '../core/economy/billing/tariffs.ts';
+import { numberOfChange } from '../core/governance/rules/changes.ts';
 import type { Parameters } from '../core/schema/parameters.ts';
 import { LiveIds, readIdentity } from '../live/base/identity.ts';
 import { toJson } from '../live/base/json-shape.ts';

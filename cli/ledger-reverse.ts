@@ -1,6 +1,6 @@
 /** `watershed ledger reverse`: enters a signed counter-entry for a mistaken ledger entry. */
-import type { LedgerDocument } from '../core/economy/documents.ts';
-import { sortOf, subscriberOf } from '../core/economy/records.ts';
+import type { LedgerDocument } from '../core/economy/ledger/documents.ts';
+import { sortOf, subscriberOf } from '../core/economy/ledger/records.ts';
 import { checkLength } from './bank-line.ts';
 import type { ClusterWhere } from './cluster-at.ts';
 import { enter, speak, type OutOptions, type Session } from './ledger-entry.ts';

@@ -1,6 +1,6 @@
 /** Describes ledger documents to the operators who sign them. */
-import { PURPOSES, type LedgerDocument } from '../core/economy/documents.ts';
-import { isEnding } from '../core/economy/records.ts';
+import { PURPOSES, type LedgerDocument } from '../core/economy/ledger/documents.ts';
+import { isEnding } from '../core/economy/ledger/records.ts';
 import type { Ids, Peer } from '../core/kernel/peers.ts';
 import { NEVER_US } from '../core/kernel/time.ts';
 import { sayAmount } from '../live/client/amount-words.ts';

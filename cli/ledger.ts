@@ -1,9 +1,9 @@
 /** `watershed ledger VERB`: what operators enter about the money of their cluster. */
-import { monthOf, startOfMonth } from '../core/economy/calendar.ts';
-import { PURPOSES, type Subscription, type Tariff } from '../core/economy/documents.ts';
-import { nameOf } from '../core/economy/names.ts';
-import { isEnding, subscriptionAt } from '../core/economy/records.ts';
-import { numberOfChange } from '../core/governance/changes.ts';
+import { monthOf, startOfMonth } from '../core/economy/billing/calendar.ts';
+import { PURPOSES, type Subscription, type Tariff } from '../core/economy/ledger/documents.ts';
+import { nameOf } from '../core/economy/ledger/names.ts';
+import { isEnding, subscriptionAt } from '../core/economy/ledger/records.ts';
+import { numberOfChange } from '../core/governance/rules/changes.ts';
 import type { Peer } from '../core/kernel/peers.ts';
 import { MINUTE_US, NEVER_US } from '../core/kernel/time.ts';
 import { fieldsOf } from '../live/base/json-shape.ts';

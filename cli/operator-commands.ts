@@ -1,6 +1,6 @@
 /** What operators of a live cluster type, for the one table of commands. */
 import { InvalidArgumentError, Option, type Command } from 'commander';
-import { MAX_COMMENT_BYTES } from '../core/governance/documents.ts';
+import { MAX_COMMENT_BYTES } from '../core/governance/documents/documents.ts';
 import { parseDuration } from '../sim/scenario/units.ts';
 import type { OperatorVerb } from './operator.ts';
 

@@ -1,11 +1,11 @@
 /** What an operator of a live cluster signs at the terminal: proposals, votes, delegations, and who counts for it. */
 import { existsSync } from 'node:fs';
 import { isDeepStrictEqual } from 'node:util';
-import { openOf } from '../core/governance/archive.ts';
-import { timesOf, trackOf } from '../core/governance/chain.ts';
-import { MAX_COMMENT_BYTES, MAX_TITLE_BYTES, NO, YES } from '../core/governance/documents.ts';
+import { openOf } from '../core/governance/documents/archive.ts';
+import { timesOf, trackOf } from '../core/governance/log/chain.ts';
+import { MAX_COMMENT_BYTES, MAX_TITLE_BYTES, NO, YES } from '../core/governance/documents/documents.ts';
 import { NEVER_US } from '../core/kernel/time.ts';
-import { nameOf } from '../core/governance/names.ts';
+import { nameOf } from '../core/governance/documents/hashes.ts';
 import { hasIdentity, KeyFault, LiveIds, openIdentity, readIdentity } from '../live/base/identity.ts';
 import { fieldsOf, JsonFault } from '../live/base/json-shape.ts';
 import { Caller, CallFailed } from '../live/client/caller.ts';

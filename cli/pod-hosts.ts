@@ -1,6 +1,6 @@
 /** `watershed pod hosts`, `release` and `confirm-clock`: pod hosts after a long absence or a clock jump (R6.2-2). */
 import { join } from 'node:path';
-import { RELEASE_WARNING } from '../core/pods/pod-absence.ts';
+import { RELEASE_WARNING } from '../core/pods/metadata/absence.ts';
 import { POD_OVERRIDDEN, POD_OVERRIDE } from '../core/schema/kinds.ts';
 import type { PodOverride } from '../core/schema/pod-records.ts';
 import { KeyFault, readIdentity } from '../live/base/identity.ts';

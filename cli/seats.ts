@@ -1,5 +1,5 @@
 /** Proposals about who is an operator that would pass, and then not do what was meant. */
-import { CHANGES, type Change } from '../core/governance/changes.ts';
+import { CHANGES, type Change } from '../core/governance/rules/changes.ts';
 import type { Peer } from '../core/kernel/peers.ts';
 import type { DecisionLog } from '../live/client/decision-log.ts';
 import { isSameText } from '../live/client/typed-names.ts';

@@ -1,4 +1,4 @@
-import { monthOf, startOfMonth } from '../core/economy/calendar.ts';
+import { monthOf, startOfMonth } from '../core/economy/billing/calendar.ts';
 import { VERSION } from '../core/node/version.ts';
 import { WALL_EPOCH_US } from '../sim/base/clocks.ts';
 import type { RunResult } from '../sim/study/part.ts';

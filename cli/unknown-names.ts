@@ -2,7 +2,7 @@
  * A proposal to export a model no more, or to suspend a peering, passes with a mistyped name as well, and stops nothing.
  * It is not refused: what it names may be yet to come, or lie on another machine.
  */
-import { CHANGES, type Change } from '../core/governance/changes.ts';
+import { CHANGES, type Change } from '../core/governance/rules/changes.ts';
 import { hintOf } from '../live/client/change-words.ts';
 import type { ClusterAt } from './cluster-at.ts';
 

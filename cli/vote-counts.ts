@@ -1,17 +1,17 @@
 /** Tells operators what will count: how many votes a rule takes, and which delegations exceed a delegate's limit. */
-import { openOf } from '../core/governance/archive.ts';
-import type { Chain } from '../core/governance/chain.ts';
-import { CHANGES, type Change } from '../core/governance/changes.ts';
-import { PASSED } from '../core/governance/documents.ts';
-import { findNeeded } from '../core/governance/tally.ts';
-import { changeTrack, type Track } from '../core/governance/tracks.ts';
+import { openOf } from '../core/governance/documents/archive.ts';
+import type { Chain } from '../core/governance/log/chain.ts';
+import { CHANGES, type Change } from '../core/governance/rules/changes.ts';
+import { PASSED } from '../core/governance/documents/documents.ts';
+import { findNeeded } from '../core/governance/voting/tally.ts';
+import { changeTrack, type Track } from '../core/governance/rules/tracks.ts';
 import {
   delegateLimit,
   listDelegates,
   weighBallots,
   type SaidBallot,
   type SaidDelegation,
-} from '../core/governance/weigh.ts';
+} from '../core/governance/voting/delegation.ts';
 import type { Peer } from '../core/kernel/peers.ts';
 import { CallFailed } from '../live/client/caller.ts';
 import type { DecisionLog } from '../live/client/decision-log.ts';

@@ -16,7 +16,7 @@ import { WALL_SKEW_BOUND_US } from '../schema/request-spec.ts';
 import { type Plan } from '../schema/agent-plan.ts';
 import { findPlanFault, podsOfStep } from '../consent/agent-proposal.ts';
 import { hostOf } from './agent-state.ts';
-import { findPodsFault } from '../consent/pods-of-request.ts';
+import { findPodsFault } from '../consent/request-validation.ts';
 
 /** The checks that a host applies to a whole plan before it accepts an agent. */
 

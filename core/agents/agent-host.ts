@@ -60,7 +60,7 @@ import { findJob, type StepTerms } from '../inference/jobs.ts';
 import { discardJob } from '../inference/stopping.ts';
 import { findPlanUpstreamFault } from '../inference/upstreams.ts';
 import { OVER_BUDGET } from '../schema/infer-failures.ts';
-import { diskFault } from '../pods/pod-faults.ts';
+import { diskFault } from '../pods/errors.ts';
 import { findFault } from './agent-admission.ts';
 
 /** A step that could not be run, and a checkpoint that could not be written, are tried again after so long. */

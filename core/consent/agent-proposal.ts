@@ -6,7 +6,7 @@ import { authorisationHash, findConsentFault, understandingHash } from './consen
 import type { Permission } from '../schema/consent-documents.ts';
 import { proposedHash } from './consent-hashes.ts';
 import { podIdOf } from '../schema/pod-documents.ts';
-import { leastTrust } from '../trust/operations.ts';
+import { leastTrust } from '../trust/permissions.ts';
 import {
   proposedShape,
   type AgentStep,

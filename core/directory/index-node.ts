@@ -30,7 +30,7 @@ import { noteAlone, reply } from '../base/send.ts';
 import { isRegionAllowed } from '../schema/regions.ts';
 import { NOT_READY, TRUST_TOO_LOW, type ErrorCode } from '../schema/outcomes.ts';
 import { EXPERIMENTAL } from '../trust/attestation.ts';
-import { bringingOf, mayDo, type Operation } from '../trust/operations.ts';
+import { bringingOf, mayDo, type Operation } from '../trust/permissions.ts';
 import { standingLogShape } from '../trust/standing-log.ts';
 
 /** Service discovery for one cluster (§4.1): who is in it, what it offers, how busy it is. */

@@ -10,7 +10,7 @@ import { foldValue } from '../kernel/snapshot.ts';
 import { noteLevel, send } from '../base/send.ts';
 import type { IndexNode } from './index-node.ts';
 import { effectiveTrust, EXPERIMENTAL, keepMasked, keepValid, ownTrust } from '../trust/attestation.ts';
-import { mayDo } from '../trust/operations.ts';
+import { mayDo } from '../trust/permissions.ts';
 import {
   backingIn,
   hasVouchedTooOften,

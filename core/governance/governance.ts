@@ -5,13 +5,19 @@ import type { Feature } from '../feature/feature.ts';
 import { expelRemoved } from '../membership/expiry.ts';
 import { kindOf } from '../schema/kinds.ts';
 import { CONTROL, REPLICATION } from '../schema/message-classes.ts';
-import { documentsIn, nameOfDocument, open } from './archive.ts';
-import { extendChain, findCharterFault } from './chain.ts';
-import { beginHeight, resumeHeight } from './closing.ts';
-import { isDiscussed } from './document-faults.ts';
-import { dropWhatIsOver } from './decisions.ts';
-import { CLUSTER, documentId, documentShape, type Charter, type GovernanceDocument } from './documents.ts';
-import { findFollowed, followedOf } from './following.ts';
+import { documentsIn, nameOfDocument, open } from './documents/archive.ts';
+import { extendChain, findCharterFault } from './log/chain.ts';
+import { beginHeight, resumeHeight } from './consensus/consensus.ts';
+import { isDiscussed } from './documents/validation.ts';
+import { dropWhatIsOver } from './log/decisions.ts';
+import {
+  CLUSTER,
+  documentId,
+  documentShape,
+  type Charter,
+  type GovernanceDocument,
+} from './documents/documents.ts';
+import { findFollowed, followedOf } from './councils/following.ts';
 import {
   begin,
   keeperOf,
@@ -25,13 +31,13 @@ import {
   type GovernanceStep,
   type Kept,
   type Scopes,
-} from './governance-state.ts';
-import { findDivergences, findGuidance } from './guidance.ts';
-import { configure, findInForce } from './in-force.ts';
-import { noteDivergences, noteSettings } from './noting.ts';
-import { tellReadiness } from './readiness.ts';
-import { isOfCluster, isOfCouncil, isOfRegion, type Joined } from './scopes.ts';
-import { isProven } from './seating.ts';
+} from './state.ts';
+import { findDivergences, findGuidance } from './councils/guidance.ts';
+import { configure, findInForce } from './effects.ts';
+import { noteDivergences, noteSettings } from './notes.ts';
+import { tellReadiness } from './councils/readiness.ts';
+import { isOfCluster, isOfCouncil, isOfRegion, type Joined } from './rules/scopes.ts';
+import { isProven } from './councils/seating.ts';
 import {
   compare,
   GOVERNANCE_HELD,
@@ -43,8 +49,8 @@ import {
   toldShape,
   type Held,
   type Told,
-} from './spreading.ts';
-import { onClosingKept, onSigned, tellAsTeller, UNSTORED } from './telling.ts';
+} from './documents/gossip.ts';
+import { onClosingKept, onSigned, tellAsTeller, UNSTORED } from './consensus/validator.ts';
 
 /** Anybody brings documents, which say themselves whose they are, and hears why one was not taken; or asks for all that there are. */
 export const GOVERNANCE_BROUGHT = kindOf('REQUEST', 10);

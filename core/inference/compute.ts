@@ -55,8 +55,8 @@ import { onConsentAlarm, watchConsent } from './consent-watch.ts';
 import { runIdOf } from './job-pieces.ts';
 import { findUpstreamFault, regionOfModel } from './upstreams.ts';
 import { createFetches, hasPods, takePod } from './pod-context.ts';
-import { findPodsFault } from '../consent/pods-of-request.ts';
-import { isRateLimited, leastTrust, mayDo, servingOf } from '../trust/operations.ts';
+import { findPodsFault } from '../consent/request-validation.ts';
+import { isRateLimited, leastTrust, mayDo, servingOf } from '../trust/permissions.ts';
 import { roomIn } from './load.ts';
 
 /** Runs models (§4.1), `slots` at once: the most protected first, and among equals first come, first served. */

@@ -22,7 +22,7 @@ import {
   type Joining,
 } from '../membership/affiliation.ts';
 import { replyAddressOf, replyTo } from '../base/reply-address.ts';
-import { movePods } from '../pods/pod-leaving.ts';
+import { movePods } from '../pods/replication/handover.ts';
 import { startDetector, stopDetector } from '../membership/detector.ts';
 import { isStarted } from '../membership/members.ts';
 import { renewOwn } from '../membership/expiry.ts';

@@ -19,7 +19,7 @@ import {
 } from '../membership/affiliation.ts';
 import { replyAddressOf, replyTo } from '../base/reply-address.ts';
 import { endJoining } from './joining.ts';
-import { movePods, hasHandedOver, noteStaying } from '../pods/pod-leaving.ts';
+import { movePods, hasHandedOver, noteStaying } from '../pods/replication/handover.ts';
 import { MAX_STAYING, type Left } from '../membership/affiliation-bodies.ts';
 import { isDepartureSpread, sayDeparture, stopDetector } from '../membership/detector.ts';
 import { isStarted } from '../membership/members.ts';

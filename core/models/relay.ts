@@ -9,7 +9,7 @@ import { HOLDER } from '../schema/kinds.ts';
 import type { Node } from './node.ts';
 import { isRegionAllowed } from '../schema/regions.ts';
 import { ownTrust } from '../trust/attestation.ts';
-import { mayDo } from '../trust/operations.ts';
+import { mayDo } from '../trust/permissions.ts';
 import type { ModelEntry } from '../schema/model-documents.ts';
 import { eraseHeld, isWhole } from './local-copies.ts';
 import type { Holder } from '../schema/model-bodies.ts';

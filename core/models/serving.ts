@@ -9,7 +9,7 @@ import { keepPassing, wantToPass, mayGoTo } from './relay.ts';
 import { isWhole, refOfChunk } from './local-copies.ts';
 import type { Peer } from '../kernel/peers.ts';
 import { ownTrust } from '../trust/attestation.ts';
-import { mayDo } from '../trust/operations.ts';
+import { mayDo } from '../trust/permissions.ts';
 
 /** Who looks for holders hears who has the whole of it; whoever is asked to keeps its copy for a while. */
 export function onFindHolders(node: Node, host: ModelHost, now: Now, out: Outbox, envelope: Envelope): void {

@@ -1,7 +1,7 @@
-import { ledger } from '../economy/ledger.ts';
-import { settlement } from '../economy/settlement.ts';
-import { usage } from '../economy/metering.ts';
-import { storage } from '../economy/storage.ts';
+import { ledger } from '../economy/ledger/ledger.ts';
+import { settlement } from '../economy/settlement/settlement.ts';
+import { usage } from '../economy/usage/metering.ts';
+import { storage } from '../economy/usage/storage-metering.ts';
 import { governance } from '../governance/governance.ts';
 import { settings } from '../settings/settings.ts';
 import type { Feature } from './feature.ts';

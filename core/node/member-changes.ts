@@ -6,8 +6,8 @@ import { startExchange } from '../directory/anti-entropy.ts';
 import { bitOfType, isLiveState } from '../membership/member.ts';
 import { announceTo } from '../membership/announcing.ts';
 import { dropMember } from '../directory/registry.ts';
-import { missHost } from '../pods/pod-lease.ts';
-import { witnessPodHost } from '../pods/pod-witness.ts';
+import { missHost } from '../pods/metadata/lease.ts';
+import { witnessPodHost } from '../pods/metadata/witness.ts';
 import { indexNodesOf } from '../membership/members.ts';
 
 /**

@@ -24,8 +24,8 @@ import * as bridges from '../requests/bridge.ts';
 import * as computes from '../inference/compute.ts';
 import * as gateways from '../requests/gateway.ts';
 import * as indexes from '../directory/index-node.ts';
-import { onPodHostUnreached } from '../pods/pod-client.ts';
-import { createPodHost } from '../pods/pod-state.ts';
+import { onPodHostUnreached } from '../pods/client/client.ts';
+import { createPodHost } from '../pods/state.ts';
 import { nextPodsUs, receiveKeys, receivePodRefusal, receivePods, wakePods } from './pods.ts';
 import {
   findAwaiting,

@@ -19,16 +19,16 @@ import {
   onPodClientKeys,
   onPodClientLeased,
   onPodRequest,
-} from '../pods/pod-client.ts';
-import { createPodClient } from '../pods/pod-client-state.ts';
+} from '../pods/client/client.ts';
+import { createPodClient } from '../pods/client/state.ts';
 import { onPodGiven } from '../inference/compute.ts';
 import { reply } from '../base/send.ts';
 import { onConsentChecked } from '../inference/consent-watch.ts';
 import { hasMemberType } from '../membership/members.ts';
-import { watchClock } from '../pods/pod-absence.ts';
-import { checkRunningUse } from '../pods/pod-giving.ts';
+import { watchClock } from '../pods/metadata/absence.ts';
+import { checkRunningUse } from '../pods/access/reads.ts';
 import type { PodCheck } from '../schema/pod-records.ts';
-import { nextPodHostUs, onPodHostAlarm, onPodKeys, onPods } from '../pods/pod-host.ts';
+import { nextPodHostUs, onPodHostAlarm, onPodKeys, onPods } from '../pods/host.ts';
 
 /** Both sides of pods in a node: the gateway's client, and the host. */
 

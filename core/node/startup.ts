@@ -10,9 +10,9 @@ import * as models from '../models/model-host.ts';
 import * as agents from '../agents/agent-host.ts';
 import * as bridges from '../requests/bridge.ts';
 import * as indexes from '../directory/index-node.ts';
-import * as podHosts from '../pods/pod-host.ts';
-import { createPodHost } from '../pods/pod-state.ts';
-import { restoreWitness } from '../pods/pod-witness.ts';
+import * as podHosts from '../pods/host.ts';
+import { createPodHost } from '../pods/state.ts';
+import { restoreWitness } from '../pods/metadata/witness.ts';
 import { isRetryable, NOT_READY } from '../schema/outcomes.ts';
 import { DISK_FINE } from '../schema/disk-conditions.ts';
 import {

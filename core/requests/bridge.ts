@@ -53,7 +53,7 @@ import {
 } from './search-state.ts';
 import type { RequestSpec } from '../schema/request-spec.ts';
 import { ownTrust, TRUST_LEVELS } from '../trust/attestation.ts';
-import { bringingOf, mayDo } from '../trust/operations.ts';
+import { bringingOf, mayDo } from '../trust/permissions.ts';
 
 /** Speaks for its cluster with other clusters (§4.1, R5.2-4): nobody else crosses a border. */
 export const bridgeShape = record({

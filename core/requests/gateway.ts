@@ -42,10 +42,10 @@ import { findFull, fullPlacesShape, noteFull } from './shedding.ts';
 import { isPast } from './stages.ts';
 import { ownTrust, TRUST_LEVELS } from '../trust/attestation.ts';
 import { COMPUTE_USE } from '../schema/consent-documents.ts';
-import { bringingOf, leastTrust, mayDo } from '../trust/operations.ts';
+import { bringingOf, leastTrust, mayDo } from '../trust/permissions.ts';
 import type { Plan } from '../schema/agent-plan.ts';
 import { findPlanFault, specOfPlan } from '../consent/agent-proposal.ts';
-import { findPodsFault } from '../consent/pods-of-request.ts';
+import { findPodsFault } from '../consent/request-validation.ts';
 
 /** Entry point for users (§4.1): gets each request one terminal outcome, and remembers it for duplicates. */
 export const gatewayShape = record({

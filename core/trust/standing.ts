@@ -1,7 +1,7 @@
 import { NEVER_US } from '../kernel/time.ts';
 import type { Parameters } from '../schema/parameters.ts';
 import { COMMUNITY, EXPERIMENTAL, PEER, VERIFIED } from './attestation.ts';
-import { mayDo } from './operations.ts';
+import { mayDo } from './permissions.ts';
 import type { Audit, Vouch } from '../schema/standing-documents.ts';
 
 /** A vouch, and what stands behind whoever gives it. */

@@ -1,5 +1,5 @@
 /** Months by which people are billed, as they write them: `2026-12`; where a month has another length, by its number. */
-import type { Billing } from '../../core/economy/calendar.ts';
+import type { Billing } from '../../core/economy/billing/calendar.ts';
 
 const CALENDAR = /^(\d{4})-(0[1-9]|1[0-2])$/;
 

@@ -1,5 +1,5 @@
 /** Whoever has receipts and the tariff works out a bill alone, and compares it with what the cluster says (R2-8). */
-import { billOf, type Bill } from '../../core/economy/bill.ts';
+import { billOf, type Bill } from '../../core/economy/billing/bill.ts';
 import {
   paymentShape,
   spendingShape,
@@ -8,8 +8,8 @@ import {
   type Spending,
   type Subscription,
   type Use,
-} from '../../core/economy/documents.ts';
-import { gather, tokensOf, type Records } from '../../core/economy/records.ts';
+} from '../../core/economy/ledger/documents.ts';
+import { gather, tokensOf, type Records } from '../../core/economy/ledger/records.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import type { Shape } from '../../core/kernel/shape.ts';
 import type { LiveIds } from '../base/identity.ts';

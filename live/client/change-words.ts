@@ -1,7 +1,12 @@
 /** What a proposal would change, and the numbers of tracks, as people write and read them. */
-import { CHANGES, numberOfChange, type Change, type ChangeName } from '../../core/governance/changes.ts';
-import { placeOfSeat } from '../../core/governance/scopes.ts';
-import { METHODS } from '../../core/governance/seats.ts';
+import {
+  CHANGES,
+  numberOfChange,
+  type Change,
+  type ChangeName,
+} from '../../core/governance/rules/changes.ts';
+import { placeOfSeat } from '../../core/governance/rules/scopes.ts';
+import { METHODS } from '../../core/governance/councils/seats.ts';
 import { nearestSpelling } from '../../core/kernel/did-you-mean.ts';
 import { HOUR_US, NEVER_US, SECOND_US } from '../../core/kernel/time.ts';
 import { PARAMETERS, type ParameterName } from '../../core/schema/parameters.ts';

@@ -1,8 +1,13 @@
 /** The charter of a cluster while its operators sign it: a file that goes round, or one at each of them. */
-import { NO_DOCUMENT } from '../../core/governance/archive.ts';
-import { CLUSTER, documentShape, type Charter } from '../../core/governance/documents.ts';
-import { nameOf } from '../../core/governance/names.ts';
-import { changeTrack, CLUSTER_TRACKS, findTrackFault, type Track } from '../../core/governance/tracks.ts';
+import { NO_DOCUMENT } from '../../core/governance/documents/archive.ts';
+import { CLUSTER, documentShape, type Charter } from '../../core/governance/documents/documents.ts';
+import { nameOf } from '../../core/governance/documents/hashes.ts';
+import {
+  changeTrack,
+  CLUSTER_TRACKS,
+  findTrackFault,
+  type Track,
+} from '../../core/governance/rules/tracks.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import { genesisHash } from '../../core/trust/genesis.ts';
 import { trackFrom } from '../../sim/scenario/track-fields.ts';

@@ -1,19 +1,19 @@
 /** What operators of a cluster have decided and have yet to decide: read from a node or a file, and checked as nodes check it. */
-import { tariffShape, type Tariff } from '../../core/economy/documents.ts';
-import { nameOf as nameOfEntry } from '../../core/economy/names.ts';
-import { NO_DOCUMENT, openArchive, type Archive } from '../../core/governance/archive.ts';
-import { beginChain, extendChain, findCharterFault, type Chain } from '../../core/governance/chain.ts';
-import { CHANGES } from '../../core/governance/changes.ts';
+import { tariffShape, type Tariff } from '../../core/economy/ledger/documents.ts';
+import { nameOf as nameOfEntry } from '../../core/economy/ledger/names.ts';
+import { NO_DOCUMENT, openArchive, type Archive } from '../../core/governance/documents/archive.ts';
+import { beginChain, extendChain, findCharterFault, type Chain } from '../../core/governance/log/chain.ts';
+import { CHANGES } from '../../core/governance/rules/changes.ts';
 import {
   documentShape,
   type Decision,
   type GovernanceDocument,
   type Proposal,
-} from '../../core/governance/documents.ts';
-import { rivalsOf } from '../../core/governance/decisions.ts';
-import { nameOf } from '../../core/governance/names.ts';
-import { findInForce } from '../../core/governance/in-force.ts';
-import { takeDocument } from '../../core/governance/taking.ts';
+} from '../../core/governance/documents/documents.ts';
+import { rivalsOf } from '../../core/governance/log/decisions.ts';
+import { nameOf } from '../../core/governance/documents/hashes.ts';
+import { findInForce } from '../../core/governance/effects.ts';
+import { takeDocument } from '../../core/governance/documents/intake.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import { genesisShape, type Genesis } from '../../core/schema/admission-documents.ts';
 import { succeedGenesis } from '../../core/trust/genesis.ts';

@@ -1,12 +1,12 @@
 /** What an operator of a cluster signs, with a key that stays where it is, and brings to a node, which spreads it. */
-import { documentOf, KNOWN } from '../../core/governance/archive.ts';
-import type { Chain } from '../../core/governance/chain.ts';
-import { findChangeFault } from '../../core/governance/change-faults.ts';
-import type { Change } from '../../core/governance/changes.ts';
-import type { GovernanceDocument, Proposal } from '../../core/governance/documents.ts';
+import { documentOf, KNOWN } from '../../core/governance/documents/archive.ts';
+import type { Chain } from '../../core/governance/log/chain.ts';
+import { findChangeFault } from '../../core/governance/rules/change-validation.ts';
+import type { Change } from '../../core/governance/rules/changes.ts';
+import type { GovernanceDocument, Proposal } from '../../core/governance/documents/documents.ts';
 import { GOVERNANCE_BROUGHT, GOVERNANCE_TAKEN, type Taken } from '../../core/governance/governance.ts';
-import { nameOf, type Sort } from '../../core/governance/names.ts';
-import { doesDecide, type Track } from '../../core/governance/tracks.ts';
+import { nameOf, type Sort } from '../../core/governance/documents/hashes.ts';
+import { doesDecide, type Track } from '../../core/governance/rules/tracks.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import { NEVER_US } from '../../core/kernel/time.ts';
 import { signHash } from '../base/identity.ts';

@@ -36,7 +36,7 @@ import {
   policyHash,
 } from '../../core/schema/pod-documents.ts';
 import { podPolicyShape, type PodPolicy, type PolicyTerms } from '../../core/schema/pod-terms.ts';
-import { takenWith } from '../../core/pods/pod-receipts.ts';
+import { takenWith } from '../../core/pods/access/receipts.ts';
 import * as records from '../../core/schema/pod-records.ts';
 import { onePerWrite, vectorOf, vectorShape, type Vector } from '../../core/schema/pod-version.ts';
 import { isContentOf } from '../devices/contents.ts';

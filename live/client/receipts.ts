@@ -1,9 +1,9 @@
 /** Receipts that a subscriber got with answers, beside its key: what it has to show, whatever the cluster says. */
 import { appendFileSync, existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { useShape, type Use } from '../../core/economy/documents.ts';
-import { nameOf } from '../../core/economy/names.ts';
-import { joinUses } from '../../core/economy/records.ts';
+import { useShape, type Use } from '../../core/economy/ledger/documents.ts';
+import { nameOf } from '../../core/economy/ledger/names.ts';
+import { joinUses } from '../../core/economy/ledger/records.ts';
 import type { LiveIds } from '../base/identity.ts';
 import { fromJson, JsonFault, toJson } from '../base/json-shape.ts';
 

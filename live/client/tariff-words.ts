@@ -1,5 +1,5 @@
 /** Tariffs as operators write them, on a line or in a file, in the words of `economy` in scenarios, and as people read them. */
-import { MAX_BLOCKS, type Tariff } from '../../core/economy/documents.ts';
+import { MAX_BLOCKS, type Tariff } from '../../core/economy/ledger/documents.ts';
 import { NEVER_US } from '../../core/kernel/time.ts';
 import { CURRENCY_CODE, splitAmount } from '../../sim/scenario/amounts.ts';
 import { readCount } from '../../sim/scenario/numbers.ts';

@@ -1,14 +1,14 @@
 /** The money of a cluster as its gateways tell it: read over HTTP, or from a file that holds such an answer. */
-import type { Transaction } from '../../core/economy/books.ts';
-import type { Billing } from '../../core/economy/calendar.ts';
+import type { Transaction } from '../../core/economy/billing/bookkeeping.ts';
+import type { Billing } from '../../core/economy/billing/calendar.ts';
 import {
   ledgerDocumentShape,
   tariffShape,
   type LedgerDocument,
   type Tariff,
-} from '../../core/economy/documents.ts';
-import { gather, nameOfDocument, type Records } from '../../core/economy/records.ts';
-import type { TariffInForce } from '../../core/economy/tariffs.ts';
+} from '../../core/economy/ledger/documents.ts';
+import { gather, nameOfDocument, type Records } from '../../core/economy/ledger/records.ts';
+import type { TariffInForce } from '../../core/economy/billing/tariffs.ts';
 import type { Ids } from '../../core/kernel/peers.ts';
 import type { Identity, LiveIds } from '../base/identity.ts';
 import { fieldsOf, fromJson, JsonFault } from '../base/json-shape.ts';

@@ -1,8 +1,8 @@
 /** What operators of a cluster sign about its money, with keys that stay where they are, and bring to a node, which spreads it. */
-import { takesOneSignature } from '../../core/economy/document-faults.ts';
-import { LEDGER_BROUGHT, LEDGER_TAKEN, type Taken } from '../../core/economy/ledger.ts';
-import type { LedgerDocument } from '../../core/economy/documents.ts';
-import { nameOfDocument } from '../../core/economy/records.ts';
+import { takesOneSignature } from '../../core/economy/ledger/validation.ts';
+import { LEDGER_BROUGHT, LEDGER_TAKEN, type Taken } from '../../core/economy/ledger/ledger.ts';
+import type { LedgerDocument } from '../../core/economy/ledger/documents.ts';
+import { nameOfDocument } from '../../core/economy/ledger/records.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import { countSigners } from '../../core/trust/signatures.ts';
 import { signHash } from '../base/identity.ts';

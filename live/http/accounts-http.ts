@@ -1,8 +1,8 @@
 /** Money over HTTP: what use costs, for anybody; what somebody has used and owes, for that person and operators; the books, for operators. */
 import type { Express, Request, Response } from 'express';
-import { isOperator, recordsOf } from '../../core/economy/accounts.ts';
-import { billOf, billsOf, type Bill, type BillLine } from '../../core/economy/bill.ts';
-import { monthOf, startOfMonth } from '../../core/economy/calendar.ts';
+import { isOperator, recordsOf } from '../../core/economy/ledger/accounts.ts';
+import { billOf, billsOf, type Bill, type BillLine } from '../../core/economy/billing/bill.ts';
+import { monthOf, startOfMonth } from '../../core/economy/billing/calendar.ts';
 import {
   ledgerDocumentShape,
   paymentShape,
@@ -10,11 +10,11 @@ import {
   subscriptionShape,
   tariffShape,
   useShape,
-} from '../../core/economy/documents.ts';
-import type { Ledger } from '../../core/economy/ledger-state.ts';
-import { tokensOf, type Records } from '../../core/economy/records.ts';
-import { findKeepers, standingOf } from '../../core/economy/standing.ts';
-import { gatewaysOf, recordsOfSubscriber } from '../../core/economy/usage-state.ts';
+} from '../../core/economy/ledger/documents.ts';
+import type { Ledger } from '../../core/economy/ledger/state.ts';
+import { tokensOf, type Records } from '../../core/economy/ledger/records.ts';
+import { findKeepers, standingOf } from '../../core/economy/usage/account-status.ts';
+import { gatewaysOf, recordsOfSubscriber } from '../../core/economy/usage/state.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import type { Shape } from '../../core/kernel/shape.ts';
 import { addressOf } from '../../core/membership/members.ts';

@@ -1,10 +1,10 @@
 /** The books of a cluster, as far as a gateway knows: folded when somebody asks, in short turns, since there may be a million uses. */
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { recordsOf } from '../../core/economy/accounts.ts';
-import { billsOf } from '../../core/economy/bill.ts';
-import { charge, keepBooks, type Books, type Transaction } from '../../core/economy/books.ts';
-import { findKeepers } from '../../core/economy/standing.ts';
-import { recordsOfSubscriber } from '../../core/economy/usage-state.ts';
+import { recordsOf } from '../../core/economy/ledger/accounts.ts';
+import { billsOf } from '../../core/economy/billing/bill.ts';
+import { charge, keepBooks, type Books, type Transaction } from '../../core/economy/billing/bookkeeping.ts';
+import { findKeepers } from '../../core/economy/usage/account-status.ts';
+import { recordsOfSubscriber } from '../../core/economy/usage/state.ts';
 import type { LiveNode } from '../node/live-node.ts';
 
 /** What follows from the uses that lie here. */

@@ -1,12 +1,12 @@
 /** What a node has of its cluster's decisions, whole: whoever reads it can check it without the node. */
 import type { Express } from 'express';
-import { recordsOf } from '../../core/economy/accounts.ts';
-import { tariffShape } from '../../core/economy/documents.ts';
-import type { Ledger } from '../../core/economy/ledger-state.ts';
-import { documentsIn } from '../../core/governance/archive.ts';
-import { CLUSTER, documentShape } from '../../core/governance/documents.ts';
-import type { Scopes } from '../../core/governance/governance-state.ts';
-import { findDivergences, type Divergence } from '../../core/governance/guidance.ts';
+import { recordsOf } from '../../core/economy/ledger/accounts.ts';
+import { tariffShape } from '../../core/economy/ledger/documents.ts';
+import type { Ledger } from '../../core/economy/ledger/state.ts';
+import { documentsIn } from '../../core/governance/documents/archive.ts';
+import { CLUSTER, documentShape } from '../../core/governance/documents/documents.ts';
+import type { Scopes } from '../../core/governance/state.ts';
+import { findDivergences, type Divergence } from '../../core/governance/councils/guidance.ts';
 import type { Parameters } from '../../core/schema/parameters.ts';
 import { genesisShape } from '../../core/schema/admission-documents.ts';
 import { toJson } from '../base/json-shape.ts';

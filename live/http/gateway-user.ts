@@ -2,9 +2,9 @@
 import { createHash } from 'node:crypto';
 import type { Peer } from '../../core/kernel/peers.ts';
 import { Envelope } from '../../core/kernel/envelope.ts';
-import type { Use } from '../../core/economy/documents.ts';
-import { RECEIPT } from '../../core/economy/metering.ts';
-import { priorityAt } from '../../core/economy/standing.ts';
+import type { Use } from '../../core/economy/ledger/documents.ts';
+import { RECEIPT } from '../../core/economy/usage/metering.ts';
+import { priorityAt } from '../../core/economy/usage/account-status.ts';
 import {
   ANSWER,
   ASK,

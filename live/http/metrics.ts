@@ -2,7 +2,7 @@ import { Counter, Gauge, Histogram, Registry } from 'prom-client';
 import { certificateOf } from '../../core/membership/affiliation.ts';
 import { MEMBER_STATES } from '../../core/membership/member.ts';
 import { AGENT_STATES } from '../../core/schema/agent-plan.ts';
-import { recordsOf } from '../../core/economy/accounts.ts';
+import { recordsOf } from '../../core/economy/ledger/accounts.ts';
 import type { Bookkeeper, KeptBooks } from './bookkeeper.ts';
 import type { GatewayUser } from './gateway-user.ts';
 import type { LiveNode } from '../node/live-node.ts';

@@ -1,6 +1,6 @@
 /** `POST /v1/ask`: questions to a gateway, in the name of its user, or, signed, in one's own. */
 import type { Express, RequestHandler, Response } from 'express';
-import { useShape, type Use } from '../../core/economy/documents.ts';
+import { useShape, type Use } from '../../core/economy/ledger/documents.ts';
 import type { Refused } from '../../core/node/kinds.ts';
 import {
   DEADLINE_EXCEEDED,

@@ -1,9 +1,9 @@
 /** `GET /v1/settlements`: what a bridge knows of what its cluster and others owe one another, for operators of the cluster. */
 import type { Express } from 'express';
-import { isOperator } from '../../core/economy/accounts.ts';
-import type { Arrears, Statement } from '../../core/economy/settlement-documents.ts';
-import { accountsOf, unsettledOf, type Held, type Settlement } from '../../core/economy/settlement-state.ts';
-import { nameOfOther } from '../../core/economy/settlement-parties.ts';
+import { isOperator } from '../../core/economy/ledger/accounts.ts';
+import type { Arrears, Statement } from '../../core/economy/settlement/documents.ts';
+import { accountsOf, unsettledOf, type Held, type Settlement } from '../../core/economy/settlement/state.ts';
+import { nameOfOther } from '../../core/economy/settlement/parties.ts';
 import type { LiveNode } from '../node/live-node.ts';
 import { sendFault } from './http-replies.ts';
 import type { Authenticator } from './pod-visits.ts';

@@ -1,8 +1,8 @@
 import type { Node } from '../../core/node/node-state.ts';
-import { awaitedHosts } from '../../core/pods/pod-absence.ts';
-import { eligiblePlaces } from '../../core/pods/pod-placement.ts';
-import { DELETING, ruleOf, type PodEntry, type PodHost } from '../../core/pods/pod-state.ts';
-import { missingOf } from '../../core/pods/pod-confirmations.ts';
+import { awaitedHosts } from '../../core/pods/metadata/absence.ts';
+import { eligiblePlaces } from '../../core/pods/replication/placement.ts';
+import { DELETING, ruleOf, type PodEntry, type PodHost } from '../../core/pods/state.ts';
+import { missingOf } from '../../core/pods/metadata/confirmations.ts';
 
 /** Pods of one host, in numbers. */
 export interface PodCounts {

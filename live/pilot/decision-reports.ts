@@ -1,7 +1,7 @@
 /** What a node holds of the decisions of its cluster, as whoever started it is told. */
-import type { Archive } from '../../core/governance/archive.ts';
-import { CLUSTER } from '../../core/governance/documents.ts';
-import type { Scopes } from '../../core/governance/governance-state.ts';
+import type { Archive } from '../../core/governance/documents/archive.ts';
+import { CLUSTER } from '../../core/governance/documents/documents.ts';
+import type { Scopes } from '../../core/governance/state.ts';
 import { DecisionStories } from '../../sim/record/decision-stories.ts';
 import type { Decisions } from '../../sim/record/decisions.ts';
 import { callOperator } from '../client/decision-log.ts';

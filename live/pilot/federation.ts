@@ -2,7 +2,7 @@
 import { existsSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import type { Logger } from 'pino';
-import type { Billing } from '../../core/economy/calendar.ts';
+import type { Billing } from '../../core/economy/billing/calendar.ts';
 import type { FrameHeader } from '../../sim/record/frame.ts';
 import { headerOf } from '../../sim/record/recorder.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';

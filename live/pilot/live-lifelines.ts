@@ -1,5 +1,5 @@
 /** Whether what everybody needs most goes before all else: questions that have ended since the federation began, day by day. */
-import { dayOf, startOfDay, type Billing } from '../../core/economy/calendar.ts';
+import { dayOf, startOfDay, type Billing } from '../../core/economy/billing/calendar.ts';
 import { LIFELINE } from '../../core/schema/priority.ts';
 import { SOON_US } from '../../sim/checks/lifelines.ts';
 import type { DayOfLifelines } from '../../viz/data/money.ts';

@@ -1,11 +1,11 @@
 /** What becomes of money in the clusters of a live federation, for its page: sums of what gateways answer its operators. */
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { billsOf } from '../../core/economy/bill.ts';
-import { charge, type Transaction } from '../../core/economy/books.ts';
-import { monthOf, startOfMonth, type Billing } from '../../core/economy/calendar.ts';
-import { PURPOSES, type Purpose } from '../../core/economy/documents.ts';
-import type { Records } from '../../core/economy/records.ts';
+import { billsOf } from '../../core/economy/billing/bill.ts';
+import { charge, type Transaction } from '../../core/economy/billing/bookkeeping.ts';
+import { monthOf, startOfMonth, type Billing } from '../../core/economy/billing/calendar.ts';
+import { PURPOSES, type Purpose } from '../../core/economy/ledger/documents.ts';
+import type { Records } from '../../core/economy/ledger/records.ts';
 import type { Money, MonthOfMoney } from '../../viz/data/money.ts';
 import { LiveIds, readIdentity, type Identity } from '../base/identity.ts';
 import { sayMonth } from '../base/months.ts';

@@ -4,7 +4,7 @@
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { recordsOf } from '../../core/economy/accounts.ts';
+import { recordsOf } from '../../core/economy/ledger/accounts.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import {
   NOTE_EXPIRED,

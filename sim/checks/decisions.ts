@@ -1,8 +1,8 @@
-import type { Archive } from '../../core/governance/archive.ts';
-import { beginChain, extendChain, type Chain } from '../../core/governance/chain.ts';
-import { OUTCOMES, type Entry } from '../../core/governance/documents.ts';
-import { isElection } from '../../core/governance/elections.ts';
-import { isDeclaration } from '../../core/governance/rfcs.ts';
+import type { Archive } from '../../core/governance/documents/archive.ts';
+import { beginChain, extendChain, type Chain } from '../../core/governance/log/chain.ts';
+import { OUTCOMES, type Entry } from '../../core/governance/documents/documents.ts';
+import { isElection } from '../../core/governance/councils/elections.ts';
+import { isDeclaration } from '../../core/governance/councils/rfcs.ts';
 import { WALL_EPOCH_US } from '../base/clocks.ts';
 import { decisionsOf } from '../invariants/decisions-known.ts';
 import { Opinions } from '../people/opinions.ts';

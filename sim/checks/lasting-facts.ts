@@ -1,7 +1,7 @@
-import type { Ledger } from '../../core/economy/ledger-state.ts';
-import type { Settlement } from '../../core/economy/settlement-state.ts';
-import type { Usage } from '../../core/economy/usage-state.ts';
-import type { Scopes } from '../../core/governance/governance-state.ts';
+import type { Ledger } from '../../core/economy/ledger/state.ts';
+import type { Settlement } from '../../core/economy/settlement/state.ts';
+import type { Usage } from '../../core/economy/usage/state.ts';
+import type { Scopes } from '../../core/governance/state.ts';
 import { compareTexts } from '../../core/kernel/texts.ts';
 import { hashDocument } from '../../core/kernel/document-codec.ts';
 import { GONE } from '../../core/membership/affiliation.ts';

@@ -1,10 +1,10 @@
-import { shareOf } from '../../core/economy/amounts.ts';
-import { balanceOf, billsOf, type Bill } from '../../core/economy/bill.ts';
-import { monthOf, startOfMonth } from '../../core/economy/calendar.ts';
-import { smallestCoinOf } from '../../core/economy/currencies.ts';
-import { PURPOSES, type Purpose, type Use } from '../../core/economy/documents.ts';
-import { joinUses, type Records } from '../../core/economy/records.ts';
-import type { Usage } from '../../core/economy/usage-state.ts';
+import { shareOf } from '../../core/economy/billing/amounts.ts';
+import { balanceOf, billsOf, type Bill } from '../../core/economy/billing/bill.ts';
+import { monthOf, startOfMonth } from '../../core/economy/billing/calendar.ts';
+import { smallestCoinOf } from '../../core/economy/billing/currencies.ts';
+import { PURPOSES, type Purpose, type Use } from '../../core/economy/ledger/documents.ts';
+import { joinUses, type Records } from '../../core/economy/ledger/records.ts';
+import type { Usage } from '../../core/economy/usage/state.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import { ERROR_CODES, OK, OVERLOADED } from '../../core/schema/outcomes.ts';
 import { WALL_EPOCH_US } from '../base/clocks.ts';

@@ -1,7 +1,7 @@
-import type { Archive } from '../../core/governance/archive.ts';
-import { timesOf, trackOf } from '../../core/governance/chain.ts';
-import { EXTENDED, OUTCOMES } from '../../core/governance/documents.ts';
-import { rulesAt } from '../../core/governance/rules.ts';
+import type { Archive } from '../../core/governance/documents/archive.ts';
+import { timesOf, trackOf } from '../../core/governance/log/chain.ts';
+import { EXTENDED, OUTCOMES } from '../../core/governance/documents/documents.ts';
+import { rulesAt } from '../../core/governance/rules/rules.ts';
 import { WALL_EPOCH_US } from '../base/clocks.ts';
 import type { Scope } from '../people/scopes.ts';
 import type { ResolvedProposal } from '../scenario/resolved-governance.ts';

@@ -1,5 +1,5 @@
-import type { Proposal } from '../../core/governance/documents.ts';
-import type { Governance } from '../../core/governance/governance-state.ts';
+import type { Proposal } from '../../core/governance/documents/documents.ts';
+import type { Governance } from '../../core/governance/state.ts';
 import { WALL_EPOCH_US } from '../base/clocks.ts';
 import {
   decisionsOf,

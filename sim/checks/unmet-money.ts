@@ -1,5 +1,5 @@
-import type { Ledger } from '../../core/economy/ledger-state.ts';
-import type { Held, Settlement } from '../../core/economy/settlement-state.ts';
+import type { Ledger } from '../../core/economy/ledger/state.ts';
+import type { Held, Settlement } from '../../core/economy/settlement/state.ts';
 import { compareTexts } from '../../core/kernel/texts.ts';
 import { SECOND_US } from '../../core/kernel/time.ts';
 import { isHonest } from '../invariants/conditions.ts';

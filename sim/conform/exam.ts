@@ -4,7 +4,7 @@ import { SECOND_US } from '../../core/kernel/time.ts';
 import { ALIVE, bitOfType, type Member } from '../../core/membership/member.ts';
 import type { RequestSpec } from '../../core/schema/request-spec.ts';
 import { effectiveTrust } from '../../core/trust/attestation.ts';
-import { mayDo, type Operation } from '../../core/trust/operations.ts';
+import { mayDo, type Operation } from '../../core/trust/permissions.ts';
 import type { CheckReport, Outcome } from './report.ts';
 import { Speaker } from './speaker.ts';
 import { TestNode } from './test-node.ts';

@@ -1,5 +1,5 @@
-import type { Ledger } from '../../core/economy/ledger-state.ts';
-import type { Usage } from '../../core/economy/usage-state.ts';
+import type { Ledger } from '../../core/economy/ledger/state.ts';
+import type { Usage } from '../../core/economy/usage/state.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import type { RequestEntry, RequestTable } from '../../core/kernel/request-table.ts';
 import type { Now } from '../../core/kernel/time.ts';

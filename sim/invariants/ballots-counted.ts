@@ -1,6 +1,6 @@
-import type { Ballot, Decision, Entry, Proposal } from '../../core/governance/documents.ts';
-import type { Told } from '../../core/governance/spreading.ts';
-import type { Track } from '../../core/governance/tracks.ts';
+import type { Ballot, Decision, Entry, Proposal } from '../../core/governance/documents/documents.ts';
+import type { Told } from '../../core/governance/documents/gossip.ts';
+import type { Track } from '../../core/governance/rules/tracks.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import type { Ids, Peer } from '../../core/kernel/peers.ts';
 import type { World } from '../world/world.ts';

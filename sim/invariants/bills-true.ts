@@ -1,4 +1,4 @@
-import type { Use } from '../../core/economy/documents.ts';
+import type { Use } from '../../core/economy/ledger/documents.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import { WALL_EPOCH_US } from '../base/clocks.ts';

@@ -1,4 +1,4 @@
-import type { Books } from '../../core/economy/books.ts';
+import type { Books } from '../../core/economy/billing/bookkeeping.ts';
 import type { Treasurer } from '../people/treasurer.ts';
 import type { World } from '../world/world.ts';
 import { chargesOf, microsOf } from './charges.ts';

@@ -1,4 +1,4 @@
-import type { Subscription, Tariff, Use } from '../../core/economy/documents.ts';
+import type { Subscription, Tariff, Use } from '../../core/economy/ledger/documents.ts';
 import type { Parameters } from '../../core/schema/parameters.ts';
 import type { Begun } from './known-accounts.ts';
 

@@ -1,4 +1,4 @@
-import type { Held, Settlement } from '../../core/economy/settlement-state.ts';
+import type { Held, Settlement } from '../../core/economy/settlement/state.ts';
 import type { Parameters } from '../../core/schema/parameters.ts';
 import type { World } from '../world/world.ts';
 import { easeUs, isHonest } from './conditions.ts';

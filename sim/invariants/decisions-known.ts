@@ -1,6 +1,6 @@
-import type { Chain } from '../../core/governance/chain.ts';
-import type { Appointment } from '../../core/governance/documents.ts';
-import type { Governance, Scopes } from '../../core/governance/governance-state.ts';
+import type { Chain } from '../../core/governance/log/chain.ts';
+import type { Appointment } from '../../core/governance/documents/documents.ts';
+import type { Governance, Scopes } from '../../core/governance/state.ts';
 import { kindOf } from '../../core/node/kinds.ts';
 import { WALL_EPOCH_US } from '../base/clocks.ts';
 import type { Scope } from '../people/scopes.ts';

@@ -1,6 +1,6 @@
-import type { GovernanceDocument } from '../../core/governance/documents.ts';
-import type { Governance } from '../../core/governance/governance-state.ts';
-import type { Held, Told } from '../../core/governance/spreading.ts';
+import type { GovernanceDocument } from '../../core/governance/documents/documents.ts';
+import type { Governance } from '../../core/governance/state.ts';
+import type { Held, Told } from '../../core/governance/documents/gossip.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import { kindOf, JOINED, NOTE_DEAD, NOTE_EXPIRED } from '../../core/node/kinds.ts';
 import type { Machine } from '../world/machine.ts';

@@ -1,6 +1,6 @@
-import type { GovernanceDocument } from '../../core/governance/documents.ts';
-import type { Governance, Scopes } from '../../core/governance/governance-state.ts';
-import type { Told } from '../../core/governance/spreading.ts';
+import type { GovernanceDocument } from '../../core/governance/documents/documents.ts';
+import type { Governance, Scopes } from '../../core/governance/state.ts';
+import type { Told } from '../../core/governance/documents/gossip.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import type { Scope } from '../people/scopes.ts';

@@ -1,5 +1,5 @@
-import type { Subscription, Tariff, Use } from '../../core/economy/documents.ts';
-import type { Account } from '../../core/economy/usage-state.ts';
+import type { Subscription, Tariff, Use } from '../../core/economy/ledger/documents.ts';
+import type { Account } from '../../core/economy/usage/state.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import type { DecidedTariffs } from '../../core/schema/config.ts';
 import { kindOf } from '../../core/node/kinds.ts';

@@ -1,5 +1,5 @@
-import type { LedgerDocument, Subscription, Tariff } from '../../core/economy/documents.ts';
-import type { Ledger } from '../../core/economy/ledger-state.ts';
+import type { LedgerDocument, Subscription, Tariff } from '../../core/economy/ledger/documents.ts';
+import type { Ledger } from '../../core/economy/ledger/state.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import type { Machine } from '../world/machine.ts';
 

@@ -1,6 +1,6 @@
-import type { LedgerDocument } from '../../core/economy/documents.ts';
-import type { Ledger } from '../../core/economy/ledger-state.ts';
-import type { Asked, Page } from '../../core/economy/ledger.ts';
+import type { LedgerDocument } from '../../core/economy/ledger/documents.ts';
+import type { Ledger } from '../../core/economy/ledger/state.ts';
+import type { Asked, Page } from '../../core/economy/ledger/ledger.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import { kindOf } from '../../core/node/kinds.ts';

@@ -1,5 +1,5 @@
-import type { Held } from '../../core/economy/ledger-spreading.ts';
-import type { Ledger } from '../../core/economy/ledger-state.ts';
+import type { Held } from '../../core/economy/ledger/gossip.ts';
+import type { Ledger } from '../../core/economy/ledger/state.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import { kindOf } from '../../core/node/kinds.ts';
 import type { Machine } from '../world/machine.ts';

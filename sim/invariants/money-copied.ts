@@ -1,7 +1,7 @@
-import type { Use } from '../../core/economy/documents.ts';
-import type { Settlement } from '../../core/economy/settlement-state.ts';
-import type { Usage } from '../../core/economy/usage-state.ts';
-import type { Held } from '../../core/economy/use-keeping.ts';
+import type { Use } from '../../core/economy/ledger/documents.ts';
+import type { Settlement } from '../../core/economy/settlement/state.ts';
+import type { Usage } from '../../core/economy/usage/state.ts';
+import type { Held } from '../../core/economy/usage/replication.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import { kindOf, NOTE_DEAD, type Noted } from '../../core/node/kinds.ts';
 import type { Machine } from '../world/machine.ts';

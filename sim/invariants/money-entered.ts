@@ -1,5 +1,5 @@
-import type { Brought, Taken } from '../../core/economy/ledger.ts';
-import type { LedgerDocument, Spending } from '../../core/economy/documents.ts';
+import type { Brought, Taken } from '../../core/economy/ledger/ledger.ts';
+import type { LedgerDocument, Spending } from '../../core/economy/ledger/documents.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import { kindOf } from '../../core/node/kinds.ts';
 import type { Machine } from '../world/machine.ts';

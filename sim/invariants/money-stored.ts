@@ -1,7 +1,7 @@
-import type { Ledger } from '../../core/economy/ledger-state.ts';
-import type { Settlement } from '../../core/economy/settlement-state.ts';
-import type { Usage } from '../../core/economy/usage-state.ts';
-import type { Use } from '../../core/economy/documents.ts';
+import type { Ledger } from '../../core/economy/ledger/state.ts';
+import type { Settlement } from '../../core/economy/settlement/state.ts';
+import type { Usage } from '../../core/economy/usage/state.ts';
+import type { Use } from '../../core/economy/ledger/documents.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
 import { easeUs, isHonest } from './conditions.ts';

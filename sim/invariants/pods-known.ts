@@ -1,4 +1,4 @@
-import type { PodEntry, PodHost } from '../../core/pods/pod-state.ts';
+import type { PodEntry, PodHost } from '../../core/pods/state.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
 import { easeUs, isHonest, worldPeerOf } from './conditions.ts';

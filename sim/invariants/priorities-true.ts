@@ -1,6 +1,6 @@
-import type { Use } from '../../core/economy/documents.ts';
-import type { Ledger } from '../../core/economy/ledger-state.ts';
-import type { Account, Usage } from '../../core/economy/usage-state.ts';
+import type { Use } from '../../core/economy/ledger/documents.ts';
+import type { Ledger } from '../../core/economy/ledger/state.ts';
+import type { Account, Usage } from '../../core/economy/usage/state.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import { AGENT, ASK, CROSS, REFUSED, RUN, type Refused } from '../../core/node/kinds.ts';

@@ -1,5 +1,5 @@
-import type { Change } from '../../core/governance/changes.ts';
-import type { Rfc } from '../../core/governance/rfcs.ts';
+import type { Change } from '../../core/governance/rules/changes.ts';
+import type { Rfc } from '../../core/governance/councils/rfcs.ts';
 import type { World } from '../world/world.ts';
 import { easeUs } from './conditions.ts';
 import {

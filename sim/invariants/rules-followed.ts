@@ -1,5 +1,5 @@
-import type { ChangeName } from '../../core/governance/changes.ts';
-import type { Track } from '../../core/governance/tracks.ts';
+import type { ChangeName } from '../../core/governance/rules/changes.ts';
+import type { Track } from '../../core/governance/rules/tracks.ts';
 import type { World } from '../world/world.ts';
 import { decidingNodes, NEVER_US, type Holding } from './decisions-known.ts';
 import { Invariant } from './invariant.ts';

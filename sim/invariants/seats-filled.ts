@@ -1,6 +1,6 @@
-import type { Change } from '../../core/governance/changes.ts';
-import type { Entry } from '../../core/governance/documents.ts';
-import type { Effect } from '../../core/governance/rules.ts';
+import type { Change } from '../../core/governance/rules/changes.ts';
+import type { Entry } from '../../core/governance/documents/documents.ts';
+import type { Effect } from '../../core/governance/rules/rules.ts';
 import type { World } from '../world/world.ts';
 import {
   decidingNodes,

@@ -1,4 +1,4 @@
-import type { Held, Settlement } from '../../core/economy/settlement-state.ts';
+import type { Held, Settlement } from '../../core/economy/settlement/state.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import { ANSWER, type Answer } from '../../core/node/kinds.ts';
 import type { Machine } from '../world/machine.ts';

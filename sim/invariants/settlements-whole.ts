@@ -1,7 +1,7 @@
-import type { SettlementAsked, SettlementPage } from '../../core/economy/settlement-messages.ts';
-import type { Use } from '../../core/economy/documents.ts';
-import type { Item } from '../../core/economy/settlement-documents.ts';
-import type { Entry, Held, Settlement } from '../../core/economy/settlement-state.ts';
+import type { SettlementAsked, SettlementPage } from '../../core/economy/settlement/messages.ts';
+import type { Use } from '../../core/economy/ledger/documents.ts';
+import type { Item } from '../../core/economy/settlement/documents.ts';
+import type { Entry, Held, Settlement } from '../../core/economy/settlement/state.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import { kindOf } from '../../core/node/kinds.ts';
 import { WALL_EPOCH_US } from '../base/clocks.ts';

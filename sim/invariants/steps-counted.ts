@@ -1,4 +1,4 @@
-import type { Usage } from '../../core/economy/usage-state.ts';
+import type { Usage } from '../../core/economy/usage/state.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';

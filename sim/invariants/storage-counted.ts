@@ -1,5 +1,5 @@
-import type { Use } from '../../core/economy/documents.ts';
-import type { Usage } from '../../core/economy/usage-state.ts';
+import type { Use } from '../../core/economy/ledger/documents.ts';
+import type { Usage } from '../../core/economy/usage/state.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import { NOTE_POD_GONE, SIGN } from '../../core/node/kinds.ts';
 import { WALL_EPOCH_US } from '../base/clocks.ts';

@@ -1,4 +1,4 @@
-import type { Appointment, Proposal } from '../../core/governance/documents.ts';
+import type { Appointment, Proposal } from '../../core/governance/documents/documents.ts';
 import type { World } from '../world/world.ts';
 import { easeUs, SECOND_US } from './conditions.ts';
 import { decidingNodes, EXTENDED, isAppointed, isFollowedBy, type Holding } from './decisions-known.ts';

@@ -1,4 +1,4 @@
-import type { Use } from '../../core/economy/documents.ts';
+import type { Use } from '../../core/economy/ledger/documents.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import { ANSWER, ASK, type Answer } from '../../core/node/kinds.ts';
 import type { UserRequest } from '../people/users.ts';

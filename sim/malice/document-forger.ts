@@ -1,10 +1,10 @@
-import { LEDGER_TOLD } from '../../core/economy/ledger-spreading.ts';
-import { SETTLEMENT_TOLD } from '../../core/economy/settlement-messages.ts';
-import { USES_BROUGHT } from '../../core/economy/use-keeping.ts';
-import { documentOf } from '../../core/governance/archive.ts';
-import { entryShape, type Offer } from '../../core/governance/documents.ts';
-import { nameOf } from '../../core/governance/names.ts';
-import { GOVERNANCE_TOLD, type Told } from '../../core/governance/spreading.ts';
+import { LEDGER_TOLD } from '../../core/economy/ledger/gossip.ts';
+import { SETTLEMENT_TOLD } from '../../core/economy/settlement/messages.ts';
+import { USES_BROUGHT } from '../../core/economy/usage/replication.ts';
+import { documentOf } from '../../core/governance/documents/archive.ts';
+import { entryShape, type Offer } from '../../core/governance/documents/documents.ts';
+import { nameOf } from '../../core/governance/documents/hashes.ts';
+import { GOVERNANCE_TOLD, type Told } from '../../core/governance/documents/gossip.ts';
 import { copyEnvelope, Envelope } from '../../core/kernel/envelope.ts';
 import { MS_US } from '../../core/kernel/time.ts';
 import { MODEL_NEWS } from '../../core/node/kinds.ts';

@@ -1,6 +1,6 @@
-import type { Offer, Poll, Vote } from '../../core/governance/documents.ts';
-import { nameOf } from '../../core/governance/names.ts';
-import { GOVERNANCE_TOLD, type Told } from '../../core/governance/spreading.ts';
+import type { Offer, Poll, Vote } from '../../core/governance/documents/documents.ts';
+import { nameOf } from '../../core/governance/documents/hashes.ts';
+import { GOVERNANCE_TOLD, type Told } from '../../core/governance/documents/gossip.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import type { Malice, Scene } from './malice.ts';
 

@@ -1,7 +1,7 @@
-import { documentOf } from '../../core/governance/archive.ts';
-import { CHANGES, type Change, type ChangeName } from '../../core/governance/changes.ts';
-import type { Charter, GovernanceDocument, Proposal } from '../../core/governance/documents.ts';
-import { nameOf, type Sort } from '../../core/governance/names.ts';
+import { documentOf } from '../../core/governance/documents/archive.ts';
+import { CHANGES, type Change, type ChangeName } from '../../core/governance/rules/changes.ts';
+import type { Charter, GovernanceDocument, Proposal } from '../../core/governance/documents/documents.ts';
+import { nameOf, type Sort } from '../../core/governance/documents/hashes.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import { HOUR_US } from '../../core/kernel/time.ts';
 import { pick, type Choices } from './alterations.ts';

@@ -1,5 +1,5 @@
-import { PURPOSES, type LedgerDocument, type Tariff } from '../../core/economy/documents.ts';
-import { nameOf } from '../../core/economy/names.ts';
+import { PURPOSES, type LedgerDocument, type Tariff } from '../../core/economy/ledger/documents.ts';
+import { nameOf } from '../../core/economy/ledger/names.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import { HOUR_US } from '../../core/kernel/time.ts';
 import { pick, type Choices } from './alterations.ts';

@@ -1,9 +1,9 @@
-import type { LedgerDocument } from '../../core/economy/documents.ts';
-import { LEDGER_TOLD, type Told as LedgerTold } from '../../core/economy/ledger-spreading.ts';
-import { LEDGER_BROUGHT, LEDGER_TAKEN } from '../../core/economy/ledger.ts';
+import type { LedgerDocument } from '../../core/economy/ledger/documents.ts';
+import { LEDGER_TOLD, type Told as LedgerTold } from '../../core/economy/ledger/gossip.ts';
+import { LEDGER_BROUGHT, LEDGER_TAKEN } from '../../core/economy/ledger/ledger.ts';
 import { GOVERNANCE_BROUGHT, GOVERNANCE_TAKEN } from '../../core/governance/governance.ts';
-import { nameOf } from '../../core/governance/names.ts';
-import { GOVERNANCE_TOLD, type Told } from '../../core/governance/spreading.ts';
+import { nameOf } from '../../core/governance/documents/hashes.ts';
+import { GOVERNANCE_TOLD, type Told } from '../../core/governance/documents/gossip.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import { MS_US } from '../../core/kernel/time.ts';
 import { pick } from './alterations.ts';

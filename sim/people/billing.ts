@@ -1,9 +1,9 @@
-import { balanceOf } from '../../core/economy/bill.ts';
-import { monthOf, startOfMonth } from '../../core/economy/calendar.ts';
-import type { Payment, Spending, Subscription, Use } from '../../core/economy/documents.ts';
-import { LEDGER_ASKED } from '../../core/economy/ledger.ts';
-import { joinUses, type Records } from '../../core/economy/records.ts';
-import { USES_ASKED, USES_PAGE, type UsesAsked, type UsesPage } from '../../core/economy/use-pages.ts';
+import { balanceOf } from '../../core/economy/billing/bill.ts';
+import { monthOf, startOfMonth } from '../../core/economy/billing/calendar.ts';
+import type { Payment, Spending, Subscription, Use } from '../../core/economy/ledger/documents.ts';
+import { LEDGER_ASKED } from '../../core/economy/ledger/ledger.ts';
+import { joinUses, type Records } from '../../core/economy/ledger/records.ts';
+import { USES_ASKED, USES_PAGE, type UsesAsked, type UsesPage } from '../../core/economy/usage/queries.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import { SECOND_US } from '../../core/kernel/time.ts';
 import { WALL_EPOCH_US } from '../base/clocks.ts';

@@ -1,12 +1,16 @@
-import { REMITTANCE, REMITTANCE_TAKEN, type RemittanceTaken } from '../../core/economy/debts.ts';
-import { nameOf } from '../../core/economy/names.ts';
-import type { Account, Statement } from '../../core/economy/settlement-documents.ts';
+import {
+  REMITTANCE,
+  REMITTANCE_TAKEN,
+  type RemittanceTaken,
+} from '../../core/economy/settlement/remittances.ts';
+import { nameOf } from '../../core/economy/ledger/names.ts';
+import type { Account, Statement } from '../../core/economy/settlement/documents.ts';
 import {
   SETTLEMENT_ASKED,
   SETTLEMENT_PAGE,
   type SettlementPage,
-} from '../../core/economy/settlement-messages.ts';
-import { accountBetween } from '../../core/economy/settlement-state.ts';
+} from '../../core/economy/settlement/messages.ts';
+import { accountBetween } from '../../core/economy/settlement/state.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import { genesisHash } from '../../core/trust/genesis.ts';

@@ -1,6 +1,6 @@
-import { nameOfDocument } from '../../core/governance/archive.ts';
-import { beginChain, extendChain, isCounted, type Chain } from '../../core/governance/chain.ts';
-import type { Proposal } from '../../core/governance/documents.ts';
+import { nameOfDocument } from '../../core/governance/documents/archive.ts';
+import { beginChain, extendChain, isCounted, type Chain } from '../../core/governance/log/chain.ts';
+import type { Proposal } from '../../core/governance/documents/documents.ts';
 import type { Page } from '../../core/governance/governance.ts';
 import type { Pure } from '../../core/kernel/peers.ts';
 

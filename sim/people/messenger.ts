@@ -1,4 +1,4 @@
-import { KNOWN } from '../../core/governance/archive.ts';
+import { KNOWN } from '../../core/governance/documents/archive.ts';
 import {
   GOVERNANCE_ASKED,
   GOVERNANCE_BROUGHT,

@@ -1,6 +1,6 @@
-import type { LedgerDocument } from '../../core/economy/documents.ts';
-import type { Taken } from '../../core/economy/ledger.ts';
-import { MAX_TOLD } from '../../core/economy/ledger-state.ts';
+import type { LedgerDocument } from '../../core/economy/ledger/documents.ts';
+import type { Taken } from '../../core/economy/ledger/ledger.ts';
+import { MAX_TOLD } from '../../core/economy/ledger/state.ts';
 import { SECOND_US } from '../../core/kernel/time.ts';
 
 /** Who has heard nothing for so long, or was refused, turns to another node. */

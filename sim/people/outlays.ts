@@ -1,7 +1,7 @@
-import { addCost, NO_COST, roundUp, shareOf } from '../../core/economy/amounts.ts';
-import { startOfMonth } from '../../core/economy/calendar.ts';
-import type { Purpose, Spending, Tariff } from '../../core/economy/documents.ts';
-import { findTariff } from '../../core/economy/tariffs.ts';
+import { addCost, NO_COST, roundUp, shareOf } from '../../core/economy/billing/amounts.ts';
+import { startOfMonth } from '../../core/economy/billing/calendar.ts';
+import type { Purpose, Spending, Tariff } from '../../core/economy/ledger/documents.ts';
+import { findTariff } from '../../core/economy/billing/tariffs.ts';
 import { OK, STAGES } from '../../core/schema/outcomes.ts';
 import { WALL_EPOCH_US } from '../base/clocks.ts';
 import type { ResolvedSpending } from '../scenario/resolved-economy.ts';

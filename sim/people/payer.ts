@@ -1,7 +1,7 @@
-import { NO_COST, roundUp, type Cost } from '../../core/economy/amounts.ts';
-import { dayOf, monthOf, type Billing } from '../../core/economy/calendar.ts';
-import type { Tariff } from '../../core/economy/documents.ts';
-import { chargeTokens } from '../../core/economy/tariffs.ts';
+import { NO_COST, roundUp, type Cost } from '../../core/economy/billing/amounts.ts';
+import { dayOf, monthOf, type Billing } from '../../core/economy/billing/calendar.ts';
+import type { Tariff } from '../../core/economy/ledger/documents.ts';
+import { chargeTokens } from '../../core/economy/billing/tariffs.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 
 export type Habit = 'in time' | 'late' | 'never';

@@ -1,7 +1,7 @@
-import { recordsOf } from '../../core/economy/accounts.ts';
-import { smallestCoinOf } from '../../core/economy/currencies.ts';
-import { nameOfRequest, nameOfStream } from '../../core/economy/names.ts';
-import { findTariff, type TariffInForce } from '../../core/economy/tariffs.ts';
+import { recordsOf } from '../../core/economy/ledger/accounts.ts';
+import { smallestCoinOf } from '../../core/economy/billing/currencies.ts';
+import { nameOfRequest, nameOfStream } from '../../core/economy/ledger/names.ts';
+import { findTariff, type TariffInForce } from '../../core/economy/billing/tariffs.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import type { RequestSpec } from '../../core/schema/request-spec.ts';
 import { WALL_EPOCH_US } from '../base/clocks.ts';

@@ -13,7 +13,7 @@ import {
 import { READING_USE } from '../../core/schema/consent-documents.ts';
 import { podIdOf } from '../../core/schema/pod-documents.ts';
 import type { DataLocationPolicy } from '../../core/schema/location-policy.ts';
-import { takenWith } from '../../core/pods/pod-receipts.ts';
+import { takenWith } from '../../core/pods/access/receipts.ts';
 import type { PodDeleted, PodFound, PodWritten } from '../../core/schema/pod-records.ts';
 import { vectorOf, type Dot } from '../../core/schema/pod-version.ts';
 import {

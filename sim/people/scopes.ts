@@ -1,4 +1,4 @@
-import { CLUSTER } from '../../core/governance/documents.ts';
+import { CLUSTER } from '../../core/governance/documents/documents.ts';
 import { WALL_EPOCH_US } from '../base/clocks.ts';
 import type { Identities } from '../base/identities.ts';
 import { createRoots, drawKeyed, keyOfName } from '../engine/seeds.ts';

@@ -1,7 +1,7 @@
-import { findChangeFault } from '../../core/governance/change-faults.ts';
-import type { Chain } from '../../core/governance/chain.ts';
-import { CHANGES, type Change } from '../../core/governance/changes.ts';
-import { SEATS_TRACK } from '../../core/governance/tracks.ts';
+import { findChangeFault } from '../../core/governance/rules/change-validation.ts';
+import type { Chain } from '../../core/governance/log/chain.ts';
+import { CHANGES, type Change } from '../../core/governance/rules/changes.ts';
+import { SEATS_TRACK } from '../../core/governance/rules/tracks.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 
 /**

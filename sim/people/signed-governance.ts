@@ -1,4 +1,4 @@
-import { documentOf } from '../../core/governance/archive.ts';
+import { documentOf } from '../../core/governance/documents/archive.ts';
 import type {
   Appointment,
   Charter,
@@ -7,8 +7,8 @@ import type {
   GovernanceDocument,
   Proposal,
   Resolution,
-} from '../../core/governance/documents.ts';
-import { nameOf } from '../../core/governance/names.ts';
+} from '../../core/governance/documents/documents.ts';
+import { nameOf } from '../../core/governance/documents/hashes.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import type { Identities } from '../base/identities.ts';
 

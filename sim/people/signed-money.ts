@@ -1,5 +1,5 @@
-import type { LedgerDocument } from '../../core/economy/documents.ts';
-import { nameOf } from '../../core/economy/names.ts';
+import type { LedgerDocument } from '../../core/economy/ledger/documents.ts';
+import { nameOf } from '../../core/economy/ledger/names.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import type { Identities } from '../base/identities.ts';
 

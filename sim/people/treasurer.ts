@@ -6,8 +6,8 @@ import {
   type Spending,
   type Subscription,
   type Tariff,
-} from '../../core/economy/documents.ts';
-import { keepBooks, type Books } from '../../core/economy/books.ts';
+} from '../../core/economy/ledger/documents.ts';
+import { keepBooks, type Books } from '../../core/economy/billing/bookkeeping.ts';
 import {
   LEDGER_ASKED,
   LEDGER_BROUGHT,
@@ -15,9 +15,9 @@ import {
   LEDGER_TAKEN,
   type Page,
   type Taken,
-} from '../../core/economy/ledger.ts';
-import { nameOf } from '../../core/economy/names.ts';
-import type { Records } from '../../core/economy/records.ts';
+} from '../../core/economy/ledger/ledger.ts';
+import { nameOf } from '../../core/economy/ledger/names.ts';
+import type { Records } from '../../core/economy/ledger/records.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import { NEVER_US, SECOND_US } from '../../core/kernel/time.ts';

@@ -1,7 +1,7 @@
-import { seatOf, timesOf, trackOf } from '../../core/governance/chain.ts';
-import { isDeclaration } from '../../core/governance/rfcs.ts';
-import { SEATS_TRACK } from '../../core/governance/tracks.ts';
-import { EXTENDED, NO, YES, type Proposal } from '../../core/governance/documents.ts';
+import { seatOf, timesOf, trackOf } from '../../core/governance/log/chain.ts';
+import { isDeclaration } from '../../core/governance/councils/rfcs.ts';
+import { SEATS_TRACK } from '../../core/governance/rules/tracks.ts';
+import { EXTENDED, NO, YES, type Proposal } from '../../core/governance/documents/documents.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import { SECOND_US } from '../../core/kernel/time.ts';

@@ -1,6 +1,6 @@
-import { numberOfChange, type Change } from '../../core/governance/changes.ts';
-import { CLUSTER, type Proposal } from '../../core/governance/documents.ts';
-import { nameOf } from '../../core/governance/names.ts';
+import { numberOfChange, type Change } from '../../core/governance/rules/changes.ts';
+import { CLUSTER, type Proposal } from '../../core/governance/documents/documents.ts';
+import { nameOf } from '../../core/governance/documents/hashes.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import { genesisHash } from '../../core/trust/genesis.ts';

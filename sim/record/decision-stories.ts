@@ -1,4 +1,4 @@
-import type { Archive } from '../../core/governance/archive.ts';
+import type { Archive } from '../../core/governance/documents/archive.ts';
 import {
   beginChain,
   extendChain,
@@ -6,7 +6,7 @@ import {
   timesOf,
   trackOf,
   type Chain,
-} from '../../core/governance/chain.ts';
+} from '../../core/governance/log/chain.ts';
 import {
   EXTENDED,
   NO,
@@ -19,11 +19,11 @@ import {
   type Entry,
   type GovernanceDocument,
   type Proposal,
-} from '../../core/governance/documents.ts';
-import { nameOf } from '../../core/governance/names.ts';
-import { rulesAt } from '../../core/governance/rules.ts';
-import { countBallots, findNeeded } from '../../core/governance/tally.ts';
-import type { Track } from '../../core/governance/tracks.ts';
+} from '../../core/governance/documents/documents.ts';
+import { nameOf } from '../../core/governance/documents/hashes.ts';
+import { rulesAt } from '../../core/governance/rules/rules.ts';
+import { countBallots, findNeeded } from '../../core/governance/voting/tally.ts';
+import type { Track } from '../../core/governance/rules/tracks.ts';
 import type {
   Decisions,
   ProposalStory,

@@ -1,5 +1,5 @@
 import type { z } from 'zod';
-import { MAX_BLOCKS, PURPOSES } from '../../core/economy/documents.ts';
+import { MAX_BLOCKS, PURPOSES } from '../../core/economy/ledger/documents.ts';
 import {
   chanceField,
   choiceField,

@@ -1,7 +1,7 @@
 import { z } from 'zod';
-import { CHANGES } from '../../core/governance/changes.ts';
-import { MAX_TRACKS } from '../../core/governance/documents.ts';
-import { SEATS_OF_REGION } from '../../core/governance/scopes.ts';
+import { CHANGES } from '../../core/governance/rules/changes.ts';
+import { MAX_TRACKS } from '../../core/governance/documents/documents.ts';
+import { SEATS_OF_REGION } from '../../core/governance/rules/scopes.ts';
 import { MAX_OPERATORS } from '../../core/schema/admission-documents.ts';
 import {
   chanceField,

@@ -1,5 +1,5 @@
-import { regionsOf, SEATS_OF_REGION } from '../../core/governance/scopes.ts';
-import { COUNCIL_TRACKS, REGION_TRACKS } from '../../core/governance/tracks.ts';
+import { regionsOf, SEATS_OF_REGION } from '../../core/governance/rules/scopes.ts';
+import { COUNCIL_TRACKS, REGION_TRACKS } from '../../core/governance/rules/tracks.ts';
 import { SECOND_US } from '../../core/kernel/time.ts';
 import { MAX_OPERATORS } from '../../core/schema/admission-documents.ts';
 import type { Ground } from './fault-stage.ts';

@@ -1,4 +1,4 @@
-import type { ChangeName } from '../../core/governance/changes.ts';
+import type { ChangeName } from '../../core/governance/rules/changes.ts';
 import type { WrittenProposal } from './governance-schema.ts';
 import { readParameters } from './parameters-schema.ts';
 import type { ResolvedChange } from './resolved-governance.ts';

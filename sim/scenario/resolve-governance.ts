@@ -1,4 +1,4 @@
-import { CLUSTER_TRACKS } from '../../core/governance/tracks.ts';
+import { CLUSTER_TRACKS } from '../../core/governance/rules/tracks.ts';
 import { SECOND_US } from '../../core/kernel/time.ts';
 import type { Ground } from './fault-stage.ts';
 import type { FederationGovernance } from './governance-schema.ts';

@@ -1,6 +1,6 @@
-import { numberOfChange } from '../../core/governance/changes.ts';
-import { MAX_CHANGES } from '../../core/governance/documents.ts';
-import { doesDecide, MEMBERSHIP_TRACK, SEATS_TRACK, type Track } from '../../core/governance/tracks.ts';
+import { numberOfChange } from '../../core/governance/rules/changes.ts';
+import { MAX_CHANGES } from '../../core/governance/documents/documents.ts';
+import { doesDecide, MEMBERSHIP_TRACK, SEATS_TRACK, type Track } from '../../core/governance/rules/tracks.ts';
 import type { WrittenProposal } from './governance-schema.ts';
 import { changesOf } from './resolve-changes.ts';
 import type { ResolvedChange, ResolvedProposal } from './resolved-governance.ts';

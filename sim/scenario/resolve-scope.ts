@@ -1,5 +1,10 @@
-import { MAX_CHANGES, MAX_TRACKS } from '../../core/governance/documents.ts';
-import { CLUSTER_TRACKS, findTrackFault, POLICY_TRACK, type Track } from '../../core/governance/tracks.ts';
+import { MAX_CHANGES, MAX_TRACKS } from '../../core/governance/documents/documents.ts';
+import {
+  CLUSTER_TRACKS,
+  findTrackFault,
+  POLICY_TRACK,
+  type Track,
+} from '../../core/governance/rules/tracks.ts';
 import { SECOND_US } from '../../core/kernel/time.ts';
 import type { Ground } from './fault-stage.ts';
 import type {

@@ -1,4 +1,4 @@
-import type { Purpose, Tariff } from '../../core/economy/documents.ts';
+import type { Purpose, Tariff } from '../../core/economy/ledger/documents.ts';
 
 /** What people pay in a cluster, what they are like, and what their money is spent on. Plain JSON. Money is in millionths. */
 export interface ResolvedEconomy {

@@ -1,4 +1,4 @@
-import { OUTCOMES } from '../../core/governance/documents.ts';
+import { OUTCOMES } from '../../core/governance/documents/documents.ts';
 
 /** What a scenario says of how it is to come out. Plain JSON; lists of names are what may be written. */
 

@@ -1,5 +1,5 @@
-import type { ChangeName } from '../../core/governance/changes.ts';
-import type { Track } from '../../core/governance/tracks.ts';
+import type { ChangeName } from '../../core/governance/rules/changes.ts';
+import type { Track } from '../../core/governance/rules/tracks.ts';
 import type { BEHAVIOURS, EXTRA_HABITS } from './governance-schema.ts';
 
 /**
@@ -28,7 +28,7 @@ export interface ResolvedGovernance {
 export interface ResolvedAssembly extends ResolvedGovernance {
   /** `region eu`, or `council`. */
   readonly name: string;
-  /** `region eu`, or `council eu americas asia`: see core/governance/scopes.ts. */
+  /** `region eu`, or `council eu americas asia`: see core/governance/rules/scopes.ts. */
   readonly scope: string;
   /** Where each comes from, and its number there. Those without a teller have no seat at first: they may be elected. */
   readonly members: readonly { readonly cluster: string; readonly number: number }[];

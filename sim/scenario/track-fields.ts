@@ -1,6 +1,6 @@
-import { numberOfChange } from '../../core/governance/changes.ts';
+import { numberOfChange } from '../../core/governance/rules/changes.ts';
 import { NEVER_US } from '../../core/kernel/time.ts';
-import type { Track } from '../../core/governance/tracks.ts';
+import type { Track } from '../../core/governance/rules/tracks.ts';
 import type { WrittenTrack } from './governance-schema.ts';
 
 type WrittenField = Exclude<keyof WrittenTrack, 'decides'>;

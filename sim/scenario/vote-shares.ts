@@ -1,5 +1,5 @@
 /** The shares in voting rules, which may be written as fractions, and warnings about percentages that are easily misread. */
-import { MAJORITY_PPM, TWO_THIRDS_PPM, type Track } from '../../core/governance/tracks.ts';
+import { MAJORITY_PPM, TWO_THIRDS_PPM, type Track } from '../../core/governance/rules/tracks.ts';
 import type { ResolvedScenario } from './resolved.ts';
 import { SHARE } from './units.ts';
 

@@ -12,8 +12,8 @@ import {
 } from '../../core/schema/consent-documents.ts';
 import { patternHash, proposedHash } from '../../core/consent/consent-hashes.ts';
 import { podIdOf } from '../../core/schema/pod-documents.ts';
-import { decideUse } from '../../core/consent/use-of-pods.ts';
-import { joinAccounts, nextReceiptDot, takenWith } from '../../core/pods/pod-receipts.ts';
+import { decideUse } from '../../core/consent/authorisation.ts';
+import { joinAccounts, nextReceiptDot, takenWith } from '../../core/pods/access/receipts.ts';
 import type { PodCopy, Receipt } from '../../core/schema/pod-records.ts';
 import { permit, signPattern, signWithdrawal, signWord } from '../../sim/people/signed-consent.ts';
 import { Cast } from '../cast.ts';

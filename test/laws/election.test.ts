@@ -1,8 +1,8 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
-import { elect } from '../../core/governance/election.ts';
-import { METHODS, STANDS, TRANSFERABLE, type Candidate } from '../../core/governance/seats.ts';
-import type { Paper } from '../../core/governance/weigh.ts';
+import { elect } from '../../core/governance/voting/election-methods.ts';
+import { METHODS, STANDS, TRANSFERABLE, type Candidate } from '../../core/governance/councils/seats.ts';
+import type { Paper } from '../../core/governance/voting/delegation.ts';
 import { law } from './law.ts';
 
 const CANDIDATES = 7;

@@ -1,9 +1,15 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
-import { billOf, billsOf, type Bill } from '../../core/economy/bill.ts';
-import { ACCOUNTS, keepBooks } from '../../core/economy/books.ts';
-import { PURPOSES, type LedgerDocument, type Use } from '../../core/economy/documents.ts';
-import { gather, nameOfDocument, tokensOf, withDocument, type Records } from '../../core/economy/records.ts';
+import { billOf, billsOf, type Bill } from '../../core/economy/billing/bill.ts';
+import { ACCOUNTS, keepBooks } from '../../core/economy/billing/bookkeeping.ts';
+import { PURPOSES, type LedgerDocument, type Use } from '../../core/economy/ledger/documents.ts';
+import {
+  gather,
+  nameOfDocument,
+  tokensOf,
+  withDocument,
+  type Records,
+} from '../../core/economy/ledger/records.ts';
 import { HOUR_US } from '../../core/kernel/time.ts';
 import { DEFAULT_PARAMETERS } from '../../core/schema/parameters.ts';
 import {

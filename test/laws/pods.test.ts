@@ -1,13 +1,13 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
-import { joinAccounts } from '../../core/pods/pod-receipts.ts';
+import { joinAccounts } from '../../core/pods/access/receipts.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import * as kinds from '../../core/node/kinds.ts';
 import { allowsStorage, compilePolicy, findPolicyFault } from '../../core/schema/location-policy.ts';
 import { EMPTY_CONSENT_LOG } from '../../core/schema/consent-documents.ts';
-import { joinMetadata } from '../../core/pods/pod-metadata.ts';
-import { desiredHolders } from '../../core/pods/pod-placement.ts';
-import type { PeerHosts } from '../../core/pods/pod-state.ts';
+import { joinMetadata } from '../../core/pods/metadata/metadata.ts';
+import { desiredHolders } from '../../core/pods/replication/placement.ts';
+import type { PeerHosts } from '../../core/pods/state.ts';
 import { COMMUNITY, PEER } from '../../core/trust/attestation.ts';
 import type { PodDeleted, PodMetadata } from '../../core/schema/pod-records.ts';
 import {

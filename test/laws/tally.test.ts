@@ -1,8 +1,13 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
-import { PASSED, type Ballot, type Count, type Delegation } from '../../core/governance/documents.ts';
-import { countBallots, countPolls, isSettled } from '../../core/governance/tally.ts';
-import type { Track } from '../../core/governance/tracks.ts';
+import {
+  PASSED,
+  type Ballot,
+  type Count,
+  type Delegation,
+} from '../../core/governance/documents/documents.ts';
+import { countBallots, countPolls, isSettled } from '../../core/governance/voting/tally.ts';
+import type { Track } from '../../core/governance/rules/tracks.ts';
 import { ballot, delegate, no, operators, poll, trackOf, yes } from '../core/governance/said.ts';
 import { law } from './law.ts';
 

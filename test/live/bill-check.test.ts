@@ -1,8 +1,8 @@
 import { appendFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { useShape, type Use } from '../../core/economy/documents.ts';
-import { nameOf } from '../../core/economy/names.ts';
+import { useShape, type Use } from '../../core/economy/ledger/documents.ts';
+import { nameOf } from '../../core/economy/ledger/names.ts';
 import { NEVER_US } from '../../core/kernel/time.ts';
 import { LiveIds, passingIdentity, signHash } from '../../live/base/identity.ts';
 import { checkBill, type ToldAccount } from '../../live/client/bill-check.ts';

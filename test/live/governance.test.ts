@@ -2,10 +2,10 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { openOf } from '../../core/governance/archive.ts';
-import { NO, YES, type Proposal, type Vote } from '../../core/governance/documents.ts';
-import { makeRoster } from '../../core/governance/entries.ts';
-import { nameOf } from '../../core/governance/names.ts';
+import { openOf } from '../../core/governance/documents/archive.ts';
+import { NO, YES, type Proposal, type Vote } from '../../core/governance/documents/documents.ts';
+import { makeRoster } from '../../core/governance/log/entries.ts';
+import { nameOf } from '../../core/governance/documents/hashes.ts';
 import { openIdentity, readIdentity, signHash, type Identity } from '../../live/base/identity.ts';
 import { Caller, readFrom } from '../../live/client/caller.ts';
 import { DecisionLog } from '../../live/client/decision-log.ts';

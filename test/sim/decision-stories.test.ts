@@ -1,7 +1,7 @@
 import { expect } from 'chai';
-import { documentOf, type Archive } from '../../core/governance/archive.ts';
-import { nameOf } from '../../core/governance/names.ts';
-import { takeDocument } from '../../core/governance/taking.ts';
+import { documentOf, type Archive } from '../../core/governance/documents/archive.ts';
+import { nameOf } from '../../core/governance/documents/hashes.ts';
+import { takeDocument } from '../../core/governance/documents/intake.ts';
 import { WALL_EPOCH_US } from '../../sim/base/clocks.ts';
 import { simulate } from '../../sim/explore/simulate.ts';
 import { decisionsOf } from '../../sim/invariants/decisions-known.ts';

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { LEDGER_TAKEN } from '../../core/economy/ledger.ts';
+import { LEDGER_TAKEN } from '../../core/economy/ledger/ledger.ts';
 import { GOVERNANCE_TAKEN, type Taken } from '../../core/governance/governance.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import { integer, list, record, text } from '../../core/kernel/shape.ts';

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
-import { recordsOf } from '../../core/economy/accounts.ts';
-import { PURPOSES, type Purpose } from '../../core/economy/documents.ts';
+import { recordsOf } from '../../core/economy/ledger/accounts.ts';
+import { PURPOSES, type Purpose } from '../../core/economy/ledger/documents.ts';
 import { NO_CAPABLE_NODE, NOT_READY, OK } from '../../core/schema/outcomes.ts';
 import { WALL_EPOCH_US } from '../../sim/base/clocks.ts';
 import { tellLifelines, type LifelinesTold } from '../../sim/checks/lifelines.ts';

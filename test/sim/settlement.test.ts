@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import type { Settlement } from '../../core/economy/settlement-state.ts';
+import type { Settlement } from '../../core/economy/settlement/state.ts';
 import { simulate } from '../../sim/explore/simulate.ts';
 import type { World } from '../../sim/world/world.ts';
 import { pricedRow } from './priced-row.ts';

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
-import type { Use } from '../../core/economy/documents.ts';
-import { RECEIPT } from '../../core/economy/metering.ts';
+import type { Use } from '../../core/economy/ledger/documents.ts';
+import { RECEIPT } from '../../core/economy/usage/metering.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import * as kinds from '../../core/node/kinds.ts';
 import { FAILURE_INVALID, FAILURE_TIMED_OUT } from '../../core/schema/infer-failures.ts';

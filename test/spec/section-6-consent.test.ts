@@ -13,7 +13,7 @@ import {
   type Proposal,
 } from '../../core/schema/consent-documents.ts';
 import { patternHash, proposedHash } from '../../core/consent/consent-hashes.ts';
-import { takenWith } from '../../core/pods/pod-receipts.ts';
+import { takenWith } from '../../core/pods/access/receipts.ts';
 import { DISK_FULL } from '../../core/schema/disk-conditions.ts';
 import {
   KEPT,

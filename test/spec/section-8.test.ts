@@ -11,7 +11,7 @@ import type { Envelope } from '../../core/kernel/envelope.ts';
 import * as kinds from '../../core/node/kinds.ts';
 import { DEFAULT_PARAMETERS } from '../../core/schema/parameters.ts';
 import { ERROR_CODES } from '../../core/schema/outcomes.ts';
-import { bringingOf, mayDo, OPERATIONS, servingOf, type Operation } from '../../core/trust/operations.ts';
+import { bringingOf, mayDo, OPERATIONS, servingOf, type Operation } from '../../core/trust/permissions.ts';
 import { attest, envelopeOf, FEDERATION, manifestOf, OpenRig as Rig } from '../rig.ts';
 import { LIFELINE, NO_ACCOUNT } from '../../core/schema/priority.ts';
 

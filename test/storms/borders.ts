@@ -7,7 +7,7 @@ import { STORE, typeOfKind } from '../../core/node/kinds.ts';
 import { nameOfKind } from '../../core/node/protocol.ts';
 import { receive, wake } from '../../core/node/node.ts';
 import { cloneNode, foldNode, READY, type Node } from '../../core/node/node-state.ts';
-import { createPodClient } from '../../core/pods/pod-client-state.ts';
+import { createPodClient } from '../../core/pods/client/state.ts';
 import type { Now } from '../../core/kernel/time.ts';
 import { NOT_ADMITTED } from '../../core/schema/outcomes.ts';
 import { poolOf, startMixed } from '../laws/play.ts';

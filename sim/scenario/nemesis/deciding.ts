@@ -1,10 +1,10 @@
-import { MAX_CHANGES } from '../../../core/governance/documents.ts';
+import { MAX_CHANGES } from '../../../core/governance/documents/documents.ts';
 import {
   CLUSTER_TRACKS,
   EMERGENCY_TRACK,
   POLICY_TRACK,
   type Track,
-} from '../../../core/governance/tracks.ts';
+} from '../../../core/governance/rules/tracks.ts';
 import { MS_US, SECOND_US } from '../../../core/kernel/time.ts';
 import { diceFor } from './dice.ts';
 import { BEHAVIOURS, EXTRA_HABITS } from '../governance-schema.ts';

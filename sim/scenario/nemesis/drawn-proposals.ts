@@ -1,7 +1,12 @@
-import { numberOfChange, type ChangeName } from '../../../core/governance/changes.ts';
-import { MAX_CHANGES } from '../../../core/governance/documents.ts';
-import { regionsOf, SEATS_OF_REGION } from '../../../core/governance/scopes.ts';
-import { doesDecide, MEMBERSHIP_TRACK, SEATS_TRACK, type Track } from '../../../core/governance/tracks.ts';
+import { numberOfChange, type ChangeName } from '../../../core/governance/rules/changes.ts';
+import { MAX_CHANGES } from '../../../core/governance/documents/documents.ts';
+import { regionsOf, SEATS_OF_REGION } from '../../../core/governance/rules/scopes.ts';
+import {
+  doesDecide,
+  MEMBERSHIP_TRACK,
+  SEATS_TRACK,
+  type Track,
+} from '../../../core/governance/rules/tracks.ts';
 import { SECOND_US } from '../../../core/kernel/time.ts';
 import { CAPABILITIES } from '../../../core/schema/capabilities.ts';
 import { PARAMETERS, type ParameterName } from '../../../core/schema/parameters.ts';

@@ -1,6 +1,6 @@
-import type { ChangeName } from '../../../core/governance/changes.ts';
-import { regionsOf } from '../../../core/governance/scopes.ts';
-import { EMERGENCY_TRACK, type Track } from '../../../core/governance/tracks.ts';
+import type { ChangeName } from '../../../core/governance/rules/changes.ts';
+import { regionsOf } from '../../../core/governance/rules/scopes.ts';
+import { EMERGENCY_TRACK, type Track } from '../../../core/governance/rules/tracks.ts';
 import { SECOND_US } from '../../../core/kernel/time.ts';
 import { APPEAL } from '../resolve-proposals.ts';
 import type { ResolvedChange, ResolvedProposal } from '../resolved-governance.ts';

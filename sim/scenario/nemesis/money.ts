@@ -1,5 +1,5 @@
-import { numberOfChange } from '../../../core/governance/changes.ts';
-import { doesDecide } from '../../../core/governance/tracks.ts';
+import { numberOfChange } from '../../../core/governance/rules/changes.ts';
+import { doesDecide } from '../../../core/governance/rules/tracks.ts';
 import { NEVER_US, SECOND_US } from '../../../core/kernel/time.ts';
 import type { Parameters } from '../../../core/schema/parameters.ts';
 import { usualEconomy } from '../resolve-economy.ts';

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
-import type { Use } from '../../../core/economy/documents.ts';
-import { USES_BROUGHT } from '../../../core/economy/use-keeping.ts';
+import type { Use } from '../../../core/economy/ledger/documents.ts';
+import { USES_BROUGHT } from '../../../core/economy/usage/replication.ts';
 import * as kinds from '../../../core/node/kinds.ts';
 import {
   AGENT_DONE,

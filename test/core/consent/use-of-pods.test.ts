@@ -16,7 +16,7 @@ import {
 import { joinLogs, pruneLog } from '../../../core/consent/consent-log.ts';
 import { patternHash, proposedHash } from '../../../core/consent/consent-hashes.ts';
 import { podIdOf } from '../../../core/schema/pod-documents.ts';
-import { decideUse, type PodUse, type Spent } from '../../../core/consent/use-of-pods.ts';
+import { decideUse, type PodUse, type Spent } from '../../../core/consent/authorisation.ts';
 import { permit, signPattern, signWithdrawal, signWord } from '../../../sim/people/signed-consent.ts';
 import { Cast } from '../../cast.ts';
 import { asking, patternOf, propose } from '../../pods.ts';

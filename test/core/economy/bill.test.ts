@@ -1,8 +1,8 @@
 import { expect } from 'chai';
-import { balanceOf, billOf, billsOf, type Bill } from '../../../core/economy/bill.ts';
-import { isBeyondRegion, keepBooks } from '../../../core/economy/books.ts';
-import type { LedgerDocument, Use } from '../../../core/economy/documents.ts';
-import { gather } from '../../../core/economy/records.ts';
+import { balanceOf, billOf, billsOf, type Bill } from '../../../core/economy/billing/bill.ts';
+import { isBeyondRegion, keepBooks } from '../../../core/economy/billing/bookkeeping.ts';
+import type { LedgerDocument, Use } from '../../../core/economy/ledger/documents.ts';
+import { gather } from '../../../core/economy/ledger/records.ts';
 import { DEFAULT_PARAMETERS } from '../../../core/schema/parameters.ts';
 import {
   ANN,

@@ -1,14 +1,18 @@
-import { debtOf } from '../../../core/economy/arrears.ts';
-import { REMITTANCE, REMITTANCE_TAKEN, type RemittanceTaken } from '../../../core/economy/debts.ts';
-import { nameOf } from '../../../core/economy/names.ts';
-import type { Remittance, Statement } from '../../../core/economy/settlement-documents.ts';
+import { debtOf } from '../../../core/economy/settlement/arrears.ts';
+import {
+  REMITTANCE,
+  REMITTANCE_TAKEN,
+  type RemittanceTaken,
+} from '../../../core/economy/settlement/remittances.ts';
+import { nameOf } from '../../../core/economy/ledger/names.ts';
+import type { Remittance, Statement } from '../../../core/economy/settlement/documents.ts';
 import {
   unsettledOf,
   rankBridges,
   type Held,
   type Settlement,
   type SettlementStep,
-} from '../../../core/economy/settlement-state.ts';
+} from '../../../core/economy/settlement/state.ts';
 import type { Parameters } from '../../../core/schema/parameters.ts';
 import { PEERING } from '../../../core/node/kinds.ts';
 import { peeringHash, revocationHash } from '../../../core/peering/peering.ts';

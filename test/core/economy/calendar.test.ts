@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { dayOf, monthOf, startOfMonth } from '../../../core/economy/calendar.ts';
+import { dayOf, monthOf, startOfMonth } from '../../../core/economy/billing/calendar.ts';
 import { MINUTE_US, SECOND_US } from '../../../core/kernel/time.ts';
 import { DEFAULT_PARAMETERS } from '../../../core/schema/parameters.ts';
 

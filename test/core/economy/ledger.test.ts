@@ -1,10 +1,10 @@
 import { expect } from 'chai';
-import type { LedgerDocument, Payment, Tariff } from '../../../core/economy/documents.ts';
-import { LEDGER_TAKEN } from '../../../core/economy/ledger.ts';
-import { LEDGER_HELD, LEDGER_TOLD } from '../../../core/economy/ledger-spreading.ts';
-import { recordsOf, subscriptionOf as accountOf, tariffAt } from '../../../core/economy/accounts.ts';
-import { gather, nameOfDocument } from '../../../core/economy/records.ts';
-import { MAX_TOLD } from '../../../core/economy/ledger-state.ts';
+import type { LedgerDocument, Payment, Tariff } from '../../../core/economy/ledger/documents.ts';
+import { LEDGER_TAKEN } from '../../../core/economy/ledger/ledger.ts';
+import { LEDGER_HELD, LEDGER_TOLD } from '../../../core/economy/ledger/gossip.ts';
+import { recordsOf, subscriptionOf as accountOf, tariffAt } from '../../../core/economy/ledger/accounts.ts';
+import { gather, nameOfDocument } from '../../../core/economy/ledger/records.ts';
+import { MAX_TOLD } from '../../../core/economy/ledger/state.ts';
 import { HOUR_US } from '../../../core/kernel/time.ts';
 import { DISK_FULL } from '../../../core/schema/disk-conditions.ts';
 import { MAX_DISK_PAGE } from '../../../core/schema/disk-records.ts';

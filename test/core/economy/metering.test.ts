@@ -1,11 +1,11 @@
 import { expect } from 'chai';
-import type { Use } from '../../../core/economy/documents.ts';
-import { RECEIPT } from '../../../core/economy/metering.ts';
-import { nameOf } from '../../../core/economy/names.ts';
-import { joinUses, tokensOf } from '../../../core/economy/records.ts';
-import { USES_ASKED, USES_PAGE, type UsesPage } from '../../../core/economy/use-pages.ts';
-import { USES_BROUGHT } from '../../../core/economy/use-keeping.ts';
-import type { Usage } from '../../../core/economy/usage-state.ts';
+import type { Use } from '../../../core/economy/ledger/documents.ts';
+import { RECEIPT } from '../../../core/economy/usage/metering.ts';
+import { nameOf } from '../../../core/economy/ledger/names.ts';
+import { joinUses, tokensOf } from '../../../core/economy/ledger/records.ts';
+import { USES_ASKED, USES_PAGE, type UsesPage } from '../../../core/economy/usage/queries.ts';
+import { USES_BROUGHT } from '../../../core/economy/usage/replication.ts';
+import type { Usage } from '../../../core/economy/usage/state.ts';
 import type { Envelope } from '../../../core/kernel/envelope.ts';
 import * as kinds from '../../../core/node/kinds.ts';
 import { DISK_FULL } from '../../../core/schema/disk-conditions.ts';

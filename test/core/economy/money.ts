@@ -1,4 +1,4 @@
-import { MAX_BLOCKS, PURPOSES } from '../../../core/economy/documents.ts';
+import { MAX_BLOCKS, PURPOSES } from '../../../core/economy/ledger/documents.ts';
 import type {
   LedgerDocument,
   Payment,
@@ -7,8 +7,8 @@ import type {
   Subscription,
   Tariff,
   Use,
-} from '../../../core/economy/documents.ts';
-import { nameOf } from '../../../core/economy/names.ts';
+} from '../../../core/economy/ledger/documents.ts';
+import { nameOf } from '../../../core/economy/ledger/names.ts';
 import { NEVER_US } from '../../../core/kernel/time.ts';
 import { Cast } from '../../cast.ts';
 

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
-import { smallestCoinOf } from '../../../core/economy/currencies.ts';
-import { findKeepers } from '../../../core/economy/standing.ts';
-import { USES_HELD } from '../../../core/economy/use-keeping.ts';
+import { smallestCoinOf } from '../../../core/economy/billing/currencies.ts';
+import { findKeepers } from '../../../core/economy/usage/account-status.ts';
+import { USES_HELD } from '../../../core/economy/usage/replication.ts';
 import { HOUR_US } from '../../../core/kernel/time.ts';
 import * as kinds from '../../../core/node/kinds.ts';
 import { DISK_FULL } from '../../../core/schema/disk-conditions.ts';

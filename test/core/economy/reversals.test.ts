@@ -1,9 +1,9 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
-import { recordsOf } from '../../../core/economy/accounts.ts';
-import { keepBooks, reversedTransactions } from '../../../core/economy/books.ts';
-import type { LedgerDocument, Reversal } from '../../../core/economy/documents.ts';
-import { gather, nameOfDocument, sortOf, subscriberOf } from '../../../core/economy/records.ts';
+import { recordsOf } from '../../../core/economy/ledger/accounts.ts';
+import { keepBooks, reversedTransactions } from '../../../core/economy/billing/bookkeeping.ts';
+import type { LedgerDocument, Reversal } from '../../../core/economy/ledger/documents.ts';
+import { gather, nameOfDocument, sortOf, subscriberOf } from '../../../core/economy/ledger/records.ts';
 import { HOUR_US, NEVER_US } from '../../../core/kernel/time.ts';
 import { DEFAULT_PARAMETERS } from '../../../core/schema/parameters.ts';
 import { Rig, SECOND_US } from '../../rig.ts';

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
 import { copyEnvelope, Envelope } from '../../../core/kernel/envelope.ts';
-import { nameOf } from '../../../core/economy/names.ts';
+import { nameOf } from '../../../core/economy/ledger/names.ts';
 import type { DiskRecord } from '../../../core/schema/disk-records.ts';
 import { law } from '../../laws/law.ts';
 import { BorderTrade, REQUEST_MICROS } from './border-trade.ts';

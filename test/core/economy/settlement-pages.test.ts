@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { tellPage, type SettlementPage } from '../../../core/economy/settlement-messages.ts';
+import { tellPage, type SettlementPage } from '../../../core/economy/settlement/messages.ts';
 
 const STATEMENTS = [{ number: 1 }, { number: 2 }];
 

@@ -1,19 +1,19 @@
 import { expect } from 'chai';
 import { copyEnvelope, Envelope } from '../../../core/kernel/envelope.ts';
-import { nameOf } from '../../../core/economy/names.ts';
+import { nameOf } from '../../../core/economy/ledger/names.ts';
 import {
   hashItems,
   PERIODS,
   type Entry,
   type Settlement,
   type SettlementStep,
-} from '../../../core/economy/settlement-state.ts';
+} from '../../../core/economy/settlement/state.ts';
 import {
   SETTLEMENT_ASKED,
   SETTLEMENT_PAGE,
   SETTLEMENT_TOLD,
   type SettlementPage,
-} from '../../../core/economy/settlement-messages.ts';
+} from '../../../core/economy/settlement/messages.ts';
 import { ANSWER, CROSS } from '../../../core/node/kinds.ts';
 import { envelopeOf, SECOND_US } from '../../rig.ts';
 import { BorderTrade, MONTH_US, PRICE_MICROS, REQUEST_MICROS } from './border-trade.ts';

@@ -1,8 +1,8 @@
 import { expect } from 'chai';
-import type { Tariff } from '../../../core/economy/documents.ts';
-import { nameOf } from '../../../core/economy/names.ts';
-import { gather } from '../../../core/economy/records.ts';
-import { findTariffFault, findTariff } from '../../../core/economy/tariffs.ts';
+import type { Tariff } from '../../../core/economy/ledger/documents.ts';
+import { nameOf } from '../../../core/economy/ledger/names.ts';
+import { gather } from '../../../core/economy/ledger/records.ts';
+import { findTariffFault, findTariff } from '../../../core/economy/billing/tariffs.ts';
 import { HOUR_US, MINUTE_US } from '../../../core/kernel/time.ts';
 import { DEFAULT_PARAMETERS } from '../../../core/schema/parameters.ts';
 import { at, blocksOf, cast, documentOf, tariffOf } from './money.ts';

@@ -1,4 +1,4 @@
-import type { LedgerDocument } from '../../../core/economy/documents.ts';
+import type { LedgerDocument } from '../../../core/economy/ledger/documents.ts';
 import {
   LEDGER_ASKED,
   LEDGER_BROUGHT,
@@ -6,10 +6,10 @@ import {
   LEDGER_TAKEN,
   type Page,
   type Taken,
-} from '../../../core/economy/ledger.ts';
-import { LEDGER_TOLD } from '../../../core/economy/ledger-spreading.ts';
-import type { Ledger } from '../../../core/economy/ledger-state.ts';
-import { nameOfDocument } from '../../../core/economy/records.ts';
+} from '../../../core/economy/ledger/ledger.ts';
+import { LEDGER_TOLD } from '../../../core/economy/ledger/gossip.ts';
+import type { Ledger } from '../../../core/economy/ledger/state.ts';
+import { nameOfDocument } from '../../../core/economy/ledger/records.ts';
 import { genesisHash } from '../../../core/trust/genesis.ts';
 import { envelopeOf, type Rig } from '../../rig.ts';
 import { documentOf } from './money.ts';

@@ -1,9 +1,9 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
-import type { Use } from '../../../core/economy/documents.ts';
-import { usage } from '../../../core/economy/metering.ts';
-import { accountOf, usageOf } from '../../../core/economy/usage-state.ts';
-import { compareUses, type Compared } from '../../../core/economy/use-keeping.ts';
+import type { Use } from '../../../core/economy/ledger/documents.ts';
+import { usage } from '../../../core/economy/usage/metering.ts';
+import { accountOf, usageOf } from '../../../core/economy/usage/state.ts';
+import { compareUses, type Compared } from '../../../core/economy/usage/replication.ts';
 import { Step } from '../../../core/feature/feature.ts';
 import { Digest } from '../../../core/kernel/digest.ts';
 import { Outbox } from '../../../core/kernel/envelope.ts';

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { PASSED } from '../../../core/governance/documents.ts';
+import { PASSED } from '../../../core/governance/documents/documents.ts';
 import { outlivesBackup } from '../../../core/schema/disk-records.ts';
 import { Assembly, change } from './assembly.ts';
 

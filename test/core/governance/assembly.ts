@@ -1,5 +1,5 @@
-import { NO_DOCUMENT } from '../../../core/governance/archive.ts';
-import { numberOfChange, type Change, type ChangeName } from '../../../core/governance/changes.ts';
+import { NO_DOCUMENT } from '../../../core/governance/documents/archive.ts';
+import { numberOfChange, type Change, type ChangeName } from '../../../core/governance/rules/changes.ts';
 import {
   CLUSTER,
   NO,
@@ -7,11 +7,11 @@ import {
   type Charter,
   type GovernanceDocument,
   type Proposal,
-} from '../../../core/governance/documents.ts';
+} from '../../../core/governance/documents/documents.ts';
 import { GOVERNANCE_BROUGHT, GOVERNANCE_TAKEN, type Taken } from '../../../core/governance/governance.ts';
-import type { Governance, Scopes } from '../../../core/governance/governance-state.ts';
-import { nameOf } from '../../../core/governance/names.ts';
-import { CLUSTER_TRACKS, type Track } from '../../../core/governance/tracks.ts';
+import type { Governance, Scopes } from '../../../core/governance/state.ts';
+import { nameOf } from '../../../core/governance/documents/hashes.ts';
+import { CLUSTER_TRACKS, type Track } from '../../../core/governance/rules/tracks.ts';
 import { genesisHash } from '../../../core/trust/genesis.ts';
 import { envelopeOf, Rig, SECOND_US, type NodeSpec } from '../../rig.ts';
 

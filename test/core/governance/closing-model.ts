@@ -9,9 +9,9 @@ import {
   type Closing,
   type Progress,
   type Sight,
-} from '../../../core/governance/closing.ts';
-import type { Vote } from '../../../core/governance/documents.ts';
-import { contradictionsIn, NONE, type OfferTerms } from '../../../core/governance/vote-groups.ts';
+} from '../../../core/governance/consensus/consensus.ts';
+import type { Vote } from '../../../core/governance/documents/documents.ts';
+import { contradictionsIn, NONE, type OfferTerms } from '../../../core/governance/consensus/vote-groups.ts';
 import { NEVER_US } from '../../../core/kernel/time.ts';
 
 /** Tellers agree on two entries. */

@@ -7,8 +7,8 @@ import {
   resumeHeight,
   type Closing,
   type Sight,
-} from '../../../core/governance/closing.ts';
-import { contradictionsIn, NONE } from '../../../core/governance/vote-groups.ts';
+} from '../../../core/governance/consensus/consensus.ts';
+import { contradictionsIn, NONE } from '../../../core/governance/consensus/vote-groups.ts';
 import { playsOf, runPlay } from './closing-model.ts';
 import { shareOf } from '../../long.ts';
 

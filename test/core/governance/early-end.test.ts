@@ -1,6 +1,6 @@
 import { expect } from 'chai';
-import { PASSED } from '../../../core/governance/documents.ts';
-import { GOVERNANCE_HELD, GOVERNANCE_TOLD } from '../../../core/governance/spreading.ts';
+import { PASSED } from '../../../core/governance/documents/documents.ts';
+import { GOVERNANCE_HELD, GOVERNANCE_TOLD } from '../../../core/governance/documents/gossip.ts';
 import { Assembly, change } from './assembly.ts';
 
 describe('a ballot that may end early', () => {

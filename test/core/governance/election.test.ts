@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { elect } from '../../../core/governance/election.ts';
+import { elect } from '../../../core/governance/voting/election-methods.ts';
 import {
   LOT,
   PLURALITY,
@@ -9,8 +9,8 @@ import {
   WITHDRAWN,
   type Candidate,
   type Election,
-} from '../../../core/governance/seats.ts';
-import { PARTS } from '../../../core/governance/transfers.ts';
+} from '../../../core/governance/councils/seats.ts';
+import { PARTS } from '../../../core/governance/voting/transferable-vote.ts';
 import { PUBLISHED_ELECTIONS, readPapers } from './published-elections.ts';
 
 const electionOf = (seats: number, changes: Partial<Election> = {}): Election => ({

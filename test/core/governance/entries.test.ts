@@ -1,8 +1,8 @@
 import { expect } from 'chai';
-import { beginChain } from '../../../core/governance/chain.ts';
-import { NO, REJECTED, type Decision, type Entry } from '../../../core/governance/documents.ts';
-import { isValidDecision } from '../../../core/governance/entries.ts';
-import { nameOf } from '../../../core/governance/names.ts';
+import { beginChain } from '../../../core/governance/log/chain.ts';
+import { NO, REJECTED, type Decision, type Entry } from '../../../core/governance/documents/documents.ts';
+import { isValidDecision } from '../../../core/governance/log/entries.ts';
+import { nameOf } from '../../../core/governance/documents/hashes.ts';
 import { Assembly, change } from './assembly.ts';
 
 /** To be changed at will. */

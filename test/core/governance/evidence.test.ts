@@ -1,7 +1,13 @@
 import { expect } from 'chai';
-import { NO, PASSED, REJECTED, YES, type GovernanceDocument } from '../../../core/governance/documents.ts';
-import { nameOf } from '../../../core/governance/names.ts';
-import { GOVERNANCE_HELD, GOVERNANCE_TOLD } from '../../../core/governance/spreading.ts';
+import {
+  NO,
+  PASSED,
+  REJECTED,
+  YES,
+  type GovernanceDocument,
+} from '../../../core/governance/documents/documents.ts';
+import { nameOf } from '../../../core/governance/documents/hashes.ts';
+import { GOVERNANCE_HELD, GOVERNANCE_TOLD } from '../../../core/governance/documents/gossip.ts';
 import { Assembly, change } from './assembly.ts';
 
 /** Three operators vote. The third signs `first` in time, and `more` once all tellers have said what they have, before they hear one another. */

@@ -1,16 +1,16 @@
-import { documentOf } from '../../../core/governance/archive.ts';
-import type { Change } from '../../../core/governance/changes.ts';
+import { documentOf } from '../../../core/governance/documents/archive.ts';
+import type { Change } from '../../../core/governance/rules/changes.ts';
 import {
   CLUSTER,
   NO,
   YES,
   type Charter,
   type GovernanceDocument,
-} from '../../../core/governance/documents.ts';
+} from '../../../core/governance/documents/documents.ts';
 import { GOVERNANCE_BROUGHT, GOVERNANCE_TAKEN, type Taken } from '../../../core/governance/governance.ts';
-import type { Governance, Scopes } from '../../../core/governance/governance-state.ts';
-import { nameOf } from '../../../core/governance/names.ts';
-import type { Track } from '../../../core/governance/tracks.ts';
+import type { Governance, Scopes } from '../../../core/governance/state.ts';
+import { nameOf } from '../../../core/governance/documents/hashes.ts';
+import type { Track } from '../../../core/governance/rules/tracks.ts';
 import { genesisHash } from '../../../core/trust/genesis.ts';
 import { envelopeOf, Rig, SECOND_US, type NodeSpec } from '../../rig.ts';
 import { change, QUICK } from './assembly.ts';

@@ -1,11 +1,11 @@
 import { expect } from 'chai';
-import { tariffAt } from '../../../core/economy/accounts.ts';
-import { nameOfDocument } from '../../../core/economy/records.ts';
-import { openOf } from '../../../core/governance/archive.ts';
-import type { Change, ChangeName } from '../../../core/governance/changes.ts';
-import { PASSED, REJECTED, type Decision } from '../../../core/governance/documents.ts';
-import { makeRoster } from '../../../core/governance/entries.ts';
-import { nameOf } from '../../../core/governance/names.ts';
+import { tariffAt } from '../../../core/economy/ledger/accounts.ts';
+import { nameOfDocument } from '../../../core/economy/ledger/records.ts';
+import { openOf } from '../../../core/governance/documents/archive.ts';
+import type { Change, ChangeName } from '../../../core/governance/rules/changes.ts';
+import { PASSED, REJECTED, type Decision } from '../../../core/governance/documents/documents.ts';
+import { makeRoster } from '../../../core/governance/log/entries.ts';
+import { nameOf } from '../../../core/governance/documents/hashes.ts';
 import { admissionHash, admit } from '../../../core/trust/admission.ts';
 import { genesisHash } from '../../../core/trust/genesis.ts';
 import { ANSWER } from '../../../core/node/kinds.ts';

@@ -1,4 +1,4 @@
-import type { Paper } from '../../../core/governance/weigh.ts';
+import type { Paper } from '../../../core/governance/voting/delegation.ts';
 
 /** An election by single transferable vote whose papers and counts are public. */
 export interface PublishedElection {

@@ -5,8 +5,8 @@ import {
   type Count,
   type Delegation,
   type Poll,
-} from '../../../core/governance/documents.ts';
-import { CLUSTER_TRACKS, type Track } from '../../../core/governance/tracks.ts';
+} from '../../../core/governance/documents/documents.ts';
+import { CLUSTER_TRACKS, type Track } from '../../../core/governance/rules/tracks.ts';
 
 /** What is counted is signed before: nobody looks at signatures here. */
 const SIGNED = { signature: '' };

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { PASSED } from '../../../core/governance/documents.ts';
+import { PASSED } from '../../../core/governance/documents/documents.ts';
 import { Assembly, change, QUICK } from './assembly.ts';
 
 /** What an emergency does ends after two minutes. */

@@ -7,9 +7,15 @@ import {
   REJECTED,
   type Ballot,
   type Delegation,
-} from '../../../core/governance/documents.ts';
-import { countBallots, countPolls, findNeeded, heardBy, isSettled } from '../../../core/governance/tally.ts';
-import { CLUSTER_TRACKS, MAJORITY_PPM, type Track } from '../../../core/governance/tracks.ts';
+} from '../../../core/governance/documents/documents.ts';
+import {
+  countBallots,
+  countPolls,
+  findNeeded,
+  heardBy,
+  isSettled,
+} from '../../../core/governance/voting/tally.ts';
+import { CLUSTER_TRACKS, MAJORITY_PPM, type Track } from '../../../core/governance/rules/tracks.ts';
 import { abstain, ballot, delegate, no, operators, poll, sumsOf, trackOf, yes } from './said.ts';
 
 const [MEMBERSHIP, POLICY, EMERGENCY] = CLUSTER_TRACKS;

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { joinCopies } from '../../../core/pods/pod-merging.ts';
+import { joinCopies } from '../../../core/pods/replication/merge.ts';
 import { MAX_RECENT, type PodCopy } from '../../../core/schema/pod-records.ts';
 
 const node = { pure: { rank: (peer: number) => peer } } as never;

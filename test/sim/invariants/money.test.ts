@@ -1,11 +1,16 @@
 import { expect } from 'chai';
-import type { LedgerDocument, Spending, Tariff, Use } from '../../../core/economy/documents.ts';
-import { LEDGER_ASKED, LEDGER_BROUGHT, LEDGER_PAGE, LEDGER_TAKEN } from '../../../core/economy/ledger.ts';
-import { LEDGER_HELD } from '../../../core/economy/ledger-spreading.ts';
-import type { Ledger } from '../../../core/economy/ledger-state.ts';
-import { RECEIPT } from '../../../core/economy/metering.ts';
-import type { Usage } from '../../../core/economy/usage-state.ts';
-import { USES_HELD } from '../../../core/economy/use-keeping.ts';
+import type { LedgerDocument, Spending, Tariff, Use } from '../../../core/economy/ledger/documents.ts';
+import {
+  LEDGER_ASKED,
+  LEDGER_BROUGHT,
+  LEDGER_PAGE,
+  LEDGER_TAKEN,
+} from '../../../core/economy/ledger/ledger.ts';
+import { LEDGER_HELD } from '../../../core/economy/ledger/gossip.ts';
+import type { Ledger } from '../../../core/economy/ledger/state.ts';
+import { RECEIPT } from '../../../core/economy/usage/metering.ts';
+import type { Usage } from '../../../core/economy/usage/state.ts';
+import { USES_HELD } from '../../../core/economy/usage/replication.ts';
 import { copyEnvelope, Envelope } from '../../../core/kernel/envelope.ts';
 import { ASK, REFUSED, RUN } from '../../../core/node/kinds.ts';
 import { ARREARS, LIFELINE, NO_ACCOUNT, PAID } from '../../../core/schema/priority.ts';

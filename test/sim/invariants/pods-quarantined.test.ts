@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import type { PodHost } from '../../../core/pods/pod-state.ts';
+import type { PodHost } from '../../../core/pods/state.ts';
 import { Simulation } from '../../../sim/explore/simulate.ts';
 import type { ResolvedFault } from '../../../sim/scenario/faults/resolved-faults.ts';
 import { drawPodAbsences } from '../../../sim/scenario/nemesis/pod-absences.ts';

@@ -1,11 +1,11 @@
 import { expect } from 'chai';
-import { documentOf } from '../../../core/governance/archive.ts';
-import { beginHeight } from '../../../core/governance/closing.ts';
-import type { Decision, GovernanceDocument, Vote } from '../../../core/governance/documents.ts';
-import type { Governance } from '../../../core/governance/governance-state.ts';
-import { GOVERNANCE_HELD, GOVERNANCE_TOLD } from '../../../core/governance/spreading.ts';
+import { documentOf } from '../../../core/governance/documents/archive.ts';
+import { beginHeight } from '../../../core/governance/consensus/consensus.ts';
+import type { Decision, GovernanceDocument, Vote } from '../../../core/governance/documents/documents.ts';
+import type { Governance } from '../../../core/governance/state.ts';
+import { GOVERNANCE_HELD, GOVERNANCE_TOLD } from '../../../core/governance/documents/gossip.ts';
 import { STORE } from '../../../core/node/kinds.ts';
-import type { Seat } from '../../../core/governance/rules.ts';
+import type { Seat } from '../../../core/governance/rules/rules.ts';
 import { NEVER_US, SECOND_US } from '../../../core/kernel/time.ts';
 import { recordOf } from '../../../core/schema/disk-records.ts';
 import { DecisionsTold } from '../../../sim/invariants/decisions-told.ts';

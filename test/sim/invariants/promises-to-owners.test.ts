@@ -11,7 +11,7 @@ import {
   STORE,
   POD_KEPT,
 } from '../../../core/node/kinds.ts';
-import { createOther } from '../../../core/pods/pod-state.ts';
+import { createOther } from '../../../core/pods/state.ts';
 import { recordOf } from '../../../core/schema/disk-records.ts';
 import { EMPTY_CONSENT_LOG } from '../../../core/schema/consent-documents.ts';
 import type { Dot } from '../../../core/schema/pod-version.ts';

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
-import { SETTLEMENT_ASKED, SETTLEMENT_PAGE } from '../../../core/economy/settlement-messages.ts';
-import type { Item } from '../../../core/economy/settlement-documents.ts';
-import type { Settlement } from '../../../core/economy/settlement-state.ts';
+import { SETTLEMENT_ASKED, SETTLEMENT_PAGE } from '../../../core/economy/settlement/messages.ts';
+import type { Item } from '../../../core/economy/settlement/documents.ts';
+import type { Settlement } from '../../../core/economy/settlement/state.ts';
 import { Envelope } from '../../../core/kernel/envelope.ts';
 import { ANSWER, CROSS, REFUSED } from '../../../core/node/kinds.ts';
 import { LIFELINE, PAID } from '../../../core/schema/priority.ts';

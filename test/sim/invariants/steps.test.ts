@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import type { Usage } from '../../../core/economy/usage-state.ts';
+import type { Usage } from '../../../core/economy/usage/state.ts';
 import { simulate } from '../../../sim/explore/simulate.ts';
 import type { Machine } from '../../../sim/world/machine.ts';
 import type { World } from '../../../sim/world/world.ts';

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
-import type { Use } from '../../../core/economy/documents.ts';
-import { standingOf } from '../../../core/economy/standing.ts';
-import type { Usage } from '../../../core/economy/usage-state.ts';
+import type { Use } from '../../../core/economy/ledger/documents.ts';
+import { standingOf } from '../../../core/economy/usage/account-status.ts';
+import type { Usage } from '../../../core/economy/usage/state.ts';
 import { simulate } from '../../../sim/explore/simulate.ts';
 import type { Machine } from '../../../sim/world/machine.ts';
 import type { World } from '../../../sim/world/world.ts';

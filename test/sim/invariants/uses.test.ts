@@ -1,6 +1,6 @@
 import { expect } from 'chai';
-import type { Use } from '../../../core/economy/documents.ts';
-import { RECEIPT } from '../../../core/economy/metering.ts';
+import type { Use } from '../../../core/economy/ledger/documents.ts';
+import { RECEIPT } from '../../../core/economy/usage/metering.ts';
 import { Envelope, copyEnvelope } from '../../../core/kernel/envelope.ts';
 import { ANSWER, ASK, INFER, REFUSED, RUN } from '../../../core/node/kinds.ts';
 import { OK, OVERLOADED } from '../../../core/schema/outcomes.ts';

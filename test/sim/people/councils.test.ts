@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { PASSED } from '../../../core/governance/documents.ts';
+import { PASSED } from '../../../core/governance/documents/documents.ts';
 import { simulate } from '../../../sim/explore/simulate.ts';
 import { decisionsOf } from '../../../sim/invariants/decisions-known.ts';
 import { load } from '../scenario-text.ts';

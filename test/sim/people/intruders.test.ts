@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { decideUse } from '../../../core/consent/use-of-pods.ts';
+import { decideUse } from '../../../core/consent/authorisation.ts';
 import { EMPTY_CONSENT_LOG } from '../../../core/schema/consent-documents.ts';
 import { CONSENT_REQUIRED } from '../../../core/schema/outcomes.ts';
 import { WALL_EPOCH_US } from '../../../sim/base/clocks.ts';

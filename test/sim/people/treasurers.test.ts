@@ -1,7 +1,7 @@
 import { expect } from 'chai';
-import { PURPOSES } from '../../../core/economy/documents.ts';
-import { recordsOf } from '../../../core/economy/accounts.ts';
-import type { Usage } from '../../../core/economy/usage-state.ts';
+import { PURPOSES } from '../../../core/economy/ledger/documents.ts';
+import { recordsOf } from '../../../core/economy/ledger/accounts.ts';
+import type { Usage } from '../../../core/economy/usage/state.ts';
 import { simulate } from '../../../sim/explore/simulate.ts';
 import { World } from '../../../sim/world/world.ts';
 import { load, TOWN } from '../scenario-text.ts';

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
-import { OUTCOMES } from '../../../core/governance/documents.ts';
-import type { Scopes } from '../../../core/governance/governance-state.ts';
+import { OUTCOMES } from '../../../core/governance/documents/documents.ts';
+import type { Scopes } from '../../../core/governance/state.ts';
 import { simulate } from '../../../sim/explore/simulate.ts';
 import { World } from '../../../sim/world/world.ts';
 import { load } from '../scenario-text.ts';

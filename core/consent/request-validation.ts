@@ -1,0 +1,30 @@
+import type { Peer } from '../kernel/peers.ts';
+import type { Now } from '../kernel/time.ts';
+import type { Node } from '../base/node.ts';
+import { COMPUTE_USE, EMPTY_CONSENT_LOG, FIRST_LOCK } from '../schema/consent-documents.ts';
+import { podIdOf } from '../schema/pod-documents.ts';
+import type { RequestSpec } from '../schema/request-spec.ts';
+import { decideUse } from './authorisation.ts';
+
+/** Why somebody's work may not be given the pods that it names, or null: what can be said without asking where they lie. */
+export function findPodsFault(
+  node: Node,
+  now: Now,
+  want: Pick<RequestSpec, 'model' | 'pods'>,
+  reader: Peer,
+  use: number,
+): string | null {
+  const { pure, config } = node;
+  const today = { wallUs: now.wallUs, emergencyUs: config.parameters.emergencyUs };
+  for (const { owner, number, plan, permission } of want.pods) {
+    const { region } = config.manifest;
+    const asked = { pod: podIdOf(pure, owner, number), owner, reader, use, plan, region };
+    const verdict =
+      use === COMPUTE_USE && plan !== want.model
+        ? ({ shut: FIRST_LOCK, reason: 'the owner was asked about another model' } as const)
+        : decideUse(pure, today, asked, permission, EMPTY_CONSENT_LOG);
+    if (verdict.shut !== 0)
+      return `the ${verdict.shut === FIRST_LOCK ? 'first' : 'second'} lock is shut: ${verdict.reason}`;
+  }
+  return null;
+}

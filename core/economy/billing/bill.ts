@@ -1,0 +1,142 @@
+import type { Peer } from '../../kernel/peers.ts';
+import { addCost, isExact, NO_COST, roundUp } from './amounts.ts';
+import { dayOf, monthOf, startOfMonth, type Billing } from './calendar.ts';
+import { PURPOSES, type Tariff, type Use } from '../ledger/documents.ts';
+import { isEnding, subscriptionAt, tokensOf, type Records } from '../ledger/records.ts';
+import { chargeTokens, findTariff } from './tariffs.ts';
+
+/** What one use has cost. What was stored has no tokens. Its tokens are free, prepaid or metered. */
+export interface BillLine {
+  readonly use: Use;
+  /** Of a lifeline, or of a time without a tariff or a subscription. What was refused has none, and is no lifeline. */
+  readonly freeTokens: number;
+  readonly prepaidTokens: number;
+  readonly meteredTokens: number;
+  readonly micros: number;
+}
+
+/** R2-8: a statement of what is known of a month. Whoever has the same records works out the same. */
+export interface Bill {
+  readonly subscriber: Peer;
+  readonly month: number;
+  /** With which the month began for the subscriber; null: it had no account. */
+  readonly tariff: Tariff | null;
+  readonly fixedMicros: number;
+  /** In order of date and id. */
+  readonly lines: readonly BillLine[];
+  /** All of that. */
+  readonly micros: number;
+  /** R2-6: so much of it is there because nobody can pay a part of a micro. */
+  readonly roundingMicros: number;
+}
+
+/** Null: a sum is beyond what can be counted exactly. */
+export function billOf(records: Records, billing: Billing, subscriber: Peer, month: number): Bill | null {
+  const all = records.uses.get(subscriber) ?? [];
+  const uses = all.filter(({ wallUs }) => monthOf(billing, wallUs) === month);
+  return chargeMonth(records, billing, subscriber, month, uses);
+}
+
+/** The same for whoever has sorted out the uses of the month. */
+function chargeMonth(
+  records: Records,
+  billing: Billing,
+  subscriber: Peer,
+  month: number,
+  uses: readonly Use[],
+): Bill | null {
+  const tariff = findFirstTariff(records, billing, subscriber, month);
+  const fixedMicros = tariff?.fixedMicros ?? 0;
+  let [day, lifelines, prepaid, metered, cost] = [-1, 0, 0, 0, NO_COST];
+  const lines = uses.map((use): BillLine => {
+    const tokens = tokensOf(use);
+    const current = findTariff(records.tariffs, use.wallUs);
+    const subscription = subscriptionAt(records, subscriber, use.wallUs);
+    const free = { use, freeTokens: tokens, prepaidTokens: 0, meteredTokens: 0, micros: 0 };
+    if (current === null || subscription === null) return free;
+    const before = roundUp(cost);
+    if (use.mibHours !== null) {
+      cost = addCost(cost, use.mibHours, current.storageMicros ?? 0);
+      return { ...free, micros: roundUp(cost) - before };
+    }
+    if (tokens === 0) return free;
+    if (day !== dayOf(billing, use.wallUs)) [day, lifelines] = [dayOf(billing, use.wallUs), 0];
+    if (lifelines < current.lifelineRequests) {
+      lifelines++;
+      return free;
+    }
+    const prepaidTokens = Math.min(tokens, Math.max(0, subscription.prepaidTokens - prepaid));
+    const meteredTokens = tokens - prepaidTokens;
+    cost = chargeTokens(cost, current, metered, meteredTokens);
+    prepaid += prepaidTokens;
+    metered += meteredTokens;
+    return { use, freeTokens: 0, prepaidTokens, meteredTokens, micros: roundUp(cost) - before };
+  });
+  const micros = fixedMicros + roundUp(cost);
+  const tokens = uses.reduce((sum, use) => sum + tokensOf(use), 0);
+  if (!isExact(micros) || !isExact(tokens)) return null;
+  const roundingMicros = roundUp(cost) - cost.micros;
+  return { subscriber, month, tariff, fixedMicros, lines, micros, roundingMicros };
+}
+
+/** The fixed charge is for a whole month, however much of it there was a subscription. */
+function findFirstTariff(
+  { tariffs, subscriptions }: Records,
+  billing: Billing,
+  subscriber: Peer,
+  month: number,
+): Tariff | null {
+  const [startUs, endUs] = [startOfMonth(billing, month), startOfMonth(billing, month + 1)];
+  const all = subscriptions.get(subscriber) ?? [];
+  for (const [i, { fromWallUs, untilWallUs }] of all.entries()) {
+    const firstUs = Math.max(startUs, fromWallUs, tariffs[0]?.fromWallUs ?? endUs);
+    const lastUs = Math.min(endUs, untilWallUs, all[i + 1]?.fromWallUs ?? endUs);
+    if (firstUs < lastUs && !isEnding(all[i])) return findTariff(tariffs, firstUs);
+  }
+  return null;
+}
+
+/** All bills of a subscriber up to a date, that of the running month as it stands. */
+export function billsOf(
+  records: Records,
+  billing: Billing,
+  subscriber: Peer,
+  untilWallUs: number,
+): Bill[] | null {
+  const subscriptions = records.subscriptions.get(subscriber) ?? [];
+  if (subscriptions.length === 0 || records.tariffs.length === 0) return [];
+  const byMonth = new Map<number, Use[]>();
+  for (const use of records.uses.get(subscriber) ?? []) {
+    const month = monthOf(billing, use.wallUs);
+    const others = byMonth.get(month);
+    if (others === undefined) byMonth.set(month, [use]);
+    else others.push(use);
+  }
+  const first = Math.max(subscriptions[0].fromWallUs, records.tariffs[0].fromWallUs);
+  const last = Math.min(untilWallUs, subscriptions.at(-1)!.untilWallUs - 1);
+  const bills: Bill[] = [];
+  for (let month = monthOf(billing, first); month <= monthOf(billing, last); month++) {
+    const bill = chargeMonth(records, billing, subscriber, month, byMonth.get(month) ?? []);
+    if (bill === null) return null;
+    bills.push(bill);
+  }
+  return bills;
+}
+
+/** R2-8: what was paid and given back, less what was charged, up to a date. Payments may count until a later one. Null: a sum is beyond what can be counted exactly. */
+export function balanceOf(
+  records: Records,
+  billing: Billing,
+  subscriber: Peer,
+  untilWallUs: number,
+  paidUntilWallUs = untilWallUs,
+): number | null {
+  const bills = billsOf(records, billing, subscriber, untilWallUs);
+  if (bills === null) return null;
+  const rebates = records.spendings.filter(({ purpose }) => PURPOSES[purpose] === 'rebate');
+  const credits = [...records.payments, ...rebates].filter(
+    (one) => one.subscriber === subscriber && one.wallUs <= paidUntilWallUs,
+  );
+  const [paid, charged] = [credits, bills].map((all) => all.reduce((sum, { micros }) => sum + micros, 0));
+  return isExact(paid) && isExact(charged) ? paid - charged : null;
+}

@@ -1,0 +1,141 @@
+import type { Pure } from '../../kernel/peers.ts';
+import { isExact, shareOf } from './amounts.ts';
+import { billsOf, type Bill } from './bill.ts';
+import { startOfMonth, type Billing } from './calendar.ts';
+import { PURPOSES, type Payment, type Spending } from '../ledger/documents.ts';
+import { nameOf } from '../ledger/names.ts';
+import type { Records } from '../ledger/records.ts';
+
+/** Into an account, or, with a minus, out of it: as in plain-text accounting, where what is owed and what was earned have a minus. */
+export interface Entry {
+  readonly account: string;
+  readonly micros: number;
+}
+
+/** Its entries sum to zero. */
+export interface Transaction {
+  readonly wallUs: number;
+  /** The document that it follows from, or `bill`, whose and of which month. */
+  readonly about: string;
+  readonly entries: readonly Entry[];
+}
+
+/** R2-1: the books of a cluster follow from its records. Nobody keeps them: whoever wants to know folds. */
+export interface Books {
+  readonly transactions: readonly Transaction[];
+  readonly balances: ReadonlyMap<string, number>;
+}
+
+/**
+ * R2-3: all accounts there are, besides those of subscribers and of settlements with other clusters. There is none from which an owner could
+ * take money.
+ */
+export const ACCOUNTS = ['cash', 'income', 'renewal', ...PURPOSES, 'rounding', 'imports'] as const;
+
+/** R2-4: only what goes to these leaves the region. */
+export function isBeyondRegion(account: string): boolean {
+  return account === 'imports' || account.startsWith('settlement ');
+}
+
+/** Up to a date, with the transactions that follow from other records. Null: a sum is beyond what can be counted exactly. */
+export function keepBooks(
+  pure: Pure,
+  records: Records,
+  billing: Billing,
+  untilWallUs: number,
+  others: readonly Transaction[] = [],
+): Books | null {
+  const transactions = [
+    ...others,
+    ...records.payments.map((payment) => receive(pure, payment)),
+    ...records.spendings.map((spending) => spend(pure, spending)),
+  ];
+  for (const subscriber of records.subscriptions.keys()) {
+    const bills = billsOf(records, billing, subscriber, untilWallUs);
+    if (bills === null) return null;
+    transactions.push(...bills.map((bill) => charge(pure, billing, bill, untilWallUs)));
+  }
+  const known = transactions
+    .filter(({ wallUs, entries }) => wallUs <= untilWallUs && entries.length > 0)
+    .sort((left, right) => left.wallUs - right.wallUs || (left.about < right.about ? -1 : 1));
+  const balances = sumUp(known);
+  return balances === null ? null : { transactions: known, balances };
+}
+
+function receive(pure: Pure, payment: Payment): Transaction {
+  const { wallUs, micros, subscriber } = payment;
+  return move(
+    wallUs,
+    nameOf(pure, 'payment', payment),
+    micros,
+    `subscriber ${pure.idOf(subscriber)}`,
+    'cash',
+  );
+}
+
+function spend(pure: Pure, spending: Spending): Transaction {
+  const [from, to] = accountsOf(pure, spending);
+  return move(spending.wallUs, nameOf(pure, 'spending', spending), spending.micros, from, to);
+}
+
+/** Each reversed payment or spending with its counter-entry, for a journal. Both have the entry's date, so no balance ever includes it. */
+export function reversedTransactions(pure: Pure, { reversed }: Records): Transaction[] {
+  return [...(reversed?.values() ?? [])].flatMap(({ document: { payment, spending } }) => {
+    const entry = payment !== null ? receive(pure, payment) : spending && spend(pure, spending);
+    if (entry === null) return [];
+    const entries = entry.entries.map(({ account, micros }) => ({ account, micros: -micros }));
+    return [entry, { wallUs: entry.wallUs, about: `${entry.about} reversed`, entries }];
+  });
+}
+
+/** A bill, at the end of its month, or for the running one now. */
+export function charge(pure: Pure, billing: Billing, bill: Bill, untilWallUs: number): Transaction {
+  const id = pure.idOf(bill.subscriber);
+  const wallUs = Math.min(untilWallUs, startOfMonth(billing, bill.month + 1) - 1);
+  return { wallUs, about: `bill ${id} ${bill.month}`, entries: entriesOf(bill, id) };
+}
+
+function move(wallUs: number, about: string, micros: number, from: string, to: string): Transaction {
+  const entries = [
+    { account: to, micros },
+    { account: from, micros: -micros },
+  ];
+  return { wallUs, about, entries: micros === 0 ? [] : entries };
+}
+
+function accountsOf(pure: Pure, { purpose, subscriber, isImport }: Spending): [from: string, to: string] {
+  const account = PURPOSES[purpose];
+  if (account === 'rebate') return [`subscriber ${pure.idOf(subscriber!)}`, account];
+  return ['cash', isImport ? 'imports' : account];
+}
+
+/** R2-3, R2-6: what is set aside of an income, and what dividing it leaves over. */
+function entriesOf({ micros, roundingMicros, tariff }: Bill, id: string): Entry[] {
+  if (tariff === null || micros === 0) return [];
+  const { renewalPpm, jobsPpm, levyPpm } = tariff;
+  const earned = micros - roundingMicros;
+  const shares = [
+    { account: 'income', micros: shareOf(earned, 1_000_000 - renewalPpm - jobsPpm - levyPpm) },
+    { account: 'renewal', micros: shareOf(earned, renewalPpm) },
+    { account: 'jobs', micros: shareOf(earned, jobsPpm) },
+    { account: 'levy', micros: shareOf(earned, levyPpm) },
+  ];
+  const rounding = micros - shares.reduce((sum, share) => sum + share.micros, 0);
+  const given = [...shares, { account: 'rounding', micros: rounding }].filter((one) => one.micros > 0);
+  return [{ account: `subscriber ${id}`, micros }, ...given.map((one) => ({ ...one, micros: -one.micros }))];
+}
+
+/** What went in and what went out are counted apart, so that the order means nothing where sums are large. */
+function sumUp(transactions: readonly Transaction[]): Map<string, number> | null {
+  const [added, taken] = [new Map<string, number>(), new Map<string, number>()];
+  for (const { entries } of transactions)
+    for (const { account, micros } of entries) {
+      const side = micros > 0 ? added : taken;
+      side.set(account, (side.get(account) ?? 0) + Math.abs(micros));
+    }
+  if (![...added.values(), ...taken.values()].every(isExact)) return null;
+  const accounts = [...new Set([...added.keys(), ...taken.keys()])].sort((left, right) =>
+    left < right ? -1 : 1,
+  );
+  return new Map(accounts.map((one) => [one, (added.get(one) ?? 0) - (taken.get(one) ?? 0)]));
+}

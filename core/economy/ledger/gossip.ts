@@ -1,0 +1,94 @@
+import { namesIn, type NameSet } from '../../kernel/name-set.ts';
+import { takeNews } from '../../kernel/gossip-queue.ts';
+import type { Peer } from '../../kernel/peers.ts';
+import { flag, integer, list, record, shared, upTo, type Of } from '../../kernel/shape.ts';
+import { NEVER_US } from '../../kernel/time.ts';
+import { kindOf } from '../../schema/kinds.ts';
+import { documentId, ledgerDocumentShape, type LedgerDocument } from './documents.ts';
+import { MAX_TOLD, namesOf, type Ledger, type LedgerStep } from './state.ts';
+
+/** Members pass on what is new, and compare all that they have with one another now and then. */
+export const LEDGER_TOLD = kindOf('REPLICATE', 5);
+export const LEDGER_HELD = kindOf('REPLICATE', 6);
+
+const PASS_US = 200_000;
+const ROUND_US = 10_000_000;
+const MAX_PARTS = 256;
+const MAX_NAMES = 1_024;
+
+export const toldShape = record({
+  documents: list(shared(ledgerDocumentShape), MAX_TOLD),
+  /** Whoever has not heard of it passes it on; else it is what only the receiver lacked. */
+  isNews: flag,
+});
+export type Told = Readonly<Of<typeof toldShape>>;
+
+/**
+ * Somebody says one sum of all that it has; who has another answers with the sums of its parts; who hears these, with the names in parts that
+ * differ; and who hears names, with documents that the other lacks, and, if it lacks some itself, with its own names. So an exchange ends,
+ * also between two that refuse what the other has.
+ */
+const SUM = 0;
+const SUMS = 1;
+const NAMES = 2;
+const NAMES_TOO = 3;
+
+export const heldShape = record({
+  step: upTo(NAMES_TOO),
+  sums: list(integer, MAX_PARTS),
+  parts: list(upTo(MAX_PARTS - 1), MAX_PARTS),
+  names: list(documentId, MAX_NAMES),
+});
+export type Held = Readonly<Of<typeof heldShape>>;
+
+export function spread(step: LedgerStep, ledger: Ledger): void {
+  const { now, node } = step;
+  if (now.monoUs >= ledger.nextPassUs) {
+    const { told, left } = takeNews(ledger.news, MAX_TOLD);
+    const documents = told.map((name) => ledger.documents.get(name)!);
+    for (const to of documents.length === 0 ? [] : step.drawMembers(node.config.parameters.gossipNodes))
+      step.send(LEDGER_TOLD, to, { documents, isNews: true });
+    ledger.news = left;
+    ledger.nextPassUs = left.length === 0 ? NEVER_US : now.monoUs + PASS_US;
+  }
+  if (now.monoUs < ledger.nextRoundUs) return;
+  ledger.nextRoundUs = now.monoUs + ROUND_US;
+  for (const to of step.drawMembers(1)) beginExchange(step, ledger, to);
+}
+
+export function beginExchange(step: LedgerStep, ledger: Ledger, to: Peer): void {
+  step.send(LEDGER_HELD, to, { step: SUM, sums: [namesOf(ledger).sum], parts: [], names: [] });
+}
+
+/** Another member says what it has. */
+export function compare(step: LedgerStep, from: Peer, held: Held): void {
+  const own = namesOf(step.state);
+  const say = (at: number, sums: readonly number[], parts: readonly number[]): void => {
+    step.send(LEDGER_HELD, from, { step: at, sums, ...namesIn(own, parts, MAX_NAMES) });
+  };
+  if (held.step === SUM) {
+    if (held.sums[0] !== own.sum) say(SUMS, own.sums, []);
+  } else if (held.step === SUMS) {
+    const differing = own.sums.flatMap((sum, part) => (sum === held.sums[part] ? [] : [part]));
+    if (differing.length > 0) say(NAMES, [], differing);
+  } else {
+    const theirs = new Set(held.names);
+    tellMissing(step, from, own, held.parts, theirs);
+    const lacksSome = held.names.some((name) => step.state?.documents.has(name) !== true);
+    if (held.step === NAMES && lacksSome) say(NAMES_TOO, [], held.parts);
+  }
+}
+
+function tellMissing(
+  step: LedgerStep,
+  to: Peer,
+  own: NameSet,
+  parts: readonly number[],
+  theirs: ReadonlySet<string>,
+): void {
+  const documents: LedgerDocument[] = [];
+  for (const part of parts)
+    for (const name of own.parts[part])
+      if (documents.length < MAX_TOLD && !theirs.has(name)) documents.push(step.state!.documents.get(name)!);
+  if (documents.length > 0) step.send(LEDGER_TOLD, to, { documents, isNews: false });
+}

@@ -1,0 +1,196 @@
+import { replyAddressOf, replyTo } from '../../base/reply-address.ts';
+import { Step, type Feature } from '../../feature/feature.ts';
+import type { Envelope } from '../../kernel/envelope.ts';
+import { namesAfter } from '../../kernel/name-set.ts';
+import type { Peer } from '../../kernel/peers.ts';
+import { list, optional, record, text, type Of } from '../../kernel/shape.ts';
+import { kindOf } from '../../schema/kinds.ts';
+import { CONTROL, REPLICATION } from '../../schema/message-classes.ts';
+import { isOperator, recordsOf } from './accounts.ts';
+import { findDocumentFault, findEntryFault } from './validation.ts';
+import { documentId, ENTRY_SORTS, ledgerDocumentShape, type LedgerDocument } from './documents.ts';
+import {
+  beginExchange,
+  compare,
+  heldShape,
+  LEDGER_HELD,
+  LEDGER_TOLD,
+  spread,
+  toldShape,
+  type Held,
+  type Told,
+} from './gossip.ts';
+import {
+  ledgerOf,
+  ledgerShape,
+  MAX_TOLD,
+  MAX_WAITING,
+  namesOf,
+  putDocument,
+  type Ledger,
+  type LedgerStep,
+} from './state.ts';
+import { isStatement, nameOfDocument, subscriberOf } from './records.ts';
+import { startCounting, storage } from '../usage/storage-metering.ts';
+
+/** Operators bring documents to any node, and hear what is wrong with each, or '' once it is on the disk. */
+export const LEDGER_BROUGHT = kindOf('REQUEST', 11);
+export const LEDGER_TAKEN = kindOf('RESPONSE', 28);
+/** Operators read all documents, page by page; anybody reads the tariffs, and what is about it. */
+export const LEDGER_ASKED = kindOf('DISCOVER', 8);
+export const LEDGER_PAGE = kindOf('RESPONSE', 26);
+
+/** Documents of one answer: anybody may ask, and it is longer than the question. */
+const MAX_PAGE = 8;
+/** Of all documents, for one answer to somebody who may read few. */
+const MAX_LOOKED_AT = 1_024;
+
+const broughtShape = record({ documents: list(ledgerDocumentShape, MAX_TOLD) });
+export type Brought = Readonly<Of<typeof broughtShape>>;
+const takenShape = record({ faults: list(text(256), MAX_TOLD) });
+export type Taken = Readonly<Of<typeof takenShape>>;
+/** Those after one, by its name; '': from the first on. */
+const askedShape = record({ after: text(128) });
+export type Asked = Readonly<Of<typeof askedShape>>;
+const pageShape = record({
+  documents: list(ledgerDocumentShape, MAX_PAGE),
+  /** After which the next page begins; null: there are no more. */
+  next: optional(documentId),
+});
+export type Page = Readonly<Of<typeof pageShape>>;
+
+/** R2-10: what operators sign about the money of a cluster lies on the disks of all its members. */
+export const ledger: Feature<Ledger, LedgerDocument> = {
+  name: 'ledger',
+  state: ledgerShape,
+  disk: ledgerDocumentShape,
+  messages: [
+    {
+      ...{ kind: LEDGER_BROUGHT, operation: 'ledger', direction: 'operator → node', section: 'R2-10' },
+      ...{ body: broughtShape, class: CONTROL, costUs: 200, saidBy: 'anybody' },
+      on: (step, { documents }: Brought, envelope) => bring(step, documents, envelope),
+    },
+    {
+      ...{ kind: LEDGER_TAKEN, operation: 'ledger', direction: 'node → operator', section: 'R2-10' },
+      ...{ body: takenShape, class: CONTROL, costUs: 10 },
+    },
+    {
+      ...{ kind: LEDGER_ASKED, operation: 'ledger', direction: 'anybody → node', section: 'R2-10' },
+      ...{ body: askedShape, class: CONTROL, costUs: 50, saidBy: 'anybody' },
+      on: (step, { after }: Asked, envelope) =>
+        step.reply(envelope, LEDGER_PAGE, pageAfter(step, after, envelope.from)),
+    },
+    {
+      ...{ kind: LEDGER_PAGE, operation: 'ledger-page', direction: 'node → anybody', section: 'R2-10' },
+      ...{ body: pageShape, class: CONTROL, costUs: 10 },
+    },
+    {
+      ...{ kind: LEDGER_TOLD, operation: 'ledger', direction: 'member → member', section: 'R2-10' },
+      ...{ body: toldShape, class: REPLICATION, costUs: 300, saidBy: 'members' },
+      on: hear,
+    },
+    {
+      ...{ kind: LEDGER_HELD, operation: 'ledger-held', direction: 'member → member', section: 'R2-10' },
+      ...{ body: heldShape, class: REPLICATION, costUs: 100, saidBy: 'members' },
+      on: (step, held: Held, { from }) => compare(step, from, held),
+    },
+  ],
+  onRestored(step, name, document) {
+    const state = ledgerOf(step);
+    state.documents.set(name, document);
+    // Others may have asked between two pages of the disk.
+    state.names = null;
+    state.reversedNames = null;
+    state.records = null;
+  },
+  nextWakeUs: ({ nextPassUs, nextRoundUs }) => Math.min(nextPassUs, nextRoundUs),
+  onWake: (step) => spread(step, step.state!),
+  onKept: confirm,
+};
+
+function bring(step: LedgerStep, documents: readonly LedgerDocument[], envelope: Envelope): void {
+  if ((step.state?.waiting.length ?? 0) >= MAX_WAITING) {
+    step.reply(envelope, LEDGER_TAKEN, {
+      faults: documents.map(() => 'others wait for the disk: try again'),
+    });
+    return;
+  }
+  const faults = documents.map((document) => take(step, document) ?? '');
+  const storing = new Set(step.state?.storing.values());
+  const names = documents.map((document, i) => {
+    const name = faults[i] === '' ? nameOfDocument(step.node.pure, document) : '';
+    return storing.has(name) ? name : '';
+  });
+  if (names.every((name) => name === '')) step.reply(envelope, LEDGER_TAKEN, { faults });
+  else step.state!.waiting.push({ to: replyAddressOf(envelope), faults, names });
+}
+
+/** Null, or why a document that an operator brings is not taken. */
+function take(step: LedgerStep, document: LedgerDocument): string | null {
+  const { node, now, state } = step;
+  const { config, pure } = node;
+  if (isStatement(document) && state?.documents.has(nameOfDocument(pure, document))) return null;
+  const fault = findEntryFault(pure, config, now.wallUs, document, recordsOf(node));
+  if (fault !== null) return fault;
+  if (isFull(step)) return 'the ledger is full';
+  put(step, nameOfDocument(pure, document), document, true);
+  return null;
+}
+
+function put(step: LedgerStep, name: string, document: LedgerDocument, isNews: boolean): void {
+  putDocument(step, name, document, isNews);
+  if (document.tariff !== null) startCounting(new Step(storage, step.node, step.now, step.out));
+}
+
+function isFull({ state, node }: LedgerStep): boolean {
+  return state !== null && state.documents.size >= node.config.parameters.maxLedger;
+}
+
+function hear(step: LedgerStep, { documents, isNews }: Told, { from }: Envelope): void {
+  const { pure, config } = step.node;
+  let hasHeard = false;
+  for (const document of documents) {
+    if (isFull(step)) return;
+    if (!isStatement(document)) continue;
+    const name = nameOfDocument(pure, document);
+    if (step.state?.documents.has(name)) continue;
+    const fault = findDocumentFault(pure, config.genesis, config.decided?.tariffs ?? null, document);
+    if (fault !== null) continue;
+    put(step, name, document, isNews);
+    hasHeard = true;
+  }
+  // Where much was missing the next exchange begins at once, as long as something comes of it.
+  if (!isNews && hasHeard) beginExchange(step, step.state!, from);
+}
+
+const REFUSED_BY_DISK = 'the disk of the node does not take it';
+
+/** What the disk has refused is asked of it again; whoever waits for it hears that it may be lost. */
+function confirm(step: LedgerStep, n: number, isKept: boolean): void {
+  const state = step.state!;
+  const name = state.storing.get(n);
+  if (name === undefined) return;
+  if (isKept) state.storing.delete(n);
+  for (const one of state.waiting) {
+    const isIt = one.names.map((other) => other === name);
+    one.names = one.names.map((other, i) => (isIt[i] ? '' : other));
+    if (!isKept) one.faults = one.faults.map((fault, i) => (isIt[i] ? REFUSED_BY_DISK : fault));
+  }
+  const isDone = ({ names }: Ledger['waiting'][number]): boolean => names.every((one) => one === '');
+  for (const { to, faults } of state.waiting.filter(isDone))
+    replyTo(step.node, step.out, to, LEDGER_TAKEN, { faults });
+  state.waiting = state.waiting.filter((one) => !isDone(one));
+}
+
+function pageAfter({ state, node }: LedgerStep, after: string, reader: Peer): Page {
+  const mayReadAll = isOperator(node, reader);
+  const documents: LedgerDocument[] = [];
+  const names = namesAfter(namesOf(state), after, (mayReadAll ? MAX_PAGE : MAX_LOOKED_AT) + 1);
+  for (const [i, name] of names.entries()) {
+    if (documents.length === MAX_PAGE || i === MAX_LOOKED_AT) return { documents, next: names[i - 1] };
+    const document = state!.documents.get(name)!;
+    const isPublic = document.tariff !== null || document.reversal?.sort === ENTRY_SORTS.indexOf('tariff');
+    if (mayReadAll || isPublic || subscriberOf(document) === reader) documents.push(document);
+  }
+  return { documents, next: null };
+}

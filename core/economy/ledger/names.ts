@@ -1,0 +1,83 @@
+import type { StepDone } from '../../agents/node.ts';
+import { hashDocument } from '../../kernel/document-codec.ts';
+import { nameBy } from '../../kernel/document-names.ts';
+import type { Peer, Pure } from '../../kernel/peers.ts';
+import { integer, peer, record, text } from '../../kernel/shape.ts';
+import { podId } from '../../schema/pod-terms.ts';
+import type { RequestSpec } from '../../schema/request-spec.ts';
+import {
+  paymentTermsShape,
+  reversalTermsShape,
+  spendingTermsShape,
+  subscriptionTermsShape,
+  tariffTermsShape,
+  useTermsShape,
+} from './documents.ts';
+import { remittanceTermsShape, statementTermsShape } from '../settlement/documents.ts';
+
+/** The name of a document: the hash that is signed. */
+export const nameOf = nameBy({
+  tariff: tariffTermsShape,
+  subscription: subscriptionTermsShape,
+  payment: paymentTermsShape,
+  spending: spendingTermsShape,
+  reversal: reversalTermsShape,
+  use: useTermsShape,
+  statement: statementTermsShape,
+  remittance: remittanceTermsShape,
+});
+
+const requestShape = record({
+  sort: text(16),
+  ...{ subscriber: peer, originBoot: integer, n: integer },
+  ...{ model: text(128), prompt: text(128), maxTokens: integer, notAfterWallUs: integer },
+});
+
+const podDayShape = record({ sort: text(16), pod: podId, day: integer });
+
+/** Whichever host counts what a pod took on a day, it is one use. */
+export function nameOfPodDay(pure: Pure, pod: string, day: number): string {
+  return hashDocument(pure, podDayShape, { sort: 'pod', pod, day });
+}
+
+const stepShape = record({
+  sort: text(16),
+  ...{ subscriber: peer, originBoot: integer, n: integer, step: integer, beginByWallUs: integer },
+});
+
+/** A step of an agent, however often its host says that it is done. */
+export function nameOfStep(pure: Pure, { owner, ownerBoot, n, step, beginByWallUs }: StepDone): string {
+  const names = { sort: 'step', subscriber: owner, originBoot: ownerBoot, n, step, beginByWallUs };
+  return hashDocument(pure, stepShape, names);
+}
+
+const streamShape = record({ sort: text(16), request: text(128), gateway: peer });
+
+/** The id of the use for a stream that has begun. It includes the gateway, so another gateway counts a new use (R5.3-5). */
+export function nameOfStream(pure: Pure, request: string, gateway: Peer): string {
+  return hashDocument(pure, streamShape, { sort: 'stream', request, gateway });
+}
+
+/** R2-7: whoever asks again for the same has the same use, through whichever gateway. */
+export function nameOfRequest(
+  pure: Pure,
+  request: {
+    readonly origin: Peer;
+    readonly originBoot: number;
+    readonly n: number;
+    readonly want: RequestSpec;
+  },
+): string {
+  const { origin, originBoot, n, want } = request;
+  const { model, prompt, maxTokens, notAfterWallUs } = want;
+  return hashDocument(pure, requestShape, {
+    sort: 'request',
+    subscriber: origin,
+    originBoot,
+    n,
+    model,
+    prompt: prompt.hash,
+    maxTokens,
+    notAfterWallUs,
+  });
+}

@@ -1,0 +1,219 @@
+import { append } from '../../kernel/lists.ts';
+import type { Peer, Pure } from '../../kernel/peers.ts';
+import type { DecidedTariffs } from '../../schema/config.ts';
+import {
+  ENTRY_SORTS,
+  type LedgerDocument,
+  type Payment,
+  type Reversal,
+  type Spending,
+  type Subscription,
+  type Tariff,
+  type Use,
+} from './documents.ts';
+import { nameOf } from './names.ts';
+import type { TariffInForce } from '../billing/tariffs.ts';
+
+/** All that is known of a cluster's money, each document once, and in an order that does not depend on what came first. */
+export interface Records {
+  readonly tariffs: readonly TariffInForce[];
+  readonly subscriptions: ReadonlyMap<Peer, readonly Subscription[]>;
+  readonly payments: readonly Payment[];
+  readonly spendings: readonly Spending[];
+  /** By whose they are; each in the order of date and id. */
+  readonly uses: ReadonlyMap<Peer, readonly Use[]>;
+  /** Reversed entries by name. The lists above omit them. */
+  readonly reversed?: ReadonlyMap<string, Reversed>;
+}
+
+/** An entry that no longer counts, and the earliest of its reversals. */
+export interface Reversed {
+  readonly document: LedgerDocument;
+  readonly reversal: Reversal;
+}
+
+/** Whether it is one thing, as all good documents are. */
+export function isStatement({ tariff, subscription, payment, spending, reversal }: LedgerDocument): boolean {
+  return [tariff, subscription, payment, spending, reversal].filter((one) => one !== null).length === 1;
+}
+
+/** Whose account it is about; null: nobody's. */
+export function subscriberOf({ subscription, payment, spending, reversal }: LedgerDocument): Peer | null {
+  return (subscription ?? payment ?? spending ?? reversal)?.subscriber ?? null;
+}
+
+/** The index in ENTRY_SORTS, or -1 for a reversal. */
+export function sortOf(document: LedgerDocument): number {
+  return ENTRY_SORTS.findIndex((sort) => document[sort] !== null);
+}
+
+export function nameOfDocument(pure: Pure, document: LedgerDocument): string {
+  const { tariff, subscription, payment, spending, reversal } = document;
+  if (tariff !== null) return nameOf(pure, 'tariff', tariff);
+  if (subscription !== null) return nameOf(pure, 'subscription', subscription);
+  if (payment !== null) return nameOf(pure, 'payment', payment);
+  return spending !== null ? nameOf(pure, 'spending', spending) : nameOf(pure, 'reversal', reversal!);
+}
+
+/**
+ * Whoever has documents, by whatever way and however often, puts them in order. They must have been found good: see `findDocumentFault`.
+ */
+export function gather(
+  pure: Pure,
+  documents: Iterable<LedgerDocument>,
+  uses: Iterable<Use> = [],
+  decided: DecidedTariffs | null = null,
+): Records {
+  const byName = new Map<string, LedgerDocument>();
+  for (const document of documents) byName.set(nameOfDocument(pure, document), document);
+  const reversed = findReversed(pure, byName, decided);
+  for (const name of reversed.keys()) byName.delete(name);
+  const all = [...byName.values()];
+  const subscriptions = all.flatMap(({ subscription }) => subscription ?? []);
+  return {
+    tariffs: all.flatMap(({ tariff }) => start(pure, tariff, decided)).sort(compareStarts),
+    subscriptions: bySubscriber(subscriptions.sort(ofSubscriptions(pure))),
+    payments: all.flatMap(({ payment }) => payment ?? []).sort(ofPayments(pure)),
+    spendings: all.flatMap(({ spending }) => spending ?? []).sort(ofSpendings(pure)),
+    uses: bySubscriber(joinUses(pure, uses)),
+    reversed,
+  };
+}
+
+function findReversed(
+  pure: Pure,
+  byName: ReadonlyMap<string, LedgerDocument>,
+  decided: DecidedTariffs | null,
+): Map<string, Reversed> {
+  const reversals = [...byName.values()].flatMap(({ reversal }) => reversal ?? []);
+  const reversed = new Map<string, Reversed>();
+  for (const reversal of reversals.sort(inOrder((one) => nameOf(pure, 'reversal', one)))) {
+    const document = byName.get(reversal.entry);
+    if (document === undefined || reversed.has(reversal.entry)) continue;
+    if (sortOf(document) !== reversal.sort || subscriberOf(document) !== reversal.subscriber) continue;
+    // Signatures cannot overrule a vote.
+    if (document.tariff !== null && decided !== null && isProposal(document.tariff, decided)) continue;
+    reversed.set(reversal.entry, { document, reversal });
+  }
+  return reversed;
+}
+
+/** The same with one more entry, which must not be a reversal or have one. Faster than `gather` for a large ledger. */
+export function withDocument(
+  pure: Pure,
+  records: Records,
+  document: LedgerDocument,
+  decided: DecidedTariffs | null,
+): Records {
+  const { tariff, subscription, payment, spending } = document;
+  if (payment !== null) return { ...records, payments: insert(records.payments, payment, ofPayments(pure)) };
+  if (spending !== null)
+    return { ...records, spendings: insert(records.spendings, spending, ofSpendings(pure)) };
+  if (subscription !== null) {
+    const { subscriber } = subscription;
+    const own = records.subscriptions.get(subscriber) ?? [];
+    const subscriptions = new Map(records.subscriptions);
+    subscriptions.set(subscriber, insert(own, subscription, ofSubscriptions(pure)));
+    return { ...records, subscriptions };
+  }
+  const [started] = start(pure, tariff, decided);
+  return started === undefined
+    ? records
+    : { ...records, tariffs: insert(records.tariffs, started, compareStarts) };
+}
+
+/** What is new is mostly later than all else. */
+function insert<T>(items: readonly T[], item: T, compare: Compare<T>): readonly T[] {
+  return items.toSpliced(items.findLastIndex((other) => compare(other, item) < 0) + 1, 0, item);
+}
+
+type Compare<T> = (left: T, right: T) => number;
+
+/** By date, and on one by name. */
+function inOrder<T extends { readonly wallUs: number } | { readonly fromWallUs: number }>(
+  nameOne: (one: T) => string,
+): Compare<T> {
+  const dateOf = (one: T): number => ('fromWallUs' in one ? one.fromWallUs : one.wallUs);
+  return (left, right) => dateOf(left) - dateOf(right) || (nameOne(left) < nameOne(right) ? -1 : 1);
+}
+
+const ofSubscriptions = (pure: Pure): Compare<Subscription> =>
+  inOrder((one) => nameOf(pure, 'subscription', one));
+const ofPayments = (pure: Pure): Compare<Payment> => inOrder((one) => nameOf(pure, 'payment', one));
+const ofSpendings = (pure: Pure): Compare<Spending> => inOrder((one) => nameOf(pure, 'spending', one));
+
+/** Where one decision brings several into force at once the one holds that was to come last. */
+function compareStarts(left: TariffInForce, right: TariffInForce): number {
+  return (
+    left.fromWallUs - right.fromWallUs ||
+    left.tariff.fromWallUs - right.tariff.fromWallUs ||
+    (left.name < right.name ? -1 : 1)
+  );
+}
+
+/** Whether a tariff takes a decision: what was announced before operators began to decide together holds as it was announced. */
+export function isProposal({ fromWallUs, noticeUs }: Tariff, { sinceWallUs }: DecidedTariffs): boolean {
+  return fromWallUs - noticeUs >= sinceWallUs;
+}
+
+/** One that does is in force only after it, and after notice from then on. */
+function start(pure: Pure, tariff: Tariff | null, decided: DecidedTariffs | null): TariffInForce[] {
+  if (tariff === null) return [];
+  const name = nameOf(pure, 'tariff', tariff);
+  const { fromWallUs, noticeUs } = tariff;
+  if (decided === null || !isProposal(tariff, decided)) return [{ name, tariff, fromWallUs }];
+  const decidedFrom = decided.fromWallUs.get(name);
+  return decidedFrom === undefined
+    ? []
+    : [{ name, tariff, fromWallUs: Math.max(fromWallUs, decidedFrom + noticeUs) }];
+}
+
+function bySubscriber<T extends { readonly subscriber: Peer }>(items: readonly T[]): Map<Peer, T[]> {
+  const groups = new Map<Peer, T[]>();
+  for (const item of items) append(groups, item.subscriber, item);
+  return groups;
+}
+
+/** R2-7: each use once, by date and id. */
+export function joinUses(pure: Pure, uses: Iterable<Use>): Use[] {
+  const byId = new Map<string, Use>();
+  for (const use of uses) {
+    const known = byId.get(use.id);
+    byId.set(use.id, known === undefined ? use : joinUse(pure, known, use));
+  }
+  return [...byId.values()].sort(
+    (left, right) => left.wallUs - right.wallUs || (left.id < right.id ? -1 : 1),
+  );
+}
+
+/** Of two uses under one id: the one of less, then the lower hash, then, where two gateways say the same, the lower signature. */
+export function joinUse(pure: Pure, one: Use, other: Use): Use {
+  const less = amountOf(one) - amountOf(other);
+  if (less !== 0) return less < 0 ? one : other;
+  const [name, otherName] = [nameOf(pure, 'use', one), nameOf(pure, 'use', other)];
+  if (name !== otherName) return name < otherName ? one : other;
+  return one.signature <= other.signature ? one : other;
+}
+
+function amountOf(use: Use): number {
+  return tokensOf(use) + (use.mibHours ?? 0);
+}
+
+export function tokensOf({ contextTokens, generatedTokens }: Use): number {
+  return contextTokens + generatedTokens;
+}
+
+/** A subscription of one microsecond marks the end of an account. It causes no fixed charge. */
+export function isEnding({ fromWallUs, untilWallUs }: Subscription): boolean {
+  return untilWallUs <= fromWallUs + 1;
+}
+
+/** The one that began last takes the place of those before it, also once it has ended: so an account is closed. */
+export function subscriptionAt(
+  { subscriptions }: Pick<Records, 'subscriptions'>,
+  subscriber: Peer,
+  wallUs: number,
+): Subscription | null {
+  const last = subscriptions.get(subscriber)?.findLast(({ fromWallUs }) => fromWallUs <= wallUs);
+  return last !== undefined && wallUs < last.untilWallUs ? last : null;
+}

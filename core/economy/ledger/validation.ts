@@ -1,0 +1,114 @@
+import type { Pure } from '../../kernel/peers.ts';
+import { HOUR_US } from '../../kernel/time.ts';
+import type { Genesis } from '../../schema/admission-documents.ts';
+import type { DecidedTariffs, NodeConfig } from '../../schema/config.ts';
+import { genesisHash, termAt, termsOf } from '../../trust/genesis.ts';
+import { countSigners } from '../../trust/signatures.ts';
+import { isExact } from '../billing/amounts.ts';
+import {
+  ENTRY_SORTS,
+  PURPOSES,
+  type LedgerDocument,
+  type Reversal,
+  type Spending,
+  type Tariff,
+} from './documents.ts';
+import { isProposal, isStatement, nameOfDocument, sortOf, subscriberOf, type Records } from './records.ts';
+import { findTariffFault } from '../billing/tariffs.ts';
+
+/**
+ * What is wrong with a document, whoever tells of it, or null. All who have it find the same, at any time: it takes the signatures of those
+ * who have been operators in one of the terms.
+ */
+export function findDocumentFault(
+  pure: Pure,
+  genesis: Genesis,
+  decided: DecidedTariffs | null,
+  document: LedgerDocument,
+  terms: readonly Pick<Genesis, 'operators' | 'threshold'>[] = termsOf(genesis),
+): string | null {
+  const { tariff, subscription, payment, spending, reversal } = document;
+  if (!isStatement(document)) return 'a document states one thing';
+  const { genesis: cluster, signatures } = (tariff ?? subscription ?? payment ?? spending ?? reversal)!;
+  if (cluster !== genesisHash(pure, genesis)) return 'it is of another cluster';
+  const account = subscriberOf(document);
+  if (account !== null && account < 0) return 'no device has an account';
+  if (subscription !== null && subscription.untilWallUs <= subscription.fromWallUs)
+    return 'it ends before it begins';
+  const fault = spending === null ? null : findSpendingFault(spending);
+  if (fault !== null) return fault;
+  // Any operator may propose a tariff on which all then vote.
+  const isDecided = tariff !== null && decided !== null && isProposal(tariff, decided);
+  const isEntry = takesOneSignature(document) || isDecided;
+  const name = nameOfDocument(pure, document);
+  const isSigned = terms.some(
+    (term) => countSigners(pure, term, name, signatures) >= (isEntry ? 1 : term.threshold),
+  );
+  return isSigned ? null : 'too few operators have signed it';
+}
+
+/** Any one operator may enter a subscription or a payment, or reverse one. */
+export function takesOneSignature(document: LedgerDocument): boolean {
+  const sort = ENTRY_SORTS[document.reversal?.sort ?? sortOf(document)];
+  return sort === 'subscription' || sort === 'payment';
+}
+
+/**
+ * R2-8: subscribers rely on a tariff once it is in force. So only the latest tariff can be reversed, and only before it begins or before the
+ * first account is opened.
+ */
+export function findReversalFault(
+  { sort, entry }: Pick<Reversal, 'sort' | 'entry'>,
+  { tariffs, subscriptions, reversed }: Pick<Records, 'tariffs' | 'subscriptions' | 'reversed'>,
+  decided: DecidedTariffs | null,
+  wallUs: number,
+): string | null {
+  if (ENTRY_SORTS[sort] !== 'tariff' || reversed?.has(entry) === true) return null;
+  const last = tariffs.at(-1);
+  if (last?.name !== entry) return 'only the latest tariff can be reversed';
+  if (decided !== null && isProposal(last.tariff, decided))
+    return 'operators voted for this tariff; propose a later one to replace it';
+  const hasAccounts =
+    subscriptions.size > 0 ||
+    [...(reversed?.values() ?? [])].some(({ document }) => document.subscription !== null);
+  return hasAccounts && last.fromWallUs <= wallUs
+    ? 'this tariff is in force and accounts have been opened; enter a later tariff to replace it'
+    : null;
+}
+
+/** R2-3, R2-4. */
+export function findSpendingFault({ purpose, subscriber, isImport }: Spending): string | null {
+  const name = PURPOSES[purpose];
+  if ((name === 'rebate') !== (subscriber !== null))
+    return 'a rebate goes to a subscriber, and nothing else does';
+  const mayLeave = name === 'operations' || name === 'infrastructure';
+  return isImport && !mayLeave ? `what is spent on ${name} stays in the region` : null;
+}
+
+/** What is wrong with a document that an operator brings now: what has been taken is judged by no clock and no parameter any more. */
+export function findEntryFault(
+  pure: Pure,
+  { genesis, parameters, decided }: NodeConfig,
+  wallUs: number,
+  document: LedgerDocument,
+  records: Omit<Records, 'uses'>,
+): string | null {
+  const now = [termAt(genesis, wallUs)];
+  const fault = findDocumentFault(pure, genesis, decided?.tariffs ?? null, document, now);
+  if (fault !== null) return fault;
+  const { tariff, payment, spending, reversal } = document;
+  const { tariffs, payments, spendings } = records;
+  if (reversal) return findReversalFault(reversal, records, decided?.tariffs ?? null, wallUs);
+  if (tariff !== null) {
+    const isLate = wallUs > announcedUntil(tariff, tariffs.length === 0);
+    return isLate ? 'it should have been announced before' : findTariffFault(tariff, tariffs, parameters);
+  }
+  const others = payment !== null ? payments : spending !== null ? spendings : [];
+  const sum = others.reduce((all, { micros }) => all + micros, (payment ?? spending)?.micros ?? 0);
+  return isExact(sum) ? null : 'the sum would be more than can be counted exactly';
+}
+
+/** Nobody has relied on another price before the first tariff: it takes as long as it takes to sign it. */
+function announcedUntil({ fromWallUs, noticeUs }: Tariff, isFirst: boolean): number {
+  return fromWallUs - noticeUs + (isFirst ? HOUR_US : 0);
+}

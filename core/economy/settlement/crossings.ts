@@ -1,0 +1,234 @@
+import { compareTexts } from '../../kernel/texts.ts';
+import type { Peer } from '../../kernel/peers.ts';
+import { list, record, type Of } from '../../kernel/shape.ts';
+import { NEVER_US, SECOND_US } from '../../kernel/time.ts';
+import type { AnsweredRequest, Crossed } from '../../requests/node.ts';
+import { kindOf } from '../../schema/kinds.ts';
+import type { Answer } from '../../schema/request-bodies.ts';
+import { nameOfRequest } from '../ledger/names.ts';
+import { accountShape, crossingId, type Account } from './documents.ts';
+import {
+  accountBetween,
+  batchShape,
+  countedShape,
+  keyOf,
+  lapsedBeforeUs,
+  MAX_BATCH,
+  nameOfBatch,
+  rankBridges,
+  type Batch,
+  type Entry,
+  type Held,
+  type Kept,
+  type SettlementStep,
+} from './state.ts';
+
+/**
+ * A bridge enters what crosses the border of its cluster, and two bridges of the cluster have copies of all entries. They lie in batches that
+ * only grow: of two copies the longer one has all that the other has.
+ */
+
+export const ENTRIES = kindOf('REPLICATE', 9);
+export const ENTRIES_KEPT = kindOf('REPLICATE', 10);
+/** A bridge says which batches it has: whoever has others that it should have brings them. */
+export const ENTRIES_COMPARED = kindOf('DISCOVER', 13);
+
+export const entriesShape = record({ account: accountShape, name: crossingId, batch: batchShape });
+export type Entries = Readonly<Of<typeof entriesShape>>;
+export const entriesKeptShape = record({ account: accountShape, kept: countedShape });
+export type EntriesKept = Readonly<Of<typeof entriesKeptShape>>;
+const MAX_NAMES = 2_048;
+export const entriesComparedShape = record({ account: accountShape, kept: list(countedShape, MAX_NAMES) });
+export type EntriesCompared = Readonly<Of<typeof entriesComparedShape>>;
+
+/** Entries are written after so long, and those of so long are lost in a crash. */
+const WRITE_US = SECOND_US;
+/** Batches that are brought at once, and until they are brought again to whoever says nothing. */
+const MAX_BROUGHT = 16;
+const AGAIN_US = 5 * SECOND_US;
+/** Of one account; what crosses beyond that is not entered. */
+const MAX_BATCHES = 1_024;
+
+/** The account, which is opened when the node first hears of it. */
+export function openAccount(step: SettlementStep, account: Account): Held {
+  const { now } = step;
+  step.state ??= {
+    accounts: new Map(),
+    signing: new Map(),
+    copying: new Map(),
+    nextUs: now.monoUs,
+    nextRoundUs: now.monoUs,
+  };
+  const { accounts } = step.state;
+  const key = keyOf(account);
+  const known = accounts.get(key);
+  if (known !== undefined) return known;
+  const held: Held = {
+    account,
+    unwritten: [],
+    writeUs: NEVER_US,
+    growing: '',
+    batches: new Map(),
+    uncopied: [],
+    statements: [],
+    settled: new Map(),
+    remittances: new Map(),
+    reading: null,
+    offer: null,
+    refused: '',
+    writing: 0,
+    idleWallUs: now.wallUs,
+    arrears: null,
+    isLimited: false,
+    notice: null,
+    unsettled: null,
+  };
+  accounts.set(key, held);
+  step.state.nextUs = now.monoUs;
+  return held;
+}
+
+/** Enters an answer that has crossed, if it costs something. */
+export function enterCrossing(
+  step: SettlementStep,
+  request: AnsweredRequest,
+  { contextTokens, generatedTokens }: Answer,
+  { cluster, isServed }: Crossed,
+): void {
+  const { own, held: agreements } = step.node.bridge!.agreements;
+  const peering = agreements.get(cluster)?.peering;
+  if (!peering?.price) return;
+  const server = isServed ? own : cluster;
+  const { currency, leftMicros, rightMicros } = peering.price;
+  const microsPerThousand = peering.left.genesis === server ? leftMicros : rightMicros;
+  const micros = Math.floor(((contextTokens + generatedTokens) * microsPerThousand) / 1_000);
+  if (micros === 0) return;
+  const held = openAccount(step, accountBetween(own, cluster, currency));
+  if (held.batches.size >= MAX_BATCHES) return;
+  const isLeft = server === held.account.left;
+  // What both sides know a request by, and its use.
+  const id = nameOfRequest(step.node.pure, request).slice(0, 32);
+  held.unwritten.push({ id, isLeft, micros, wallUs: step.now.wallUs });
+  if (held.unwritten.length >= MAX_BATCH) writeEntries(step, held);
+  else held.writeUs = Math.min(held.writeUs, step.now.monoUs + WRITE_US);
+  step.state!.nextUs = Math.min(step.state!.nextUs, held.writeUs);
+}
+
+/** Batches grow until they are full: a month of few crossings is a few records. */
+export function writeEntries(step: SettlementStep, held: Held): void {
+  const { unwritten } = held;
+  held.unwritten = [];
+  held.writeUs = NEVER_US;
+  if (unwritten.length === 0) return;
+  const before = held.batches.get(held.growing) ?? [];
+  const isFull = before.length === 0 || before.length + unwritten.length > MAX_BATCH;
+  if (isFull) held.growing = nameOfBatch(step, unwritten);
+  keepBatch(step, held, held.growing, isFull ? unwritten : [...before, ...unwritten]);
+  for (const to of keepersOf(step, held)) planCopy(held, held.growing, to);
+}
+
+/** Has a batch brought to another bridge, at once. */
+function planCopy(held: Held, name: string, to: Peer): void {
+  held.uncopied = held.uncopied.filter((one) => one.name !== name || one.to !== to);
+  held.uncopied.push({ name, to, againUs: 0 });
+}
+
+/** Other bridges of the cluster that are to have copies of all entries. */
+function keepersOf(step: SettlementStep, { account }: Held): readonly Peer[] {
+  const { node } = step;
+  return rankBridges(step, account, node.bridge!.agreements.own)
+    .slice(0, 2)
+    .filter((bridge) => bridge !== node.self);
+}
+
+/** Returns under which number the disk is asked to keep the batch. */
+function keepBatch(step: SettlementStep, held: Held, name: string, batch: Batch): number {
+  held.batches.set(name, batch as Entry[]);
+  held.unsettled = null;
+  return keep(step, held.account, `entries/${name}`, { batch: { name, entries: batch as Entry[] } });
+}
+
+export function keep(
+  step: SettlementStep,
+  account: Account,
+  key: string,
+  kept: Partial<Kept> | null,
+): number {
+  const saved = { account, batch: null, statement: null, page: null, remittance: null, ...kept };
+  return step.keep(`${keyOf(account)}/${key}`, kept === null ? null : saved);
+}
+
+/** Brings copies to whoever is to have them, again and again until they say that they do. */
+export function bringEntries(step: SettlementStep, held: Held): void {
+  const { account, batches } = held;
+  held.uncopied = held.uncopied.filter(({ name }) => batches.has(name));
+  const due = held.uncopied.filter(({ againUs }) => step.now.monoUs >= againUs).slice(0, MAX_BROUGHT);
+  for (const one of due) {
+    one.againUs = step.now.monoUs + AGAIN_US;
+    step.send(ENTRIES, one.to, { account, name: one.name, batch: batches.get(one.name)! });
+  }
+}
+
+/** Another bridge has a copy. */
+export function noteCopy({ uncopied, batches }: Held, { name, count }: EntriesKept['kept'], by: Peer): void {
+  const place = uncopied.findIndex((one) => one.name === name && one.to === by);
+  if (place >= 0 && count >= (batches.get(name)?.length ?? 0)) uncopied.splice(place, 1);
+}
+
+/** Takes copies of what another bridge has entered. It hears of it when they are on the disk. */
+export function takeEntries(
+  step: SettlementStep,
+  held: Held,
+  { account, name, batch }: Entries,
+  from: Peer,
+): void {
+  const before = held.batches.get(name) ?? [];
+  const beforeUs = lapsedBeforeUs(held);
+  const isLapsed = batch.every(({ wallUs }) => wallUs < beforeUs);
+  const isKnown = before.length >= batch.length;
+  if (!isKnown && !before.every(({ id }, i) => batch[i]!.id === id)) return;
+  const kept = { name, count: batch.length };
+  if (isLapsed || isKnown) step.send(ENTRIES_KEPT, from, { account, kept });
+  else if (held.batches.size < 2 * MAX_BATCHES) {
+    // Whoever has lost its disk may have found a month empty of which it hears only now.
+    held.idleWallUs = batch.reduce((least, { wallUs }) => Math.min(least, wallUs), held.idleWallUs);
+    step.state!.copying.set(keepBatch(step, held, name, batch), { account, kept, to: from });
+  }
+}
+
+export function compareEntriesWith(step: SettlementStep, { account, batches }: Held, to: Peer): void {
+  const kept = [...batches].map(([name, { length }]) => ({ name, count: length }));
+  step.send(ENTRIES_COMPARED, to, {
+    account,
+    kept: kept.sort((left, right) => compareTexts(left.name, right.name)).slice(0, MAX_NAMES),
+  });
+}
+
+/** Another bridge says what it has. It may have lost its disk, or may be new. */
+export function completeEntries(
+  step: SettlementStep,
+  held: Held,
+  { account, kept }: EntriesCompared,
+  from: Peer,
+): void {
+  const place = rankBridges(step, account, step.node.bridge!.agreements.own).indexOf(from);
+  if (place < 0 || place > 1) return;
+  const counts = new Map(kept.map(({ name, count }) => [name, count]));
+  const lacks = [...held.batches].filter(([name, { length }]) => (counts.get(name) ?? 0) < length);
+  for (const name of lacks.map(([one]) => one).sort(compareTexts)) planCopy(held, name, from);
+}
+
+/** Forgets batches of which nothing is unsettled, or would be if the last statement were another. */
+export function dropBatches(step: SettlementStep, held: Held): void {
+  const { account, statements, batches, settled } = held;
+  const sinceUs = lapsedBeforeUs(held);
+  const over = new Set<string>();
+  for (const [number, pages] of settled)
+    if (number < statements.length) for (const items of pages) for (const { id } of items) over.add(id);
+  for (const [name, batch] of batches) {
+    if (!batch.every(({ id, wallUs }) => wallUs < sinceUs || over.has(id))) continue;
+    batches.delete(name);
+    keep(step, account, `entries/${name}`, null);
+  }
+  held.unsettled = null;
+}

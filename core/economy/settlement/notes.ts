@@ -1,0 +1,10 @@
+import { noteWhy } from '../../base/send.ts';
+import { nameOfOther } from './parties.ts';
+import type { Held, SettlementStep } from './state.ts';
+
+/** Tells the observer what has become of money between two clusters. */
+export function noteMoney(step: SettlementStep, held: Held, what: number, micros: number, why: string): void {
+  const { node, out } = step;
+  const amount = `${micros / 1_000_000} ${held.account.currency}`;
+  noteWhy(node, out, what, nameOfOther(node, held.account), node.self, `${amount} ${why}`);
+}

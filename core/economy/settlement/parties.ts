@@ -1,0 +1,87 @@
+import type { Peer } from '../../kernel/peers.ts';
+import type { Node } from '../../feature/node.ts';
+import type { Genesis } from '../../schema/admission-documents.ts';
+import { termsOf } from '../../trust/genesis.ts';
+import { nameOf } from '../ledger/names.ts';
+import type { Account, Remittance, Statement } from './documents.ts';
+import type { SettlementStep } from './state.ts';
+
+/** Who speaks for a side of an account, and whose signatures count. */
+
+function recordOf({ bridge }: Node, cluster: string) {
+  return bridge!.directory.entries.get(cluster)?.record;
+}
+
+function isBridgeOf(node: Node, cluster: string, peer: Peer): boolean {
+  return recordOf(node, cluster)?.bridges.some((bridge) => bridge.peer === peer) === true;
+}
+
+function genesisOf(node: Node, cluster: string): Genesis | undefined {
+  return cluster === node.bridge!.agreements.own ? node.config.genesis : recordOf(node, cluster)?.genesis;
+}
+
+function isOperatorOf(node: Node, cluster: string, peer: Peer): boolean {
+  const genesis = genesisOf(node, cluster);
+  return genesis !== undefined && termsOf(genesis).some(({ operators }) => operators.includes(peer));
+}
+
+export function isOwnBridge({ node }: SettlementStep, peer: Peer): boolean {
+  return isBridgeOf(node, node.bridge!.agreements.own, peer);
+}
+
+/** Whether somebody may speak about an account: a bridge of one of its sides. */
+export function isParty({ node }: SettlementStep, { left, right }: Account, peer: Peer): boolean {
+  return isBridgeOf(node, left, peer) || isBridgeOf(node, right, peer);
+}
+
+/** Whether somebody may know what stands in it: operators may as well. */
+export function mayRead(step: SettlementStep, account: Account, peer: Peer): boolean {
+  const { left, right } = account;
+  const { node } = step;
+  return isParty(step, account, peer) || isOperatorOf(node, left, peer) || isOperatorOf(node, right, peer);
+}
+
+/**
+ * Whether bridges of both sides have signed a statement. One that is no bridge any more may have signed an old one: then the word of another
+ * bridge of the own cluster is enough.
+ */
+export function isSignedByBoth(step: SettlementStep, statement: Statement, from: Peer): boolean {
+  const { node } = step;
+  const { left, right, signatures } = statement;
+  const name = nameOf(node.pure, 'statement', statement);
+  const isOwn = isOwnBridge(step, from);
+  return (
+    signatures.length === 2 &&
+    signatures.every(
+      ({ bridge, signature }, i) =>
+        (isOwn || isBridgeOf(node, i === 0 ? left : right, bridge)) &&
+        node.pure.verify(bridge, name, signature),
+    )
+  );
+}
+
+/** What is wrong with the word that a debt has been paid, or null. */
+export function findRemittanceFault(
+  { node }: SettlementStep,
+  statements: readonly Statement[],
+  remittance: Remittance,
+): string | null {
+  const { left, right, number, micros, operator, signature } = remittance;
+  const statement = statements[number - 1];
+  if (statement === undefined) return 'there is no such statement';
+  const { leftMicros, rightMicros } = statement;
+  const owed = Math.abs(leftMicros - rightMicros);
+  if (owed === 0) return 'nobody owes anything by that statement';
+  const least = (remittance.revision ?? 0) > 0 ? 0 : 1;
+  if (micros < least || micros > owed) return `${owed} micros are owed by that statement, and not ${micros}`;
+  if (!isOperatorOf(node, leftMicros > rightMicros ? left : right, operator))
+    return 'only an operator of the cluster that was owed the money can say that it has it';
+  const isSigned = node.pure.verify(operator, nameOf(node.pure, 'remittance', remittance), signature);
+  return isSigned ? null : 'the operator has not signed it';
+}
+
+/** How the other cluster of an account calls itself. */
+export function nameOfOther(node: Node, { left, right }: Account): string {
+  const other = node.bridge!.agreements.own === left ? right : left;
+  return recordOf(node, other)?.genesis.cluster ?? other.slice(0, 8);
+}

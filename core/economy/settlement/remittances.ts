@@ -1,0 +1,70 @@
+import { record, text, type Of } from '../../kernel/shape.ts';
+import { kindOf } from '../../schema/kinds.ts';
+import { NOTE_LIMITED, NOTE_PAID, NOTE_REMINDED } from '../../schema/notes.ts';
+import { findArrears } from './arrears.ts';
+import { keep } from './crossings.ts';
+import { noteMoney } from './notes.ts';
+import { nameOf } from '../ledger/names.ts';
+import type { Arrears, Remittance } from './documents.ts';
+import { tellAll } from './messages.ts';
+import { findRemittanceFault } from './parties.ts';
+import { keyOf, type Held, type SettlementStep } from './state.ts';
+
+/** What is paid of what clusters owe one another, and what comes of it where nothing is (R2-9). */
+
+/** An operator says that another cluster has paid, and hears what is wrong with that, or ''. */
+export const REMITTANCE = kindOf('REQUEST', 12);
+export const REMITTANCE_TAKEN = kindOf('RESPONSE', 27);
+export const remittanceTakenShape = record({ fault: text(256) });
+export type RemittanceTaken = Readonly<Of<typeof remittanceTakenShape>>;
+
+/** Returns what is wrong with it, or null. */
+export function takeRemittance(step: SettlementStep, held: Held, remittance: Remittance): string | null {
+  const { account, remittances, statements } = held;
+  const { number, micros } = remittance;
+  const known = remittances.get(number);
+  if ((known?.revision ?? 0) > (remittance.revision ?? 0))
+    return 'the total has been corrected since; check it and try again';
+  if (known !== undefined && !isMore(step, remittance, known))
+    return known.micros > micros ? `${known.micros} micros have come in already, and not ${micros}` : null;
+  const fault = findRemittanceFault(step, statements, remittance);
+  if (fault !== null) return fault;
+  remittances.set(number, remittance);
+  keep(step, account, `remittance/${number}`, { remittance });
+  noteMoney(step, held, NOTE_PAID, micros, `of statement ${number}`);
+  judgeArrears(step, held);
+  tellAll(step, held);
+  return null;
+}
+
+/** Of two totals for a statement, every bridge keeps the later revision, then the larger amount. */
+function isMore({ node }: SettlementStep, remittance: Remittance, known: Remittance): boolean {
+  const later = (remittance.revision ?? 0) - (known.revision ?? 0);
+  if (later !== 0) return later > 0;
+  if (remittance.micros !== known.micros) return remittance.micros > known.micros;
+  return nameOf(node.pure, 'remittance', remittance) < nameOf(node.pure, 'remittance', known);
+}
+
+export function bringRemittance(step: SettlementStep, remittance: Remittance): string | null {
+  const { left, right, currency } = remittance;
+  const held = step.state?.accounts.get(keyOf({ left, right, currency }));
+  if (step.node.bridge === null) return 'this node is no bridge';
+  return held === undefined ? 'this cluster has no such account' : takeRemittance(step, held, remittance);
+}
+
+/** Looks whether the other side has paid. */
+export function judgeArrears(step: SettlementStep, held: Held): void {
+  const { node, now } = step;
+  const wasLimited = held.isLimited;
+  held.arrears = findArrears(held, node.bridge!.agreements.own, node.config.parameters, now);
+  held.isLimited = held.arrears !== null && now.wallUs >= held.arrears.limitedWallUs;
+  if (held.isLimited && !wasLimited)
+    noteMoney(step, held, NOTE_LIMITED, held.arrears!.micros, 'should have been paid');
+}
+
+/** The other side says what this one should have paid; null: nothing. */
+export function hearNotice(step: SettlementStep, held: Held, notice: Arrears | null): void {
+  if (notice !== null && held.notice === null)
+    noteMoney(step, held, NOTE_REMINDED, notice.micros, 'should have been paid');
+  held.notice = notice;
+}

@@ -1,0 +1,207 @@
+import type { Peer } from '../../kernel/peers.ts';
+import type { Feature } from '../../feature/feature.ts';
+import type { StepDone } from '../../agents/node.ts';
+import type { AnsweredRequest } from '../../requests/node.ts';
+import { kindOf } from '../../schema/kinds.ts';
+import { REPLICATION, REQUESTS } from '../../schema/message-classes.ts';
+import type { Answer } from '../../schema/request-bodies.ts';
+import { useShape, type Use } from '../ledger/documents.ts';
+import { subscriptionOf, tariffAt } from '../ledger/accounts.ts';
+import { nameOf, nameOfStep } from '../ledger/names.ts';
+import { acceptedAt, idOfUse, rankRequest } from './quotas.ts';
+import { tokensOf } from '../ledger/records.ts';
+import {
+  broughtShape,
+  comparedShape,
+  compareUses,
+  hearHeld,
+  isOnDisk,
+  heldShape,
+  keepUses,
+  nextKeepingUs,
+  noteHolder,
+  onReceivedKept,
+  passOn,
+  receiveUses,
+  startRounds,
+  USES_BROUGHT,
+  USES_COMPARED,
+  USES_HELD,
+  type Brought,
+  type Compared,
+  type Held,
+} from './replication.ts';
+import {
+  findUse,
+  takeBack,
+  takeUse,
+  usageOf,
+  usageShape,
+  writeUse,
+  type Pending,
+  type Usage,
+  type UsageStep,
+} from './state.ts';
+import { pageFrom, USES_ASKED, USES_PAGE, usesAskedShape, usesPageShape, type UsesAsked } from './queries.ts';
+
+/** R2-7: what a subscriber gets with each answer, and can show to anybody. */
+export const RECEIPT = kindOf('RESPONSE', 29);
+
+/** R2-7: where a tariff is in force, an answer of a subscriber leaves when its use is on a disk. */
+export const usage: Feature<Usage, Use> = {
+  name: 'usage',
+  state: usageShape,
+  disk: useShape,
+  messages: [
+    {
+      ...{ kind: RECEIPT, operation: 'receipt', direction: 'gateway → user', section: 'R2-7' },
+      ...{ body: useShape, class: REQUESTS, costUs: 5 },
+    },
+    {
+      ...{ kind: USES_BROUGHT, operation: 'uses', direction: 'member → gateway', section: 'R2-10' },
+      ...{ body: broughtShape, class: REPLICATION, costUs: 600, saidBy: 'members' },
+      on: (step, brought: Brought, { from }) => receiveUses(step, brought, from),
+    },
+    {
+      ...{ kind: USES_HELD, operation: 'uses-held', direction: 'gateway → member', section: 'R2-10' },
+      ...{ body: heldShape, class: REPLICATION, costUs: 40, saidBy: 'members' },
+      on: (step, held: Held, { from }) => {
+        hearHeld(step, held, from);
+        for (const { id } of held.uses) leave(step, id, from);
+      },
+    },
+    {
+      ...{ kind: USES_COMPARED, operation: 'uses-held', direction: 'gateway → gateway', section: 'R2-10' },
+      ...{ body: comparedShape, class: REPLICATION, costUs: 100, saidBy: 'members' },
+      on: (step, compared: Compared, { from }) => compareUses(step, compared, from),
+    },
+    {
+      ...{ kind: USES_ASKED, operation: 'uses', direction: 'user or operator → gateway', section: 'R2-7' },
+      ...{ body: usesAskedShape, class: REPLICATION, costUs: 100, saidBy: 'anybody' },
+      on: (step, asked: UsesAsked, envelope) =>
+        step.reply(envelope, USES_PAGE, pageFrom(step, asked, envelope)),
+    },
+    {
+      ...{ kind: USES_PAGE, operation: 'uses', direction: 'gateway → user or operator', section: 'R2-7' },
+      ...{ body: usesPageShape, class: REPLICATION, costUs: 10 },
+    },
+  ],
+  onRestored(step, _, use) {
+    takeUse(step, use);
+  },
+  onReady(step) {
+    if (step.state !== null) startRounds(step);
+  },
+  nextWakeUs: nextKeepingUs,
+  onWake: keepUses,
+  rank: rankRequest,
+  holdsAnswer(step, request, answer) {
+    const { origin } = request;
+    const acceptedWallUs = acceptedAt(step, request);
+    if (!isCounted(step, origin) && !isCounted(step, origin, acceptedWallUs)) return false;
+    const use = useOf(step, request, answer, acceptedWallUs);
+    sign(step, use, { use, originBoot: request.originBoot, n: request.n, isNew: true });
+    return true;
+  },
+  onStepDone: countStep,
+  onSigned(step, n, signature) {
+    const { signing, pending } = usageOf(step);
+    const signed = signing.get(n);
+    if (signed === undefined) return;
+    signing.delete(n);
+    const use = { ...signed.use, signature };
+    const isNew = findUse(step, use) === undefined;
+    if (signed.pending !== null) pending.set(use.id, { ...signed.pending, use, isNew });
+    store(step, use);
+    if (signed.pending === null) passOn(step, use, [], 0);
+  },
+  onKept(step, n, isKept) {
+    const { node } = step;
+    const { writes, pending } = usageOf(step);
+    const write = writes.get(n);
+    if (write === undefined) return;
+    const { use, from } = write;
+    if (!isKept) {
+      // The disk will be asked again. An answer that waits for it leaves when a keeper has the use.
+      if (pending.has(use.id)) passOn(step, use, [], 0);
+    } else if (from === node.self) {
+      writes.delete(n);
+      noteHolder(step, use.id, tokensOf(use), node.self);
+      leave(step, use.id, node.self);
+    } else onReceivedKept(step, n);
+  },
+};
+
+/** What is used without a request: it is signed, stored, and brought to those who keep the account. */
+export function countUse(step: UsageStep, use: Omit<Use, 'cluster' | 'gateway' | 'signature'>): void {
+  const { self, config } = step.node;
+  sign(step, { ...use, cluster: config.genesis.cluster, gateway: self, signature: '' }, null);
+}
+
+/** Where nobody pays nothing is counted, nor for people without an account: strangers cannot fill disks. */
+function isCounted({ node, now }: UsageStep, subscriber: Peer, wallUs = now.wallUs): boolean {
+  return tariffAt(node, wallUs) !== null && subscriptionOf(node, subscriber, wallUs) !== null;
+}
+
+/** What an agent does for its owner costs what its owner would pay for asking. */
+function countStep(step: UsageStep, done: StepDone): void {
+  const { owner: subscriber, beginByWallUs, contextTokens, generatedTokens } = done;
+  // R2-8: a step is never dated in the future, when another tariff may be in force.
+  const wallUs = Math.min(beginByWallUs, step.now.wallUs);
+  const id = nameOfStep(step.node.pure, done);
+  if (!isCounted(step, subscriber) || findUse(step, { subscriber, id }) !== undefined) return;
+  countUse(step, { id, subscriber, wallUs, contextTokens, generatedTokens, mibHours: null });
+}
+
+function useOf(step: UsageStep, request: AnsweredRequest, answer: Answer, wallUs: number): Use {
+  const { node } = step;
+  const { contextTokens, generatedTokens, cluster } = answer;
+  return {
+    id: idOfUse(step, request),
+    subscriber: request.origin,
+    wallUs,
+    contextTokens,
+    generatedTokens,
+    cluster,
+    gateway: node.self,
+    signature: '',
+    mibHours: null,
+  };
+}
+
+function sign(step: UsageStep, use: Use, pending: Pending | null): void {
+  usageOf(step).signing.set(step.sign(nameOf(step.node.pure, 'use', use)), { use, pending });
+}
+
+function store(step: UsageStep, use: Use): void {
+  const { self } = step.node;
+  startRounds(step);
+  const kept = takeUse(step, use);
+  if (kept !== null) writeUse(step, kept, self);
+  // The same request has been answered here before.
+  else if (isOnDisk(step, use)) leave(step, use.id, self);
+}
+
+/** The use lies on the disk of `holder`: the answer leaves, and with it the receipt. */
+function leave(step: UsageStep, id: string, holder: Peer): void {
+  const usage = usageOf(step);
+  const found = usage.pending.get(id);
+  if (found === undefined) return;
+  usage.pending.delete(id);
+  const { use, originBoot, n, isNew } = found;
+  const { subscriber } = use;
+  if (step.release({ origin: subscriber, originBoot, n })) {
+    const asked = { from: subscriber, origin: subscriber, originBoot, n, attempt: 0 };
+    step.reply(asked, RECEIPT, use);
+    passOn(step, use, [holder]);
+  } else if (isNew) withdraw(step, use);
+}
+
+/** What has been refused is not billed. Where a keeper has the use already, another without tokens counts before it. */
+function withdraw(step: UsageStep, use: Use): void {
+  if (usageOf(step).fresh.has(use.id)) {
+    sign(step, { ...use, contextTokens: 0, generatedTokens: 0, signature: '' }, null);
+    return;
+  }
+  takeBack(step, use);
+}

@@ -1,0 +1,80 @@
+import { compareTexts } from '../../kernel/texts.ts';
+import type { Envelope } from '../../kernel/envelope.ts';
+import type { Peer } from '../../kernel/peers.ts';
+import { integer, list, optional, peer, record, shared, type Of } from '../../kernel/shape.ts';
+import { kindOf } from '../../schema/kinds.ts';
+import { isOperator } from '../ledger/accounts.ts';
+import { documentId, useShape, type Use } from '../ledger/documents.ts';
+import { gatewaysOf, keepersOf, type UsageStep } from './state.ts';
+
+/** What a node has of the uses of a cluster: a subscriber reads its own, operators all. */
+export const USES_ASKED = kindOf('DISCOVER', 11);
+export const USES_PAGE = kindOf('RESPONSE', 30);
+
+const MAX_PAGE = 16;
+/** The last use of the page before. */
+const placeShape = record({ subscriber: peer, month: integer, id: documentId });
+type Place = Readonly<Of<typeof placeShape>>;
+export const usesAskedShape = record({
+  /** Null: of all that whoever asks may read. */
+  subscriber: optional(peer),
+  after: optional(placeShape),
+});
+export type UsesAsked = Readonly<Of<typeof usesAskedShape>>;
+export const usesPageShape = record({
+  uses: list(shared(useShape), MAX_PAGE),
+  /** Null: that was all. */
+  next: optional(placeShape),
+  /** Who keeps the account, where one was asked for: they have what this node may lack. */
+  keepers: list(peer, 2),
+});
+export type UsesPage = Readonly<Of<typeof usesPageShape>>;
+
+export function pageFrom(
+  step: UsageStep,
+  { subscriber, after }: UsesAsked,
+  { from, origin }: Pick<Envelope, 'from' | 'origin'>,
+): UsesPage {
+  const { node, state } = step;
+  const mayReadAll = isOperator(node, from);
+  const asked = mayReadAll ? subscriber : from;
+  if (from < 0 || from !== origin || (!mayReadAll && subscriber !== null && subscriber !== from))
+    return { uses: [], next: null, keepers: [] };
+  const keepers = asked === null ? [] : keepersOf(step, gatewaysOf(step), asked);
+  const uses: Use[] = [];
+  let next: Place | null = null;
+  for (const [place, use] of usesAfter(
+    step,
+    asked === null ? [...(state?.accounts.keys() ?? [])] : [asked],
+    after,
+  )) {
+    // Its answer waits for a disk, and may still be refused: operators keep what they have read.
+    if (state?.pending.get(use.id)?.isNew === true) continue;
+    if (uses.length === MAX_PAGE) return { uses, next, keepers };
+    uses.push(use);
+    next = place;
+  }
+  return { uses, next: null, keepers };
+}
+
+/** In the order of subscribers, months and ids. */
+function* usesAfter(
+  { node, state }: UsageStep,
+  subscribers: readonly Peer[],
+  after: Place | null,
+): Generator<[Place, Use]> {
+  const { pure } = node;
+  const inOrder = [...subscribers].sort((left, right) => pure.rank(left) - pure.rank(right));
+  const first = after === null ? -1 : pure.rank(after.subscriber);
+  for (const subscriber of inOrder.filter((one) => pure.rank(one) >= first)) {
+    const isFirst = subscriber === after?.subscriber;
+    const months = state?.accounts.get(subscriber)?.months ?? new Map<number, Map<string, Use>>();
+    for (const month of [...months.keys()].sort((left, right) => left - right)) {
+      if (isFirst && month < after.month) continue;
+      const uses = months.get(month)!;
+      for (const id of [...uses.keys()].sort(compareTexts))
+        if (!isFirst || month > after.month || id > after.id)
+          yield [{ subscriber, month, id }, uses.get(id)!];
+    }
+  }
+}

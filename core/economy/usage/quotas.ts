@@ -1,0 +1,99 @@
+import type { Peer } from '../../kernel/peers.ts';
+import type { AnsweredRequest, Ranking } from '../../requests/node.ts';
+import { hasBegun, type Search } from '../../requests/search-state.ts';
+import { refusal } from '../../base/request-outcome.ts';
+import { DEADLINE_EXCEEDED, OVERLOADED } from '../../schema/outcomes.ts';
+import { ARREARS, LIFELINE, NO_ACCOUNT, PAID } from '../../schema/priority.ts';
+import { MAX_DEADLINE_US, WALL_SKEW_BOUND_US } from '../../schema/request-spec.ts';
+import { dayOf, startOfDay } from '../billing/calendar.ts';
+import { subscriptionOf, tariffAt } from '../ledger/accounts.ts';
+import { balanceOf } from '../billing/bill.ts';
+import { smallestCoinOf } from '../billing/currencies.ts';
+import { nameOfRequest, nameOfStream } from '../ledger/names.ts';
+import {
+  accountOf,
+  findUse,
+  isKeeper,
+  recordsOfSubscriber,
+  requestsOf,
+  usageOf,
+  type Account,
+  type UsageStep,
+} from './state.ts';
+
+/** R2-5: how well a request is protected. Null where no tariff is in force. */
+export function rankRequest(step: UsageStep, request: AnsweredRequest): Ranking | null {
+  const { node, now } = step;
+  const { origin, want } = request;
+  const tariff = tariffAt(node, now.wallUs);
+  if (tariff === null) return null;
+  if (subscriptionOf(node, origin, now.wallUs) === null) return rankStranger(step);
+  if (want.notAfterWallUs > now.wallUs + MAX_DEADLINE_US + WALL_SKEW_BOUND_US)
+    return { priority: PAID, refused: refusal(DEADLINE_EXCEEDED, 'no request holds for so long', []) };
+  const account = accountOf(usageOf(step), origin);
+  const { parameters } = node.config;
+  const day = dayOf(parameters, now.wallUs);
+  const known = account.day === day ? account.requests : 0;
+  // Those that are under way are no uses yet, but for those whose answer waits for a disk, or was lost.
+  const isOpen = (search: Search): boolean =>
+    dayOf(parameters, acceptedAt(step, search)) === day && dayCounted(step, search) === null;
+  const used = known + (node.gateway?.searcher.searches.of(origin).filter(isOpen).length ?? 0);
+  const isAgain = known > 0 && used === tariff.lifelineRequests && dayCounted(step, request) === day;
+  if (used < tariff.lifelineRequests || isAgain) return { priority: LIFELINE, refused: null };
+  return { priority: isInArrears(step, origin, account) ? ARREARS : PAID, refused: null };
+}
+
+/** R2-8: when the gateway accepted a request. If it knew of no tariff then, it has not noted the time, and goes by when the request was sent. */
+export function acceptedAt({ now }: UsageStep, { acceptedWallUs, want }: AnsweredRequest): number {
+  return acceptedWallUs ?? Math.max(0, Math.min(now.wallUs, want.notAfterWallUs - want.timeLeftUs));
+}
+
+/** The id of a request's use. A request that this gateway has billed before keeps its id, whether or not it streams this time. */
+export function idOfUse(step: UsageStep, request: AnsweredRequest): string {
+  const { pure, self } = step.node;
+  const plain = nameOfRequest(pure, request);
+  if (request.want.isStreamed !== true) return plain;
+  const streamed = nameOfStream(pure, plain, self);
+  const isKnown = (id: string): boolean => findUse(step, { subscriber: request.origin, id }) !== undefined;
+  return [plain, streamed].find(isKnown) ?? (hasBegun(request) ? streamed : plain);
+}
+
+/** The day on which a request already counts, or null. A retry after a crash must not cost another lifeline. */
+function dayCounted(step: UsageStep, request: AnsweredRequest): number | null {
+  const use = findUse(step, { subscriber: request.origin, id: idOfUse(step, request) });
+  return use !== undefined && requestsOf(use) > 0 ? dayOf(step.node.config.parameters, use.wallUs) : null;
+}
+
+/** Who has no account shares so many requests a day of this gateway with all others who have none. */
+function rankStranger(step: UsageStep): Ranking {
+  const { parameters } = step.node.config;
+  const { strangers } = usageOf(step);
+  const day = dayOf(parameters, step.now.wallUs);
+  if (day !== strangers.day) Object.assign(strangers, { day, requests: 0 });
+  if (strangers.requests >= parameters.strangerRequests) {
+    const detail = 'who has no account shares some requests a day with others, and they are used up';
+    const againUs = startOfDay(parameters, day + 1) - step.now.wallUs;
+    return { priority: NO_ACCOUNT, refused: refusal(OVERLOADED, detail, [], againUs) };
+  }
+  strangers.requests++;
+  return { priority: NO_ACCOUNT, refused: null };
+}
+
+/** Keepers work out so many times a day who is in arrears. */
+const LOOKS_A_DAY = 24;
+
+/** Whether a subscriber owes more than notice allows. Who keeps the account works it out; others go by what a keeper has told. */
+export function isInArrears(step: UsageStep, subscriber: Peer, account: Account): boolean {
+  const { node, now } = step;
+  const { parameters } = node.config;
+  const dayUs = startOfDay(parameters, 1);
+  if (account.months.size === 0) return account.isInArrears;
+  if (now.wallUs < account.judgedWallUs + dayUs / LOOKS_A_DAY) return account.isInArrears;
+  account.judgedWallUs = now.wallUs;
+  if (!isKeeper(step, subscriber)) return account.isInArrears;
+  const untilWallUs = now.wallUs - parameters.arrearsNoticeUs;
+  const known = recordsOfSubscriber(node, subscriber, untilWallUs);
+  const coin = smallestCoinOf(known.tariffs.at(-1)?.tariff.currency ?? '');
+  account.isInArrears = (balanceOf(known, parameters, subscriber, untilWallUs, now.wallUs) ?? 0) <= -coin;
+  return account.isInArrears;
+}

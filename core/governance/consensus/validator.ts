@@ -1,0 +1,293 @@
+import type { Peer } from '../../kernel/peers.ts';
+import { diffValues } from '../../kernel/snapshot.ts';
+import { NEVER_US } from '../../kernel/time.ts';
+import { documentOf, openInOrder, openOf, type Archive } from '../documents/archive.ts';
+import { isCounted, timesOf, trackOf, type Chain } from '../log/chain.ts';
+import {
+  advanceHeight,
+  beginHeight,
+  closingShape,
+  trustsDisk,
+  type Closing,
+  type Sight,
+} from './consensus.ts';
+import { rivalsOf } from '../log/decisions.ts';
+import { answeredWallUs, owedUs } from '../documents/validation.ts';
+import type { Entry, Offer, Poll, Proposal, Vote } from '../documents/documents.ts';
+import { isValidEntry, makeEntry, makeRoster, type Heard } from '../log/entries.ts';
+import { findNamed } from '../log/evidence.ts';
+import { keptOf, placeOf, sign, take, type Governance, type GovernanceStep } from '../state.ts';
+import { nameOf } from '../documents/hashes.ts';
+import { askOthers, comparePositions } from './recovery.ts';
+import type { Seat } from '../rules/rules.ts';
+import { isOfCluster } from '../rules/scopes.ts';
+import { isProven, isSeating } from '../councils/seating.ts';
+import { isSettled } from '../voting/tally.ts';
+import type { Track } from '../rules/tracks.ts';
+
+/** What a node does that counts for an operator. */
+
+/** How long tellers wait for one another in a step of the first round, and how much longer in each one after. */
+const WAIT_US = 2_000_000;
+const GROWTH_US = 1_000_000;
+/** Wall clocks may step: whoever waits for a date looks again after so long. */
+const LOOK_US = 30_000_000;
+/** Between two times that a teller asks others what it may have forgotten. */
+const ASK_US = 2_000_000;
+/** The same where questions and answers cross borders. */
+const ASK_AFAR_US = 10_000_000;
+/** What a teller names comes within so long, or never: its disk was lost before others had it, or it has made it up. */
+const LOST_US = 20_000_000;
+/** Until a disk that has failed is asked again. */
+const RETRY_US = 1_000_000;
+
+/** Says what it has of ballots that are over, and takes its part in closing the next entry. Returns when it is to look again. */
+export function tellAsTeller(step: GovernanceStep, state: Governance): number {
+  const { chain } = state.archive;
+  const seat = chain.electorate.find(({ teller }) => teller === step.node.self);
+  if (seat === undefined || rivalsOf(state.archive).length > 0) return NEVER_US;
+  if (state.closing === null)
+    remember(step, state, beginHeight(chain.height + 1, hasNeverCounted(step, state, seat) ? 0 : null));
+  comparePositions(step, state, seat.operator);
+  const lookUs = signPolls(step, state, seat.operator);
+  return Math.min(lookUs, close(step, state, seat.operator));
+}
+
+/**
+ * In the boot in which it was appointed a teller has nothing to remember, and says so to its disk for later ones. If it only hears of it in a
+ * later one, a disk that is as old as that would know of any vote.
+ */
+function hasNeverCounted({ node }: GovernanceStep, state: Governance, { boot }: Seat): boolean {
+  if (boot === node.bootCount) return true;
+  const { epoch, sinceBoot, archive } = state;
+  const isOldEnough = epoch === node.epoch && sinceBoot !== null && sinceBoot <= boot;
+  return isOldEnough && trustsDisk(archive.chain.electorate.length);
+}
+
+/** Signs which ballots it has, shortly before and at the end of each. */
+function signPolls(step: GovernanceStep, state: Governance, operator: Peer): number {
+  const { now } = step;
+  const { archive } = state;
+  const { chain } = archive;
+  const allBallots = openOf(archive, 'ballot');
+  const signing = [...state.signing.values()].flatMap(({ poll }) => poll ?? []);
+  const polls = [...openOf(archive, 'poll').filter((poll) => poll.operator === operator), ...signing];
+  const electorate = chain.electorate.map((seat) => seat.operator);
+  let nextWallUs = NEVER_US;
+  for (const [id, { proposal }] of openInOrder(archive, 'proposal')) {
+    const track = proposal === null ? undefined : trackOf(chain, proposal);
+    if (proposal === null || track === undefined || isCounted(chain, id) || isSeating(chain, proposal))
+      continue;
+    const { earlyWallUs, closesWallUs } = timesOf(chain, id, proposal, track);
+    const ballots = allBallots.filter((ballot) => ballot.proposal === id);
+    const endsWallUs = endOf(archive, id, proposal, track);
+    const isOver = now.wallUs >= endsWallUs || isSettled(track, electorate, ballots);
+    const isEarly = !isOver && earlyWallUs !== null && now.wallUs >= earlyWallUs;
+    // What it has said as soon as the outcome seemed settled may not have sufficed: at the end it says it again.
+    const hasEnded = now.wallUs >= endsWallUs;
+    const lostWallUs = endsWallUs + LOST_US;
+    // So it does if a ballot that it has named was lost with its disk: the others may be too few to count without this teller.
+    const isLost = (poll: Poll): boolean =>
+      now.wallUs >= lostWallUs &&
+      now.wallUs > poll.wallUs &&
+      findNamed([poll], electorate, { ballots, delegations: openOf(archive, 'delegation') }) === null;
+    const isSaid = polls.some(
+      (poll) =>
+        poll.proposal === id &&
+        poll.isEarly === isEarly &&
+        (!hasEnded || (poll.wallUs >= closesWallUs && !isLost(poll))),
+    );
+    const isBeforeEarly = !isOver && earlyWallUs !== null && now.wallUs < earlyWallUs;
+    if (!hasEnded) nextWallUs = Math.min(nextWallUs, isBeforeEarly ? earlyWallUs : endsWallUs);
+    else if (now.wallUs < lostWallUs) nextWallUs = Math.min(nextWallUs, lostWallUs);
+    // It is counted without what has not come.
+    else if (state.next === null) state.next = undefined;
+    if (isSaid || !(isOver || isEarly)) continue;
+    const poll: Poll = {
+      proposal: id,
+      operator,
+      isEarly,
+      wallUs: now.wallUs,
+      signature: '',
+      ballots: ballots.map((ballot) => ({ operator: ballot.operator, choice: ballot.choice })),
+      delegations: openOf(state.archive, 'delegation').map((one) => ({
+        operator: one.operator,
+        to: one.to,
+        version: one.version,
+      })),
+    };
+    sign(step, state, { poll });
+  }
+  return nextWallUs === NEVER_US
+    ? NEVER_US
+    : now.monoUs + Math.min(LOOK_US, Math.max(0, nextWallUs - now.wallUs));
+}
+
+/** When its ballot is over for this node. */
+function endOf({ chain, heard }: Archive, id: string, proposal: Proposal, track: Track): number {
+  const { discussionUs, ballotUs, extensionUs } = track;
+  const wholeUs = chain.extended.has(id) ? extensionUs : discussionUs + ballotUs;
+  const { closesWallUs } = timesOf(chain, id, proposal, track);
+  return Math.max(closesWallUs, heard.get(id)! + owedUs(wholeUs), answeredWallUs(chain, id, track));
+}
+
+/** The entry that this teller would have next, or null if nothing is to be decided. */
+function findNext(step: GovernanceStep, state: Governance): Entry | null {
+  if (state.next === undefined) state.next = makeNext(step, state);
+  return state.next;
+}
+
+function makeNext(step: GovernanceStep, state: Governance): Entry | null {
+  const { pure } = step.node;
+  const { chain } = state.archive;
+  const heard = {
+    polls: openOf(state.archive, 'poll'),
+    ballots: openOf(state.archive, 'ballot'),
+    delegations: openOf(state.archive, 'delegation'),
+  };
+  const inOrder = (left: Proposal, right: Proposal): number => left.wallUs - right.wallUs;
+  for (const proposal of openOf(state.archive, 'proposal').toSorted(inOrder)) {
+    if (!isProven(step.state!, chain, proposal)) continue;
+    const entry = makeEntry(pure, chain, proposal, heard) ?? makeLate(step, state, proposal, heard);
+    if (entry !== null) return entry;
+  }
+  return makeRoster(chain, openOf(state.archive, 'appointment'));
+}
+
+/** Long after the end: without the polls that name a ballot which nobody has. */
+function makeLate(step: GovernanceStep, state: Governance, proposal: Proposal, heard: Heard): Entry | null {
+  const { archive } = state;
+  const { chain } = archive;
+  const { pure } = step.node;
+  const track = trackOf(chain, proposal);
+  if (track === undefined) return null;
+  const id = nameOf(pure, 'proposal', proposal);
+  if (step.now.wallUs < endOf(archive, id, proposal, track) + LOST_US) return null;
+  const operators = chain.electorate.map(({ operator }) => operator);
+  const ballots = heard.ballots.filter((one) => one.proposal === id);
+  const isFound = (poll: Poll): boolean => findNamed([poll], operators, { ...heard, ballots }) !== null;
+  return makeEntry(pure, chain, proposal, {
+    ...heard,
+    polls: heard.polls.filter((poll) => poll.proposal === id && isFound(poll)),
+  });
+}
+
+function close(step: GovernanceStep, state: Governance, self: Peer): number {
+  const { node, now } = step;
+  const { pure } = node;
+  const { chain } = state.archive;
+  const height = chain.height + 1;
+  const offers = openOf(state.archive, 'offer');
+  const next = findNext(step, state);
+  const before = atHeight(state.closing!, height);
+  const isIdle = next === null && offers.length === 0 && openOf(state.archive, 'vote').length === 0;
+  if (isIdle && before.isWhole) return NEVER_US;
+  const sight: Sight = {
+    chain: chain.id,
+    operators: byRank(step, chain),
+    self,
+    offers,
+    votes: openOf(state.archive, 'vote'),
+    entry: next === null ? null : nameOf(pure, 'entry', next),
+    isValid: (entry) => judge(step, state, offers, entry),
+    waitUs: WAIT_US,
+    growthUs: GROWTH_US,
+  };
+  const { closing, decided, ask: unheard, wakeAtUs } = advanceHeight(before, sight, now.monoUs);
+  if (decided !== null) {
+    const { content } = offers.find(({ entry }) => entry === decided.entry)!;
+    take(step, state, documentOf({ decision: { entry: content, votes: [...decided.votes] } }));
+    return now.monoUs;
+  }
+  const whom = unheard.filter((operator) => isWorthAsking(closing, sight.votes, operator));
+  if (whom.length > 0 && now.monoUs >= state.nextAskUs) {
+    state.nextAskUs = now.monoUs + (isOfCluster(chain.charter) ? ASK_US : ASK_AFAR_US);
+    askOthers(step, state, self);
+  }
+  remember(step, state, closing);
+  if (state.storing === null) signVotes(step, state, next);
+  return whom.length === 0 ? wakeAtUs : Math.min(wakeAtUs, state.nextAskUs);
+}
+
+/** All pass on what is asked: once enough have answered, only who has come to a round that counts can say anything new. */
+function isWorthAsking({ entriesFrom }: Closing, votes: readonly Vote[], operator: Peer): boolean {
+  if (entriesFrom === null) return true;
+  return votes.some((vote) => vote.operator === operator && vote.round >= entriesFrom);
+}
+
+function atHeight(closing: Closing, height: number): Closing {
+  return closing.height === height ? closing : beginHeight(height, closing.wholeFrom);
+}
+
+/** The order that all tellers have. */
+function byRank({ node }: GovernanceStep, { electorate }: Chain): Peer[] {
+  return electorate
+    .map(({ operator }) => operator)
+    .sort((left, right) => node.pure.rank(left) - node.pure.rank(right));
+}
+
+function judge(
+  step: GovernanceStep,
+  state: Governance,
+  offers: readonly Offer[],
+  entry: string,
+): boolean | null {
+  const known = state.verdicts.get(entry);
+  if (known !== undefined) return known;
+  const offer = offers.find((one) => one.entry === entry);
+  if (offer === undefined || !isProven(step.state!, state.archive.chain, offer.content.proposal)) return null;
+  const verdict = isValidEntry(step.node.pure, state.archive.chain, offer.content);
+  state.verdicts = new Map(state.verdicts).set(entry, verdict);
+  return verdict;
+}
+
+/** The disk has failed to keep what a teller must not forget: it is to be asked again. */
+export const UNSTORED = 0;
+
+/** What is signed next must be on the disk before. */
+function remember(step: GovernanceStep, state: Governance, closing: Closing): void {
+  const isSame = state.closing !== null && isEqual(state.closing, closing);
+  state.closing = closing;
+  if (!isSame || state.storing === UNSTORED)
+    state.storing = step.keep(
+      `${placeOf(state.archive)}/closing`,
+      keptOf({ closing, epoch: step.node.epoch }),
+    );
+}
+
+/** Times are of one boot, and not worth a write. */
+function isEqual(left: Closing, right: Closing): boolean {
+  const timeless = { stepEndsUs: null, roundEndsUs: null };
+  return diffValues(closingShape, { ...left, ...timeless }, { ...right, ...timeless }, 1).length === 0;
+}
+
+export function onClosingKept(state: Governance, n: number, isKept: boolean, nowUs: number): void {
+  if (n !== state.storing) return;
+  state.storing = isKept ? null : UNSTORED;
+  state.nextLookUs = isKept ? nowUs : nowUs + RETRY_US;
+}
+
+function signVotes(step: GovernanceStep, state: Governance, next: Entry | null): void {
+  const { offers, votes } = state.closing!;
+  const known = openOf(state.archive, 'offer').map(({ content }) => content);
+  for (const terms of offers) {
+    const content = [...known, ...(next === null ? [] : [next])].find(
+      (entry) => nameOf(step.node.pure, 'entry', entry) === terms.entry,
+    );
+    if (content !== undefined) sign(step, state, { offer: { ...terms, content, signature: '' } });
+  }
+  for (const terms of votes) sign(step, state, { vote: { ...terms, signature: '' } });
+}
+
+/** KEYS has signed a document: it is said like any other. */
+export function onSigned(step: GovernanceStep, state: Governance, n: number, signature: string): void {
+  const document = state.signing.get(n);
+  if (document === undefined) return;
+  state.signing.delete(n);
+  const { proposal, poll, offer, vote, position } = document;
+  if (proposal !== null) take(step, state, documentOf({ proposal: { ...proposal, signature } }));
+  if (poll !== null) take(step, state, documentOf({ poll: { ...poll, signature } }));
+  if (offer !== null) take(step, state, documentOf({ offer: { ...offer, signature } }));
+  if (vote !== null) take(step, state, documentOf({ vote: { ...vote, signature } }));
+  if (position !== null) take(step, state, documentOf({ position: { ...position, signature } }));
+}

@@ -1,0 +1,113 @@
+import type { Peer, Pure } from '../../kernel/peers.ts';
+import type { Chain } from '../log/chain.ts';
+import { CHANGES, numberOfChange, type Change } from '../rules/changes.ts';
+import { NO_QUORUM, PASSED, REJECTED, type Count, type Poll, type Proposal } from '../documents/documents.ts';
+import { elect } from '../voting/election-methods.ts';
+import { lotOf } from '../log/lottery.ts';
+import type { Effect, Rules } from '../rules/rules.ts';
+import { controllerOfSeat, regionsOf, SEATS_OF_REGION } from '../rules/scopes.ts';
+import { SITS, STANDS, WITHDRAWN, type Candidate } from './seats.ts';
+import { heardBy, type Heard } from '../voting/tally.ts';
+import type { Track } from '../rules/tracks.ts';
+import { weighBallots, type Paper } from '../voting/delegation.ts';
+
+/** R8.2-9: how a region elects to its council. What is proposed are candidates; a ballot has their places, the most preferred first. */
+
+/** What was voted: also a seat that falls vacant later is filled from it. */
+export interface Returns {
+  readonly candidates: readonly Change[];
+  /** Whether each stands: it is on its own ballot, and so has agreed to it. */
+  readonly stands: readonly boolean[];
+  readonly papers: readonly Paper[];
+}
+
+export function isElection({ changes }: Proposal): boolean {
+  return changes.some(({ what }) => CHANGES[what] === 'stand');
+}
+
+export function readReturns(
+  { electorate }: Chain,
+  { changes }: Proposal,
+  polls: readonly Poll[],
+  contrary: Heard,
+): Returns {
+  const operators = electorate.map(({ operator }) => operator);
+  const { ballots, delegations } = heardBy(polls, operators, contrary);
+  const isOnOwn = ({ subject }: Change, place: number): boolean =>
+    ballots.some(({ operator, choice }) => operator === subject && choice.includes(place));
+  const isFirst = ({ subject }: Change, place: number): boolean =>
+    changes.findIndex((one) => one.subject === subject) === place;
+  return {
+    candidates: changes,
+    stands: changes.map((one, place) => isFirst(one, place) && isOnOwn(one, place)),
+    papers: weighBallots(operators, ballots, delegations).map(({ choice, votes }) => ({
+      choice: choice.filter((place) => place < changes.length),
+      votes,
+    })),
+  };
+}
+
+export function countElection({ electorate }: Chain, track: Track, { papers, stands }: Returns): Count {
+  const sumOf = (some: readonly Paper[]): number => some.reduce((sum, { votes }) => sum + votes, 0);
+  const yes = sumOf(papers.filter(({ choice }) => choice.length > 0));
+  const abstained = sumOf(papers) - yes;
+  const isQuorum = (yes + abstained) * 1_000_000 >= track.quorumPpm * electorate.length;
+  const outcome = yes > 0 && stands.includes(true) ? PASSED : REJECTED;
+  return { outcome: isQuorum ? outcome : NO_QUORUM, yes, no: 0, abstained, electorate: electorate.length };
+}
+
+/** Who has been elected to each seat of a region, by number from 0; undefined: nobody, or its time is over. */
+function sittingBy(region: string, { effects }: Rules): (Change | undefined)[] {
+  return Array.from({ length: SEATS_OF_REGION }, (_, i) => {
+    const change = effects.get(`seat ${region}.${i + 1}`)?.change;
+    return change !== undefined && CHANGES[change.what] === 'seat' ? change : undefined;
+  });
+}
+
+/** Who gets the seats that are vacant under these rules, those apart that are to stay so. `terms` is all that their effects share. */
+export function fillSeats(
+  pure: Pure,
+  chain: Chain,
+  rules: Rules,
+  { candidates, stands, papers }: Returns,
+  terms: Omit<Effect, 'change' | 'untilWallUs'>,
+  untilWallUs: (order: number) => number,
+): Effect[] {
+  const [region] = regionsOf(chain.charter.scope);
+  const seats = sittingBy(region, rules);
+  const sitting = seats.flatMap((one) => one ?? []);
+  const isOf =
+    (subject: Peer | null) =>
+    (one: Change): boolean =>
+      one.subject === subject;
+  // Who sits by an earlier election is on no paper.
+  const all = [...candidates, ...sitting.filter(({ subject }) => !candidates.some(isOf(subject)))];
+  const controllers = all.map(({ what, name, subject }) => {
+    const controller = CHANGES[what] === 'seat' ? controllerOfSeat(name) : name;
+    return controller || String(subject);
+  });
+  const options = all.map(({ subject }, place): Candidate => {
+    const isFirst = all.findIndex(isOf(subject)) === place;
+    const isSitting = isFirst && sitting.some(isOf(subject));
+    return {
+      standing: isSitting ? SITS : stands[place] ? STANDS : WITHDRAWN,
+      controller: controllers.indexOf(controllers[place]),
+      rank: pure.rank(subject!),
+    };
+  });
+  const method = { ...rules.election, seats: SEATS_OF_REGION };
+  const { elected } = elect(method, options, papers, lotOf(chain));
+  const vacant = seats.flatMap((one, i) => (one === undefined ? [i + 1] : []));
+  return elected.map((place, order) => {
+    const { name, subject, teller } = candidates[place];
+    const seat = `${region}.${vacant[order]}@${terms.height} ${name}`.trimEnd();
+    const change = { what: numberOfChange('seat'), name: seat, value: null, subject, teller };
+    return { ...terms, change, untilWallUs: untilWallUs(order) };
+  });
+}
+
+/** The same without somebody, who stands no more. */
+export function withdraw(returns: Returns, subject: Peer | null): Returns {
+  const stands = returns.stands.map((one, place) => one && returns.candidates[place].subject !== subject);
+  return { ...returns, stands };
+}

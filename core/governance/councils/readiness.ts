@@ -1,0 +1,57 @@
+import { isCapability } from '../../schema/capabilities.ts';
+import type { Peer } from '../../kernel/peers.ts';
+import { openOf } from '../documents/archive.ts';
+import { CHANGES, numberOfChange } from '../rules/changes.ts';
+import { CLUSTER, type Proposal } from '../documents/documents.ts';
+import { sign, type Governance, type GovernanceStep } from '../state.ts';
+import { clusterOf, findRfcFault } from './rfcs.ts';
+import { MAX_OPEN } from '../documents/intake.ts';
+
+const READY = numberOfChange('ready');
+
+/** Tells a council which changes of the protocol the cluster is ready for: its operators have decided so, and this release can do it. */
+export function tellReadiness(step: GovernanceStep, council: Governance): void {
+  const { now, node } = step;
+  const { chain } = council.archive;
+  if (chain.rfcs.size === 0) return;
+  const cluster = clusterOf(chain.rules, node.self);
+  const track = chain.rules.tracks.find(({ decides }) => decides.includes(READY));
+  if (cluster === undefined || track === undefined) return;
+  const said = saidBy(council, node.self);
+  for (const [name, { ready }] of chain.rfcs) {
+    const isReady = isCapability(name) && hasDecided(step, name);
+    const change = {
+      what: READY,
+      name: `${name} ${cluster}`,
+      value: Number(isReady),
+      subject: null,
+      teller: null,
+    };
+    // What it has said last, whether or not that has been counted.
+    const last = said.findLast(({ changes }) => changes[0].name === change.name);
+    const wasReady = last === undefined ? ready.includes(cluster) : last.changes[0].value === 1;
+    if (wasReady === isReady || said.length >= MAX_OPEN) continue;
+    const proposal: Proposal = {
+      chain: chain.id,
+      author: node.self,
+      track: track.name,
+      title: change.name,
+      changes: [change],
+      wallUs: now.wallUs,
+      signature: '',
+    };
+    if (findRfcFault(node.pure, chain, proposal) === null) sign(step, council, { proposal });
+  }
+}
+
+function saidBy({ archive, signing }: Governance, node: Peer): Proposal[] {
+  const unsigned = [...signing.values()].flatMap(({ proposal }) => proposal ?? []);
+  return [...openOf(archive, 'proposal'), ...unsigned]
+    .filter(({ author }) => author === node)
+    .sort((left, right) => left.wallUs - right.wallUs);
+}
+
+function hasDecided({ state }: GovernanceStep, name: string): boolean {
+  const settled = state!.scopes.get(CLUSTER)?.inForce.settled ?? [];
+  return settled.some((one) => CHANGES[one.what] === 'ready' && one.name === name && one.value === 1);
+}

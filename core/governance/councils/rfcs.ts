@@ -1,0 +1,194 @@
+import type { Peer, Pure } from '../../kernel/peers.ts';
+import { NEVER_US } from '../../kernel/time.ts';
+import type { Chain } from '../log/chain.ts';
+import { CHANGES, numberOfChange, type Change, type ChangeName } from '../rules/changes.ts';
+import { PASSED, REJECTED, type Count, type Proposal } from '../documents/documents.ts';
+import { nameOf } from '../documents/hashes.ts';
+import { inOrder, type Effect, type Rules } from '../rules/rules.ts';
+import { isOfCouncil } from '../rules/scopes.ts';
+
+/**
+ * R8.2-1: how the protocol changes. A council signs a change off, and a time for a final comment begins, which an objection stops. What
+ * follows nobody votes on: who has implemented it, and which clusters are ready, is declared on the council's chain, and the entry that
+ * completes it puts the change in force. So it may wait for long, and no two nodes ever go by different entries.
+ */
+
+const LEAST_IMPLEMENTATIONS = 2;
+const READY_PPM = 800_000;
+
+export interface Implementation {
+  readonly maker: Peer;
+  readonly program: string;
+  /** The operator who has named it. */
+  readonly namedBy: Peer;
+}
+
+/** A change of the protocol that has been signed off. */
+export interface Rfc {
+  readonly proposal: string;
+  /** The entry that did so. */
+  readonly decision: string;
+  readonly height: number;
+  /** How long a final comment takes, and when it ends; NEVER_US: somebody objects. */
+  readonly commentUs: number;
+  readonly commentEndsWallUs: number;
+  /** Who has objected, and whether that still stands. */
+  readonly objections: ReadonlyMap<Peer, boolean>;
+  readonly implementations: readonly Implementation[];
+  /** Names of clusters. */
+  readonly ready: readonly string[];
+  readonly isInForce: boolean;
+}
+export type Rfcs = ReadonlyMap<string, Rfc>;
+
+const DECLARED: readonly ChangeName[] = ['ready', 'implementation', 'objection'];
+const OF_COUNCIL: readonly ChangeName[] = ['protocol', 'cluster', 'implementation', 'objection'];
+
+/** Whether nobody votes on a proposal: it says what somebody has done. */
+export function isDeclaration({ charter }: Pick<Chain, 'charter'>, { changes }: Proposal): boolean {
+  return isOfCouncil(charter) && changes.some(({ what }) => DECLARED.includes(CHANGES[what]));
+}
+
+/** What is wrong with a proposal about the protocol, or null. */
+export function findRfcFault(pure: Pure, chain: Chain, proposal: Proposal): string | null {
+  if (isDeclaration(chain, proposal)) return findDeclarationFault(pure, chain, proposal, chain.wallUs);
+  const isForCouncil = proposal.changes.some(({ what }) => OF_COUNCIL.includes(CHANGES[what]));
+  return isForCouncil && !isOfCouncil(chain.charter) ? 'only a council changes the protocol' : null;
+}
+
+function findDeclarationFault(pure: Pure, chain: Chain, proposal: Proposal, wallUs: number): string | null {
+  const { author, changes } = proposal;
+  const [change] = changes;
+  const [name, who, signature] = change.name.split(' ');
+  const rfc = chain.rfcs.get(name);
+  if (changes.length > 1) return 'this is declared by itself';
+  if (rfc === undefined) return `${name} has not been signed off`;
+  if (CHANGES[change.what] === 'ready') {
+    if (who === undefined || clusterOf(chain.rules, author) !== who) return 'its node does not say so';
+    return rfc.ready.includes(who) === (change.value === 1) ? 'that is known' : null;
+  }
+  if (CHANGES[change.what] === 'objection') {
+    const standing = rfc.objections.get(author);
+    if (change.value === 0) return standing === true ? null : 'it does not object';
+    if (standing !== undefined) return 'it has objected before';
+    return wallUs < rfc.commentEndsWallUs ? null : 'the time for a final comment is over';
+  }
+  const maker = change.subject!;
+  const isSame = (one: Implementation): boolean =>
+    one.maker === maker || one.program === who || one.namedBy === author;
+  if (rfc.implementations.some(isSame)) return 'another program, maker and operator are needed';
+  const terms = { chain: chain.id, protocol: name, program: who, maker };
+  return pure.verify(maker, nameOf(pure, 'implementation', terms), signature)
+    ? null
+    : 'its maker has not signed that';
+}
+
+/** For which cluster a node speaks; undefined: for none. */
+export function clusterOf({ effects }: Pick<Rules, 'effects'>, node: Peer): string | undefined {
+  return [...effects.values()]
+    .map(({ change }) => change)
+    .find((one) => one.teller === node && isCounted(one))?.name;
+}
+
+function isCounted({ what, value }: Change): boolean {
+  return CHANGES[what] === 'cluster' && value === 1;
+}
+
+/** The clusters that must be ready. */
+function clustersOf({ effects }: Pick<Rules, 'effects'>): string[] {
+  return [...effects.values()].flatMap(({ change }) => (isCounted(change) ? [change.name] : []));
+}
+
+/** A cluster may be ready early: that counts from when nobody can object any more. */
+export function declaredFromWallUs({ rfcs }: Chain, { changes, wallUs }: Proposal): number {
+  const [{ what, name }] = changes;
+  const rfc = CHANGES[what] === 'ready' ? rfcs.get(name.split(' ')[0]) : undefined;
+  return Math.max(wallUs, rfc?.commentEndsWallUs ?? 0);
+}
+
+/** By the date that tellers give it. */
+export function countDeclaration(pure: Pure, chain: Chain, proposal: Proposal, wallUs: number): Count {
+  const outcome = findDeclarationFault(pure, chain, proposal, wallUs) === null ? PASSED : REJECTED;
+  return { outcome, yes: 0, no: 0, abstained: 0, electorate: chain.electorate.length };
+}
+
+/** What has been said of changes of the protocol after a declaration more. */
+export function declare({ rfcs }: Chain, { author, changes }: Proposal, wallUs: number): Rfcs {
+  const [{ what, name: words, value, subject }] = changes;
+  const [name, who] = words.split(' ');
+  const rfc = rfcs.get(name)!;
+  return new Map(rfcs).set(name, { ...rfc, ...declared() });
+
+  function declared(): Partial<Rfc> {
+    if (CHANGES[what] === 'implementation')
+      return {
+        implementations: [...rfc.implementations, { maker: subject!, program: who, namedBy: author }],
+      };
+    if (CHANGES[what] === 'ready') {
+      const others = rfc.ready.filter((cluster) => cluster !== who);
+      return { ready: value === 1 ? [...others, who] : others };
+    }
+    const objections = new Map(rfc.objections).set(author, value === 1);
+    // Others may have kept silent because somebody had objected: they have the whole time again.
+    const isOpen = ![...objections.values()].includes(true);
+    return { objections, commentEndsWallUs: isOpen ? wallUs + rfc.commentUs : NEVER_US };
+  }
+}
+
+/** After a council has voted on changes. What was objected to before has been answered by the vote, and is not said again. */
+export function signOff(
+  { rfcs }: Chain,
+  proposal: string,
+  changes: readonly Change[],
+  { decision, height }: Pick<Effect, 'decision' | 'height'>,
+  wallUs: number,
+  commentUs: number,
+): Rfcs {
+  const signed = new Map(rfcs);
+  for (const { what, name, value } of changes) {
+    if (CHANGES[what] !== 'protocol') continue;
+    const before = rfcs.get(name);
+    const objections = new Map([...(before?.objections.keys() ?? [])].map((one) => [one, false]));
+    if (value === 0) signed.delete(name);
+    else
+      signed.set(name, {
+        proposal,
+        decision,
+        height,
+        commentUs,
+        commentEndsWallUs: wallUs + commentUs,
+        objections,
+        implementations: before?.implementations ?? [],
+        ready: [],
+        isInForce: false,
+      });
+  }
+  return signed;
+}
+
+/** What the last entry has completed is in force; null: nothing. */
+export function enact({ rfcs, rules, effects, wallUs }: Chain): Pick<Chain, 'rfcs' | 'effects'> | null {
+  const clusters = clustersOf(rules);
+  const complete = [...rfcs].filter(([, rfc]) => !rfc.isInForce && isComplete(rfc, clusters, wallUs));
+  if (complete.length === 0) return null;
+  const inForce = complete.map(([name, { decision, height }]): Effect => ({
+    change: { what: numberOfChange('protocol'), name, value: 1, subject: null, teller: null },
+    decision,
+    height,
+    fromWallUs: wallUs,
+    untilWallUs: NEVER_US,
+    votesFromWallUs: wallUs,
+  }));
+  const enacted = complete.map(([name, rfc]) => [name, { ...rfc, isInForce: true }] as const);
+  return { rfcs: new Map([...rfcs, ...enacted]), effects: inOrder([...effects, ...inForce]) };
+}
+
+function isComplete(rfc: Rfc, clusters: readonly string[], wallUs: number): boolean {
+  const ready = clusters.filter((name) => rfc.ready.includes(name)).length;
+  return (
+    wallUs >= rfc.commentEndsWallUs &&
+    rfc.implementations.length >= LEAST_IMPLEMENTATIONS &&
+    ready > 0 &&
+    ready * 1_000_000 >= clusters.length * READY_PPM
+  );
+}

@@ -1,0 +1,60 @@
+import type { Chain } from '../log/chain.ts';
+import { CHANGES, type Change } from '../rules/changes.ts';
+import { PASSED, type Entry, type Proposal } from '../documents/documents.ts';
+import { followedOf } from './following.ts';
+import type { Governance, Scopes } from '../state.ts';
+import { isOfCouncil, isOfRegion, placeOfSeat } from '../rules/scopes.ts';
+
+/**
+ * R8.2-9: who sits in a council its regions decide, each on its own chain. Whoever was elected brings what its region has decided, and the
+ * council has no vote on it: its tellers only look whether that is so.
+ */
+
+/** Whether a proposal on a council's chain does that, and nothing else. */
+export function isSeating({ charter }: Chain, { changes }: Proposal): boolean {
+  const isOfSeat = ({ what }: Change): boolean => ['seat', 'recall'].includes(CHANGES[what]);
+  return isOfCouncil(charter) && changes.length > 0 && changes.every(isOfSeat);
+}
+
+/** Candidates, what regions have decided, and reviews are counted in ways of their own: anything else would slip through with them. */
+export function findSeatsFault({ charter }: Chain, { changes }: Proposal): string | null {
+  const kinds = changes.map(({ what }) => {
+    if (CHANGES[what] === 'stand' || CHANGES[what] === 'release') return CHANGES[what];
+    return ['seat', 'recall'].includes(CHANGES[what]) ? 'seats' : 'other';
+  });
+  if (!kinds.every((kind) => kind === kinds[0])) return 'this is decided on by itself';
+  return kinds[0] === 'stand' && !isOfRegion(charter) ? 'only regions elect to a council' : null;
+}
+
+export function makeSeating(chain: Chain, proposal: Proposal): Entry {
+  const count = { outcome: PASSED, yes: 0, no: 0, abstained: 0, electorate: chain.electorate.length };
+  return {
+    chain: chain.id,
+    height: chain.height + 1,
+    before: chain.head,
+    proposal,
+    polls: [],
+    ballots: [],
+    delegations: [],
+    appointments: [],
+    count,
+    wallUs: chain.wallUs,
+  };
+}
+
+/** Whether the regions have decided so, as far as the node knows. */
+export function isProven(state: Scopes, chain: Chain, proposal: Proposal | null): boolean {
+  if (proposal === null || !isSeating(chain, proposal)) return true;
+  return proposal.changes.every((change) => {
+    const [region] = placeOfSeat(change.name).split('.');
+    const isOfIt = ({ archive }: Governance): boolean => archive.charter.scope === `region ${region}`;
+    // Who follows the region no more still knows what it had decided by then.
+    const known = followedOf(state).find(isOfIt) ?? [...state.scopes.values()].find(isOfIt);
+    return known?.archive.chain.effects.some((effect) => isSame(effect.change, change)) === true;
+  });
+}
+
+function isSame(one: Change, other: Change): boolean {
+  const isSameTeller = one.subject === other.subject && one.teller === other.teller;
+  return isSameTeller && one.what === other.what && one.name === other.name && one.value === other.value;
+}

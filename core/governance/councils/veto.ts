@@ -1,0 +1,47 @@
+import { heardBy, type Heard } from '../voting/tally.ts';
+import type { Chain } from '../log/chain.ts';
+import { CHANGES, type Change, type ChangeName } from '../rules/changes.ts';
+import { NO, type Poll, type Proposal } from '../documents/documents.ts';
+import { isOfCouncil, regionsOf } from '../rules/scopes.ts';
+import type { Track } from '../rules/tracks.ts';
+import { weighBallots } from '../voting/delegation.ts';
+
+/** With whom clusters deal, and what they let out, is theirs to say. */
+const SOVEREIGN: readonly ChangeName[] = ['export', 'peering'];
+
+/**
+ * R8.2-1: most seats of one region can stop what touches the sovereignty of clusters, whatever the others want. An emergency does not wait
+ * for them; they can stop its confirmation.
+ */
+export function isVetoed(
+  chain: Chain,
+  { changes }: Proposal,
+  track: Track,
+  polls: readonly Poll[],
+  contrary: Heard,
+): boolean {
+  const { charter, electorate } = chain;
+  if (!isOfCouncil(charter) || track.endsEarly || !changes.some((change) => isSovereign(chain, change)))
+    return false;
+  const { ballots, delegations } = heardBy(
+    polls,
+    electorate.map(({ operator }) => operator),
+    contrary,
+  );
+  return regionsOf(charter.scope).some((region) => {
+    const seats = electorate
+      .filter(({ place }) => place.startsWith(`${region}.`))
+      .map(({ operator }) => operator);
+    const against = weighBallots(seats, ballots, delegations)
+      .filter(({ choice }) => choice.length === 1 && choice[0] === NO)
+      .reduce((sum, { votes }) => sum + votes, 0);
+    return 2 * against > seats.length;
+  });
+}
+
+function isSovereign({ effects }: Chain, { what, name }: Change): boolean {
+  const confirmed = CHANGES[what] === 'confirm' ? effects.filter(({ decision }) => decision === name) : [];
+  return [what, ...confirmed.map(({ change }) => change.what)].some((one) =>
+    SOVEREIGN.includes(CHANGES[one]),
+  );
+}

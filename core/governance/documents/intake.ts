@@ -1,0 +1,81 @@
+import { drop, KNOWN, nameOfDocument, openInOrder, put, sortOf, type Keeper } from './archive.ts';
+import { dropWhatIsOver, settle, takeDecision } from '../log/decisions.ts';
+import { findDocumentFault } from './validation.ts';
+import type { GovernanceDocument } from './documents.ts';
+
+/** Proposals of one operator that are open at once; offers and votes of one at one height. */
+export const MAX_OPEN = 8;
+const MAX_OFFERS = 16;
+const MAX_VOTES = 128;
+/** Comments of one operator, on whatever: the latest. */
+const MAX_COMMENTS = 32;
+
+/** Takes in a document, whoever brings it. Null, or why not; KNOWN if there is nothing new in it. */
+export function takeDocument(keeper: Keeper, document: GovernanceDocument): string | null {
+  const { pure, archive } = keeper;
+  const name = nameOfDocument(pure, document);
+  if (archive.open.has(name)) return KNOWN;
+  if (document.charter !== null) return name === archive.chain.id ? KNOWN : 'the cluster has another charter';
+  if (document.decision !== null) return takeDecision(keeper, name, document.decision);
+  const fault = findDocumentFault(keeper, name, document);
+  if (fault !== null) return fault;
+  const crowd = crowdOf(document);
+  const sort = sortOf(document) as keyof GovernanceDocument;
+  const others = openInOrder(archive, sort).filter((other) => crowdOf(other[1]).of === crowd.of);
+  const all = [...others, [name, document] as const].sort((left, right) => compare(left, right));
+  const latest = Math.max(...all.map(([, one]) => crowdOf(one).version));
+  const left = all.filter(([, one]) => crowdOf(one).version === latest).slice(0, crowd.most);
+  if (!left.some(([one]) => one === name)) return 'there are enough of its kind';
+  for (const [one] of others) if (!left.some(([kept]) => kept === one)) drop(keeper, one);
+  put(keeper, name, document);
+  // What was said of a proposal that has had to make room goes with it.
+  if (document.proposal !== null && left.length < all.length) dropWhatIsOver(keeper);
+  // It may be the last that it takes.
+  if (document.resolution !== null) settle(keeper);
+  return null;
+}
+
+type Named = readonly [name: string, document: GovernanceDocument];
+
+function compare([leftName, left]: Named, [rightName, right]: Named): number {
+  return crowdOf(left).place - crowdOf(right).place || (leftName < rightName ? -1 : 1);
+}
+
+/**
+ * Of documents that are about the same there are so many at most, the same at all nodes: those of the highest version, and of these those
+ * whose place is lowest. Two are enough to prove that somebody contradicts itself.
+ */
+interface Crowd {
+  readonly of: string;
+  readonly most: number;
+  readonly version: number;
+  readonly place: number;
+}
+
+/** Documents never change, and each is compared with all that come after it. */
+const crowds = new WeakMap<GovernanceDocument, Crowd>();
+
+function crowdOf(document: GovernanceDocument): Crowd {
+  let crowd = crowds.get(document);
+  if (crowd === undefined) crowds.set(document, (crowd = findCrowd(document)));
+  return crowd;
+}
+
+function findCrowd(document: GovernanceDocument): Crowd {
+  const { proposal, ballot, delegation, appointment, poll, offer, vote, resolution, position, comment } =
+    document;
+  const crowd = (of: string, most: number, place = 0, version = 0): Crowd => ({ of, most, place, version });
+  if (proposal !== null) return crowd(`proposal ${proposal.author}`, MAX_OPEN, proposal.wallUs);
+  if (ballot !== null) return crowd(`ballot ${ballot.operator} ${ballot.proposal}`, 2);
+  if (delegation !== null) return crowd(`delegation ${delegation.operator}`, 2, 0, delegation.version);
+  if (appointment !== null) return crowd(`appointment ${appointment.operator}`, 2, 0, appointment.version);
+  if (poll !== null)
+    return crowd(`poll ${poll.operator} ${poll.isEarly ? 'early' : ''} ${poll.proposal}`, 2, -poll.wallUs);
+  if (offer !== null) return crowd(`offer ${offer.operator}`, MAX_OFFERS, -offer.round);
+  if (vote !== null) return crowd(`vote ${vote.operator}`, MAX_VOTES, -vote.round);
+  if (resolution !== null) return crowd(`resolution ${resolution.operator} ${resolution.height}`, 1);
+  if (comment !== null) return crowd(`comment ${comment.operator}`, MAX_COMMENTS, -comment.wallUs);
+  if (position !== null)
+    return crowd(`position ${position.operator} ${position.isQuestion}`, 1, 0, position.version);
+  return crowd('decision', Infinity);
+}

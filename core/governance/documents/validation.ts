@@ -1,0 +1,117 @@
+import type { Peer, Pure } from '../../kernel/peers.ts';
+import { openOf, type Archive, type Keeper } from './archive.ts';
+import { isCounted, timesOf, trackOf, type Chain } from '../log/chain.ts';
+import type { GovernanceDocument, Poll, Proposal } from './documents.ts';
+import { findProposalFault, isOfOperator, isOfTeller } from '../log/entries.ts';
+import { nameOf } from './hashes.ts';
+import { isSettled } from '../voting/tally.ts';
+import type { Track } from '../rules/tracks.ts';
+
+/** Clocks of honest nodes differ by less. */
+export const SKEW_US = 30_000_000;
+export const FORGED = 'it is not signed by whom it names, or that one has no say';
+
+/** What is wrong with a document, as things are at the head of the chain, or null. */
+export function findDocumentFault(
+  { pure, archive, now }: Keeper,
+  name: string,
+  document: GovernanceDocument,
+): string | null {
+  const { chain, open } = archive;
+  const { proposal, ballot, delegation, appointment, poll, offer, vote, resolution, position, comment } =
+    document;
+  if (proposal !== null) {
+    if (isCounted(chain, name)) return 'it has been counted';
+    return findProposalFault(pure, chain, proposal);
+  }
+  if (comment !== null) {
+    if (!isDiscussed(pure, archive, comment.proposal)) return 'there is no such proposal, or it was long ago';
+    if (comment.text.trim() === '') return 'it says nothing';
+    const isOfOne = isOfSeated(chain, comment) && comment.wallUs <= now.wallUs + SKEW_US;
+    return isOfOne && isOfOperator(pure, 'comment', comment) ? null : FORGED;
+  }
+  if (ballot !== null || poll !== null) {
+    const about = open.get((ballot ?? poll)!.proposal)?.proposal;
+    if (!about) return 'there is no such open proposal';
+    if (ballot !== null)
+      return isOfVoter(chain, ballot) && isOfOperator(pure, 'ballot', ballot) ? null : FORGED;
+    const isInTime = poll!.wallUs <= now.wallUs + SKEW_US && isOfTime(chain, about, poll!);
+    return isInTime && isOfTeller(pure, chain, 'poll', poll!) ? null : FORGED;
+  }
+  const { chain: of } = (delegation ?? appointment ?? offer ?? vote ?? resolution ?? position)!;
+  if (of !== chain.id) return 'it is for another chain of decisions';
+  if (delegation !== null)
+    return isOfVoter(chain, delegation) && isOfOperator(pure, 'delegation', delegation) ? null : FORGED;
+  if (appointment !== null) {
+    if (appointment.version <= (chain.appointed.get(appointment.operator)?.version ?? 0))
+      return 'a later one counts';
+    return isOfSeated(chain, appointment) && isOfOperator(pure, 'appointment', appointment) ? null : FORGED;
+  }
+  if (resolution !== null) {
+    if (resolution.height > chain.height + 1) return 'entries before it are missing';
+    return hasBeenOperator(chain, resolution) && isOfOperator(pure, 'resolution', resolution) ? null : FORGED;
+  }
+  if ((offer ?? vote ?? position)!.height !== chain.height + 1) return 'it is of another height';
+  if (vote !== null) return isOfTeller(pure, chain, 'vote', vote) ? null : FORGED;
+  if (position !== null) return isOfTeller(pure, chain, 'position', position) ? null : FORGED;
+  const isWhole = nameOf(pure, 'entry', offer!.content) === offer!.entry;
+  return isWhole && isOfTeller(pure, chain, 'offer', offer!) ? null : FORGED;
+}
+
+/** Proposals that were counted lately: people still talk about them. */
+const RECENT = 16;
+
+/** Whether there is something to say about a proposal. */
+export function isDiscussed(pure: Pure, archive: Archive, proposal: string): boolean {
+  const { chain, open } = archive;
+  if (open.has(proposal) || [...chain.outcomes.keys()].slice(-RECENT).includes(proposal)) return true;
+  if ([...chain.rfcs.values()].some((rfc) => !rfc.isInForce && rfc.proposal === proposal)) return true;
+  // An entry that is contested, or comes after such a one, may stand again.
+  return openOf(archive, 'decision').some(
+    ({ entry }) => entry.proposal !== null && nameOf(pure, 'proposal', entry.proposal) === proposal,
+  );
+}
+
+function isOfSeated({ rules }: Chain, { operator }: { readonly operator: Peer }): boolean {
+  return rules.seats.some((seat) => seat.operator === operator);
+}
+
+function isOfVoter({ electorate }: Chain, { operator }: { readonly operator: Peer }): boolean {
+  return electorate.some((seat) => seat.operator === operator);
+}
+
+/** What it is about may be long past, and its author no operator any more. */
+function hasBeenOperator({ charter, effects }: Chain, { operator }: { readonly operator: Peer }): boolean {
+  return (
+    charter.tellers.some((seat) => seat.operator === operator) ||
+    effects.some(({ change }) => change.subject === operator && change.teller !== null)
+  );
+}
+
+/** Whether a teller could have signed it: not before the time, nor for a ballot that has been extended since. */
+export function isOfTime(chain: Chain, proposal: Proposal, poll: Poll): boolean {
+  const track = trackOf(chain, proposal);
+  if (track === undefined) return false;
+  const { earlyWallUs, closesWallUs } = timesOf(chain, poll.proposal, proposal, track);
+  if (poll.isEarly) return earlyWallUs !== null && poll.wallUs >= earlyWallUs;
+  const operators = chain.electorate.map(({ operator }) => operator);
+  const fromWallUs = Math.max(closesWallUs, answeredWallUs(chain, poll.proposal, track));
+  return poll.wallUs >= fromWallUs || isSettled(track, operators, poll.ballots);
+}
+
+/**
+ * R8.2-9: until when operators can answer a late swing at least; 0: there was none. The first count may come after the date of the second,
+ * and its lists would then do for both.
+ */
+export function answeredWallUs({ extended }: Chain, proposal: string, { extensionUs }: Track): number {
+  const wallUs = extended.get(proposal);
+  return wallUs === undefined ? 0 : wallUs + owedUs(extensionUs);
+}
+
+/**
+ * How long a ballot that is to last so long is open from when a node first hears of it, whatever date it has: nobody can end it before others
+ * hear of it. Clocks differ, and news takes a while.
+ */
+export function owedUs(wholeUs: number): number {
+  return Math.max(Math.floor(wholeUs / 2), wholeUs - SKEW_US);
+}

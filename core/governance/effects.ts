@@ -1,0 +1,117 @@
+import { integer, list, optional, peer, record, text, upTo, type Of } from '../kernel/shape.ts';
+import { MAX_OPERATORS } from '../schema/admission-documents.ts';
+import { succeedGenesis } from '../trust/genesis.ts';
+import { withCapabilities } from '../schema/capabilities.ts';
+import type { NodeConfig } from '../schema/config.ts';
+import { PARAMETERS, type ParameterName } from '../schema/parameters.ts';
+import type { Chain } from './log/chain.ts';
+import { CHANGES, type ChangeName } from './rules/changes.ts';
+import { rulesAt } from './rules/rules.ts';
+
+/** Things that decisions of one cluster can settle at once. */
+const MAX_SETTLED = 1_024;
+/** Changes of operators that are remembered: what was signed before has run out long since. */
+const MAX_TERMS = 256;
+
+const settledShape = record({
+  what: upTo(CHANGES.length - 1),
+  name: text(256),
+  value: optional(integer),
+  /** The entry of the chain that settled it, and when it took effect. */
+  decision: text(128),
+  fromWallUs: integer,
+});
+export type Settled = Readonly<Of<typeof settledShape>>;
+
+/** R8.2-6: what decisions have changed for a node, and when that may be different again. */
+export const inForceShape = record({
+  settled: list(settledShape, MAX_SETTLED),
+  /** Who admits nodes, from when on: the last of them now. */
+  terms: list(
+    record({ fromWallUs: integer, operators: list(peer, MAX_OPERATORS), threshold: integer }),
+    MAX_TERMS,
+  ),
+  removedNodes: list(peer, MAX_SETTLED),
+  untilWallUs: integer,
+});
+export type InForce = Readonly<Of<typeof inForceShape>>;
+
+export function findInForce(chain: Chain, wallUs: number): InForce {
+  const { effects, untilWallUs } = rulesAt(chain, chain.effects, wallUs);
+  const all = [...effects.values()];
+  const settled = all
+    .filter(({ change }) => change.subject === null)
+    .map(({ change: { what, name, value }, decision, fromWallUs }) => ({
+      what,
+      name,
+      value,
+      decision,
+      fromWallUs,
+    }))
+    .sort((left, right) => left.what - right.what || (left.name < right.name ? -1 : 1));
+  const removedNodes = all.flatMap(({ change: { what, subject, value } }) =>
+    CHANGES[what] === 'node' && value === 0 ? [subject!] : [],
+  );
+  return { settled, terms: termsUntil(chain, wallUs), removedNodes, untilWallUs };
+}
+
+const OF_TERMS: readonly ChangeName[] = ['admit-operator', 'remove-operator', 'threshold'];
+
+function termsUntil(chain: Chain, wallUs: number): InForce['terms'] {
+  const dates = new Set([0]);
+  for (const { change, fromWallUs, untilWallUs } of chain.effects)
+    if (OF_TERMS.includes(CHANGES[change.what])) dates.add(fromWallUs).add(untilWallUs);
+  return [...dates]
+    .filter((date) => date <= wallUs)
+    .sort((left, right) => left - right)
+    .slice(-MAX_TERMS)
+    .map((fromWallUs) => {
+      const { seats, threshold } = rulesAt(chain, chain.effects, fromWallUs);
+      return { fromWallUs, operators: seats.map(({ operator }) => operator), threshold };
+    });
+}
+
+/** What a node goes by while this is in force, in a cluster that has decided together since then. */
+export function configure(
+  { settled, terms, removedNodes }: InForce,
+  { genesis, parameters }: NodeConfig,
+  sinceWallUs: number,
+): Partial<NodeConfig> {
+  const valuesOf = (change: ChangeName): Map<string, number> =>
+    new Map(
+      settled.flatMap(({ what, name, value }) =>
+        CHANGES[what] === change && value !== null ? [[name, value]] : [],
+      ),
+    );
+  const isOff = ([, value]: [string, number]): boolean => value === 0;
+  const offOf = (change: ChangeName): string[] => [...valuesOf(change)].filter(isOff).map(([name]) => name);
+  // Another release may know other parameters.
+  const values = [...valuesOf('parameter')].filter(([name]) => Object.hasOwn(PARAMETERS, name));
+  const tariffs = settled.filter(({ what }) => CHANGES[what] === 'tariff');
+  const decided = {
+    withheldModels: offOf('export'),
+    suspendedClusters: offOf('peering'),
+    versions: new Map([...valuesOf('model')].map(([id, value]) => [id, value === 1])),
+    capabilities: [...valuesOf('protocol')].flatMap(([name, value]) => (value === 1 ? [name] : [])),
+    tariffs: { sinceWallUs, fromWallUs: new Map(tariffs.map(({ name, fromWallUs }) => [name, fromWallUs])) },
+  };
+  const usual = withCapabilities(parameters, decided.capabilities);
+  const inForce = { ...usual, ...Object.fromEntries(values) };
+  const limits = settled.filter(({ what, value }) => CHANGES[what] === 'limit' && value !== null);
+  for (const limit of limits) {
+    const name = limit.name.split('.')[0] as ParameterName;
+    const isDecided = values.some(([one]) => one === name);
+    if (!isDecided && Object.hasOwn(PARAMETERS, name)) inForce[name] = keepWithin(limit, inForce[name]);
+  }
+  const isFirst = terms.length === 1 && removedNodes.length === 0;
+  return {
+    parameters: values.length + limits.length === 0 ? usual : inForce,
+    genesis: isFirst ? genesis : succeedGenesis(genesis, terms, removedNodes),
+    decided,
+  };
+}
+
+/** The value nearest to one of the parameter that a limit is about which it allows. */
+export function keepWithin({ name, value }: Settled, of: number): number {
+  return name.endsWith('.most') ? Math.min(of, value!) : Math.max(of, value!);
+}

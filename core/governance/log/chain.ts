@@ -1,0 +1,244 @@
+import type { Peer, Pure } from '../../kernel/peers.ts';
+import { NEVER_US } from '../../kernel/time.ts';
+import type { Genesis } from '../../schema/admission-documents.ts';
+import { genesisHash } from '../../trust/genesis.ts';
+import { countSigners } from '../../trust/signatures.ts';
+import { findChangeFault } from '../rules/change-validation.ts';
+import { CHANGES } from '../rules/changes.ts';
+import { EXTENDED, PASSED, type Charter, type Decision, type Proposal } from '../documents/documents.ts';
+import { fillSeats, isElection, readReturns, withdraw, type Returns } from '../councils/elections.ts';
+import { findContrary } from './evidence.ts';
+import { nameOf } from '../documents/hashes.ts';
+import { quorumOf } from '../consensus/quorum.ts';
+import { endTrials, releaseEffects } from '../councils/model-reviews.ts';
+import { declare, declaredFromWallUs, enact, isDeclaration, signOff, type Rfcs } from '../councils/rfcs.ts';
+import {
+  electorateOf,
+  inOrder,
+  keyOf,
+  rulesAt,
+  type Effect,
+  type Founding,
+  type Rules,
+  type Seat,
+} from '../rules/rules.ts';
+import { findScopeFault, isOfCluster, isOfCouncil, SEATS_OF_REGION } from '../rules/scopes.ts';
+import { isSeating } from '../councils/seating.ts';
+import { findTrackFault, type Track } from '../rules/tracks.ts';
+
+/** The decisions of one scope, one after the other (R8.2-5). Replaced, and never changed. */
+export interface Chain extends Founding {
+  /** The name of the charter, which begins it. */
+  readonly id: string;
+  readonly height: number;
+  /** The names of all entries, from the charter on; the last, and its date. */
+  readonly names: readonly string[];
+  readonly head: string;
+  readonly wallUs: number;
+  readonly effects: readonly Effect[];
+  /** Of proposals that have been counted: what came of them, see OUTCOMES. */
+  readonly outcomes: ReadonlyMap<string, number>;
+  /** Of proposals whose ballots have been extended: the date of the entry that says so. */
+  readonly extended: ReadonlyMap<string, number>;
+  /** Of a region: what was voted last on its seats in the council. */
+  readonly returns: Returns | null;
+  /** Of a council: changes of the protocol that it has signed off, by name. */
+  readonly rfcs: Rfcs;
+  /** What is in force at that date, by which the next entry is judged, and who can vote on it and count it. */
+  readonly rules: Rules;
+  readonly electorate: readonly Seat[];
+}
+
+/** What is wrong with a charter, or null. Those of other scopes than a cluster's name their operators themselves, all of whom sign. */
+export function findCharterFault(pure: Pure, genesis: Genesis, charter: Charter): string | null {
+  const { scope, tellers, tracks, signatures } = charter;
+  const isOwn = isOfCluster(charter);
+  const operators = isOwn ? genesis.operators : [...new Set(tellers.map(({ operator }) => operator))];
+  const scopeFault = isOwn ? null : findScopeFault(scope, operators.length);
+  if (scopeFault !== null) return scopeFault;
+  if (charter.genesis !== (isOwn ? genesisHash(pure, genesis) : ''))
+    return 'the charter is of another cluster';
+  const isComplete = tellers.length === operators.length && operators.every((one) => hasTeller(charter, one));
+  const isShared = new Set(tellers.map(({ teller }) => teller)).size < tellers.length;
+  if (operators.length === 0 || !isComplete || isShared)
+    return 'each operator must have a node of its own that counts for it';
+  if (tracks.length === 0) return 'there must be a track';
+  for (const track of tracks) {
+    const fault = findTrackFault(track);
+    if (fault !== null) return fault;
+  }
+  if (new Set(tracks.map(({ name }) => name)).size < tracks.length) return 'two tracks have one name';
+  const signers = countSigners(pure, { ...genesis, operators }, nameOf(pure, 'charter', charter), signatures);
+  return signers === operators.length ? null : `${signers} of ${operators.length} operators have signed it`;
+}
+
+function hasTeller({ tellers }: Charter, one: Peer): boolean {
+  return tellers.some(({ operator }) => operator === one);
+}
+
+export function beginChain(pure: Pure, { threshold }: Pick<Genesis, 'threshold'>, charter: Charter): Chain {
+  const id = nameOf(pure, 'charter', charter);
+  const begun = { id, charter, threshold, height: 0, head: id };
+  const at = { names: [id], wallUs: charter.wallUs };
+  return settle({
+    ...begun,
+    ...at,
+    appointed: new Map(),
+    effects: [],
+    outcomes: new Map(),
+    extended: new Map(),
+    returns: null,
+    rfcs: new Map(),
+  });
+}
+
+function settle(chain: Omit<Chain, 'rules' | 'electorate'>): Chain {
+  const rules = rulesAt(chain, chain.effects, chain.wallUs);
+  return { ...chain, rules, electorate: electorateOf(rules, chain.wallUs) };
+}
+
+/** The chain with an entry more, which must be valid: see `isValidDecision`. */
+export function extendChain(pure: Pure, chain: Chain, { entry }: Decision): Chain {
+  const { proposal, polls, count, appointments, wallUs, height } = entry;
+  const head = nameOf(pure, 'entry', entry);
+  const appointed = new Map(chain.appointed);
+  for (const one of appointments) {
+    appointed.delete(one.operator);
+    appointed.set(one.operator, one);
+  }
+  const outcomes = new Map(chain.outcomes);
+  if (proposal !== null) outcomes.set(nameOf(pure, 'proposal', proposal), count!.outcome);
+  const names = [...chain.names, head];
+  const extended =
+    count?.outcome === EXTENDED
+      ? new Map(chain.extended).set(nameOf(pure, 'proposal', proposal!), wallUs)
+      : chain.extended;
+  const next = { ...chain, height, names, head, wallUs, appointed, outcomes, extended };
+  if (proposal === null || count!.outcome !== PASSED) return settle(next);
+  const operators = chain.electorate.map(({ operator }) => operator);
+  const returns = isElection(proposal)
+    ? readReturns(chain, proposal, polls, findContrary(entry, operators))
+    : chain.returns;
+  const decided = settle({ ...next, ...decide(pure, { ...chain, returns }, head, height, wallUs, proposal) });
+  const enacted = enact(decided);
+  return enacted === null ? decided : settle({ ...decided, ...enacted });
+}
+
+function decide(
+  pure: Pure,
+  chain: Chain,
+  decision: string,
+  height: number,
+  wallUs: number,
+  proposal: Proposal,
+): Partial<Pick<Chain, 'effects' | 'returns' | 'rfcs'>> {
+  if (isDeclaration(chain, proposal)) return { rfcs: declare(chain, proposal, wallUs) };
+  const { rules } = chain;
+  const track = trackOf(chain, proposal)!;
+  const { timelockUs, lastsUs, probationUs } = track;
+  const fromWallUs = wallUs + timelockUs;
+  const terms = { decision, height, fromWallUs, votesFromWallUs: fromWallUs + probationUs };
+  if (isElection(proposal)) return electTo(pure, chain, terms, lastsUs);
+  // What another decision has made impossible since it was proposed has no effect.
+  const changes = proposal.changes.filter((change) => findChangeFault(change, track, rules) === null);
+  const untilWallUs = lastsUs === NEVER_US ? NEVER_US : fromWallUs + lastsUs;
+  const confirmed = changes.filter(({ what }) => CHANGES[what] === 'confirm').map(({ name }) => name);
+  const kept = endTrials(chain.effects, changes, wallUs).map((one) =>
+    // What has run out before it was confirmed is over.
+    confirmed.includes(one.decision) && one.untilWallUs > fromWallUs
+      ? { ...one, untilWallUs: NEVER_US }
+      : one,
+  );
+  const made = changes.flatMap((change) => {
+    // What was used before a tariff ran out would cost nothing, of a sudden: it holds until the next one does.
+    const isLasting = CHANGES[change.what] === 'tariff';
+    const effect = { ...terms, change, untilWallUs: isLasting ? NEVER_US : untilWallUs };
+    // Nobody has to prepare for who is asked; and what the protocol is to do waits for more than a vote.
+    if (CHANGES[change.what] === 'cluster') return [{ ...effect, fromWallUs: wallUs }];
+    if (CHANGES[change.what] === 'protocol' && change.value === 1) return [];
+    return CHANGES[change.what] === 'release' ? releaseEffects(effect, wallUs) : [effect];
+  });
+  const recalls = made.filter(({ change }) => CHANGES[change.what] === 'recall');
+  if (recalls.length > 0 && !isOfCouncil(chain.charter)) return recall(pure, chain, recalls);
+  const rfcs = signOff(chain, nameOf(pure, 'proposal', proposal), changes, terms, wallUs, timelockUs);
+  return { effects: inOrder([...kept, ...made]), rfcs };
+}
+
+type Terms = Omit<Effect, 'change' | 'untilWallUs'>;
+
+/** Seats that are filled together end a third of the time apart: later on one is filled at a time. */
+function electTo(
+  pure: Pure,
+  chain: Chain,
+  terms: Terms,
+  lastsUs: number,
+): Pick<Chain, 'effects' | 'returns'> {
+  const { effects, returns } = chain;
+  const endOf = (order: number): number =>
+    lastsUs === NEVER_US
+      ? NEVER_US
+      : terms.fromWallUs + Math.floor((lastsUs * (SEATS_OF_REGION - order)) / SEATS_OF_REGION);
+  const rules = rulesAt(chain, effects, terms.fromWallUs);
+  return {
+    effects: inOrder([...effects, ...fillSeats(pure, chain, rules, returns!, terms, endOf)]),
+    returns,
+  };
+}
+
+/** Who is next by the last election has the seat for the rest of its time. */
+function recall(pure: Pure, chain: Chain, recalls: readonly Effect[]): Pick<Chain, 'effects' | 'returns'> {
+  let { effects, returns } = chain;
+  for (const one of recalls) {
+    const { change, height, fromWallUs } = one;
+    const before = rulesAt(chain, effects, fromWallUs).effects.get(keyOf(change));
+    if (before === undefined || returns === null) continue;
+    returns = withdraw(returns, before.change.subject);
+    const named = { ...one, change: { ...change, name: `${change.name}@${height}` }, untilWallUs: NEVER_US };
+    effects = inOrder([...effects, named]);
+    const rules = rulesAt(chain, effects, fromWallUs);
+    effects = inOrder([...effects, ...fillSeats(pure, chain, rules, returns, one, () => before.untilWallUs)]);
+  }
+  return { effects, returns };
+}
+
+export function trackOf(chain: Chain, proposal: Proposal): Track | undefined {
+  const track = chain.rules.tracks.find(({ name }) => name === proposal.track);
+  const isUnvoted = isDeclaration(chain, proposal) || isSeating(chain, proposal);
+  return track !== undefined && isUnvoted ? { ...track, ...AT_ONCE } : track;
+}
+
+/** Of what nobody votes on: tellers say when they have heard it. */
+const AT_ONCE: Partial<Track> = { discussionUs: 0, ballotUs: 0, swingUs: 0, endsEarly: false, timelockUs: 0 };
+
+/** When ballots are cast, and when tellers sign what they have; `earlyWallUs` is null where nobody looks for a late swing. */
+export interface Times {
+  readonly opensWallUs: number;
+  readonly earlyWallUs: number | null;
+  readonly closesWallUs: number;
+}
+
+export function timesOf(chain: Chain, id: string, proposal: Proposal, track: Track): Times {
+  const { discussionUs, ballotUs, swingUs, extensionUs } = track;
+  const wasExtended = chain.outcomes.get(id) === EXTENDED;
+  const fromWallUs = isDeclaration(chain, proposal) ? declaredFromWallUs(chain, proposal) : proposal.wallUs;
+  const opensWallUs = fromWallUs + discussionUs;
+  const closesWallUs = opensWallUs + ballotUs + (wasExtended ? extensionUs : 0);
+  const isWatched = swingUs > 0 && !wasExtended;
+  return { opensWallUs, closesWallUs, earlyWallUs: isWatched ? closesWallUs - swingUs : null };
+}
+
+/** Whether it has been counted for good. */
+export function isCounted({ outcomes }: Chain, id: string): boolean {
+  const outcome = outcomes.get(id);
+  return outcome !== undefined && outcome !== EXTENDED;
+}
+
+/** Tellers that it takes for an entry. */
+export function quorumOfChain({ electorate }: Chain): number {
+  return quorumOf(electorate.length);
+}
+
+/** The operator's place among those who can vote now, or undefined. */
+export function seatOf({ electorate }: Chain, operator: Peer): Seat | undefined {
+  return electorate.find((seat) => seat.operator === operator);
+}

@@ -1,0 +1,153 @@
+import type { Peer, Pure } from '../../kernel/peers.ts';
+import { HOUR_US } from '../../kernel/time.ts';
+import {
+  documentOf,
+  drop,
+  KNOWN,
+  openInOrder,
+  openOf,
+  put,
+  type Archive,
+  type Keeper,
+} from '../documents/archive.ts';
+import { beginChain, extendChain, isCounted, type Chain } from './chain.ts';
+import { EXTENDED, type Decision, type GovernanceDocument } from '../documents/documents.ts';
+import { FORGED, isDiscussed, isOfTime } from '../documents/validation.ts';
+import { findProposalFault, isOfTeller, isValidDecision } from './entries.ts';
+import { nameOf } from '../documents/hashes.ts';
+import { contradictionsIn } from '../consensus/vote-groups.ts';
+
+/** R8.2-5: a second entry after one that comes later than this is evidence, and changes nothing any more. */
+const CONTESTABLE_US = 30 * 24 * HOUR_US;
+
+/** Takes in an entry of the chain with its proof. Null, or why not. */
+export function takeDecision(keeper: Keeper, name: string, decision: Decision): string | null {
+  const { pure, archive, now } = keeper;
+  const { chain, decisions } = archive;
+  const { height } = decision.entry;
+  if (chain.names[height] === name) return KNOWN;
+  if (height < 1 || height > chain.height + 1) return 'entries before it are missing';
+  // Anybody may bring old entries: the chain is made anew only for what can be one of two.
+  if (decision.entry.before !== chain.names[height - 1]) return FORGED;
+  const held = decisions.at(height - 1);
+  if (held !== undefined && now.wallUs > held.entry.wallUs + CONTESTABLE_US) return 'it comes too late';
+  const before = height > chain.height ? chain : chainAt(pure, archive, height - 1);
+  if (!isValidDecision(pure, before, decision)) return FORGED;
+  if (height > chain.height && rivalsOf(archive).length === 0) {
+    append(keeper, decision);
+    settle(keeper);
+    return null;
+  }
+  if (held !== undefined) {
+    // Two entries after one: neither is in force until operators have settled it.
+    if (findChosen(keeper, before, [held, decision]) === held) return 'operators have chosen another';
+    cutBack(keeper, before);
+  }
+  put(keeper, name, documentOf({ decision }));
+  settle(keeper);
+  if (held !== undefined) dropWhatIsOver(keeper);
+  return null;
+}
+
+/** The chain as it was at a height. */
+function chainAt(pure: Pure, { charter, chain, decisions }: Archive, height: number): Chain {
+  return decisions
+    .slice(0, height)
+    .reduce((made, decision) => extendChain(pure, made, decision), beginChain(pure, chain, charter));
+}
+
+/** Keys are in the order of heights. */
+function decisionKey(height: number): string {
+  return `decision/${String(height).padStart(6, '0')}`;
+}
+
+function append(keeper: Keeper, decision: Decision): void {
+  const { archive, pure } = keeper;
+  archive.decisions.push(decision);
+  archive.chain = extendChain(pure, archive.chain, decision);
+  keeper.keep(decisionKey(archive.chain.height), documentOf({ decision }));
+  if (archive.open.has(archive.chain.head)) drop(keeper, archive.chain.head);
+  const { proposal, count } = decision.entry;
+  if (count?.outcome === EXTENDED) {
+    // The node hears of it anew: operators have the extension to answer, however long the count has waited.
+    const id = nameOf(pure, 'proposal', proposal!);
+    if (archive.open.has(id)) put(keeper, id, documentOf({ proposal }));
+  }
+  dropWhatIsOver(keeper);
+}
+
+/** Whenever the chain has gone on or been cut back, and at a start: a crash may have come between that and this. */
+export function dropWhatIsOver(keeper: Keeper): void {
+  const isProposal = ([, one]: readonly [string, GovernanceDocument]): boolean => one.proposal !== null;
+  const all = openInOrder(keeper.archive);
+  // What is about a proposal goes after it.
+  for (const [name, document] of [...all.filter(isProposal), ...all.filter((one) => !isProposal(one))])
+    if (isOver(keeper, name, document)) drop(keeper, name);
+}
+
+function cutBack(keeper: Keeper, to: Chain): void {
+  const { archive } = keeper;
+  for (let height = archive.chain.height; height > to.height; height--) {
+    keeper.keep(decisionKey(height), null);
+    put(keeper, archive.chain.names[height], documentOf({ decision: archive.decisions.pop()! }));
+  }
+  archive.chain = to;
+}
+
+/** Whether a document means nothing any more, now that the chain has gone on. */
+function isOver({ pure, archive }: Keeper, name: string, document: GovernanceDocument): boolean {
+  const { chain, open } = archive;
+  const { proposal, ballot, appointment, poll, offer, vote, position, comment } = document;
+  const height = (offer ?? vote ?? position)?.height;
+  // Who has not heard of a proposal that has become impossible refuses it: it could wait for ever where somebody has.
+  if (proposal !== null) return isCounted(chain, name) || findProposalFault(pure, chain, proposal) !== null;
+  if (comment !== null) return !isDiscussed(pure, archive, comment.proposal);
+  if (height !== undefined) return height <= chain.height;
+  if (appointment !== null)
+    return appointment.version <= (chain.appointed.get(appointment.operator)?.version ?? 0);
+  if (ballot === null && poll === null) return false;
+  const id = (ballot ?? poll)!.proposal;
+  const about = open.get(id)?.proposal;
+  if (!about || isCounted(chain, id)) return true;
+  return poll !== null && !(isOfTime(chain, about, poll) && isOfTeller(pure, chain, 'poll', poll));
+}
+
+/** Entries that may come next, of which there is to be one. */
+export function rivalsOf(archive: Archive): Decision[] {
+  return openOf(archive, 'decision').filter(({ entry }) => entry.before === archive.chain.head);
+}
+
+/** Goes on with what is known of the next heights, as far as it is not contested. */
+export function settle(keeper: Keeper): void {
+  const { archive, pure } = keeper;
+  for (;;) {
+    const rivals = rivalsOf(archive);
+    const next = rivals.length > 1 ? findChosen(keeper, archive.chain, rivals) : rivals[0];
+    if (next === undefined || !isValidDecision(pure, archive.chain, next)) return;
+    for (const rival of rivals) if (rival !== next) drop(keeper, nameOf(pure, 'entry', rival.entry));
+    append(keeper, next);
+  }
+}
+
+/**
+ * The entry that all operators but those who are proved to have signed twice say is to stand. Where that is everybody, as an operator who is
+ * alone and has put back a backup, all of them say it.
+ */
+function findChosen(
+  { archive, pure }: Keeper,
+  before: Chain,
+  rivals: readonly Decision[],
+): Decision | undefined {
+  const liars = new Set(
+    contradictionsIn(rivals.flatMap(({ votes }) => votes)).map(([{ operator }]) => operator),
+  );
+  const others = before.electorate.filter(({ operator }) => !liars.has(operator));
+  const judges = others.length > 0 ? others : before.electorate;
+  const said = openOf(archive, 'resolution').filter(({ height }) => height === before.height + 1);
+  return rivals.find(({ entry }) => {
+    const name = nameOf(pure, 'entry', entry);
+    const isChosenBy = (operator: Peer): boolean =>
+      said.some((one) => one.operator === operator && one.entry === name);
+    return judges.every(({ operator }) => isChosenBy(operator));
+  });
+}

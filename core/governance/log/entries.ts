@@ -1,0 +1,217 @@
+import type { Peer, Pure } from '../../kernel/peers.ts';
+import { findChangeFault } from '../rules/change-validation.ts';
+import { isCounted, quorumOfChain, seatOf, timesOf, trackOf, type Chain } from './chain.ts';
+import {
+  PASSED,
+  REJECTED,
+  type Appointment,
+  type Ballot,
+  type Decision,
+  type Delegation,
+  type Entry,
+  type GovernanceDocument,
+  type Poll,
+  type Proposal,
+} from '../documents/documents.ts';
+import { countElection, isElection, readReturns } from '../councils/elections.ts';
+import { findContrary, findNamed } from './evidence.ts';
+import { nameOf } from '../documents/hashes.ts';
+import { drawReviewers, isReview } from '../councils/model-reviews.ts';
+import { clusterOf, countDeclaration, findRfcFault, isDeclaration } from '../councils/rfcs.ts';
+import { findSeatsFault, isSeating, makeSeating } from '../councils/seating.ts';
+import { countPolls, heardBy, isSettled } from '../voting/tally.ts';
+import { isVetoed } from '../councils/veto.ts';
+
+/** What an entry can be made of. All are signed by those who they say; ballots and delegations may be more than count. */
+export interface Heard {
+  readonly polls: readonly Poll[];
+  readonly ballots: readonly Ballot[];
+  readonly delegations: readonly Delegation[];
+}
+
+/** What is wrong with a proposal that somebody brings now, or null. */
+export function findProposalFault(pure: Pure, chain: Chain, proposal: Proposal): string | null {
+  const track = trackOf(chain, proposal);
+  if (proposal.chain !== chain.id) return 'it is for another chain of decisions';
+  if (track === undefined) return `there is no track ${proposal.track}`;
+  if (!isGenuine(pure, chain, proposal)) return 'no operator has signed it';
+  if (proposal.changes.length === 0) return 'it would change nothing';
+  const ownFault = findSeatsFault(chain, proposal) ?? findRfcFault(pure, chain, proposal);
+  if (ownFault !== null) return ownFault;
+  for (const change of proposal.changes) {
+    const fault = findChangeFault(change, track, chain.rules);
+    if (fault !== null) return fault;
+  }
+  return null;
+}
+
+/** Whether an operator has made it. */
+function isGenuine(pure: Pure, chain: Chain, proposal: Proposal): boolean {
+  const { author, signature } = proposal;
+  return isOfSeat(chain, proposal) && pure.verify(author, nameOf(pure, 'proposal', proposal), signature);
+}
+
+/** Whether its author is still an operator, or has been elected to be one; or a node speaks for its cluster. */
+export function isOfSeat(chain: Chain, proposal: Proposal): boolean {
+  const { author, changes } = proposal;
+  if (chain.rules.seats.some(({ operator }) => operator === author)) return true;
+  if (isDeclaration(chain, proposal)) return clusterOf(chain.rules, author) !== undefined;
+  return isSeating(chain, proposal) && changes.some(({ subject }) => subject === author);
+}
+
+/**
+ * The entry that counts a proposal, or null while it cannot be counted: the ballot is not over, too few tellers have said what they have, or
+ * a ballot that they name has not come.
+ */
+export function makeEntry(pure: Pure, chain: Chain, proposal: Proposal, heard: Heard): Entry | null {
+  const id = nameOf(pure, 'proposal', proposal);
+  const track = trackOf(chain, proposal);
+  if (track === undefined || isCounted(chain, id) || !isOfSeat(chain, proposal)) return null;
+  if (isSeating(chain, proposal))
+    return findProposalFault(pure, chain, proposal) === null ? makeSeating(chain, proposal) : null;
+  const operators = chain.electorate.map(({ operator }) => operator);
+  const { closesWallUs, earlyWallUs } = timesOf(chain, id, proposal, track);
+  const known = {
+    ballots: heard.ballots.filter((one) => one.proposal === id),
+    delegations: heard.delegations,
+  };
+  const all = pollsOf(operators, id, heard.polls, false);
+  const named = track.endsEarly ? findNamed(all, operators, known) : null;
+  const isDone =
+    named !== null && isSettled(track, operators, [...heardBy(all, operators).ballots, ...named.ballots]);
+  const last = isDone ? all : all.filter(({ wallUs }) => wallUs >= closesWallUs);
+  const tellers = last.map(({ operator }) => operator);
+  if (last.length < quorumOfChain(chain)) return null;
+  const early = earlyWallUs === null ? [] : pollsOf(tellers, id, heard.polls, true);
+  const polls = [...early, ...last];
+  const found = findNamed(polls, operators, known);
+  if (found === null) return null;
+  const contrary = findContrary({ polls, ...found }, operators);
+  const voters = isReview(proposal) ? drawReviewers(pure, chain, proposal) : operators;
+  const wallUs = Math.max(chain.wallUs, medianOf(last.map((poll) => poll.wallUs)));
+  const count = isDeclaration(chain, proposal)
+    ? countDeclaration(pure, chain, proposal, wallUs)
+    : isElection(proposal)
+      ? countElection(chain, track, readReturns(chain, proposal, polls, contrary))
+      : countPolls(track, operators, polls, earlyWallUs === null, voters, contrary);
+  return {
+    chain: chain.id,
+    height: chain.height + 1,
+    before: chain.head,
+    proposal,
+    polls,
+    ballots: inPlace(operators, found.ballots, ({ choice }) => choice.join()),
+    delegations: inPlace(
+      operators,
+      found.delegations,
+      ({ version, to }) => `${version} ${to === null ? '' : pure.idOf(to)}`,
+    ),
+    appointments: [],
+    count:
+      count.outcome === PASSED && isVetoed(chain, proposal, track, polls, contrary)
+        ? { ...count, outcome: REJECTED }
+        : count,
+    wallUs,
+  };
+}
+
+/** The latest poll of each teller, in the order of operators. */
+function pollsOf(operators: readonly Peer[], id: string, polls: readonly Poll[], isEarly: boolean): Poll[] {
+  const all = polls.filter((one) => one.proposal === id && one.isEarly === isEarly);
+  return (all.length === 0 ? [] : operators).flatMap((operator) => {
+    const own = all.filter((one) => one.operator === operator);
+    return own.sort((left, right) => right.wallUs - left.wallUs).slice(0, 1);
+  });
+}
+
+/** In an order that all nodes find, whatever numbers they have for operators. */
+function inPlace<T extends { readonly operator: Peer }>(
+  operators: readonly Peer[],
+  items: readonly T[],
+  textOf: (item: T) => string,
+): T[] {
+  const placeOf = ({ operator }: T): number => operators.indexOf(operator);
+  return [...items].sort(
+    (left, right) => placeOf(left) - placeOf(right) || (textOf(left) < textOf(right) ? -1 : 1),
+  );
+}
+
+function medianOf(times: readonly number[]): number {
+  return [...times].sort((left, right) => left - right)[(times.length - 1) >> 1];
+}
+
+/** The entry that lets other nodes count, or null if nobody has appointed one. */
+export function makeRoster(chain: Chain, heard: readonly Appointment[]): Entry | null {
+  const appointments = chain.rules.seats.flatMap(({ operator }) => {
+    const known = chain.appointed.get(operator)?.version ?? 0;
+    const isTaken = ({ teller }: Appointment): boolean =>
+      chain.rules.seats.some((seat) => seat.teller === teller && seat.operator !== operator);
+    const newer = heard.filter((one) => one.operator === operator && one.version > known && !isTaken(one));
+    return newer.sort((left, right) => right.version - left.version).slice(0, 1);
+  });
+  if (appointments.length === 0) return null;
+  return {
+    chain: chain.id,
+    height: chain.height + 1,
+    before: chain.head,
+    proposal: null,
+    polls: [],
+    ballots: [],
+    delegations: [],
+    appointments,
+    count: null,
+    wallUs: chain.wallUs,
+  };
+}
+
+/** Whether an entry may come next: all in it is signed by whom it names, and it says what follows from that. */
+export function isValidEntry(pure: Pure, chain: Chain, entry: Entry): boolean {
+  const { proposal, polls, ballots, delegations, appointments } = entry;
+  const made = proposal === null ? makeRoster(chain, appointments) : makeEntry(pure, chain, proposal, entry);
+  if (made === null || nameOf(pure, 'entry', made) !== nameOf(pure, 'entry', entry)) return false;
+  return (
+    (proposal === null || isGenuine(pure, chain, proposal)) &&
+    polls.every((poll) => isOfTeller(pure, chain, 'poll', poll)) &&
+    ballots.every((ballot) => isOfOperator(pure, 'ballot', ballot)) &&
+    delegations.every((one) => one.chain === chain.id && isOfOperator(pure, 'delegation', one)) &&
+    appointments.every((one) => one.chain === chain.id && isOfOperator(pure, 'appointment', one))
+  );
+}
+
+/** Whether an operator has signed what it is to have said. */
+export function isOfOperator<S extends 'ballot' | 'delegation' | 'appointment' | 'resolution' | 'comment'>(
+  pure: Pure,
+  sort: S,
+  document: NonNullable<GovernanceDocument[S]>,
+): boolean {
+  return pure.verify(document.operator, nameOf(pure, sort, document as never), document.signature);
+}
+
+/** Whether the node that counts for an operator has signed what it is to have said. */
+export function isOfTeller<S extends 'poll' | 'offer' | 'vote' | 'position'>(
+  pure: Pure,
+  chain: Chain,
+  sort: S,
+  document: NonNullable<GovernanceDocument[S]>,
+): boolean {
+  const seat = seatOf(chain, document.operator);
+  return (
+    seat !== undefined && pure.verify(seat.teller, nameOf(pure, sort, document as never), document.signature)
+  );
+}
+
+/** Whether a quorum of tellers has precommitted an entry in one round, and the entry may come next. */
+export function isValidDecision(pure: Pure, chain: Chain, { entry, votes }: Decision): boolean {
+  const id = nameOf(pure, 'entry', entry);
+  const operators = new Set(votes.map(({ operator }) => operator));
+  const isForIt = votes.every(
+    (vote) =>
+      vote.isPrecommit &&
+      vote.entry === id &&
+      vote.chain === chain.id &&
+      vote.height === chain.height + 1 &&
+      vote.round === votes[0].round &&
+      isOfTeller(pure, chain, 'vote', vote),
+  );
+  return isForIt && operators.size >= quorumOfChain(chain) && isValidEntry(pure, chain, entry);
+}

@@ -1,0 +1,125 @@
+import { NOTE_CONTESTED, NOTE_DECIDED, NOTE_DIVERGED, NOTE_SETTING } from '../schema/notes.ts';
+import { PARAMETERS, type ParameterName } from '../schema/parameters.ts';
+import { noteWhy } from '../base/send.ts';
+import { CHANGES } from './rules/changes.ts';
+import type { Governance, GovernanceStep } from './state.ts';
+import { doesCouncilSettle, type Divergence } from './councils/guidance.ts';
+import type { InForce, Settled } from './effects.ts';
+import { isOfCluster } from './rules/scopes.ts';
+import type { Track } from './rules/tracks.ts';
+
+/** Tellers take some seconds to agree, and news a moment to all nodes: what comes later was heard late. */
+const LATE_US = 10_000_000;
+
+/** Tells the observer which entries the chain has that it did not have at a height, or that two contest one. */
+export function noteEntries({ node, out }: GovernanceStep, { archive }: Governance, height: number): void {
+  const { chain, decisions } = archive;
+  if (chain.height < height) noteWhy(node, out, NOTE_CONTESTED, `decision ${height}`, node.self, '');
+  for (const { entry } of decisions.slice(height)) {
+    const { proposal, count } = entry;
+    if (proposal === null || count === null) continue;
+    const { yes, no, abstained, electorate, outcome } = count;
+    const why = `decision ${entry.height}: ${yes} yes, ${no} no, ${abstained} abstained, of ${electorate} operators`;
+    noteWhy(node, out, NOTE_DECIDED, proposal.title, proposal.author, why, [], outcome);
+  }
+}
+
+/** R8.2-6: tells the observer what the node goes by from now on that it did not before, and by which decision. */
+export function noteSettings(step: GovernanceStep, state: Governance, before: InForce): void {
+  const find = ({ settled }: InForce, { what, name }: Settled): Settled | undefined =>
+    settled.find((one) => one.what === what && one.name === name);
+  const heightOf = ({ decision }: Settled): number => state.archive.chain.names.indexOf(decision);
+  const isGoneBy = (one: Settled): boolean =>
+    isOfCluster(state.archive.charter) || doesCouncilSettle(step.state!, one);
+  for (const one of state.inForce.settled.filter(isGoneBy)) {
+    const last = find(before, one);
+    if (last?.decision === one.decision) continue;
+    const lateUs = step.now.wallUs - one.fromWallUs;
+    const late =
+      lateUs < LATE_US
+        ? ''
+        : `, in force for ${Math.round(lateUs / 1_000_000)} s before this node heard of it`;
+    const isBack = last !== undefined && heightOf(last) > heightOf(one);
+    const why = isBack ? endOf(state, last) : `by ${nameDecision(state, one)}${late}`;
+    noteSetting(step, state, one, last, why);
+  }
+  for (const last of before.settled.filter(isGoneBy))
+    if (find(state.inForce, last) === undefined)
+      noteSetting(step, state, { ...last, value: null }, last, endOf(state, last));
+}
+
+/** R8.2-4: tells the observer in what the cluster has begun to differ from its council. */
+export function noteDivergences(
+  step: GovernanceStep,
+  before: readonly Divergence[],
+  now: readonly Divergence[],
+): void {
+  const isKnown = ({ own, council }: Divergence): boolean =>
+    before.some((one) => one.own.decision === own.decision && one.council.decision === council.decision);
+  const sayBy = (one: Settled): string => {
+    const state = [...step.state!.scopes.values()].find(({ archive }) =>
+      archive.chain.names.includes(one.decision),
+    )!;
+    return `${sayValue(one, one.value!)} by ${nameDecision(state, one)}`;
+  };
+  const { node, out } = step;
+  for (const { own, council } of now.filter((one) => !isKnown(one))) {
+    const why = `${sayBy(own)} of the cluster, which holds; the council has decided: ${sayBy(council)}`;
+    noteWhy(node, out, NOTE_DIVERGED, subjectOf(own), node.self, why);
+  }
+}
+
+function endOf(state: Governance, last: Settled): string {
+  return `as ${nameDecision(state, last)} has run out`;
+}
+
+function noteSetting(
+  step: GovernanceStep,
+  state: Governance,
+  now: Settled,
+  before: Settled | undefined,
+  why: string,
+): void {
+  const { node, out } = step;
+  const what = CHANGES[now.what];
+  // What was decided for a while and is to stay is told of by itself.
+  if (what === 'confirm') return;
+  const [is, was] = [now, before].map((one) => one?.value ?? usualOf(step, state, now));
+  const values = isNumber(now) ? `${sayValue(now, is)} instead of ${sayValue(now, was)}` : sayValue(now, is);
+  noteWhy(node, out, NOTE_SETTING, subjectOf(now), node.self, `${values}, ${why}`);
+}
+
+function subjectOf({ what, name }: Settled): string {
+  return CHANGES[what] === 'parameter' ? name : `${CHANGES[what]} ${name}`.trim();
+}
+
+function isNumber({ what }: Settled): boolean {
+  return ['parameter', 'limit', 'track', 'threshold'].includes(CHANGES[what]);
+}
+
+function sayValue(of: Settled, value: number): string {
+  if (isNumber(of)) return sayNumber(value, of.name);
+  return value === 0 ? 'suspended' : 'in force';
+}
+
+/** What holds where nothing is decided. */
+function usualOf({ node }: GovernanceStep, { archive }: Governance, { what, name }: Settled): number {
+  const { parameters, genesis } = node.given;
+  if (CHANGES[what] === 'parameter') return parameters[name as ParameterName];
+  if (CHANGES[what] === 'threshold') return genesis.threshold;
+  const [track, field] = name.split('.');
+  if (CHANGES[what] === 'limit') return PARAMETERS[track as ParameterName][field as 'least' | 'most'];
+  if (CHANGES[what] !== 'track') return 1;
+  return Number(archive.charter.tracks.find((one) => one.name === track)?.[field as keyof Track] ?? 0);
+}
+
+/** By the end of a name one sees what its number counts. */
+function sayNumber(value: number, name: string): string {
+  if (name.endsWith('Us')) return `${value / 1_000_000} s`;
+  return name.endsWith('Ppm') ? `${value / 10_000} %` : String(value);
+}
+
+function nameDecision({ archive }: Governance, { decision }: Settled): string {
+  const height = archive.chain.names.indexOf(decision);
+  return `“${archive.decisions[height - 1]?.entry.proposal?.title ?? ''}” (decision ${height})`;
+}

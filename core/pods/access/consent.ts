@@ -1,0 +1,128 @@
+import type { Peer } from '../../kernel/peers.ts';
+import type { Now } from '../../kernel/time.ts';
+import { hashDocument } from '../../kernel/document-codec.ts';
+import type { Envelope, Outbox } from '../../kernel/envelope.ts';
+import { POD_CONSENTED } from '../../schema/kinds.ts';
+import type { Node } from '../node.ts';
+import { reply } from '../../base/send.ts';
+import { findLogFault, isEmptyLog, joinLogs, pruneLog, visibleLog } from '../../consent/consent-log.ts';
+import {
+  consentLogShape,
+  EMPTY_CONSENT_LOG,
+  EVERYTHING,
+  MAX_CONSENT_US,
+  type ConsentLog,
+  type ConsentRequest,
+} from '../../schema/consent-documents.ts';
+import { podIdOf } from '../../schema/pod-documents.ts';
+import {
+  CONSENT_REQUIRED,
+  DEADLINE_EXCEEDED,
+  NO_CAPABLE_NODE,
+  NO_ELIGIBLE_NODE,
+  NOT_ADMITTED,
+  OVERLOADED,
+} from '../../schema/outcomes.ts';
+import { WALL_SKEW_BOUND_US } from '../../schema/request-spec.ts';
+import { joinCopies } from '../replication/merge.ts';
+import { fault, GONE, refuse, type Fault } from '../errors.ts';
+import { consentedFor } from './reads.ts';
+import { goneFault, isOver, learnMetadata } from '../metadata/metadata.ts';
+import { EMPTY_COPY, type PodConsent, type PodMetadata } from '../../schema/pod-records.ts';
+import { CONSENTING, isHeld, type PodEntry, type PodHost } from '../state.ts';
+import { createOperation } from '../operations/operations.ts';
+import { goOnWhenStored } from '../operations/progress.ts';
+
+/**
+ * Proposers, owners and delegates say something of consent to uses of a pod, or ask how it stands (R6.2-4). What was said is in force,
+ * and answered, when no pod host can act any more without knowing it: as it is with a policy.
+ */
+export function onPodConsent(node: Node, pods: PodHost, now: Now, out: Outbox, envelope: Envelope): void {
+  const said = envelope.body as PodConsent;
+  const pod = podIdOf(node.pure, said.owner, said.number);
+  const entry = pods.entries.get(pod);
+  const wrong = findFault(node, now, said, envelope.origin, entry);
+  if (wrong !== null || entry === undefined) {
+    refuse(node, out, envelope, wrong ?? GONE);
+    return;
+  }
+  if (isEmptyLog(said.told) && said.taken.length === 0) {
+    reply(node, out, envelope, POD_CONSENTED, consentedFor(node, entry, envelope.origin));
+    return;
+  }
+  const { policy } = entry.law;
+  const told = { pod, policy, deletion: null, book: said.told } as PodMetadata;
+  if (learnMetadata(node, pods, now, out, told) === null) {
+    refuse(node, out, envelope, fault(NOT_ADMITTED, 'not all of it is signed by whom it is of'));
+    return;
+  }
+  if (said.taken.length > 0 && entry.wanted !== null) {
+    const taking = { ...EMPTY_COPY, taken: said.taken };
+    entry.wanted = joinCopies(node, entry.wanted, taking, isHeld(entry.law)) as PodEntry['wanted'];
+  }
+  const operation = createOperation(pods, now, envelope, CONSENTING, pod, said);
+  operation.lawVersion = entry.lawSeq;
+  operation.said = hashOf(node, said.told);
+  goOnWhenStored(node, pods, entry, operation, now, out);
+}
+
+/** The same for who says the same again. What is withdrawn by its name is so for good, whenever that is signed. */
+function hashOf({ pure }: Node, told: ConsentLog): string {
+  const withdrawals = told.withdrawals.map((one) =>
+    one.target === EVERYTHING ? one : { ...one, wallUs: 0, signature: '' },
+  );
+  return hashDocument(pure, consentLogShape, { ...told, withdrawals });
+}
+
+function findFault(
+  node: Node,
+  now: Now,
+  { owner, told, taken, notAfterWallUs }: PodConsent,
+  origin: Peer,
+  entry: PodEntry | undefined,
+): Fault | null {
+  if (now.wallUs >= notAfterWallUs + WALL_SKEW_BOUND_US)
+    return fault(DEADLINE_EXCEEDED, 'it was to be said earlier');
+  const isAsking = isEmptyLog(told) && taken.length === 0;
+  if (isAsking && origin !== owner && !hasPart(node, entry, owner, origin)) return STRANGE;
+  if (entry === undefined || (entry.law.policy === null && entry.law.deletion === null))
+    return fault(NO_CAPABLE_NODE, 'nothing is known of the pod here');
+  if (isOver(entry, now)) return goneFault(node, entry, now);
+  if (origin === owner && entry.copy === null)
+    return fault(NO_CAPABLE_NODE, 'there is no copy of the pod here, nor receipts of its uses');
+  const isOwners = told.patterns.length + told.withdrawals.length + taken.length > 0 || told.all !== null;
+  if (isOwners && origin !== owner) return fault(NOT_ADMITTED, 'only the owner of a pod says this of it');
+  const delegates = entry.law.book.patterns.map(({ terms }) => terms.delegate);
+  for (const request of told.matters) {
+    const strange = findStranger(request, owner, origin, delegates);
+    if (strange !== null) return fault(NOT_ADMITTED, strange);
+    if (request.proposal.terms.untilWallUs > now.wallUs + MAX_CONSENT_US)
+      return fault(NO_ELIGIBLE_NODE, 'nothing is authorised for more than a year');
+  }
+  const log = pruneLog(entry.law.book, now.wallUs);
+  const full = findLogFault(log, told, joinLogs(node.pure, owner, log, told));
+  return full === null ? null : fault(OVERLOADED, full);
+}
+
+/** The answer to strangers, whether the pod exists or not. */
+const STRANGE = fault(CONSENT_REQUIRED, 'the owner was not asked');
+
+/** Whether somebody has proposed something to the owner, or is named in what the owner has allowed beforehand. */
+function hasPart(node: Node, entry: PodEntry | undefined, owner: Peer, asker: Peer): boolean {
+  const { matters, patterns } = visibleLog(node.pure, owner, entry?.law.book ?? EMPTY_CONSENT_LOG, asker);
+  return matters.length + patterns.length > 0;
+}
+
+/** Everybody speaks for themselves, and at the locks only the owner, and who may authorise in its place. */
+function findStranger(
+  { proposal, understood, decided }: ConsentRequest,
+  owner: Peer,
+  origin: Peer,
+  delegates: readonly Peer[],
+): string | null {
+  const words = [understood, decided].filter((word) => word !== null);
+  if (words.some(({ by }) => by !== owner && !delegates.includes(by)))
+    return 'somebody speaks at a lock to whom the owner has not delegated it';
+  const isOfOrigin = proposal.terms.proposer === origin || words.some(({ by }) => by === origin);
+  return isOfOrigin ? null : 'it is brought by somebody who has not said anything of it';
+}

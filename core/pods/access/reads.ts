@@ -1,0 +1,295 @@
+import type { Peer } from '../../kernel/peers.ts';
+import type { Now } from '../../kernel/time.ts';
+import { hasMemberType } from '../../membership/members.ts';
+import { hasType } from '../../schema/manifest.ts';
+import type { Node } from '../node.ts';
+import {
+  AGENT_USE,
+  EMERGENCY,
+  EMPTY_CONSENT_LOG,
+  FIRST_LOCK,
+  READING_USE,
+} from '../../schema/consent-documents.ts';
+import { visibleLog } from '../../consent/consent-log.ts';
+import { ALLOWS_NOTHING, allowsStorage } from '../../schema/location-policy.ts';
+import { podIdOf } from '../../schema/pod-documents.ts';
+import { decideUse, type Limit, type UseGrounds, type UseVerdict } from '../../consent/authorisation.ts';
+import {
+  CONSENT_REQUIRED,
+  DEADLINE_EXCEEDED,
+  NO_CAPABLE_NODE,
+  NO_ELIGIBLE_NODE,
+  NOT_READY,
+  OVERLOADED,
+} from '../../schema/outcomes.ts';
+import { WALL_SKEW_BOUND_US } from '../../schema/request-spec.ts';
+import { confirmedTime, QUARANTINED } from '../metadata/absence.ts';
+import { hasSealed, SEALED_AT_HOST } from '../replication/exports.ts';
+import { fault, GONE, type Fault } from '../errors.ts';
+import { hasLease, leaseLeftUs } from '../metadata/lease.ts';
+import { goneFault, isOver } from '../metadata/metadata.ts';
+import { numberReceipt } from '../replication/counters.ts';
+import { sharersOf } from '../replication/placement.ts';
+import { canCount, hasRoom, shareOf, spentAt } from './receipts.ts';
+import type {
+  PodCheck,
+  PodChecked,
+  PodConsented,
+  PodCopy,
+  PodFound,
+  PodRead,
+  Receipt,
+} from '../../schema/pod-records.ts';
+import { ruleOf, type PodEntry, type PodHost } from '../state.ts';
+import { lastOf, type Version } from '../../schema/pod-version.ts';
+
+/** Who asks a pod host for data, by which request. */
+export interface Asker {
+  readonly origin: Peer;
+  readonly originBoot: number;
+  readonly n: number;
+}
+
+/** Nodes ask on behalf of whoever has work done there: the proposer of what the owner has consented to. */
+function readerOf(node: Node, { use, permission }: PodCheck, origin: Peer): Peer {
+  // A node knows what it is itself, also while it is in no cluster.
+  const isCompute =
+    origin === node.self ? hasType(node.config.manifest, 'compute') : hasMemberType(node, origin, 'compute');
+  const isForUser = use !== READING_USE && permission !== null && isCompute;
+  return isForUser ? permission.proposal.terms.proposer : origin;
+}
+
+/** What consent says of a use here and now (R6.2-4). What is being given out is counted already. */
+function judgeUse(
+  node: Node,
+  now: Now,
+  entry: PodEntry | undefined,
+  read: PodCheck,
+  origin: Peer,
+  isCounted: boolean,
+): UseVerdict {
+  const { pure, config } = node;
+  const { owner, number, use, plan, region, permission } = read;
+  const { emergencyUs } = config.parameters;
+  const pod = podIdOf(pure, owner, number);
+  const asked = { pod, owner, reader: readerOf(node, read, origin), use, plan, region };
+  const spent = isCounted ? [] : (entry?.wanted?.spent ?? []);
+  const book = entry?.law.book ?? EMPTY_CONSENT_LOG;
+  return decideUse(pure, { wallUs: now.wallUs, emergencyUs }, asked, permission, book, spent);
+}
+
+function shutFault(verdict: UseVerdict): Fault | null {
+  if (verdict.shut === 0) return null;
+  const lock = verdict.shut === FIRST_LOCK ? 'first' : 'second';
+  return fault(CONSENT_REQUIRED, `the ${lock} lock is shut: ${verdict.reason}`);
+}
+
+/**
+ * The refusal for those who may not read the pod: the same whether it exists, existed or lies elsewhere. Null: they may
+ * read it.
+ */
+function findStrangerFault(
+  node: Node,
+  pods: PodHost,
+  now: Now,
+  read: PodRead,
+  origin: Peer,
+  entry: PodEntry | undefined,
+): Fault | null {
+  // Who may read it somewhere is to be told why not here.
+  const [region = ''] = read.permission?.proposal.terms.regions ?? [];
+  if (judgeUse(node, now, entry, { ...read, region }, origin, true).shut === 0) return null;
+  if (!hasLease(node, pods, now)) return UNSURE;
+  return shutFault(judgeUse(node, now, entry, read, origin, true));
+}
+
+/** Whether a running job may continue to use a pod. Returns null if this host cannot be sure, because it holds no lease. */
+export function checkRunningUse(
+  node: Node,
+  pods: PodHost,
+  now: Now,
+  check: PodCheck,
+  origin: Peer,
+): PodChecked | null {
+  const entry = pods.entries.get(podIdOf(node.pure, check.owner, check.number));
+  const shut = shutFault(judgeUse(node, now, entry, check, origin, true));
+  if (shut !== null) return { refusal: shut };
+  if (entry === undefined) return null;
+  if (isOver(entry, now)) return { refusal: GONE };
+  if (pods.isQuarantined) return null;
+  return hasLease(node, pods, now) ? { refusal: null } : null;
+}
+
+const UNSURE = fault(NOT_READY, 'this host cannot be sure of what the owner has said just now');
+
+/** Why the data are not read, or null. Asked before the receipt is written, and again before they are given out. */
+export function findUseFault(
+  node: Node,
+  pods: PodHost,
+  now: Now,
+  read: PodRead,
+  asker: Asker,
+  entry: PodEntry | undefined,
+  isCounted = false,
+): Fault | null {
+  const said = decideGiving(node, pods, now, read, asker, entry, isCounted);
+  return said !== null && 'code' in said ? said : null;
+}
+
+/** The same, with what the consent comes to where nothing is in the way; null: it is its owner's. */
+export function decideGiving(
+  node: Node,
+  pods: PodHost,
+  now: Now,
+  read: PodRead,
+  asker: Asker,
+  entry: PodEntry | undefined,
+  isCounted: boolean,
+): Fault | UseGrounds | null {
+  const said = decideKnown(node, pods, now, read, asker, entry, isCounted);
+  const isTelling = said !== null && 'code' in said && said.code !== CONSENT_REQUIRED;
+  if (!isTelling || asker.origin === read.owner) return said;
+  return findStrangerFault(node, pods, now, read, asker.origin, entry) ?? said;
+}
+
+/** The same for who may know whether there is such a pod. */
+function decideKnown(
+  node: Node,
+  pods: PodHost,
+  now: Now,
+  read: PodRead,
+  asker: Asker,
+  entry: PodEntry | undefined,
+  isCounted: boolean,
+): Fault | UseGrounds | null {
+  const { origin } = asker;
+  const { owner, region, notAfterWallUs } = read;
+  if (now.wallUs >= notAfterWallUs + WALL_SKEW_BOUND_US)
+    return fault(DEADLINE_EXCEEDED, 'it was to be read earlier');
+  if (entry === undefined) return fault(NO_CAPABLE_NODE, 'nothing is known of the pod here');
+  if (pods.isQuarantined) return QUARANTINED;
+  if (isOver(entry, now)) return goneFault(node, entry, now);
+  const rule = ruleOf(entry.law);
+  if (rule === null || entry.copy === null || entry.wanted === null)
+    return fault(NO_CAPABLE_NODE, 'there is no copy of the pod here');
+  if (!allowsStorage(rule, region)) return fault(NO_ELIGIBLE_NODE, `whoever is given it ${ALLOWS_NOTHING}`);
+  if (origin === owner) return null;
+  const verdict = judgeUse(node, now, entry, read, origin, isCounted);
+  if (verdict.shut !== 0) return shutFault(verdict);
+  const isExposed = read.use === AGENT_USE && read.isResultEncrypted !== true;
+  if (isExposed && hasSealed(entry.copy)) return fault(NO_ELIGIBLE_NODE, SEALED_AT_HOST);
+  if (!hasLease(node, pods, now)) return UNSURE;
+  if (isCounted && isWrittenOver(entry.wanted, node.self, asker))
+    return fault(NOT_READY, 'what its receipt names has been written over meanwhile: ask for it anew');
+  const reader = readerOf(node, read, origin);
+  const spent = isCounted
+    ? null
+    : findCountFault(node, pods, now, entry, entry.wanted, reader, verdict.limits);
+  return spent ?? verdict;
+}
+
+/** Whether this host may give it out once more, and write that down. */
+function findCountFault(
+  node: Node,
+  pods: PodHost,
+  now: Now,
+  entry: PodEntry,
+  copy: PodCopy,
+  reader: Peer,
+  limits: readonly Limit[],
+): Fault | null {
+  if (!hasRoom(copy, reader))
+    return fault(
+      OVERLOADED,
+      'the owner has to look at the log first: it holds as many uses of yours as it may',
+    );
+  if (limits.length > 0 && !canCount(copy, limits, confirmedTime(pods, now).wallUs - 2 * WALL_SKEW_BOUND_US))
+    return fault(
+      OVERLOADED,
+      'so many uses are counted of the pod already that one of them has to run out first',
+    );
+  const holders = sharersOf(node, pods, now, entry.pod, ruleOf(entry.law)!);
+  const isSpent = limits.some(
+    ({ under, most }) => spentAt(copy.spent, under, node.self) >= shareOf(most, holders, node.self),
+  );
+  return isSpent ? fault(NO_CAPABLE_NODE, 'the share of the uses that this host may give is spent') : null;
+}
+
+/** The receipt of a use that is about to be given out (R6.2-1). */
+export function receiptOf(
+  node: Node,
+  now: Now,
+  entry: PodEntry,
+  read: PodRead,
+  { origin: asker, originBoot: askerBoot, n }: Asker,
+  { authorisation, proposal, pattern }: UseGrounds,
+): Receipt {
+  const copy = entry.wanted!;
+  return {
+    dot: numberReceipt(node, entry),
+    reader: readerOf(node, read, asker),
+    asker,
+    askerBoot,
+    n,
+    use: read.use,
+    purpose: read.permission!.proposal.terms.purpose,
+    authorisation,
+    proposal,
+    pattern,
+    versions: versionsFor(copy, read).map(({ dot }) => dot),
+    wallUs: now.wallUs,
+    permission: authorisation === EMERGENCY ? (read.permission as Receipt['permission']) : null,
+  } as Receipt;
+}
+
+/** The versions that a permission touches. */
+function versionsFor({ versions }: PodCopy, { permission }: PodRead): Version[] {
+  const byWallUs = permission!.proposal.terms.writtenByWallUs;
+  return lastOf(versions).filter(({ wallUs }) => wallUs <= byWallUs);
+}
+
+/** The receipt that a host has written of a request, if it has. */
+export function receiptFor({ receipts }: PodCopy, host: Peer, asker: Asker): Receipt | undefined {
+  const { origin, originBoot, n } = asker;
+  return receipts.find(
+    (one) => one.dot.host === host && one.asker === origin && one.askerBoot === originBoot && one.n === n,
+  ) as Receipt | undefined;
+}
+
+function isNamed({ versions }: Receipt, { dot: { host, epoch, n } }: Version): boolean {
+  return versions.some((dot) => dot.host === host && dot.epoch === epoch && dot.n === n);
+}
+
+/** Whether nothing is left of what a receipt names. */
+function isWrittenOver(copy: PodCopy, host: Peer, asker: Asker): boolean {
+  const receipt = receiptFor(copy, host, asker);
+  if (receipt === undefined || receipt.versions.length === 0) return false;
+  return !lastOf(copy.versions).some((version) => isNamed(receipt, version));
+}
+
+/** What somebody else is given of a pod, and how long it may wait before it is used: nothing of what its receipt does not name. */
+export function foundFor(
+  node: Node,
+  pods: PodHost,
+  now: Now,
+  entry: PodEntry,
+  read: PodRead,
+  asker: Asker,
+): PodFound {
+  const receipt = receiptFor(entry.copy!, node.self, asker);
+  const versions = versionsFor(entry.copy!, read).filter(
+    (version) => receipt === undefined || isNamed(receipt, version),
+  );
+  const copy = { versions, recent: [], receipts: [], taken: [], spent: [] } as PodFound['copy'];
+  return { policy: entry.law.policy!, copy, keys: [], leftUs: leaseLeftUs(node, pods, now) };
+}
+
+/** How it stands with consent to uses of a pod, for somebody who asks. */
+export function consentedFor(node: Node, { pod, law, copy }: PodEntry, asker: Peer): PodConsented {
+  const owner = law.policy?.terms.owner ?? null;
+  const none = { pod, receipts: [], taken: [], hasSealed: false };
+  if (owner === null) return { ...none, book: law.book };
+  const book = visibleLog(node.pure, owner, law.book, asker) as PodConsented['book'];
+  if (asker !== owner || copy === null) return { ...none, book };
+  return { pod, book, receipts: copy.receipts, taken: copy.taken, hasSealed: hasSealed(copy) };
+}

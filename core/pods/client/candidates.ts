@@ -1,0 +1,66 @@
+import type { Now } from '../../kernel/time.ts';
+import { POD_WRITE } from '../../schema/kinds.ts';
+import type { Node } from '../node.ts';
+import { compilePolicy, isDurablePlace } from '../../schema/location-policy.ts';
+import { NO_ELIGIBLE_NODE, NOT_READY, TRUST_TOO_LOW } from '../../schema/outcomes.ts';
+import { fault, type Fault } from '../errors.ts';
+import {
+  countUnheard,
+  placesOfPeerHosts,
+  isAlive,
+  mayHold,
+  mayLead,
+  ownPlace,
+  rankPlaces,
+  type Place,
+} from '../replication/placement.ts';
+import type { PodWrite } from '../../schema/pod-records.ts';
+import type { PeerHosts } from '../state.ts';
+
+/** Whom to ask, in order. A content is shown to nobody who may not have it (R6.1-3). */
+export function candidatesFor(
+  node: Node,
+  peerHosts: PeerHosts,
+  now: Now,
+  { kind, pod }: { readonly kind: number; readonly pod: string },
+  body: unknown,
+): Place[] {
+  const places = placesOfPeerHosts(peerHosts, now).filter(({ peer }) => isAlive(node, peer));
+  if (node.pods !== null && node.podClient !== null) places.push(ownPlace(node, now));
+  const ranked = rankPlaces(node, pod, places);
+  if (kind !== POD_WRITE) return ranked;
+  const { homeRegion, policy } = (body as PodWrite).policy.terms;
+  const rule = compilePolicy(homeRegion, policy);
+  return ranked.filter((place) => mayHold(rule, place) && mayLead(rule, place));
+}
+
+/** Why there is nobody to ask. Who is silent, or has not been heard yet, may well be there in a moment. */
+export function explainNobody(
+  node: Node,
+  peerHosts: PeerHosts,
+  now: Now,
+  kind: number,
+  body: unknown,
+): Fault {
+  const known = placesOfPeerHosts(peerHosts, now);
+  const unheard = countUnheard(node, peerHosts);
+  if (kind !== POD_WRITE || known.length === 0)
+    return known.length + unheard === 0
+      ? fault(NO_ELIGIBLE_NODE, 'this cluster has no pod host')
+      : fault(NOT_READY, 'no pod host of this cluster answers');
+  const { homeRegion, policy } = (body as PodWrite).policy.terms;
+  const rule = compilePolicy(homeRegion, policy);
+  const near = known.filter(({ region }) => isDurablePlace(rule, region));
+  if (near.some((place) => mayHold(rule, place) && mayLead(rule, place)))
+    return fault(NOT_READY, 'no pod host answers that may be its primary');
+  if (unheard > 0) return fault(NOT_READY, UNHEARD);
+  if (near.length === 0)
+    return fault(NO_ELIGIBLE_NODE, 'no pod host of this cluster lies where its policy wants its primary');
+  const verified = near.filter((place) => mayLead(rule, place));
+  const of = `of ${near.length} pod hosts where its policy wants its primary none`;
+  if (verified.length === 0) return fault(TRUST_TOO_LOW, `${of} is verified`);
+  return fault(NO_ELIGIBLE_NODE, `${of} that is verified ${rule.isSealed ? 'can seal it' : 'stays'}`);
+}
+
+/** Why nobody can tell yet whether there is a place for a pod. */
+export const UNHEARD = 'not every pod host of this cluster has said yet where it lies';

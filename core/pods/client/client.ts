@@ -1,0 +1,385 @@
+import { KEYS, NOBODY, type Peer } from '../../kernel/peers.ts';
+import { NEVER_US, type Now } from '../../kernel/time.ts';
+import { isDeparting } from '../../membership/affiliation.ts';
+import type { Envelope, Outbox } from '../../kernel/envelope.ts';
+import * as kinds from '../../schema/kinds.ts';
+import type { Node } from '../node.ts';
+import { reply, send } from '../../base/send.ts';
+import { findPodPolicyFault, podIdOf } from '../../schema/pod-documents.ts';
+import {
+  DEADLINE_EXCEEDED,
+  isRetryable,
+  NO_CAPABLE_NODE,
+  NO_ELIGIBLE_NODE,
+  NOT_READY,
+  OVERLOADED,
+  UNKNOWN_OUTCOME,
+} from '../../schema/outcomes.ts';
+import { MAX_DEADLINE_US } from '../../schema/request-spec.ts';
+import { candidatesFor, explainNobody } from './candidates.ts';
+import { AT_HOST, KEYING, OPENING, SEALING, type PendingRequest, type PodClient } from './state.ts';
+import { fault, refuse, type Fault } from '../errors.ts';
+import { hearPeerHost, renewLeases } from '../metadata/lease.ts';
+import type {
+  Leased,
+  PodConsent,
+  PodDelete,
+  PodFound,
+  PodKeyGiven,
+  PodRead,
+  PodRule,
+  PodWrite,
+} from '../../schema/pod-records.ts';
+import { askToOpen, askToSeal, isToSeal, nextVersion, withOpened } from './encryption.ts';
+import { isStray, joinFound } from '../replication/strays.ts';
+import { findWriterFault } from '../operations/write-checks.ts';
+
+/** After all hosts have refused, until they are asked again. */
+const ROUND_US = 500_000;
+
+/** The host's deadline is this much earlier, so that its answer still arrives in time. */
+const WAY_BACK_US = 300_000;
+
+const NO_ANSWER = 'no answer in time';
+
+/** An owner, or somebody who reads with an owner's consent, comes to the gateway. */
+export function onPodRequest(node: Node, client: PodClient, now: Now, out: Outbox, envelope: Envelope): void {
+  const { origin, originBoot, n, kind, attempt } = envelope;
+  const known = client.pending.get(origin, originBoot, n);
+  if (known !== undefined) {
+    known.attempt = attempt;
+    return;
+  }
+  // A node that leaves still reads what its own jobs need.
+  const isLeaving = isDeparting(node) && envelope.from !== node.self;
+  if (isLeaving || client.pending.size >= node.config.parameters.maxPodRequests) {
+    const code = isLeaving ? NOT_READY : OVERLOADED;
+    const detail = isLeaving
+      ? 'the node is leaving its cluster'
+      : 'as many requests about pods as it can take are open';
+    reply(node, out, envelope, kinds.REFUSED, { code, retryAfterUs: ROUND_US, detail, struck: [] });
+    return;
+  }
+  const wrong = findFault(node, now, envelope);
+  if (wrong !== null) {
+    refuse(node, out, envelope, { ...wrong, retryAfterUs: 0 });
+    return;
+  }
+  const body = bodyFor(node, client, kind, envelope.body);
+  const { timeLeftUs } = body as PodWrite;
+  const request: PendingRequest = {
+    key: client.pending.takeKey(),
+    origin,
+    originBoot,
+    n,
+    attempt,
+    kind,
+    pod: podOf(node, kind, body),
+    asked: NOBODY,
+    tried: [],
+    tries: 0,
+    isDoubtful: false,
+    dueUs: now.monoUs + Math.min(timeLeftUs, MAX_DEADLINE_US),
+    stage: AT_HOST,
+    asking: 0,
+    opened: [],
+    code: DEADLINE_EXCEEDED,
+    detail: NO_ANSWER,
+    retryAfterUs: 0,
+  };
+  client.bodies.byKey.set(request.key, body);
+  if (!client.isAgreeing) {
+    client.isAgreeing = true;
+    send(node, out, kinds.AGREE, KEYS, {});
+  }
+  client.pending.add(request, request.dueUs);
+  if (client.nextRenewUs <= now.monoUs) renew(node, client, now, out);
+  askNext(node, client, request, now, out);
+}
+
+/** Adds to the request what the gateway knows: its region, and which pod hosts there are. */
+function bodyFor({ config, pods }: Node, client: PodClient, kind: number, body: unknown): unknown {
+  if (kind === kinds.POD_READ) return { ...(body as PodRead), region: config.manifest.region };
+  if (kind === kinds.POD_DELETE)
+    return { ...(body as PodDelete), circle: [...(pods?.circle ?? client.circle)] };
+  return body;
+}
+
+/**
+ * Finds what every host would refuse, so that the request is refused at once and shown to nobody. It may have been held on its way, and a
+ * gateway that is a pod host, too, may know that its policy holds no more.
+ */
+function findFault(node: Node, now: Now, { kind, body, origin }: Envelope): Fault | null {
+  if (kind === kinds.POD_RULE) {
+    const refusal = findPodPolicyFault(node.pure, (body as PodRule).policy);
+    return refusal === null ? null : fault(NO_ELIGIBLE_NODE, refusal);
+  }
+  if (kind !== kinds.POD_WRITE) return null;
+  const { policy, content, notAfterWallUs } = body as PodWrite;
+  if (content.keyId !== 0)
+    return fault(NO_ELIGIBLE_NODE, 'contents are sealed by the gateway: bring it as it is');
+  const entry = node.pods?.entries.get(podOf(node, kind, body));
+  return findWriterFault(node, now, policy, notAfterWallUs, origin, entry);
+}
+
+function podOf(node: Node, kind: number, body: unknown): string {
+  if (kind === kinds.POD_READ || kind === kinds.POD_CONSENT) {
+    const { owner, number } = body as PodRead | PodConsent;
+    return podIdOf(node.pure, owner, number);
+  }
+  const { owner, number } =
+    kind === kinds.POD_DELETE ? (body as PodDelete).deletion : (body as PodWrite | PodRule).policy.terms;
+  return podIdOf(node.pure, owner, number);
+}
+
+/** Takes it to the next host; when all have had it, after a while to the first again, until its time is over. */
+function askNext(node: Node, client: PodClient, request: PendingRequest, now: Now, out: Outbox): void {
+  const body = client.bodies.byKey.get(request.key);
+  const places = candidatesFor(node, client.peerHosts, now, request, body);
+  const next = places.find(({ peer }) => !request.tried.includes(peer));
+  // What could not be opened is given up.
+  if (request.stage === OPENING) client.found.byKey.delete(request.key);
+  request.stage = AT_HOST;
+  request.asking = 0;
+  // Only stray copies were found: give those.
+  if (next === undefined && client.found.byKey.has(request.key)) {
+    request.opened = [];
+    openNext(node, client, request, now, out);
+    return;
+  }
+  if (next === undefined || client.agreement === '') {
+    // The reason that is given if the time runs out.
+    if (places.length === 0) explain(request, explainNobody(node, client.peerHosts, now, request.kind, body));
+    // If no host will have room before the deadline, refuse now.
+    if (request.retryAfterUs > request.dueUs - now.monoUs) request.dueUs = now.monoUs;
+    request.tried = [];
+    request.asked = NOBODY;
+    client.pending.deadlines.set(request.key, Math.min(request.dueUs, now.monoUs + ROUND_US));
+    return;
+  }
+  request.tried.push(next.peer);
+  request.asked = next.peer;
+  const { agreement } = client;
+  if (isToSeal(request.kind, body)) {
+    const { policy, opening, notAfterWallUs } = body as PodWrite;
+    const { region } = node.config.manifest;
+    request.stage = KEYING;
+    say(node, client, request, now, out, kinds.POD_KEY, {
+      policy,
+      opening,
+      agreement,
+      region,
+      notAfterWallUs,
+    });
+  } else {
+    const isReading = request.kind === kinds.POD_READ;
+    say(node, client, request, now, out, request.kind, {
+      ...(body as object),
+      ...(isReading ? { agreement } : {}),
+    });
+  }
+}
+
+/** Says something to the host that has the request, and waits for it for a while. */
+function say(
+  node: Node,
+  client: PodClient,
+  request: PendingRequest,
+  now: Now,
+  out: Outbox,
+  kind: number,
+  body: object,
+): void {
+  const timeLeftUs = Math.max(1, request.dueUs - now.monoUs - WAY_BACK_US);
+  request.tries++;
+  // A host that waits for other hosts is as silent as one that is gone. Asking another one the same does no harm.
+  const silentAtUs = Math.min(request.dueUs, now.monoUs + node.config.parameters.podSilenceUs);
+  client.pending.deadlines.set(request.key, silentAtUs);
+  const { asked, origin, originBoot, n, tries } = request;
+  out.send(kind, node.self, asked, origin, originBoot, n, tries, { ...body, timeLeftUs });
+}
+
+/** A pod host answers. False if no request waits for it. */
+export function onPodAnswer(
+  node: Node,
+  client: PodClient,
+  now: Now,
+  out: Outbox,
+  envelope: Envelope,
+): boolean {
+  const { origin, originBoot, n, from, kind, body } = envelope;
+  const request = client.pending.get(origin, originBoot, n);
+  if (request === undefined || (from !== node.self && !client.peerHosts.has(from))) return false;
+  if (request.stage === SEALING || request.stage === OPENING) return true;
+  if (kind === kinds.POD_KEY_GIVEN) {
+    if (request.stage === KEYING && request.asked === from) {
+      const { content } = client.bodies.byKey.get(request.key) as PodWrite;
+      request.stage = SEALING;
+      request.asking = askToSeal(node, out, request, content, body as PodKeyGiven);
+    }
+    return true;
+  }
+  if (kind === kinds.POD_FOUND) {
+    const read = client.bodies.byKey.get(request.key) as PodRead;
+    const stray = client.found.byKey.get(request.key) as PodFound | undefined;
+    const found = body as PodFound;
+    request.opened = [];
+    client.found.byKey.set(request.key, stray === undefined ? found : joinFound(node, read, stray, found));
+    if (origin !== read.owner || !isStray(found)) openNext(node, client, request, now, out);
+    else if (request.asked === from || request.asked === NOBODY) askNext(node, client, request, now, out);
+    return true;
+  }
+  if (kind !== kinds.REFUSED) {
+    finish(node, client, request, out, kind, body);
+    return true;
+  }
+  const { code } = body as kinds.Refused;
+  if (code === UNKNOWN_OUTCOME) request.isDoubtful = true;
+  if (!isRetryable(code) || code === UNKNOWN_OUTCOME || code === DEADLINE_EXCEEDED) {
+    // A host that was asked before this one, and was silent, may have done what this one refuses.
+    const isDone = request.isDoubtful && request.kind === kinds.POD_WRITE;
+    const said = { ...(body as kinds.Refused), code: isDone ? UNKNOWN_OUTCOME : code };
+    finish(node, client, request, out, kind, said);
+    return true;
+  }
+  // The first host said why it does not take the request now. That this one refers to it adds nothing.
+  const isExplained =
+    request.tried.length > 1 &&
+    (request.code === OVERLOADED || request.code === NOT_READY) &&
+    code === NO_CAPABLE_NODE;
+  if (!isExplained) explain(request, body as kinds.Refused);
+  if (request.asked === from) askNext(node, client, request, now, out);
+  return true;
+}
+
+function explain(request: PendingRequest, { code, detail, retryAfterUs = 0 }: Fault): void {
+  Object.assign(request, { code, detail, retryAfterUs });
+}
+
+/** Has the next of the contents that were found opened, or gives them out. */
+function openNext(node: Node, client: PodClient, request: PendingRequest, now: Now, out: Outbox): void {
+  const found = client.found.byKey.get(request.key) as PodFound;
+  let version = nextVersion(found, request.opened);
+  for (; version !== null && version.content.keyId === 0; version = nextVersion(found, request.opened))
+    request.opened.push(version.content);
+  if (version === null) {
+    finish(node, client, request, out, kinds.POD_FOUND, withOpened(found, request.opened));
+    return;
+  }
+  request.stage = OPENING;
+  request.asking = askToOpen(node, out, request.pod, found, version);
+  if (request.asking === 0) passOver(node, client, request, now, out, 'there is no key to what a host gave');
+}
+
+/** What a host gave was of no use: another is asked. */
+function passOver(
+  node: Node,
+  client: PodClient,
+  request: PendingRequest,
+  now: Now,
+  out: Outbox,
+  detail: string,
+): void {
+  explain(request, fault(NO_ELIGIBLE_NODE, detail));
+  askNext(node, client, request, now, out);
+}
+
+/** What KEYS answers: how keys are wrapped for this gateway, and what it has sealed or opened. */
+export function onPodClientKeys(
+  node: Node,
+  client: PodClient,
+  now: Now,
+  out: Outbox,
+  { kind, n, body }: Envelope,
+): void {
+  if (kind === kinds.AGREED) {
+    client.agreement = (body as kinds.Agreed).agreement;
+    wakeWaiting(client, now);
+    return;
+  }
+  // 0: it was asked nothing.
+  if (n === 0 || (kind !== kinds.SEALED && kind !== kinds.OPENED)) return;
+  const request = client.pending.entries().find(({ asking }) => asking === n);
+  if (request === undefined) return;
+  request.asking = 0;
+  const { content } = body as kinds.Sealed;
+  if (content === null)
+    passOver(node, client, request, now, out, 'what a host gave does not open what it is for');
+  else if (kind === kinds.SEALED) {
+    const write = client.bodies.byKey.get(request.key) as PodWrite;
+    request.stage = AT_HOST;
+    say(node, client, request, now, out, kinds.POD_WRITE, { ...write, content, opening: null });
+  } else {
+    request.opened.push(content);
+    openNext(node, client, request, now, out);
+  }
+}
+
+export function onPodClientLeased(node: Node, client: PodClient, now: Now, envelope: Envelope): boolean {
+  const peerHost = hearPeerHost(node, client.peerHosts, now, envelope);
+  if (peerHost === null) return false;
+  peerHost.boot = (envelope.body as Leased).boot;
+  wakeWaiting(client, now);
+  return true;
+}
+
+/** Who waits for somebody to turn to need not wait for the next round. */
+function wakeWaiting({ pending }: PodClient, now: Now): void {
+  for (const { key, asked } of pending.entries())
+    if (asked === NOBODY) pending.deadlines.set(key, now.monoUs);
+}
+
+/** Nobody listens where a pod host was: what it was asked goes to the next at once, as it would after a silence. */
+export function onPodHostUnreached({ pending }: PodClient, now: Now, host: Peer): void {
+  for (const { key, asked, stage } of pending.entries())
+    if (asked === host && stage <= KEYING) pending.deadlines.set(key, now.monoUs);
+}
+
+function finish(
+  node: Node,
+  client: PodClient,
+  request: PendingRequest,
+  out: Outbox,
+  kind: number,
+  body: unknown,
+): void {
+  const { origin, originBoot, n, attempt } = request;
+  client.pending.delete(request);
+  client.bodies.byKey.delete(request.key);
+  client.found.byKey.delete(request.key);
+  out.send(kind, node.self, origin, origin, originBoot, n, attempt, body);
+}
+
+export function onPodClientAlarm(node: Node, client: PodClient, now: Now, out: Outbox): void {
+  const { pending } = client;
+  for (let due = pending.firstDue(now.monoUs); due !== undefined; due = pending.firstDue(now.monoUs)) {
+    if (now.monoUs < due.dueUs) {
+      // Silence: whoever has it may have done it.
+      if (mayBeDone(due)) due.isDoubtful = true;
+      askNext(node, client, due, now, out);
+      continue;
+    }
+    const isDoubtful = due.isDoubtful || mayBeDone(due);
+    const code = isDoubtful ? UNKNOWN_OUTCOME : due.asked === NOBODY ? due.code : DEADLINE_EXCEEDED;
+    const isRefused = !isDoubtful && due.asked === NOBODY;
+    const detail = isRefused ? due.detail : NO_ANSWER;
+    const retryAfterUs = isRefused ? due.retryAfterUs : 0;
+    finish(node, client, due, out, kinds.REFUSED, { code, retryAfterUs, detail, struck: [] });
+  }
+  if (now.monoUs >= nextPodClientUs(client)) renew(node, client, now, out);
+}
+
+/** Whether a host has it, and may have done what is asked. */
+function mayBeDone({ asked, kind, stage }: PendingRequest): boolean {
+  return asked !== NOBODY && kind !== kinds.POD_READ && stage === AT_HOST;
+}
+
+function renew(node: Node, client: PodClient, now: Now, out: Outbox): void {
+  client.nextRenewUs = now.monoUs + node.config.parameters.podRenewUs;
+  renewLeases(node, client.peerHosts, now, out, false);
+}
+
+/** Only while requests are open: an idle gateway sends pod hosts nothing. */
+export function nextPodClientUs({ pending, nextRenewUs }: PodClient): number {
+  return pending.size === 0 ? NEVER_US : Math.min(pending.deadlines.nextUs, nextRenewUs);
+}

@@ -1,0 +1,386 @@
+import { store } from '../base/device-calls.ts';
+import { DISK } from '../kernel/peers.ts';
+import { NEVER_US, type Now } from '../kernel/time.ts';
+import { DISK_FINE } from '../schema/disk-conditions.ts';
+import { MAX_DISK_WRITES, recordOf, type DiskRecord, type DiskWrite } from '../schema/disk-records.ts';
+import { memberStateOf } from '../membership/members.ts';
+import type { Envelope, Outbox } from '../kernel/envelope.ts';
+import * as kinds from '../schema/kinds.ts';
+import type { Node } from './node.ts';
+import { NOT_READY, OVERLOADED } from '../schema/outcomes.ts';
+import { onPodOverride, QUARANTINED, reconcile, recordIntervalUs, watchClock } from './metadata/absence.ts';
+import { onPodCopy, onPodKept, onPodOffer, pushEntry } from './replication/replication.ts';
+import { onKeysDestroyed, onRepairAlarm } from './replication/repair.ts';
+import { diskFault, fault, refuse } from './errors.ts';
+import { onKeyed, onKeysListed, onPodKey, onPodKeyCopy, onWrapped, startKeys } from './access/keys.ts';
+import {
+  isPeerHost,
+  meetHosts,
+  onLease,
+  onLeased,
+  onRenewAlarm,
+  startTaking,
+  lacksMetadata,
+} from './metadata/lease.ts';
+import {
+  isClean,
+  learnMetadata,
+  NO_CONSENT_LOG,
+  onEntryStored,
+  pastOf,
+  queueTask,
+  save,
+  tellTask,
+} from './metadata/metadata.ts';
+import { countAnew } from './replication/counters.ts';
+import {
+  ABSENCE_KEY,
+  KNOWN_HOSTS_KEY,
+  KEPT,
+  pastKey,
+  podKey,
+  type Lease,
+  type PodMetadataKept,
+  type PodMetadataTold,
+  type PodRead,
+} from '../schema/pod-records.ts';
+import { onPodConsent } from './access/consent.ts';
+import { onPodDelete, onPodRead, onPodRule, onPodWrite } from './operations/requests.ts';
+import {
+  contentsFingerprintOf,
+  createEntry,
+  DELETING,
+  GO_ON,
+  MAX_ROTTEN,
+  fingerprintOf,
+  TELL_KEPT,
+  TELL_METADATA,
+  type PodEntry,
+  type PodHost,
+  type Task,
+} from './state.ts';
+import {
+  confirmationOf,
+  finishMetadata,
+  hearConfirmation,
+  onCertificateSigned,
+} from './metadata/confirmations.ts';
+import { refuseOperation } from './operations/operations.ts';
+import { onKept, onWorksAlarm, proceedOperation } from './operations/progress.ts';
+import { send } from '../base/send.ts';
+
+/** A pod host (§4.1) holds what people entrust to their cluster, where they have said that it may be (§6.1). */
+
+/** Takes over what the disk has kept. */
+export function restorePods(node: Node, pods: PodHost, key: string, record: DiskRecord): void {
+  if (record.circle !== null) {
+    meetHosts(node, pods, record.circle.hosts);
+    pods.seenWallUs = record.circle.seenWallUs;
+    pods.isCircleStored = true;
+  }
+  if (record.podAbsence !== null) {
+    pods.isQuarantined = record.podAbsence.isQuarantined;
+    pods.unconfirmedUs = record.podAbsence.unconfirmedUs;
+  }
+  if (record.podLaw !== null) {
+    const law = record.podLaw as PodEntry['law'];
+    const entry = pods.entries.get(law.pod) ?? createEntry(pods, law);
+    entry.law = law;
+    entry.storedLawSeq = entry.lawSeq;
+  }
+  if (record.pod !== null) {
+    const { pod, copy } = record.pod;
+    const entry = entryOf(pods, pod);
+    if (key === pastKey(pod)) {
+      entry.counted = [...copy.spent];
+      return;
+    }
+    entry.copy = entry.wanted = entry.writing = copy as PodEntry['copy'];
+    entry.revision = 1;
+    entry.print = fingerprintOf(node, entry.copy);
+    entry.contents = contentsFingerprintOf(node, entry.copy);
+  }
+}
+
+/**
+ * If the disk has lost a pod's metadata, the rest of the pod stays untouched until other hosts have told the metadata
+ * again.
+ */
+function entryOf(pods: PodHost, pod: string): PodEntry {
+  const known = pods.entries.get(pod);
+  if (known !== undefined) return known;
+  const entry = createEntry(pods, { pod, policy: null, deletion: null, book: NO_CONSENT_LOG });
+  entry.storedLawSeq = entry.lawSeq;
+  return entry;
+}
+
+/**
+ * Unreadable records are erased too: other hosts have the data, and the record may be of a pod that was to be deleted.
+ */
+export function noteRotten(pods: PodHost, keys: readonly string[]): void {
+  // The unreadable record may have said that this host is in quarantine.
+  if (keys.includes(ABSENCE_KEY)) {
+    pods.isQuarantined = true;
+    pods.unconfirmedUs = 0;
+  }
+  for (const key of keys) {
+    const prefix = [podKey(''), pastKey('')].find((start) => key.startsWith(start));
+    const pod = key.slice(prefix?.length);
+    if (prefix !== undefined && !pods.rotten.includes(pod) && pods.rotten.length < MAX_ROTTEN)
+      pods.rotten.push(pod);
+  }
+}
+
+/** Starts the pod host once its disk has been read. */
+export function startPods(node: Node, pods: PodHost, now: Now, out: Outbox): void {
+  const { podRepairUs, podLeaseUs } = node.config.parameters;
+  watchClock(node, pods, now, out);
+  for (const entry of pods.entries.values()) {
+    // After a restart it does not know what it has given out, also of copies that it has let go since, so assume that all of it is in use.
+    entry.inUseUntilUs = now.monoUs + podLeaseUs;
+  }
+  startKeys(node, out);
+  eraseRotten(node, pods, now, out);
+  startTaking(node, pods, now);
+  storeKnownHosts(node, pods, now, out);
+  pods.nextRenewUs = now.monoUs;
+  pods.nextRepairUs = now.monoUs + podRepairUs;
+  pods.nextPushUs = now.monoUs;
+}
+
+/** What cannot be read goes, and with it how far this host had counted there. */
+function eraseRotten(node: Node, pods: PodHost, now: Now, out: Outbox): void {
+  const writes = pods.rotten.flatMap((pod) => {
+    const entry = entryOf(pods, pod);
+    countAnew(node, entry, now);
+    return entry.copy === null ? [{ key: podKey(pod), record: null }, pastOf(entry)] : [pastOf(entry)];
+  });
+  for (let i = 0; i < writes.length; i += MAX_DISK_WRITES) {
+    const some = { writes: writes.slice(i, i + MAX_DISK_WRITES) };
+    send(node, out, kinds.STORE, DISK, some);
+  }
+  pods.rotten = [];
+}
+
+/** False if the envelope is none for a pod host, or from nobody who may say it. */
+export function onPods(node: Node, pods: PodHost, now: Now, out: Outbox, envelope: Envelope): boolean {
+  if (envelope.kind === kinds.POD_OVERRIDE) {
+    onPodOverride(node, pods, now, out, envelope);
+    return true;
+  }
+  if (envelope.kind !== kinds.LEASE && isRequest(envelope.kind)) {
+    // Deletions and policies reveal no data, and an owner must be able to delete a pod or place a legal hold at any time.
+    const isMetadata = envelope.kind === kinds.POD_DELETE || envelope.kind === kinds.POD_RULE;
+    if (pods.isQuarantined && !isMetadata) refuse(node, out, envelope, QUARANTINED);
+    else if (now.monoUs >= pods.readyUs) onRequest(node, pods, now, out, envelope);
+    else refuse(node, out, envelope, fault(NOT_READY, 'it has just started'));
+    return true;
+  }
+  if (envelope.kind === kinds.LEASE) {
+    if (memberStateOf(node, envelope.from) === null) return false;
+    // A host that is not known here yet is told no metadata. It must not take that for a complete answer, so it is told
+    // to ask again.
+    if ((envelope.body as Lease).wantsLaws && !isPeerHost(node, envelope.from)) return false;
+    onLease(node, pods, now, out, envelope);
+    return true;
+  }
+  if (!isPeerHost(node, envelope.from)) return false;
+  switch (envelope.kind) {
+    case kinds.LEASED:
+      onLeased(node, pods, now, out, envelope);
+      return true;
+    case kinds.POD_COPY:
+      onPodCopy(node, pods, now, out, envelope);
+      return true;
+    case kinds.POD_OFFER:
+      onPodOffer(node, pods, now, out, envelope);
+      return true;
+    case kinds.POD_KEPT: {
+      const entry = onPodKept(node, pods, now, out, envelope);
+      if (entry !== null) onKept(node, pods, entry, now, out);
+      return true;
+    }
+    case kinds.POD_KEY_COPY:
+      onPodKeyCopy(node, pods, now, out, envelope);
+      return true;
+    case kinds.POD_LAW:
+      onPodMetadata(node, pods, now, out, envelope);
+      return true;
+    case kinds.POD_LAW_KEPT: {
+      const { pod, circle } = envelope.body as PodMetadataKept;
+      const entry = pods.entries.get(pod);
+      if (entry === undefined) return true;
+      meetHosts(node, pods, circle);
+      hearConfirmation(node, pods, entry, envelope, now, out);
+      return true;
+    }
+    default:
+      return false;
+  }
+}
+
+function isRequest(kind: number): boolean {
+  return kinds.POD_REQUESTS.includes(kind) || kind === kinds.POD_KEY;
+}
+
+function onRequest(node: Node, pods: PodHost, now: Now, out: Outbox, envelope: Envelope): void {
+  if (envelope.kind === kinds.POD_KEY) {
+    onPodKey(node, pods, now, out, envelope);
+    return;
+  }
+  const operation = pods.works.get(envelope.origin, envelope.originBoot, envelope.n);
+  if (operation !== undefined) {
+    // The same request, perhaps through another gateway: it is told when it is done.
+    operation.asker = envelope.from;
+    operation.attempt = envelope.attempt;
+    if (operation.read !== null && envelope.kind === kinds.POD_READ) {
+      // Another gateway may lie where the data may not go, and has another key. What is asked for stays.
+      const { region, opening, agreement } = envelope.body as PodRead;
+      operation.read = { ...operation.read, region, opening, agreement };
+    }
+    return;
+  }
+  if (pods.works.size >= node.config.parameters.maxPodRequests) {
+    refuse(node, out, envelope, fault(OVERLOADED, 'as many requests as it can take are open'));
+    return;
+  }
+  if (envelope.kind === kinds.POD_WRITE) onPodWrite(node, pods, now, out, envelope);
+  else if (envelope.kind === kinds.POD_READ) onPodRead(node, pods, now, out, envelope);
+  else if (envelope.kind === kinds.POD_DELETE) onPodDelete(node, pods, now, out, envelope);
+  else if (envelope.kind === kinds.POD_RULE) onPodRule(node, pods, now, out, envelope);
+  else onPodConsent(node, pods, now, out, envelope);
+}
+
+/** Another host passes on what an owner has said. It is confirmed when it is on disk here, and no sooner. */
+function onPodMetadata(node: Node, pods: PodHost, now: Now, out: Outbox, envelope: Envelope): void {
+  const { law, seq } = envelope.body as PodMetadataTold;
+  const entry = learnMetadata(node, pods, now, out, law);
+  if (entry === null) return;
+  const isStored = entry.storing === 0 && entry.storedLawSeq === entry.lawSeq;
+  const isDone =
+    isStored && entry.wanted === entry.copy && (entry.law.deletion === null || isClean(pods, entry));
+  const task = tellTask(TELL_METADATA, envelope.from, envelope.originBoot, envelope.n, seq);
+  if (isDone) act(node, pods, entry, task, DISK_FINE, now, out);
+  else if (queueTask(entry, task) && entry.destroying === 0) save(node, entry, out);
+}
+
+/** The disk has answered. */
+export function onPodStored(node: Node, now: Now, out: Outbox, n: number, condition: number): void {
+  const pods = node.pods!;
+  const isFine = condition === DISK_FINE;
+  watchClock(node, pods, now, out);
+  if (n === pods.circleStoring) {
+    pods.circleStoring = 0;
+    pods.isCircleStored = isFine && pods.circleFlying === pods.circle.length;
+    return;
+  }
+  const entry = pods.entries.get(pods.index.takeStored(n) ?? '');
+  if (entry === undefined) return;
+  for (const task of onEntryStored(node, pods, entry, now, out, isFine))
+    act(node, pods, entry, task, condition, now, out);
+  if (isFine && entry.law.deletion !== null) finishDeletions(node, pods, entry, now, out);
+}
+
+/** What is gone from here may be the last that somebody waits for, here or at another host. */
+function finishDeletions(node: Node, pods: PodHost, entry: PodEntry, now: Now, out: Outbox): void {
+  if (entry.storing === 0 && isClean(pods, entry))
+    for (const task of entry.queued.splice(0)) act(node, pods, entry, task, DISK_FINE, now, out);
+  for (const operation of pods.works.entries())
+    if (operation.pod === entry.pod && operation.what === DELETING)
+      finishMetadata(node, pods, operation, entry, now, out);
+}
+
+/** Of the answers of KEYS on the keys of pods. */
+export function onPodKeys(node: Node, pods: PodHost, now: Now, out: Outbox, envelope: Envelope): void {
+  switch (envelope.kind) {
+    case kinds.AGREED:
+      pods.agreement = (envelope.body as kinds.Agreed).agreement;
+      return;
+    case kinds.KEYS_LISTED:
+      onKeysListed(node, pods, out, envelope.body as kinds.KeysListed);
+      return;
+    case kinds.KEYED: {
+      const entry = onKeyed(node, pods, out, envelope);
+      if (entry !== null) pushEntry(node, pods, entry, now, out);
+      return;
+    }
+    case kinds.WRAPPED:
+      onWrapped(node, pods, now, out, envelope);
+      return;
+    case kinds.KEYS_DESTROYED:
+      onKeysDestroyed(node, pods, now, out, envelope);
+  }
+}
+
+/** KEYS has signed a certificate. False if nobody waits for it any more. */
+export function onPodSigned(node: Node, _now: Now, out: Outbox, n: number, signature: string): boolean {
+  return onCertificateSigned(node, node.pods!, out, n, signature);
+}
+
+function act(
+  node: Node,
+  pods: PodHost,
+  entry: PodEntry,
+  task: Task,
+  condition: number,
+  now: Now,
+  out: Outbox,
+): void {
+  if (task.what === GO_ON) {
+    const operation = pods.works.entries().find(({ key }) => key === task.key);
+    if (operation === undefined) return;
+    if (condition === DISK_FINE) proceedOperation(node, pods, operation, now, out);
+    else refuseOperation(node, pods, operation, out, diskFault(condition));
+    return;
+  }
+  // What others are to be told they ask for again.
+  if (condition !== DISK_FINE) return;
+  if (task.what === TELL_KEPT) {
+    if (entry.copy === null || entry.law.deletion !== null) return;
+    const { pod, keys } = entry;
+    const body = { pod, revision: task.revision, keeping: KEPT, keys: [...keys], law: null };
+    tell(node, out, task, kinds.POD_KEPT, body);
+  } else if (entry.storedLawSeq < entry.lawSeq) {
+    // A confirmation covers all that is known here, so newer metadata must be on disk first.
+    if (queueTask(entry, task)) save(node, entry, out);
+  } else if (entry.law.deletion !== null && !isClean(pods, entry)) {
+    // Its keys go first: it is told when all has gone.
+    queueTask(entry, task);
+  } else tell(node, out, task, kinds.POD_LAW_KEPT, confirmationOf(pods, entry, task.revision, now));
+}
+
+function tell(node: Node, out: Outbox, { to, boot, n }: Task, kind: number, body: unknown): void {
+  out.send(kind, node.self, to, to, boot, n, 0, body);
+}
+
+/** Sees to it that the disk knows every pod host before any of them is given a copy. */
+function storeKnownHosts(node: Node, pods: PodHost, now: Now, out: Outbox): void {
+  if (pods.circleStoring !== 0) return;
+  pods.circleFlying = pods.circle.length;
+  pods.seenWallUs = now.wallUs;
+  const circle = { hosts: [...pods.circle], seenWallUs: lacksMetadata(node, pods, now) ? 0 : now.wallUs };
+  const writes: DiskWrite[] = [{ key: KNOWN_HOSTS_KEY, record: recordOf({ circle }) }];
+  const { isQuarantined, unconfirmedUs } = pods;
+  // The same STORE replaces the old time, so a crash cannot lose the evidence of a gap.
+  if (unconfirmedUs !== null) {
+    const isOpen = isQuarantined || unconfirmedUs > 0;
+    const record = isOpen ? recordOf({ podAbsence: { isQuarantined, unconfirmedUs } }) : null;
+    writes.push({ key: ABSENCE_KEY, record });
+  }
+  pods.circleStoring = store(node, out, 'pods', writes);
+}
+
+export function onPodHostAlarm(node: Node, pods: PodHost, now: Now, out: Outbox): void {
+  watchClock(node, pods, now, out);
+  onRenewAlarm(node, pods, now, out);
+  reconcile(node, pods, now, out);
+  const isTimeOld = now.wallUs - pods.seenWallUs > recordIntervalUs(node);
+  if (!pods.isCircleStored || isTimeOld) storeKnownHosts(node, pods, now, out);
+  onWorksAlarm(node, pods, now, out);
+  onRepairAlarm(node, pods, now, out);
+}
+
+export function nextPodHostUs({ nextRenewUs, nextRepairUs, nextPushUs, works }: PodHost): number {
+  const pushUs = works.size === 0 ? NEVER_US : nextPushUs;
+  return Math.min(nextRenewUs, nextRepairUs, pushUs, works.deadlines.nextUs);
+}

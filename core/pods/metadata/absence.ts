@@ -1,0 +1,161 @@
+import type { Peer } from '../../kernel/peers.ts';
+import { HOUR_US, type Now } from '../../kernel/time.ts';
+import type { Envelope, Outbox } from '../../kernel/envelope.ts';
+import { noteWhy, reply } from '../../base/send.ts';
+import { isOrderedBy } from '../../membership/affiliation.ts';
+import { addressOf } from '../../membership/members.ts';
+import { NOTE_POD_ABSENCE, NOTE_POD_OVERRIDE, POD_OVERRIDDEN } from '../../schema/kinds.ts';
+import { NOT_ADMITTED, NOT_READY } from '../../schema/outcomes.ts';
+import type { ClockReading, PodOverride } from '../../schema/pod-records.ts';
+import { WALL_SKEW_BOUND_US } from '../../schema/request-spec.ts';
+import type { Node } from '../node.ts';
+import { fault, refuse } from '../errors.ts';
+import type { PodHost } from '../state.ts';
+
+/**
+ * Long absences and clock jumps (R6.2-2). A host cannot tell one from the other: both appear as a gap between its wall clock and the
+ * time that it last recorded. So a gap never erases anything. It has two effects, which end independently:
+ *
+ * - After a gap of more than `podAwayUs`, the host quarantines its replicas until every other pod host has sent it its metadata.
+ * - Retention ignores the gap until another host's clock or an operator confirms the time.
+ */
+
+export const QUARANTINED = fault(
+  NOT_READY,
+  'the pod host is in quarantine after a long absence. Its replicas are intact, and it serves them again once it has heard ' +
+    'from every other pod host. For details, run: watershed pod hosts',
+);
+
+export const CLOCK_UNCONFIRMED = fault(
+  NOT_READY,
+  "the pod's retention has ended according to a clock that has jumped. The pod is kept until the time is confirmed. " +
+    'For details, run: watershed pod hosts',
+);
+
+export const RELEASE_WARNING = 'pods whose deletion was never certified may reappear';
+
+/** The interval at which a running host records the time on its disk. */
+export function recordIntervalUs({ config }: Node): number {
+  return Math.min(HOUR_US, Math.floor(config.parameters.podAwayUs / 4));
+}
+
+/** The largest gap that can occur without a clock jump: the recorded time is up to one interval and one alarm old. */
+function normalGapUs(node: Node): number {
+  return 2 * recordIntervalUs(node) + node.config.parameters.podRenewUs;
+}
+
+/** Compares the wall clock with the last recorded time. Call it before anything that may serve or erase a replica. */
+export function watchClock(node: Node, pods: PodHost, now: Now, out: Outbox): void {
+  const gapUs = now.wallUs - pods.seenWallUs;
+  if (pods.seenWallUs === 0 || Math.abs(gapUs) <= normalGapUs(node)) return;
+  pods.seenWallUs = now.wallUs;
+  // A jump backwards cancels an earlier jump forwards, as when somebody corrects the clock.
+  const totalUs = (pods.unconfirmedUs ?? 0) + gapUs;
+  pods.unconfirmedUs = totalUs > normalGapUs(node) ? totalUs : 0;
+  markChanged(pods, now);
+  if (pods.unconfirmedUs > 0)
+    noteAbsence(
+      node,
+      out,
+      'the clock jumped or the host was off: retention waits for the time to be confirmed',
+    );
+  // If the clock went far back, the length of the absence is unknown.
+  if (Math.abs(gapUs) <= node.config.parameters.podAwayUs) return;
+  pods.isQuarantined = true;
+  // Only answers to requests that are sent from now on count.
+  for (const peerHost of pods.peerHosts.values()) Object.assign(peerHost, { hasTold: false, askedN: 0 });
+  noteAbsence(node, out, 'quarantine began: replicas are not served until every other pod host has answered');
+}
+
+/** The pod hosts whose metadata this host must merge before its quarantine ends. */
+export function awaitedHosts({ self }: Node, { circle, absent, unheard, peerHosts }: PodHost): Peer[] {
+  return [...new Set([...circle, ...absent, ...unheard])].filter(
+    (peer) => peer !== self && peerHosts.get(peer)?.hasTold !== true,
+  );
+}
+
+/**
+ * Ends the quarantine once the metadata of all other hosts is on disk here. Quarantined hosts send their metadata like any other, so
+ * hosts that were all away release each other. The warm-up gives this host time to learn of hosts that joined during its absence.
+ */
+export function reconcile(node: Node, pods: PodHost, now: Now, out: Outbox): void {
+  if (!pods.isQuarantined || now.monoUs < pods.readyUs || awaitedHosts(node, pods).length > 0) return;
+  for (const { lawSeq, storedLawSeq } of pods.entries.values()) if (storedLawSeq < lawSeq) return;
+  pods.isQuarantined = false;
+  markChanged(pods, now);
+  noteAbsence(node, out, 'quarantine ended: the tombstones and policies of all pod hosts are merged');
+}
+
+/** Confirms the time if another host's clock agrees. Hosts on one machine share a clock, so they cannot confirm its jumps. */
+export function hearClock(
+  node: Node,
+  pods: PodHost,
+  now: Now,
+  out: Outbox,
+  peer: Peer,
+  { wallUs, isUnconfirmed }: ClockReading,
+): void {
+  const toleranceUs = Math.min(WALL_SKEW_BOUND_US, normalGapUs(node));
+  if (!hasUnconfirmedClock(pods) || Math.abs(wallUs - now.wallUs) > toleranceUs) return;
+  if (isUnconfirmed && machineOf(addressOf(node, peer)) === machineOf(node.config.address)) return;
+  pods.unconfirmedUs = 0;
+  markChanged(pods, now);
+  noteWhy(
+    node,
+    out,
+    NOTE_POD_ABSENCE,
+    '',
+    peer,
+    "another host's clock confirmed the time: retention resumes",
+  );
+}
+
+/** The host name in a URL. Any other address, such as the name of a simulated node, stands for a machine of its own. */
+function machineOf(address: string): string {
+  return /^\w+:\/\/(\[[^\]]*\]|[^:/]*)/.exec(address)?.[1] ?? address;
+}
+
+export function hasUnconfirmedClock({ unconfirmedUs }: PodHost): boolean {
+  return (unconfirmedUs ?? 0) > 0;
+}
+
+/** The time without unconfirmed jumps. Every decision to discard expired data must use it. */
+export function confirmedTime({ unconfirmedUs }: PodHost, now: Now): Now {
+  return unconfirmedUs === null ? now : { monoUs: now.monoUs, wallUs: now.wallUs - unconfirmedUs };
+}
+
+/** Carries out an operator's order to release the quarantine or to confirm the clock, and replies with what it changed. */
+export function onPodOverride(node: Node, pods: PodHost, now: Now, out: Outbox, envelope: Envelope): void {
+  if (!isOrderedBy(node, envelope.from)) {
+    const detail = "only this node's operator can release its quarantine or confirm its clock";
+    refuse(node, out, envelope, { code: NOT_ADMITTED, detail, retryAfterUs: 0 });
+    return;
+  }
+  const order = envelope.body as PodOverride;
+  const done: PodOverride = {
+    release: order.release && pods.isQuarantined,
+    confirmClock: order.confirmClock && hasUnconfirmedClock(pods),
+  };
+  const log = (why: string): void => noteWhy(node, out, NOTE_POD_OVERRIDE, '', envelope.from, why);
+  if (done.release) {
+    pods.isQuarantined = false;
+    log(`an operator released the quarantine: ${RELEASE_WARNING}`);
+  }
+  if (done.confirmClock) {
+    pods.unconfirmedUs = 0;
+    log('an operator confirmed the clock: pods whose retention has ended will be erased');
+  }
+  if (done.release || done.confirmClock) markChanged(pods, now);
+  reply(node, out, envelope, POD_OVERRIDDEN, done);
+}
+
+/** Schedules a write of the host's record at the next alarm. A write that is already under way does not count. */
+function markChanged(pods: PodHost, now: Now): void {
+  pods.isCircleStored = false;
+  pods.circleFlying = 0;
+  pods.nextRenewUs = now.monoUs;
+}
+
+function noteAbsence(node: Node, out: Outbox, why: string): void {
+  noteWhy(node, out, NOTE_POD_ABSENCE, '', node.self, why);
+}

@@ -1,0 +1,163 @@
+import { sign } from '../../base/device-calls.ts';
+import type { Peer } from '../../kernel/peers.ts';
+import type { Now } from '../../kernel/time.ts';
+import type { Envelope, Outbox } from '../../kernel/envelope.ts';
+import { memberStateOf } from '../../membership/members.ts';
+import { LEFT } from '../../membership/member.ts';
+import { NOTE_POD_DELETED, POD_CONSENTED, POD_DELETED, POD_LAW, POD_RULED } from '../../schema/kinds.ts';
+import type { Node } from '../node.ts';
+import { noteWhy, send } from '../../base/send.ts';
+import { certificateHash } from '../../schema/pod-documents.ts';
+import { consentedFor } from '../access/reads.ts';
+import { isClean, versionOf } from './metadata.ts';
+import { graceOf, hasLease, isMajority } from './lease.ts';
+import { notePending } from '../notes.ts';
+import {
+  MAX_KNOWN_HOSTS,
+  type PodDeleted,
+  type PodMetadataKept,
+  type PodMetadataTold,
+  type PodRuled,
+} from '../../schema/pod-records.ts';
+import {
+  awaitedFor,
+  CONSENTING,
+  DELETING,
+  RULING,
+  type PodEntry,
+  type PodHost,
+  type Operation,
+} from '../state.ts';
+import { end, awaitsCopy } from '../operations/operations.ts';
+
+/** Tells every pod host that has not confirmed it what the owner has said. */
+export function spreadMetadata(
+  node: Node,
+  pods: PodHost,
+  operation: Operation,
+  entry: PodEntry,
+  out: Outbox,
+): void {
+  const body: PodMetadataTold = { law: entry.law, seq: entry.lawSeq };
+  const heard = operation.what === DELETING ? entry.confirmed : operation.heard;
+  for (const peer of awaitedFor(pods, entry)) {
+    if (peer !== node.self && !heard.includes(peer)) send(node, out, POD_LAW, peer, body);
+  }
+}
+
+/** Whom the owner still waits for. */
+export function missingOf(pods: PodHost, entry: PodEntry, self: Peer): Peer[] {
+  const isDone = isClean(pods, entry) && entry.storedLawSeq === entry.lawSeq;
+  return awaitedFor(pods, entry).filter((peer) =>
+    peer === self ? !isDone : !entry.confirmed.includes(peer),
+  );
+}
+
+/**
+ * A policy is in force when most pod hosts have it on disk, and all have, or the leases of the others have run out. A deletion is
+ * certified when all that there ever were have confirmed, and not before (R6.2-2).
+ */
+export function finishMetadata(
+  node: Node,
+  pods: PodHost,
+  operation: Operation,
+  entry: PodEntry,
+  now: Now,
+  out: Outbox,
+): void {
+  if (entry.storedLawSeq < entry.lawSeq && entry.storing !== 0) return;
+  // All may know it; but what was given out before they did may still be used for a moment.
+  const isInUse = now.monoUs < Math.max(operation.inUseUntilUs, entry.inUseUntilUs);
+  if (operation.what === DELETING) {
+    // Where so many were there that others may have found no room on a list, nobody knows of all.
+    if (awaitedFor(pods, entry).length >= MAX_KNOWN_HOSTS) return;
+    if (isInUse || operation.signing !== 0 || missingOf(pods, entry, node.self).length > 0) return;
+    operation.atWallUs = now.wallUs;
+    const hash = certificateHash(node.pure, operation.pod, operation.atWallUs);
+    operation.signing = sign(node, out, 'pods', hash);
+    return;
+  }
+  const heard = [node.self, ...operation.heard];
+  if (operation.majorityUs === 0 && isMajority(node, pods, heard))
+    operation.majorityUs = entry.spread.find(({ said }) => said === operation.said)?.sinceUs ?? now.monoUs;
+  if (operation.majorityUs === 0) return;
+  const haveAll = pods.circle.every((peer) => heard.includes(peer));
+  if (!haveAll && now.monoUs < operation.majorityUs + graceOf(node)) return;
+  if (isInUse) return;
+  // What is answered names all that was said before, by whichever device: only with a lease does this host surely know it.
+  if (operation.what === CONSENTING && !hasLease(node, pods, now)) return;
+  if (operation.what === CONSENTING)
+    end(node, pods, operation, out, POD_CONSENTED, consentedFor(node, entry, operation.origin));
+  else {
+    const silent = pods.circle.filter((peer) => !heard.includes(peer) && memberStateOf(node, peer) !== LEFT);
+    const body: PodRuled = {
+      pod: operation.pod,
+      version: operation.lawVersion,
+      missing: silent.length === 0 ? null : silent,
+    };
+    end(node, pods, operation, out, POD_RULED, body);
+  }
+}
+
+/** The certificate is signed. False if it is none of these. */
+export function onCertificateSigned(
+  node: Node,
+  pods: PodHost,
+  out: Outbox,
+  n: number,
+  signature: string,
+): boolean {
+  const operation = pods.works.entries().find(({ signing }) => signing === n && n !== 0);
+  if (operation === undefined) return false;
+  const { pod, atWallUs } = operation;
+  pods.entries.get(pod)!.isCertified = true;
+  noteWhy(node, out, NOTE_POD_DELETED, pod, node.self, 'every pod host that there ever was has confirmed');
+  const body: PodDeleted = { pod, isCertified: true, missing: [], by: node.self, atWallUs, signature };
+  end(node, pods, operation, out, POD_DELETED, body);
+  return true;
+}
+
+/** Another host has metadata on disk, and no copy of what is deleted. */
+export function hearConfirmation(
+  node: Node,
+  pods: PodHost,
+  entry: PodEntry,
+  { from: peer, originBoot, body }: Envelope,
+  now: Now,
+  out: Outbox,
+): void {
+  const { version, isDeleted, seq, inUseUs } = body as PodMetadataKept;
+  if (isDeleted && entry.law.deletion !== null && !entry.confirmed.includes(peer)) {
+    entry.confirmed.push(peer);
+    const missing = missingOf(pods, entry, node.self);
+    const isAwaited = pods.works.entries().some(({ pod, what }) => pod === entry.pod && what === DELETING);
+    if (isAwaited && missing.length > 0) notePending(node, pods, entry, missing, out);
+  }
+  for (const operation of pods.works.entries()) {
+    if (operation.pod !== entry.pod || awaitsCopy(operation)) continue;
+    const isHeard =
+      isDeleted ||
+      (operation.what === RULING && version >= operation.lawVersion) ||
+      (operation.what === CONSENTING && originBoot === node.bootCount && seq >= operation.lawVersion);
+    if (isHeard && !operation.heard.includes(peer)) {
+      operation.heard.push(peer);
+      operation.inUseUntilUs = Math.max(
+        operation.inUseUntilUs,
+        now.monoUs + Math.ceil((inUseUs * 1_001) / 1_000),
+      );
+    }
+    finishMetadata(node, pods, operation, entry, now, out);
+  }
+}
+
+/** What this host can confirm of a pod, and up to which of the asker's words. */
+export function confirmationOf(pods: PodHost, entry: PodEntry, seq: number, now: Now) {
+  return {
+    pod: entry.pod,
+    version: versionOf(entry.law),
+    isDeleted: entry.law.deletion !== null && isClean(pods, entry),
+    seq,
+    inUseUs: Math.max(0, entry.inUseUntilUs - now.monoUs),
+    circle: [...pods.circle],
+  };
+}

@@ -1,0 +1,219 @@
+import { store } from '../../base/device-calls.ts';
+import { KEYS, type Peer, type Pure } from '../../kernel/peers.ts';
+import type { Now } from '../../kernel/time.ts';
+import { recordOf, type DiskWrite } from '../../schema/disk-records.ts';
+import type { Outbox } from '../../kernel/envelope.ts';
+import { DESTROY_KEYS } from '../../schema/kinds.ts';
+import type { Node } from '../node.ts';
+import { isLogSigned, joinLogs, pruneLog } from '../../consent/consent-log.ts';
+import { EMPTY_CONSENT_LOG } from '../../schema/consent-documents.ts';
+import { expiryOf } from '../../schema/location-policy.ts';
+import { findPodPolicyFault, isDeletionSigned, podIdOf } from '../../schema/pod-documents.ts';
+import type { PodPolicy } from '../../schema/pod-terms.ts';
+import { CLOCK_UNCONFIRMED, confirmedTime } from './absence.ts';
+import { GONE, type Fault } from '../errors.ts';
+import { noteStored } from '../notes.ts';
+import { keepCounts } from '../replication/counters.ts';
+import { EMPTY_COPY, metadataKey, pastKey, podKey, type PodMetadata } from '../../schema/pod-records.ts';
+import {
+  contentsFingerprintOf,
+  createEntry,
+  fingerprintOf,
+  type PodEntry,
+  type PodHost,
+  type Task,
+} from '../state.ts';
+import { send } from '../../base/send.ts';
+
+/**
+ * Takes in what an owner has said of a pod, whoever brings it: the highest version of the policy holds, and a deletion beats
+ * all. It is honoured at once and on disk a moment later. Null if it does not hold, or there is no room for it.
+ */
+export function learnMetadata(
+  node: Node,
+  pods: PodHost,
+  now: Now,
+  out: Outbox,
+  said: PodMetadata,
+): PodEntry | null {
+  if (said.policy === null && said.deletion === null) return null;
+  const known = pods.entries.get(said.pod);
+  const confirmed = confirmedTime(pods, now);
+  const told = pruneMetadata(said, confirmed);
+  if (known !== undefined && !isNews(node, told, known.law)) return known;
+  if (!isSigned(node, told, known?.law ?? null)) return null;
+  if (known === undefined) {
+    if (pods.entries.size >= node.config.parameters.maxPods) return null;
+    const entry = createEntry(pods, told as PodEntry['law']);
+    save(node, entry, out);
+    return entry;
+  }
+  known.law = joinMetadata(node.pure, pruneMetadata(known.law, confirmed), told) as PodEntry['law'];
+  known.lawSeq = ++pods.lawSeq;
+  if (known.law.deletion !== null) letGo(node, pods, known, out);
+  save(node, known, out);
+  return known;
+}
+
+/** A join: deletion first, then the higher version; of two under one version, which no honest owner signs, either, but the same everywhere. */
+export function joinMetadata(pure: Pick<Pure, 'rank'>, left: PodMetadata, right: PodMetadata): PodMetadata {
+  const { pod } = left;
+  if (left.deletion !== null || right.deletion !== null)
+    return { pod, policy: null, deletion: left.deletion ?? right.deletion, book: NO_CONSENT_LOG };
+  if (left.policy === null || right.policy === null) return left.policy === null ? right : left;
+  const policy = isLater(right.policy, left.policy) ? right.policy : left.policy;
+  const book = joinLogs(pure, policy.terms.owner, left.book, right.book) as PodMetadata['book'];
+  if (policy === left.policy && book === left.book) return left;
+  return { pod, policy, deletion: null, book };
+}
+
+export const NO_CONSENT_LOG = EMPTY_CONSENT_LOG as PodMetadata['book'];
+
+function isNews(node: Node, told: PodMetadata, known: PodMetadata): boolean {
+  return joinMetadata(node.pure, known, told) !== known && known.deletion === null;
+}
+
+/** Removes what has expired, also from what others tell. Otherwise hosts would tell it to one another for ever. */
+function pruneMetadata(law: PodMetadata, now: Now): PodMetadata {
+  const book = pruneLog(law.book, now.wallUs) as PodMetadata['book'];
+  return book === law.book ? law : { ...law, book };
+}
+
+function isLater(left: PodPolicy, right: PodPolicy): boolean {
+  if (left.terms.version !== right.terms.version) return left.terms.version > right.terms.version;
+  return left.signature < right.signature;
+}
+
+function isSigned(
+  node: Node,
+  { pod, policy, deletion, book }: PodMetadata,
+  known: PodMetadata | null,
+): boolean {
+  const { pure } = node;
+  if (deletion !== null)
+    return podIdOf(pure, deletion.owner, deletion.number) === pod && isDeletionSigned(pure, deletion);
+  if (policy === null) return false;
+  const { owner, number } = policy.terms;
+  return (
+    podIdOf(pure, owner, number) === pod &&
+    findPodPolicyFault(pure, policy) === null &&
+    isLogSigned(pure, owner, pod, book, known?.book)
+  );
+}
+
+/** Whether a pod is no more: deleted by its owner, or by the end of its retention (R6.1-5). */
+export function isOver({ law }: Pick<PodEntry, 'law'>, now: Now): boolean {
+  if (law.policy === null) return law.deletion !== null;
+  const { policy, sinceWallUs } = law.policy.terms;
+  const expiryWallUs = expiryOf(policy, sinceWallUs);
+  return expiryWallUs !== null && now.wallUs >= expiryWallUs;
+}
+
+/** The refusal for a pod that `isOver`. A pod that has expired only because of an unconfirmed clock jump is still there. */
+export function goneFault({ pods }: Node, entry: PodEntry, now: Now): Fault {
+  return isOver(entry, confirmedTime(pods!, now)) ? GONE : CLOCK_UNCONFIRMED;
+}
+
+/** Which version of the policy is known; 0 when there is none any more. */
+export function versionOf({ policy }: PodMetadata): number {
+  return policy?.terms.version ?? 0;
+}
+
+/**
+ * A pod goes from this host, in an order that no crash turns around: what says so is on disk, then its keys are destroyed, and
+ * with them whatever is left of it anywhere, then the copy is erased (R6.2-2). Who calls it stores what has changed.
+ */
+export function letGo(node: Node, pods: PodHost, entry: PodEntry, out: Outbox): void {
+  if (pods.areKeysListed && entry.keys.length === 0 && entry.minting === 0) {
+    entry.wanted = null;
+    return;
+  }
+  const isSaid = entry.storedLawSeq === entry.lawSeq;
+  if (!pods.areKeysListed || entry.minting !== 0 || entry.destroying !== 0 || !isSaid) return;
+  entry.destroying = send(node, out, DESTROY_KEYS, KEYS, { pod: entry.pod });
+}
+
+/** Whether nothing is left here of a pod that can be read, nor of a key. */
+export function isClean(pods: PodHost, { copy, keys, minting, destroying }: PodEntry): boolean {
+  return copy === null && pods.areKeysListed && keys.length === 0 && minting === 0 && destroying === 0;
+}
+
+/** Has the disk take what has changed of a pod; while it is writing, once more after it. Metadata and copy change together. */
+export function save(node: Node, entry: PodEntry, out: Outbox): void {
+  entry.isChanged = entry.storing !== 0;
+  if (entry.isChanged) return;
+  // What waited for the disk when its owner deleted the pod is not written any more.
+  if (entry.law.deletion !== null && entry.wanted !== null) entry.wanted = entry.copy;
+  const { pod, law, lawSeq, wanted, copy } = entry;
+  const writes: DiskWrite[] = [];
+  if (entry.storedLawSeq !== lawSeq)
+    writes.push({ key: metadataKey(pod), record: recordOf({ podLaw: law }) });
+  // Erase a deleted pod even if its record is unreadable: something may be left on a rotten disk.
+  const isErased = wanted === null && law.deletion !== null && writes.length > 0;
+  if (wanted !== copy || isErased)
+    writes.push({
+      key: podKey(pod),
+      record: wanted === null ? null : recordOf({ pod: { pod, copy: wanted } }),
+    });
+  const isParting = wanted === null && copy !== null && law.deletion === null;
+  if (isParting) keepCounts(node, entry, copy);
+  if (isParting || (law.deletion !== null && entry.counted.length > 0)) writes.push(pastOf(entry));
+  entry.flyingLawSeq = lawSeq;
+  entry.writing = wanted;
+  entry.flying.push(...entry.queued.splice(0));
+  entry.storing = store(node, out, 'pods', writes);
+  node.pods!.index.noteStore(entry.storing, pod);
+}
+
+/** How a disk remembers what was counted of a pod; of one that is deleted nothing is remembered. */
+export function pastOf({ pod, law, counted }: PodEntry): DiskWrite {
+  const copy = { ...EMPTY_COPY, spent: counted };
+  return { key: pastKey(pod), record: law.deletion === null ? recordOf({ pod: { pod, copy } }) : null };
+}
+
+/** What a STORE of a pod has brought: what waits for it and can be done now, or has been in vain. */
+export function onEntryStored(
+  node: Node,
+  pods: PodHost,
+  entry: PodEntry,
+  now: Now,
+  out: Outbox,
+  isFine: boolean,
+): Task[] {
+  entry.storing = 0;
+  const had = entry.copy !== null;
+  const isDeleted = entry.law.deletion !== null;
+  const tasks = entry.flying.splice(0);
+  if (!isFine) {
+    // A copy that the disk rejects was not taken. Metadata applies all the same, and is written when there is room.
+    entry.wanted = isDeleted && entry.keys.length === 0 ? null : entry.copy;
+    entry.isChanged = false;
+    return [...tasks, ...entry.queued.splice(0)];
+  }
+  entry.storedLawSeq = Math.max(entry.storedLawSeq, entry.flyingLawSeq);
+  if (entry.writing !== entry.copy) {
+    entry.copy = entry.writing;
+    entry.revision++;
+    entry.print = fingerprintOf(node, entry.copy);
+    entry.contents = contentsFingerprintOf(node, entry.copy);
+  }
+  const isLeft = isDeleted && !isClean(pods, entry);
+  if (isLeft) letGo(node, pods, entry, out);
+  noteStored(node, entry, had, isOver(entry, now), tasks, out);
+  if (entry.isChanged || (isLeft && entry.wanted !== entry.copy)) save(node, entry, out);
+  return tasks;
+}
+
+/** What waits for the next STORE of a pod; without anything to store it still goes by the disk, in its turn. */
+export function queueTask(entry: PodEntry, task: Task): boolean {
+  if (entry.queued.length >= MAX_QUEUED) return false;
+  entry.queued.push(task);
+  return true;
+}
+
+const MAX_QUEUED = 128;
+
+/** A task that tells another host. */
+export function tellTask(what: number, to: Peer, boot: number, n: number, revision: number): Task {
+  return { what, key: 0, to, boot, n, revision };
+}

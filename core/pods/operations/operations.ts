@@ -1,0 +1,74 @@
+import type { Now } from '../../kernel/time.ts';
+import type { Envelope, Outbox } from '../../kernel/envelope.ts';
+import { REFUSED } from '../../schema/kinds.ts';
+import type { Node } from '../node.ts';
+import { replyTo, type ReplyAddress } from '../../base/reply-address.ts';
+import type { Fault } from '../errors.ts';
+import { READING, WRITING, type PodHost, type Operation } from '../state.ts';
+
+/** Takes up what somebody asks. */
+export function createOperation(
+  pods: PodHost,
+  now: Now,
+  envelope: Envelope,
+  what: number,
+  pod: string,
+  time: { readonly timeLeftUs: number; readonly notAfterWallUs: number },
+): Operation {
+  const { origin, originBoot, n, attempt, from: asker } = envelope;
+  const operation: Operation = {
+    key: pods.works.takeKey(),
+    origin,
+    originBoot,
+    n,
+    attempt,
+    asker,
+    what,
+    pod,
+    version: null,
+    revision: 0,
+    said: '',
+    read: null,
+    heard: [],
+    lawVersion: 0,
+    majorityUs: 0,
+    inUseUntilUs: 0,
+    dueUs: now.monoUs + time.timeLeftUs,
+    byWallUs: time.notAfterWallUs,
+    signing: 0,
+    atWallUs: 0,
+  };
+  pods.works.add(operation, operation.dueUs);
+  return operation;
+}
+
+export function end(
+  node: Node,
+  pods: PodHost,
+  operation: Operation,
+  out: Outbox,
+  kind: number,
+  body: unknown,
+): void {
+  pods.works.delete(operation);
+  replyTo(node, out, addressOf(operation), kind, body);
+}
+
+export function addressOf({ asker, origin, originBoot, n, attempt }: Operation): ReplyAddress {
+  return { to: asker, origin, originBoot, n, attempt };
+}
+
+export function refuseOperation(
+  node: Node,
+  pods: PodHost,
+  operation: Operation,
+  out: Outbox,
+  { code, detail, retryAfterUs = 0 }: Fault,
+): void {
+  end(node, pods, operation, out, REFUSED, { code, retryAfterUs, detail, struck: [] });
+}
+
+/** Whether it waits for a second holder to have the copy, and not for pod hosts to know the metadata. */
+export function awaitsCopy({ what }: Operation): boolean {
+  return what === WRITING || what === READING;
+}

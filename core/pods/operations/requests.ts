@@ -1,0 +1,331 @@
+import type { Peer } from '../../kernel/peers.ts';
+import type { Now } from '../../kernel/time.ts';
+import type { Envelope, Outbox } from '../../kernel/envelope.ts';
+import { POD_WRITTEN } from '../../schema/kinds.ts';
+import type { Node } from '../node.ts';
+import { reply } from '../../base/send.ts';
+import { isDurablePlace } from '../../schema/location-policy.ts';
+import { findPodPolicyFault, isDeletionSigned, podIdOf } from '../../schema/pod-documents.ts';
+import type { PodPolicy } from '../../schema/pod-terms.ts';
+import { NO_CAPABLE_NODE, NO_ELIGIBLE_NODE, NOT_ADMITTED, NOT_READY } from '../../schema/outcomes.ts';
+import { UNHEARD } from '../client/candidates.ts';
+import { joinCopies } from '../replication/merge.ts';
+import { hasSealed, isSealed } from '../replication/exports.ts';
+import { fault, findPlaceFault, GONE, noRoom, refuse, type Fault } from '../errors.ts';
+import { decideGiving, receiptFor, receiptOf } from '../access/reads.ts';
+import { findOpeningFault, giveFound } from '../access/keys.ts';
+import { goneFault, isOver, learnMetadata, NO_CONSENT_LOG } from '../metadata/metadata.ts';
+import { baseOf, numberWrite } from '../replication/counters.ts';
+import {
+  countUnheard,
+  eligiblePlaces,
+  mayHold,
+  ownPlace,
+  placesOf,
+  type Place,
+} from '../replication/placement.ts';
+import {
+  EMPTY_COPY,
+  MAX_KNOWN_HOSTS,
+  type PodCopy,
+  type PodDelete,
+  type PodMetadata,
+  type PodRead,
+  type PodRule,
+  type PodWrite,
+} from '../../schema/pod-records.ts';
+import { addUse } from '../access/receipts.ts';
+import {
+  bytesOf,
+  DELETING,
+  isHeld,
+  READING,
+  ruleOf,
+  RULING,
+  usedBytes,
+  WRITING,
+  type PodEntry,
+  type PodHost,
+  type Operation,
+} from '../state.ts';
+import {
+  MAX_OPEN_SIBLINGS,
+  MAX_VERSIONS,
+  isSeen,
+  lastOf,
+  MAX_VECTOR,
+  type Version,
+} from '../../schema/pod-version.ts';
+import { createOperation } from './operations.ts';
+import { goOnWhenStored, isAloneWith } from './progress.ts';
+import { findHeldFault, findWriterFault, openPod } from './write-checks.ts';
+import { replyAddressOf } from '../../base/reply-address.ts';
+
+/** An owner writes: a new version, after all that the owner has seen of the pod (R6.1-6). */
+export function onPodWrite(node: Node, pods: PodHost, now: Now, out: Outbox, envelope: Envelope): void {
+  const write = envelope.body as PodWrite;
+  const { owner, number } = write.policy.terms;
+  const pod = podIdOf(node.pure, owner, number);
+  const wrong = findWriteFault(node, now, write, envelope, pods.entries.get(pod));
+  if (wrong !== null) {
+    refuse(node, out, envelope, wrong);
+    return;
+  }
+  const entry = openPod(node, pods, now, out, pod, write.policy);
+  if ('code' in entry) {
+    refuse(node, out, envelope, entry);
+    return;
+  }
+  const known = findWritten(entry, envelope);
+  const version = known ?? versionOf(node, entry, write, envelope, now);
+  if (version === null) {
+    // Written long since, and others after it. Those this writer may never have read.
+    const vector = [...write.context];
+    const isFragile = isAloneWith(node, pods, entry, now, write.content.keyId);
+    reply(node, out, envelope, POD_WRITTEN, { vector, isFragile, primary: node.self });
+    return;
+  }
+  const refusal = known === null ? findRoomFault(node, pods, entry, version) : null;
+  if (refusal !== null) {
+    refuse(node, out, envelope, refusal);
+    return;
+  }
+  const operation = createOperation(pods, now, envelope, WRITING, pod, write);
+  operation.version = version as Operation['version'];
+  if (known === null) entry.wanted = withVersion(node, entry, version) as PodEntry['wanted'];
+  goOnWhenStored(node, pods, entry, operation, now, out);
+}
+
+function findWriteFault(
+  node: Node,
+  now: Now,
+  { policy, content, context, notAfterWallUs }: PodWrite,
+  { origin }: Envelope,
+  entry: PodEntry | undefined,
+): Fault | null {
+  const wrong = findWriterFault(node, now, policy, notAfterWallUs, origin, entry);
+  if (wrong !== null) return wrong;
+  if (policy.terms.policy.encryptionRequired && content.keyId === 0)
+    return fault(NO_ELIGIBLE_NODE, 'the policy asks for sealed contents, and this one is not');
+  if (content.keyId !== 0 && !(entry?.keys ?? []).includes(content.keyId))
+    return fault(NO_CAPABLE_NODE, 'this host has not the key that it is sealed with');
+  if (!policy.terms.policy.encryptionRequired) return null;
+  const open = (entry?.wanted?.versions ?? []).filter((version) => version.content.keyId === 0);
+  if (open.some(({ dot }) => !isSeen(context, dot)))
+    return fault(NO_ELIGIBLE_NODE, 'the pod has open contents: read them, and write what is to follow them');
+  return null;
+}
+
+function findRoomFault(node: Node, pods: PodHost, entry: PodEntry, version: Version): Fault | null {
+  const { availableBytes, maxPodBytes } = node.config.manifest.podStorage!;
+  const next = withVersion(node, entry, version);
+  const isOld = next.versions.length > lastOf(next.versions).length;
+  const kept = isOld ? ', with what a legal hold keeps of it' : '';
+  if (bytesOf(next) > maxPodBytes)
+    return fault(NO_ELIGIBLE_NODE, `a pod may have ${maxPodBytes} bytes here${kept}`);
+  if (next.versions.length >= MAX_VERSIONS)
+    return fault(NO_ELIGIBLE_NODE, `a pod may have ${MAX_VERSIONS} versions${kept}`);
+  if (usedBytes(pods) - bytesOf(entry.wanted) + bytesOf(next) > availableBytes)
+    return noRoom('there is no room for so many bytes');
+  if (lastOf(next.versions).length > MAX_OPEN_SIBLINGS)
+    return noRoom('there are too many concurrent versions: read them, and write what is to follow them');
+  if (version.context.length >= MAX_VECTOR) return noRoom('too many hosts have taken writes of the pod');
+  return null;
+}
+
+/** What the same request has written already; null: nothing that still stands. */
+function findWritten({ wanted }: PodEntry, { origin, originBoot, n }: Envelope): Version | null {
+  const isIt = (one: Version): boolean =>
+    one.writer === origin && one.writerBoot === originBoot && one.n === n;
+  return (wanted?.versions ?? []).find(isIt) ?? null;
+}
+
+/** The version that a write makes; null if it has been made, and others came after it. */
+function versionOf(
+  node: Node,
+  entry: PodEntry,
+  { content, context }: PodWrite,
+  { origin: writer, originBoot: writerBoot, n }: Envelope,
+  now: Now,
+): Version | null {
+  const isPast = (entry.wanted?.recent ?? []).some(
+    (one) => one.writer === writer && one.writerBoot === writerBoot && one.n === n,
+  );
+  if (isPast) return null;
+  const dot = numberWrite(node, entry, context);
+  return { content, dot, context, writer, writerBoot, n, wallUs: now.wallUs };
+}
+
+function withVersion(node: Node, entry: PodEntry, version: Version): PodCopy {
+  const { writer, writerBoot, n } = version;
+  const added = { ...EMPTY_COPY, versions: [version], recent: [{ writer, writerBoot, n }] };
+  return joinCopies(node, baseOf(entry), added as unknown as PodCopy, isHeld(entry.law));
+}
+
+/** Its owner reads a pod, or somebody else to whom the owner has consented (R6.2-1, R6.2-4). */
+export function onPodRead(node: Node, pods: PodHost, now: Now, out: Outbox, envelope: Envelope): void {
+  const read = envelope.body as PodRead;
+  const pod = podIdOf(node.pure, read.owner, read.number);
+  const entry = pods.entries.get(pod);
+  // Who asks again for the same is given the same, under the receipt that there is.
+  const wanted = entry?.wanted ?? null;
+  const isKnown = wanted !== null && receiptFor(wanted, node.self, envelope) !== undefined;
+  const verdict = decideGiving(node, pods, now, read, envelope, entry, isKnown);
+  if (entry === undefined || (verdict !== null && 'code' in verdict)) {
+    refuse(node, out, envelope, (verdict as Fault | null) ?? GONE);
+    return;
+  }
+  if (verdict === null) {
+    const shut = hasSealed(entry.copy!) ? findOpeningFault(node, now, read, read.owner, pod, envelope) : null;
+    if (shut === null) giveFound(node, pods, now, out, entry, replyAddressOf(envelope), read);
+    else refuse(node, out, envelope, shut);
+    return;
+  }
+  if (!isKnown) {
+    // What somebody else is given is on the owner's list before it is given out.
+    const receipt = receiptOf(node, now, entry, read, envelope, verdict);
+    const counted = addUse(node.pure, entry.wanted!, receipt, verdict.limits);
+    entry.wanted = { ...entry.wanted, ...counted } as PodEntry['wanted'];
+  }
+  const operation = createOperation(pods, now, envelope, READING, pod, read);
+  operation.read = read as Operation['read'];
+  goOnWhenStored(node, pods, entry, operation, now, out);
+}
+
+/** An owner deletes a pod: for good, and everywhere (R6.2-2). Who asks again is told how far it has come. */
+export function onPodDelete(node: Node, pods: PodHost, now: Now, out: Outbox, envelope: Envelope): void {
+  const { deletion, circle, ...time } = envelope.body as PodDelete;
+  const pod = podIdOf(node.pure, deletion.owner, deletion.number);
+  const policy = pods.entries.get(pod)?.law.policy ?? null;
+  if (deletion.owner !== envelope.origin)
+    refuse(node, out, envelope, fault(NOT_ADMITTED, 'a pod is deleted by its owner'));
+  else if (!isDeletionSigned(node.pure, deletion))
+    refuse(node, out, envelope, fault(NOT_ADMITTED, 'the owner has not signed the deletion'));
+  else if (policy?.terms.policy.retention.legalHold === true)
+    refuse(
+      node,
+      out,
+      envelope,
+      fault(NO_ELIGIBLE_NODE, 'a legal hold keeps the pod: nothing is deleted while it holds'),
+    );
+  else {
+    const metadata = { pod, policy: null, deletion, book: NO_CONSENT_LOG };
+    const entry = learnMetadata(node, pods, now, out, metadata);
+    if (entry !== null) heedWitness(entry, circle);
+    establish(node, pods, now, out, envelope, metadata, DELETING, time);
+  }
+}
+
+/** The gateway knows of pod hosts that this one may never have met: they, too, are to confirm. */
+function heedWitness({ witnessed }: PodEntry, circle: readonly Peer[]): void {
+  for (const peer of circle)
+    if (!witnessed.includes(peer) && witnessed.length < MAX_KNOWN_HOSTS) witnessed.push(peer);
+}
+
+/** An owner sets another policy (R6.1-6): it is in force when no host can act on the old one any more. */
+export function onPodRule(node: Node, pods: PodHost, now: Now, out: Outbox, envelope: Envelope): void {
+  const { policy, ...time } = envelope.body as PodRule;
+  const pod = podIdOf(node.pure, policy.terms.owner, policy.terms.number);
+  const entry = pods.entries.get(pod);
+  const wrong = findRuleFault(node, pods, now, policy, envelope.origin, entry);
+  if (wrong !== null) refuse(node, out, envelope, wrong);
+  else
+    establish(
+      node,
+      pods,
+      now,
+      out,
+      envelope,
+      { pod, policy, deletion: null, book: NO_CONSENT_LOG },
+      RULING,
+      time,
+    );
+}
+
+function findRuleFault(
+  node: Node,
+  pods: PodHost,
+  now: Now,
+  policy: PodPolicy,
+  origin: Peer,
+  entry: PodEntry | undefined,
+): Fault | null {
+  const { terms } = policy;
+  if (terms.owner !== origin) return fault(NOT_ADMITTED, 'the policy of a pod is set by its owner');
+  if (entry !== undefined && isOver(entry, now)) return goneFault(node, entry, now);
+  const refusal = findPodPolicyFault(node.pure, policy);
+  if (refusal !== null) return fault(NO_ELIGIBLE_NODE, refusal);
+  const known = entry?.law.policy ?? null;
+  const isOld = known !== null && known.terms.version >= terms.version;
+  if (isOld && known.signature !== policy.signature)
+    return fault(
+      NO_ELIGIBLE_NODE,
+      `version ${known.terms.version} of the policy is known: a new one has a higher number`,
+    );
+  const unsealed = terms.policy.encryptionRequired ? findOpenFault(node, pods, now, policy, entry) : null;
+  if (unsealed !== null) return unsealed;
+  const rule = ruleOf({ pod: '', policy, deletion: null, book: NO_CONSENT_LOG } as PodEntry['law'])!;
+  const isPlace = (place: Place): boolean => isDurablePlace(rule, place.region) && mayHold(rule, place);
+  if (placesOf(node, pods.peerHosts, now).some(isPlace)) return null;
+  return countUnheard(node, pods.peerHosts) > 0
+    ? fault(NOT_READY, UNHEARD)
+    : fault(NO_ELIGIBLE_NODE, 'no pod host of this cluster lies where the policy allows it');
+}
+
+/** Why a policy that asks for encryption cannot be set yet, or null. */
+function findOpenFault(
+  node: Node,
+  pods: PodHost,
+  now: Now,
+  policy: PodPolicy,
+  entry: PodEntry | undefined,
+): Fault | null {
+  const held = findHeldFault(policy, entry);
+  if (held !== null) return held;
+  const rule = ruleOf({ pod: '', policy, deletion: null, book: NO_CONSENT_LOG })!;
+  // Its copy is to go, and nobody brings it what has been sealed.
+  if (!isSealed(entry?.wanted ?? null) && !mayHold(rule, ownPlace(node, now)))
+    return fault(
+      NO_CAPABLE_NODE,
+      'this host is not to hold the pod then, so others know whether it is sealed',
+    );
+  if (!isSealed(entry?.wanted ?? null))
+    return fault(
+      NO_ELIGIBLE_NODE,
+      'the pod has open contents: write what is to follow them under this policy first, which seals it',
+    );
+  const known = entry?.law.policy ?? null;
+  if (entry === undefined || entry.wanted !== null || known?.terms.policy.encryptionRequired !== false)
+    return null;
+  // Where nobody has written anything the first of its hosts has no copy; of others that says nothing.
+  const before = ruleOf(entry.law)!;
+  const [first] = eligiblePlaces(node, pods.peerHosts, now, entry.pod, before);
+  // Under a policy that the cluster cannot meet it takes no write, and is the first all the same.
+  const isFirst =
+    findPlaceFault(node, pods, now, entry.pod, before) === null ||
+    (first?.peer === node.self && countUnheard(node, pods.peerHosts) === 0);
+  return isFirst
+    ? null
+    : fault(NO_CAPABLE_NODE, 'there is no copy of the pod here, so nobody can tell whether it is sealed');
+}
+
+function establish(
+  node: Node,
+  pods: PodHost,
+  now: Now,
+  out: Outbox,
+  envelope: Envelope,
+  metadata: PodMetadata,
+  what: number,
+  time: { readonly timeLeftUs: number; readonly notAfterWallUs: number },
+): void {
+  const entry = learnMetadata(node, pods, now, out, metadata);
+  if (entry === null) {
+    refuse(node, out, envelope, noRoom('it is not signed by the owner, or there is no room for it'));
+    return;
+  }
+  const operation = createOperation(pods, now, envelope, what, metadata.pod, time);
+  operation.lawVersion = metadata.policy?.terms.version ?? 0;
+  if (what === RULING) operation.said = `${operation.lawVersion}`;
+  goOnWhenStored(node, pods, entry, operation, now, out);
+}

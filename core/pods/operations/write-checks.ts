@@ -1,0 +1,62 @@
+import type { Peer } from '../../kernel/peers.ts';
+import type { Now } from '../../kernel/time.ts';
+import type { Outbox } from '../../kernel/envelope.ts';
+import type { Node } from '../node.ts';
+import { findPodPolicyFault } from '../../schema/pod-documents.ts';
+import type { PodPolicy } from '../../schema/pod-terms.ts';
+import { DEADLINE_EXCEEDED, NO_ELIGIBLE_NODE, NOT_ADMITTED } from '../../schema/outcomes.ts';
+import { WALL_SKEW_BOUND_US } from '../../schema/request-spec.ts';
+import { fault, findPlaceFault, GONE, noRoom, type Fault } from '../errors.ts';
+import { isSealed } from '../replication/exports.ts';
+import { goneFault, isOver, learnMetadata, NO_CONSENT_LOG } from '../metadata/metadata.ts';
+import type { PodMetadata } from '../../schema/pod-records.ts';
+import { ruleOf, type PodEntry, type PodHost } from '../state.ts';
+
+/** What an owner must pass who writes, and a gateway that is to seal what an owner writes. */
+
+/** Whether the owner says it, in time, under the newest policy that is known, and there is still a pod. */
+export function findWriterFault(
+  node: Node,
+  now: Now,
+  policy: PodPolicy,
+  notAfterWallUs: number,
+  origin: Peer,
+  entry: PodEntry | undefined,
+): Fault | null {
+  if (policy.terms.owner !== origin) return fault(NOT_ADMITTED, 'a pod is written by its owner');
+  if (now.wallUs >= notAfterWallUs + WALL_SKEW_BOUND_US)
+    return fault(DEADLINE_EXCEEDED, 'it was to be written earlier');
+  if (entry !== undefined && isOver(entry, now)) return goneFault(node, entry, now);
+  const refusal = findPodPolicyFault(node.pure, policy);
+  if (refusal !== null) return fault(NO_ELIGIBLE_NODE, refusal);
+  if ((entry?.law.policy?.terms.version ?? 0) > policy.terms.version)
+    return fault(NO_ELIGIBLE_NODE, 'a newer policy of the pod is known: write under that one');
+  return findHeldFault(policy, entry);
+}
+
+/** Whether a policy asks for sealed contents, and for a legal hold that keeps open ones: null if not. */
+export function findHeldFault({ terms }: PodPolicy, entry: PodEntry | undefined): Fault | null {
+  const { encryptionRequired, retention } = terms.policy;
+  if (!encryptionRequired || !retention.legalHold || isSealed(entry?.wanted ?? null)) return null;
+  return fault(
+    NO_ELIGIBLE_NODE,
+    'a legal hold keeps open contents of the pod: it cannot be sealed while the hold lasts',
+  );
+}
+
+/** Takes in the policy under which it is written, and says whether this host is the one to take it. */
+export function openPod(
+  node: Node,
+  pods: PodHost,
+  now: Now,
+  out: Outbox,
+  pod: string,
+  policy: PodPolicy,
+): PodEntry | Fault {
+  const metadata = { pod, policy: policy as PodMetadata['policy'], deletion: null, book: NO_CONSENT_LOG };
+  const entry = learnMetadata(node, pods, now, out, metadata);
+  if (entry === null) return noRoom('there is no room for another pod');
+  const rule = ruleOf(entry.law);
+  if (rule === null || isOver(entry, now)) return GONE;
+  return findPlaceFault(node, pods, now, pod, rule) ?? entry;
+}

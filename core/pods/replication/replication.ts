@@ -1,0 +1,333 @@
+import type { Peer } from '../../kernel/peers.ts';
+import type { Now } from '../../kernel/time.ts';
+import type { Envelope, Outbox } from '../../kernel/envelope.ts';
+import { DEAD } from '../../membership/member.ts';
+import { memberStateOf } from '../../membership/members.ts';
+import { POD_COPY, POD_KEPT, POD_OFFER } from '../../schema/kinds.ts';
+import type { Node } from '../node.ts';
+import { countRefusal, REFUSAL_LATE } from '../../base/refusals.ts';
+import { reply, send } from '../../base/send.ts';
+import { allowsStorage } from '../../schema/location-policy.ts';
+import { podIdOf } from '../../schema/pod-documents.ts';
+import { WALL_SKEW_BOUND_US } from '../../schema/request-spec.ts';
+import { isSealed, isToSeal, mayExport, mayOffer, waitingUntil } from './exports.ts';
+import { keysOf, pushKeys } from '../access/keys.ts';
+import { hasLease, mayTakeIn } from '../metadata/lease.ts';
+import {
+  isOver,
+  learnMetadata,
+  letGo,
+  NO_CONSENT_LOG,
+  queueTask,
+  save,
+  tellTask,
+} from '../metadata/metadata.ts';
+import { baseOf } from './counters.ts';
+import { noteDeclined } from '../notes.ts';
+import {
+  eligiblePlaces,
+  placesOfPeerHosts,
+  holdersFor,
+  isAlive,
+  isIdle,
+  isPresent,
+  mayBeSecond,
+  mayHaveKey,
+  mayHold,
+  ownPlace,
+  witnessesFor,
+  type Place,
+} from './placement.ts';
+import {
+  KEPT,
+  NOT_KEPT,
+  RECORDS_WANTED,
+  WANTED,
+  type PodCopied,
+  type PodCopy,
+  type PodKept,
+  type PodOffer,
+} from '../../schema/pod-records.ts';
+import {
+  bytesOf,
+  holdersRuleOf,
+  isHeld,
+  createOther,
+  fingerprintOf,
+  ruleOf,
+  TELL_KEPT,
+  usedBytes,
+  type PodEntry,
+  type PodHost,
+} from '../state.ts';
+import { joinCopies } from './merge.ts';
+import { compareDots, isSeen, type Dot } from '../../schema/pod-version.ts';
+
+/** How long a host that was told of a copy has to say something before it is told again. */
+export const AGAIN_US = 1_000_000;
+
+/** Brings the pod to those who are to hold it and have not said that they do. */
+export function pushEntry(node: Node, pods: PodHost, entry: PodEntry, now: Now, out: Outbox): void {
+  const rule = holdersRuleOf(entry);
+  if (rule === null || (entry.copy === null && entry.keys.length === 0)) return;
+  const byWallUs = waitingUntil(pods, entry);
+  const isAway = ({ peer }: Place): boolean =>
+    peer !== node.self && memberStateOf(node, peer) !== DEAD && isPresent(node, pods.peerHosts, now, peer);
+  // Suspects get their copy too, since they are often alive, but after the others; so do those that took none before.
+  const isTrusted = ({ peer }: Place): boolean => isAlive(node, peer) && !isIdle(node, entry, now, peer);
+  // Hosts that can make a write safe come first, even suspects: no other copy ends the owner's wait.
+  const priorityOf = (place: Place): number =>
+    2 * Number(mayBeSecond(rule, place, rule.needsKey === true)) + Number(isTrusted(place));
+  const isUsed = pods.works.entries().some(({ pod, read }) => pod === entry.pod && read !== null);
+  const targets =
+    byWallUs === 0
+      ? (isUsed ? witnessesFor : holdersFor)(node, pods, entry, now).filter(isAway)
+      : eligiblePlaces(node, pods.peerHosts, now, entry.pod, rule)
+          .filter(isAway)
+          .sort((left, right) => priorityOf(right) - priorityOf(left))
+          .slice(0, node.config.parameters.podCopies - 1);
+  // Those that take nothing are asked seldom, unless somebody waits: an owner, or a reader whose receipt nobody else can take.
+  const isUrgent = byWallUs > 0 || (isUsed && !targets.some(isTrusted));
+  if (entry.copy !== null) pushCopy(node, pods, entry, now, out, targets, byWallUs, isUrgent);
+  pushKeys(node, pods, entry, now, out, targets, byWallUs);
+}
+
+function pushCopy(
+  node: Node,
+  pods: PodHost,
+  entry: PodEntry,
+  now: Now,
+  out: Outbox,
+  targets: readonly Place[],
+  byWallUs: number,
+  isUrgent: boolean,
+): void {
+  for (const place of targets) {
+    const { peer } = place;
+    const other = entry.others.get(peer);
+    // Holders are asked again from time to time: one that left the cluster for a moment has dropped its copy without a
+    // word.
+    const isSure = other !== undefined && other.revision >= entry.revision;
+    const isResting = isSure || (!isUrgent && isIdle(node, entry, now, peer));
+    const restUs = isResting ? node.config.parameters.podRepairAfterUs : AGAIN_US;
+    if (other !== undefined && (now.monoUs - other.toldUs < restUs || (isSure && byWallUs > 0))) continue;
+    if (!mayOffer(node, pods, entry, now, place, byWallUs)) continue;
+    const known = other ?? createOther();
+    const idleUs = isSure || isToSeal(entry) ? 0 : known.idleUs || Math.max(1, now.monoUs);
+    entry.others.set(peer, { ...known, toldUs: now.monoUs, idleUs });
+    if (byWallUs > 0 && !isToSeal(entry)) sendCopy(node, entry, out, peer, byWallUs);
+    else {
+      const { pod, revision, print, contents } = entry;
+      const writes = isToSeal(entry) ? entry.copy!.versions.map(({ dot }) => dot) : null;
+      const body: PodOffer = { pod, revision, print, contents, writes };
+      send(node, out, POD_OFFER, peer, body);
+    }
+  }
+}
+
+/** @param isWhole whether the versions go along, or only the records of who has used them */
+function sendCopy(
+  node: Node,
+  entry: PodEntry,
+  out: Outbox,
+  peer: Peer,
+  byWallUs: number,
+  isWhole = true,
+): void {
+  const policy = entry.law.policy!;
+  const copy = isWhole ? entry.copy! : { ...entry.copy!, versions: [] };
+  const body: PodCopied = { policy, copy, revision: entry.revision, byWallUs };
+  send(node, out, POD_COPY, peer, body);
+}
+
+/** Another host brings a copy. It is kept if it may be here by the newest metadata known; what is kept is on disk when it is said. */
+export function onPodCopy(node: Node, pods: PodHost, now: Now, out: Outbox, envelope: Envelope): void {
+  const { policy, copy, revision, byWallUs } = envelope.body as PodCopied;
+  const pod = podIdOf(node.pure, policy.terms.owner, policy.terms.number);
+  const entry = learnMetadata(node, pods, now, out, { pod, policy, deletion: null, book: NO_CONSENT_LOG });
+  if (entry === null) {
+    noteDeclined(node, out, pod, envelope.from, 'its policy does not hold here, or there is no room for it');
+    answer(node, out, envelope, pod, revision, NOT_KEPT, null);
+    return;
+  }
+  // Records without versions are of use only to who has the versions, and is not erasing them.
+  const isOfUse = copy.versions.length > 0 || (entry.copy !== null && entry.wanted !== null);
+  const isFit = isOfUse && (!policy.terms.policy.encryptionRequired || isSealed(copy));
+  const isAsked = byWallUs > 0 && now.wallUs < byWallUs + WALL_SKEW_BOUND_US;
+  if (!isFit || !mayKeep(node, pods, entry, now, isAsked)) {
+    const why = isFit ? reasonNotKept(node, entry, now) : 'it was to be sealed, and is not';
+    noteDeclined(node, out, pod, envelope.from, why);
+    answer(node, out, envelope, pod, revision, NOT_KEPT, entry);
+    return;
+  }
+  const joined = joinCopies(node, baseOf(entry), copy, isHeld(entry.law));
+  if (entry.copy !== null && entry.storing === 0 && fingerprintOf(node, joined) === entry.print) {
+    answer(node, out, envelope, pod, revision, KEPT, entry);
+    // A holder with an older version has missed the newer one, and perhaps nobody else sends it. A host that is no holder by its own copy is
+    // about to drop that copy, and is sent nothing.
+    const isOld = copy.versions.length > 0 && fingerprintOf(node, copy) !== entry.print;
+    const known = { ...entry, copy: copy as PodEntry['copy'] };
+    const place = holdersFor(node, pods, known, now).find(({ peer }) => peer === envelope.from);
+    if (isOld && mayExport(node, pods, entry, now, place, 0)) sendCopy(node, entry, out, envelope.from, 0);
+    return;
+  }
+  const { availableBytes, maxPodBytes } = node.config.manifest.podStorage!;
+  const addedBytes = bytesOf(joined) - bytesOf(entry.wanted);
+  const isRoom = bytesOf(joined) <= maxPodBytes && usedBytes(pods) + addedBytes <= availableBytes;
+  const task = tellTask(TELL_KEPT, envelope.from, envelope.originBoot, envelope.n, revision);
+  if (!isRoom || !queueTask(entry, task)) {
+    const why = isRoom ? 'too much waits for its disk' : `${bytesOf(joined)} bytes find no room`;
+    noteDeclined(node, out, pod, envelope.from, why);
+    answer(node, out, envelope, pod, revision, NOT_KEPT, entry);
+    return;
+  }
+  entry.wanted = joined as PodEntry['wanted'];
+  save(node, entry, out);
+}
+
+/** Whether this host may take a copy that others bring: by the newest metadata, which it must be sure to know. */
+function mayKeep(node: Node, pods: PodHost, entry: PodEntry, now: Now, isAsked: boolean): boolean {
+  const rule = ruleOf(entry.law);
+  if (rule === null || isOver(entry, now)) return false;
+  return mayHold(rule, ownPlace(node, now)) && mayTakeIn(node, pods, now, isAsked);
+}
+
+function reasonNotKept(node: Node, entry: PodEntry, now: Now): string {
+  const rule = ruleOf(entry.law);
+  if (rule === null || isOver(entry, now)) return 'it is no more';
+  if (node.pods!.isQuarantined) return 'this host is in quarantine';
+  const { region } = node.config.manifest;
+  const own = ownPlace(node, now);
+  if (rule.isSealed && !own.seals) return 'it declares no encryption';
+  if (allowsStorage(rule, region) && !mayHold(rule, own)) return 'it is not trusted enough to hold it';
+  return allowsStorage(rule, region)
+    ? 'no majority of pod hosts assures this one that it knows the newest policy'
+    : `its policy does not allow ${region}`;
+}
+
+/** Another host tells what it holds: it is wanted if this one has not the same. */
+export function onPodOffer(node: Node, pods: PodHost, now: Now, out: Outbox, envelope: Envelope): void {
+  const { pod, revision, print, contents, writes } = envelope.body as PodOffer;
+  const entry = pods.entries.get(pod);
+  const rule = entry === undefined ? null : ruleOf(entry.law);
+  // A host that should not hold the pod promises nothing. Otherwise two hosts that leave could each rely on the other
+  // and both erase it.
+  const mayStay = rule !== null && mayHold(rule, ownPlace(node, now));
+  const isSame = entry !== undefined && entry.copy !== null && entry.print === print;
+  if (mayStay && isSame && entry.wanted === entry.copy)
+    answer(node, out, envelope, pod, revision, KEPT, entry);
+  else if (entry === undefined || mayKeep(node, pods, entry, now, false)) {
+    const copy = entry === undefined || entry.wanted === null ? null : entry.copy;
+    const hasContents =
+      copy !== null && (entry!.contents === contents || knowsAll(node, copy, entry!.law, writes));
+    answer(node, out, envelope, pod, revision, hasContents ? RECORDS_WANTED : WANTED, entry ?? null);
+  } else answer(node, out, envelope, pod, revision, NOT_KEPT, entry);
+}
+
+/** Whether a copy has these writes, or, but for a legal hold, what was written by who had seen them. */
+function knowsAll(
+  { pure }: Node,
+  { versions }: PodCopy,
+  law: PodEntry['law'],
+  writes: readonly Dot[] | null,
+): boolean {
+  const isKnown = (write: Dot): boolean =>
+    versions.some(
+      ({ dot, context }) => compareDots(pure, dot, write) === 0 || (!isHeld(law) && isSeen(context, write)),
+    );
+  return writes !== null && writes.every(isKnown);
+}
+
+function answer(
+  node: Node,
+  out: Outbox,
+  envelope: Envelope,
+  pod: string,
+  revision: number,
+  keeping: number,
+  entry: PodEntry | null,
+): void {
+  const law = keeping === NOT_KEPT ? (entry?.law ?? null) : null;
+  reply(node, out, envelope, POD_KEPT, { pod, revision, keeping, keys: [...(entry?.keys ?? [])], law });
+}
+
+/** What another host says to a copy or to an offer of this boot. Returns the pod if that one holds it. */
+export function onPodKept(
+  node: Node,
+  pods: PodHost,
+  now: Now,
+  out: Outbox,
+  envelope: Envelope,
+): PodEntry | null {
+  const { pod, revision, keeping, keys, law } = envelope.body as PodKept;
+  const entry = pods.entries.get(pod);
+  if (entry === undefined || envelope.origin !== node.self || envelope.originBoot !== node.bootCount) {
+    countRefusal(node, REFUSAL_LATE);
+    return null;
+  }
+  if (law !== null && law.pod === pod) learnMetadata(node, pods, now, out, law);
+  const other = entry.others.get(envelope.from);
+  if (other === undefined) return null;
+  const isSure = keeping === KEPT;
+  const surely = isSure ? Math.max(other.revision, revision) : 0;
+  // Revision 0 confirms a key only: that host may have no room for the copy, or may have erased it since it confirmed it.
+  const isKeyOnly = revision === 0 && entry.copy !== null;
+  const hadCopy = other.revision >= entry.revision;
+  // A host that has answered may be sent the next revision at once.
+  const toldUs = isSure && !(isKeyOnly && hadCopy) ? Math.max(0, now.monoUs - AGAIN_US) : other.toldUs;
+  const idleUs = isSure && (!isKeyOnly || hadCopy) ? 0 : other.idleUs;
+  entry.others.set(envelope.from, { ...other, revision: surely, toldUs, idleUs, keys: [...keys] });
+  const place = placesOfPeerHosts(pods.peerHosts, now).find(({ peer }) => peer === envelope.from);
+  const byWallUs = waitingUntil(pods, entry);
+  if (isSure) {
+    if (place !== undefined) pushKeys(node, pods, entry, now, out, [place], byWallUs);
+    const isSettled = entry.copy !== null && entry.wanted === entry.copy;
+    if (isSettled && isConfirmedSince(entry, other.toldUs) && isToLetGo(node, pods, entry, now)) {
+      letGo(node, pods, entry, out);
+      if (entry.wanted === null) save(node, entry, out);
+    }
+    return entry;
+  }
+  const isWanted = keeping === WANTED || keeping === RECORDS_WANTED;
+  // It has the versions that it was offered: what was written since it has not.
+  const isWhole = keeping === WANTED || revision !== entry.revision;
+  const mayGo = isWhole ? mayExport : mayOffer;
+  if (isWanted && entry.copy !== null && mayGo(node, pods, entry, now, place, byWallUs))
+    sendCopy(node, entry, out, envelope.from, byWallUs, isWhole);
+  return null;
+}
+
+/** Whether all confirmations of the copy have come since `sinceUs`. If not, the next round asks again: see `partWith`. */
+function isConfirmedSince({ others, revision }: PodEntry, sinceUs: number): boolean {
+  return [...others.values()].every(
+    (other) => other.revision < revision || other.toldUs + AGAIN_US >= sinceUs,
+  );
+}
+
+/** A copy in excess goes when all who are to hold it do, with its keys; one that may not be here any more when all do that take it. */
+export function isToLetGo(node: Node, pods: PodHost, entry: PodEntry, now: Now): boolean {
+  const rule = holdersRuleOf(entry);
+  if (rule === null || pods.isQuarantined) return false;
+  const holders = holdersFor(node, pods, entry, now);
+  if (holders.some(({ peer }) => peer === node.self)) return false;
+  if (pods.works.entries().some(({ pod }) => pod === entry.pod)) return false;
+  const needed = keysOf(entry.copy);
+  const hasKeys = ({ peer }: Place): boolean =>
+    needed.every((key) => entry.others.get(peer)?.keys.includes(key) === true);
+  const haveIt = holders.filter((place) => {
+    const { revision = -1 } = entry.others.get(place.peer) ?? {};
+    return entry.copy === null || (revision === entry.revision && (hasKeys(place) || !mayHaveKey(place)));
+  });
+  // At least one holder must be there: those that are away may come back without their copies.
+  const isThere = (place: Place): boolean => hasKeys(place) && isAlive(node, place.peer);
+  // Whoever takes nothing is waited for, unless others have it in its place, or two have it and the policy forbids it here (R6.1-3).
+  const readable = haveIt.filter(hasKeys).length;
+  const mustGo = readable > 1 && !allowsStorage(rule, node.config.manifest.region);
+  const awaited = mustGo ? holders.filter(({ peer }) => !isIdle(node, entry, now, peer)) : holders;
+  const { podCopies } = node.config.parameters;
+  if (haveIt.length < Math.min(podCopies, awaited.length) || !haveIt.some(isThere)) return false;
+  // Copies without the key do not replace those with it.
+  if (readable < Math.min(podCopies, awaited.filter(mayHaveKey).length)) return false;
+  const mayStay = mayHold(rule, ownPlace(node, now));
+  return !mayStay || (holders.length >= podCopies && hasLease(node, pods, now));
+}
