@@ -1,2 +1,0 @@
-/** Programs have imported it from here since the first release. */
-export * from './base/identity.ts';
