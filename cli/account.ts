@@ -10,7 +10,7 @@ import { isRegionAllowed } from '../core/schema/regions.ts';
 import { KeyFault, LiveIds, passingIdentity, type Identity } from '../live/base/identity.ts';
 import { fieldsOf, JsonFault, toJson } from '../live/base/json-shape.ts';
 import { readMonth, sayMonth } from '../live/base/months.ts';
-import { sayAmount } from '../live/client/amount-words.ts';
+import { sayAmount } from '../live/client/amount-text.ts';
 import {
   checkBill,
   isOfPod,
@@ -22,7 +22,7 @@ import {
 import { GatewayCalls, GatewayRefused, type Call, type Gateway } from '../live/client/gateway-calls.ts';
 import { readReceipt, Receipts } from '../live/client/receipts.ts';
 import { askStreamed } from '../live/client/streamed-answer.ts';
-import { currencyOf, readToldMoney, type ToldMoney } from '../live/client/told-ledger.ts';
+import { currencyOf, readToldMoney, type ToldMoney } from '../live/client/ledger-client.ts';
 import { AnswerPrinter } from './answer-printer.ts';
 import { sayTime } from './decision-words.ts';
 import { alignColumns, COLUMNS, complain, counted, formatNumber, quoted, say } from './lines.ts';

@@ -7,9 +7,9 @@ import {
 import { nameOf } from '../core/economy/ledger/names.ts';
 import type { Remittance } from '../core/economy/settlement/documents.ts';
 import { LiveIds, readIdentity, signHash, type Identity } from '../live/base/identity.ts';
-import { readAmount, sayAmount } from '../live/client/amount-words.ts';
+import { readAmount, sayAmount } from '../live/client/amount-text.ts';
 import { Caller, CallFailed } from '../live/client/caller.ts';
-import { readSettlements, transfersOf } from '../live/client/told-settlements.ts';
+import { readSettlements, transfersOf } from '../live/client/settlement-client.ts';
 import type { ToldSettlement, ToldStatement } from '../live/http/settlements-http.ts';
 import { ClusterAt, keyFolder, type ClusterWhere } from './cluster-at.ts';
 import { checkLength, isSameDay, readBankLine, type BankLine, type BankOptions } from './bank-line.ts';

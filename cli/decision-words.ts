@@ -16,7 +16,7 @@ import {
 import { nameOf } from '../core/governance/documents/hashes.ts';
 import type { Track } from '../core/governance/rules/tracks.ts';
 import { NEVER_US } from '../core/kernel/time.ts';
-import { sayChange, sayDuration, sayNumber } from '../live/client/change-words.ts';
+import { sayChange, sayDuration, sayNumber } from '../live/client/change-text.ts';
 import type { DecidedStep, DecisionLog } from '../live/client/decision-log.ts';
 import { sayTime } from '../live/client/times.ts';
 import { SHARE_NAMES } from '../viz/words/shares.ts';

@@ -1,7 +1,7 @@
 /** Which proposal somebody means: by its title, the first letters of its name, or the number of its decision. */
 import { nameOf } from '../core/governance/documents/hashes.ts';
 import type { DecidedStep, DecisionLog } from '../live/client/decision-log.ts';
-import { isSameText } from '../live/client/typed-names.ts';
+import { isSameText } from '../live/client/name-matching.ts';
 import { quoted } from './lines.ts';
 import { Misused } from './usage.ts';
 

@@ -7,7 +7,7 @@ import type { Track } from '../core/governance/rules/tracks.ts';
 import { NEVER_US } from '../core/kernel/time.ts';
 import { PARAMETERS, type ParameterName, type Parameters } from '../core/schema/parameters.ts';
 import { LiveIds } from '../live/base/identity.ts';
-import { sayChange, sayParameter, sayValue, wordOfParameter } from '../live/client/change-words.ts';
+import { sayChange, sayParameter, sayValue, wordOfParameter } from '../live/client/change-text.ts';
 import type { DecisionLog } from '../live/client/decision-log.ts';
 import { ClusterAt, type ClusterWhere } from './cluster-at.ts';
 import { sayTime } from './decision-words.ts';

@@ -3,10 +3,10 @@ import { PURPOSES, type LedgerDocument } from '../core/economy/ledger/documents.
 import { isEnding } from '../core/economy/ledger/records.ts';
 import type { Ids, Peer } from '../core/kernel/peers.ts';
 import { NEVER_US } from '../core/kernel/time.ts';
-import { sayAmount } from '../live/client/amount-words.ts';
-import { describeTariff } from '../live/client/tariff-words.ts';
+import { sayAmount } from '../live/client/amount-text.ts';
+import { describeTariff } from '../live/client/tariff-text.ts';
 import { sayTime } from '../live/client/times.ts';
-import { currencyOf, type ToldLedger } from '../live/client/told-ledger.ts';
+import { currencyOf, type ToldLedger } from '../live/client/ledger-client.ts';
 import { counted, quoted } from './lines.ts';
 
 interface Reader {

@@ -7,8 +7,8 @@ import { numberOfChange } from '../core/governance/rules/changes.ts';
 import type { Peer } from '../core/kernel/peers.ts';
 import { MINUTE_US, NEVER_US } from '../core/kernel/time.ts';
 import { fieldsOf } from '../live/base/json-shape.ts';
-import { readAmount } from '../live/client/amount-words.ts';
-import { hintOf, sayDuration } from '../live/client/change-words.ts';
+import { readAmount } from '../live/client/amount-text.ts';
+import { hintOf, sayDuration } from '../live/client/change-text.ts';
 import { readTariffFile } from '../live/client/tariff-file.ts';
 import {
   isSamePrices,
@@ -19,9 +19,9 @@ import {
   readTerm,
   TERMS,
   type WantedTariff,
-} from '../live/client/tariff-words.ts';
+} from '../live/client/tariff-text.ts';
 import { readDate } from '../live/client/times.ts';
-import { currencyOf, readLedgerDocument, type ToldLedger } from '../live/client/told-ledger.ts';
+import { currencyOf, readLedgerDocument, type ToldLedger } from '../live/client/ledger-client.ts';
 import { statedIn } from '../live/client/treasurer.ts';
 import { readCount } from '../sim/scenario/numbers.ts';
 import { PREPAID_TOKENS } from '../sim/scenario/resolve-economy.ts';

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { ClusterWatch } from '../live/pilot/cluster-watch.ts';
 import { startFederation, type Federation, type FederationOptions } from '../live/pilot/federation.ts';
-import { findLeftBehind } from '../live/pilot/left-behind.ts';
+import { findLeftBehind } from '../live/pilot/orphaned-data.ts';
 import type { Provider } from '../live/devices/accelerator.ts';
 import { JOURNAL_ROOM } from '../live/devices/journal-ring.ts';
 import { ModelFault } from '../live/models/file-names.ts';

@@ -15,11 +15,11 @@ import {
   sayChange,
   type Candidate,
   type WantedChanges,
-} from '../live/client/change-words.ts';
+} from '../live/client/change-text.ts';
 import type { DecisionLog } from '../live/client/decision-log.ts';
 import { Operator } from '../live/client/operator.ts';
 import { listModelsAt } from '../live/client/publisher.ts';
-import { isSameText } from '../live/client/typed-names.ts';
+import { isSameText } from '../live/client/name-matching.ts';
 import { findShareWarnings } from '../sim/scenario/vote-shares.ts';
 import { showBooks } from './books.ts';
 import { signCharter } from './charter.ts';

@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { GatewayRefused, type PodOwner, type PodPlace } from '../live/client/pod-owner.ts';
 import type { PodRecords, RecordedPod } from '../live/client/pod-records.ts';
-import { awaitSealed, sealContents } from '../live/client/pod-resealing.ts';
+import { awaitSealed, sealContents } from '../live/client/pod-encryption.ts';
 import { confirmEnd } from './pod-deletion.ts';
 import {
   asksForChange,

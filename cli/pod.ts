@@ -9,7 +9,7 @@ import { counted, quoted } from './lines.ts';
 import { MANY_USES, PodLog } from '../live/client/pod-log.ts';
 import { PodAgents } from '../live/client/pod-agents.ts';
 import { PodOwner, GatewayRefused, versionsBeginning, type PodContents } from '../live/client/pod-owner.ts';
-import type { FormName } from '../live/portability/forms.ts';
+import type { FormName } from '../live/portability/rdf-formats.ts';
 import { beginAgent, showAgents, stopAgent } from './pod-agents.ts';
 import type { SolidOptions } from './pod-archives.ts';
 import { findExpiry, otherTermsOf, placesOf, policyOf, tell, type PolicyOptions } from './pod-policies.ts';

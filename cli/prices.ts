@@ -1,6 +1,6 @@
 /** What use costs in a cluster, for whoever reads books, accounts and bills. */
-import { describeTariff } from '../live/client/tariff-words.ts';
-import type { ToldMoney } from '../live/client/told-ledger.ts';
+import { describeTariff } from '../live/client/tariff-text.ts';
+import type { ToldMoney } from '../live/client/ledger-client.ts';
 import { sayTime } from './decision-words.ts';
 import { say } from './lines.ts';
 

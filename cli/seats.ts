@@ -2,7 +2,7 @@
 import { CHANGES, type Change } from '../core/governance/rules/changes.ts';
 import type { Peer } from '../core/kernel/peers.ts';
 import type { DecisionLog } from '../live/client/decision-log.ts';
-import { isSameText } from '../live/client/typed-names.ts';
+import { isSameText } from '../live/client/name-matching.ts';
 import { Misused } from './usage.ts';
 
 const admissionsIn = (changes: readonly Change[]): Change[] =>

@@ -1,7 +1,7 @@
 /** Describes a proposed tariff to voters, who would otherwise see only its hash. */
 import type { DecisionLog } from '../live/client/decision-log.ts';
-import { sayDuration } from '../live/client/change-words.ts';
-import { describeTariff } from '../live/client/tariff-words.ts';
+import { sayDuration } from '../live/client/change-text.ts';
+import { describeTariff } from '../live/client/tariff-text.ts';
 import { sayTime } from '../live/client/times.ts';
 import { quoted } from './lines.ts';
 

@@ -3,7 +3,7 @@
  * It is not refused: what it names may be yet to come, or lie on another machine.
  */
 import { CHANGES, type Change } from '../core/governance/rules/changes.ts';
-import { hintOf } from '../live/client/change-words.ts';
+import { hintOf } from '../live/client/change-text.ts';
 import type { ClusterAt } from './cluster-at.ts';
 
 /** A warning for each unknown name. None without a federation on this machine: a single node knows too little. */

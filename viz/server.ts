@@ -12,7 +12,7 @@ import type { Frame } from '../sim/record/frame.ts';
 import { viewStatus } from './data/status-view.ts';
 import type { FrameSource } from './data/frame-source.ts';
 import { LiveView } from './data/live-view.ts';
-import { isHostAllowed } from './own-names.ts';
+import { isHostAllowed } from '../live/base/host-check.ts';
 import { RunView } from './data/run-view.ts';
 import { explainIn, SUBJECTS } from './why/why.ts';
 import { rowOf, ViewError, type RequestRow, type View } from './data/view.ts';

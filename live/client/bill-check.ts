@@ -15,7 +15,7 @@ import type { Shape } from '../../core/kernel/shape.ts';
 import type { LiveIds } from '../base/identity.ts';
 import { fieldsOf, fromJson, JsonFault } from '../base/json-shape.ts';
 import { readReceipt } from './receipts.ts';
-import { NO_LEDGER_DOCUMENT, readToldMoney, type ToldMoney } from './told-ledger.ts';
+import { NO_LEDGER_DOCUMENT, readToldMoney, type ToldMoney } from './ledger-client.ts';
 
 /** What a cluster says that one use has cost. */
 export interface ToldLine {

@@ -14,7 +14,7 @@ import { trackFrom } from '../../sim/scenario/track-fields.ts';
 import { signHash, type Identity, type LiveIds } from '../base/identity.ts';
 import { fieldsOf, JsonFault, toJson } from '../base/json-shape.ts';
 import type { NodeCard } from './caller.ts';
-import { hintOf, readTrackRule } from './change-words.ts';
+import { hintOf, readTrackRule } from './change-text.ts';
 import { DecisionLog, readDocument } from './decision-log.ts';
 
 export class CharterDraft {

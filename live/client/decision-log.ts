@@ -19,7 +19,7 @@ import { genesisShape, type Genesis } from '../../core/schema/admission-document
 import { succeedGenesis } from '../../core/trust/genesis.ts';
 import type { LiveIds } from '../base/identity.ts';
 import { fieldsOf, fromJson, JsonFault } from '../base/json-shape.ts';
-import { findNamed } from './typed-names.ts';
+import { findNamed } from './name-matching.ts';
 
 /** An entry of the chain, and the chain as it was before. */
 export interface DecidedStep {

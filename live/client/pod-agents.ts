@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto';
 import { planShape } from '../../core/schema/agent-plan.ts';
 import { proposedHash } from '../../core/consent/consent-hashes.ts';
 import { decodeResult, decryptPayload } from '../devices/payloads.ts';
-import { deriveAgreement } from '../devices/sealing.ts';
+import { deriveAgreement } from '../devices/encryption.ts';
 import { readAgentRequest } from '../http/agent-request.ts';
 import { signPlan, type SignedPlan } from '../http/agent-documents.ts';
 import { GatewayCalls, GatewayRefused, type Call } from './gateway-calls.ts';

@@ -50,14 +50,14 @@ import type {
   PodDescription,
   PodPlace,
   PodWriting,
-} from './pod-answers.ts';
+} from './pod-responses.ts';
 import { packParcel, readParcel } from '../http/pod-parcel.ts';
-import { PodPlaces } from './pod-places.ts';
+import { PodPlaces } from './pod-replicas.ts';
 import { MAX_CLOCK_ERROR_MS } from '../base/signed-request.ts';
 
 export { GatewayRefused };
-export { versionsBeginning } from './pod-answers.ts';
-export type { KnownPod, PodContents, PodDeletionState, PodDescription, PodPlace } from './pod-answers.ts';
+export { versionsBeginning } from './pod-responses.ts';
+export type { KnownPod, PodContents, PodDeletionState, PodDescription, PodPlace } from './pod-responses.ts';
 
 export interface PodOwnerOptions {
   /** How long nobody gives up, in ms; 1 to 60,000. Default 20,000. */

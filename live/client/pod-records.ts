@@ -9,7 +9,7 @@ import { writeDurably } from '../base/durable-file.ts';
 import { underLock } from '../base/file-lock.ts';
 import { fieldsOf, JsonFault } from '../base/json-shape.ts';
 import { GatewayRefused, type KnownPod, type PodOwner } from './pod-owner.ts';
-import { findNamed } from './typed-names.ts';
+import { findNamed } from './name-matching.ts';
 
 export const RECORDS_FILE = 'pods.json';
 const FORMAT = 2;

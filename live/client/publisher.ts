@@ -23,7 +23,7 @@ import type { Holder, ModelNews, Stock } from '../../core/schema/model-bodies.ts
 import { CallFailed, fetchFrom, readFrom, type Caller } from './caller.ts';
 import { pathOf } from '../net/content-fetch.ts';
 import { signUpload } from '../node/content-upload.ts';
-import { APART_BYTES, isApart } from '../net/content-carrier.ts';
+import { APART_BYTES, isApart } from '../net/content-transfer.ts';
 import { hashBytes, signHash } from '../base/identity.ts';
 import type { ListedModel } from '../http/models-http.ts';
 import type { PackedModel } from '../models/model-files.ts';

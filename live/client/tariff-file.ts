@@ -1,8 +1,8 @@
 /** Reads a tariff file, which uses the keys of `economy` in scenarios. */
 import { isAlias, isMap, isNode, isScalar, isSeq, LineCounter, parseDocument } from 'yaml';
 import { findMisreadings, findTypo } from '../../sim/scenario/misreadings.ts';
-import { hintOf } from './change-words.ts';
-import { TERMS, type WantedTariff } from './tariff-words.ts';
+import { hintOf } from './change-text.ts';
+import { TERMS, type WantedTariff } from './tariff-text.ts';
 
 const KEYS = TERMS.map((term): string => (term === 'block' ? 'blocks' : term));
 const BLOCKS = 'blocks: a list as [{ upTo: 100000, price: 0.002EUR }, { price: 0.004EUR }] is expected';

@@ -8,7 +8,7 @@ import { countSigners } from '../../core/trust/signatures.ts';
 import { signHash } from '../base/identity.ts';
 import { CallFailed, type Caller } from './caller.ts';
 import type { DecisionLog } from './decision-log.ts';
-import { NO_LEDGER_DOCUMENT } from './told-ledger.ts';
+import { NO_LEDGER_DOCUMENT } from './ledger-client.ts';
 
 type Terms<Sort extends keyof LedgerDocument> = Omit<
   NonNullable<LedgerDocument[Sort]>,

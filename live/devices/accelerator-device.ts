@@ -21,7 +21,7 @@ import type { Accelerator } from './accelerator.ts';
 import type { Contents } from './contents.ts';
 import type { Device, Respond } from './device.ts';
 import { InferenceJobs, shortenError, type Route } from './inference-jobs.ts';
-import { deriveAgreement } from './sealing.ts';
+import { deriveAgreement } from './encryption.ts';
 
 export interface AcceleratorDeviceOptions {
   /** Null if the node runs no model itself. */

@@ -4,7 +4,7 @@ import { MAX_DEADLINE_US } from '../../core/schema/request-spec.ts';
 import type { ContentFiles } from './content-files.ts';
 import { hashBytes } from '../base/identity.ts';
 import { payloadType } from './payloads.ts';
-import { SEALING_BYTES } from './sealing.ts';
+import { SEALING_BYTES } from './encryption.ts';
 
 /** All contents of a node together are at most so large, and each is forgotten so long after it was last needed. */
 const MAX_TOTAL_BYTES = 64 * 1024 * 1024;

@@ -17,7 +17,7 @@ import {
   MalformedPayload,
   payloadType,
 } from './payloads.ts';
-import type { Agreement } from './sealing.ts';
+import type { Agreement } from './encryption.ts';
 
 /** The protocol's error field holds 256 bytes, including a prefix. */
 const MAX_ERROR_CHARACTERS = 200;

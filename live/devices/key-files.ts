@@ -18,7 +18,7 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { makeFolderDurably, syncFolder, writeDurably } from '../base/durable-file.ts';
-import { KEY_BYTES, nameOfKey } from './sealing.ts';
+import { KEY_BYTES, nameOfKey } from './encryption.ts';
 
 const FILE = /^([0-9a-f]{64})-([0-9a-f]{1,14})$/;
 const POD = /^[0-9a-f]{64}$/;

@@ -15,7 +15,7 @@ import {
   sealContent,
   unwrapKey,
   wrapKey,
-} from './sealing.ts';
+} from './encryption.ts';
 
 /**
  * With random nonces of 96 bits two of 2^32 contents under one key have the same with a chance of 2^−33, and no more may be sealed

@@ -9,7 +9,7 @@
  */
 import { randomFillSync } from 'node:crypto';
 import type { Output, Task } from '../inference/task.ts';
-import { createKey, openContent, sealContent, unwrapKey, wrapKey, type Agreement } from './sealing.ts';
+import { createKey, openContent, sealContent, unwrapKey, wrapKey, type Agreement } from './encryption.ts';
 
 const MAGIC = Buffer.from([0xff, 0x57, 0x53]);
 const SALT_BYTES = 16;

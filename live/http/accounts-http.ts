@@ -25,7 +25,7 @@ import { isSigned } from '../base/signed-request.ts';
 import type { LiveNode } from '../node/live-node.ts';
 import type { Bookkeeper } from './bookkeeper.ts';
 import { nameOf, sendFault } from './http-replies.ts';
-import type { Authenticator } from './pod-visits.ts';
+import type { Authenticator } from './authenticator.ts';
 
 export function routeAccounts(
   app: Express,

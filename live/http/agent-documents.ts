@@ -23,7 +23,7 @@ import { podIdOf } from '../../core/schema/pod-documents.ts';
 import type { Plan, ProposedPlan } from '../../core/schema/agent-plan.ts';
 import { locksOf, proposalHash } from '../../core/consent/agent-proposal.ts';
 import { encodeTask } from '../devices/payloads.ts';
-import { deriveAgreement } from '../devices/sealing.ts';
+import { deriveAgreement } from '../devices/encryption.ts';
 import type { AgentRequest } from './agent-request.ts';
 import { hashBytes, signHash, type Identity } from '../base/identity.ts';
 

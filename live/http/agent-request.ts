@@ -13,7 +13,7 @@ import {
   readTerms,
   shown,
   type Terms,
-} from './question.ts';
+} from './ask-request.ts';
 
 export interface RequestedStep {
   readonly model: string;

@@ -5,12 +5,12 @@ import { ERROR_CODES, OK, UNKNOWN_OUTCOME } from '../../core/schema/outcomes.ts'
 import { idOf, type AgentId, type FoundAgents, type Said, type StepMade } from './agent-calls.ts';
 import type { AgentOwner } from './agent-owner.ts';
 import { readAgentRequest } from './agent-request.ts';
-import type { AgentVisits } from './agent-visits.ts';
+import type { AgentVisits } from './signed-agents.ts';
 import { nameOf, readKey, sendFault, sendKeyReused, sendRefused } from './http-replies.ts';
-import { isOfThisMachine } from '../../viz/own-names.ts';
+import { isOfThisMachine } from '../base/host-check.ts';
 import { decodeResult, payloadType } from '../devices/payloads.ts';
 import type { LiveNode } from '../node/live-node.ts';
-import { readDocument, sendUnsigned, sendWrong, type Authenticator } from './pod-visits.ts';
+import { readDocument, sendUnsigned, sendWrong, type Authenticator } from './authenticator.ts';
 
 const AGENT_ID = /^(\d{1,15})-(\d{1,15})$/;
 /** Of a signed plan with its texts. */

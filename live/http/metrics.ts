@@ -9,7 +9,7 @@ import type { LiveNode } from '../node/live-node.ts';
 import { turnedAwayBy, viewOf, type NodeView } from '../node/node-view.ts';
 import type { OpenRequests } from './open-requests.ts';
 import type { PodCounts } from '../node/pod-counts.ts';
-import type { PodVisitors } from './pod-visitors.ts';
+import type { PodVisitors } from './pod-requests.ts';
 
 /** What a node counts, read when it is asked for. Nothing in it names a user or what was asked. */
 export class Metrics {

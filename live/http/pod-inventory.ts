@@ -9,7 +9,7 @@ import { nameOf, sendFault } from './http-replies.ts';
 import type { LiveNode } from '../node/live-node.ts';
 import { describeAbsence } from '../node/pod-counts.ts';
 import { toJson } from '../base/json-shape.ts';
-import type { Authenticator, PodVisit } from './pod-visits.ts';
+import type { Authenticator, PodVisit } from './authenticator.ts';
 
 /** Whether an owner asks a pod host about its own pods; if not, that is answered. */
 function isOwnersAsking({ driver }: LiveNode, visit: PodVisit, response: Response): boolean {

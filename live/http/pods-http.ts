@@ -21,7 +21,7 @@ import { IdempotencyKeys, numbersOf } from './idempotency-keys.ts';
 import { fieldsOf, fromJson, JsonFault, parseJson, toJson } from '../base/json-shape.ts';
 import type { LiveNode } from '../node/live-node.ts';
 import { packParcel, PARCEL_TYPE, readParcel, tooLarge } from './pod-parcel.ts';
-import type { PodSaid, PodVisitors } from './pod-visitors.ts';
+import type { PodSaid, PodVisitors } from './pod-requests.ts';
 import {
   OTHER_BODY,
   readDocument,
@@ -30,7 +30,7 @@ import {
   Unsigned,
   type Authenticator,
   type PodVisit,
-} from './pod-visits.ts';
+} from './authenticator.ts';
 
 const DOCUMENT_LIMIT = 64 * 1024;
 const POD = '/v1/pods/:owner/:number';

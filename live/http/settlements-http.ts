@@ -6,7 +6,7 @@ import { accountsOf, unsettledOf, type Held, type Settlement } from '../../core/
 import { nameOfOther } from '../../core/economy/settlement/parties.ts';
 import type { LiveNode } from '../node/live-node.ts';
 import { sendFault } from './http-replies.ts';
-import type { Authenticator } from './pod-visits.ts';
+import type { Authenticator } from './authenticator.ts';
 
 /** What one side has served the other, and the other way round. */
 interface Served {

@@ -10,7 +10,7 @@ import { Envelope } from '../../core/kernel/envelope.ts';
 import { STORE, typeOfKind } from '../../core/node/kinds.ts';
 import { KINDS } from '../../core/node/protocol.ts';
 import { visitRefs, type Ref } from '../../core/kernel/shape.ts';
-import { ContentCarrier, type Fault } from './content-carrier.ts';
+import { ContentCarrier, type Fault } from './content-transfer.ts';
 import { MAX_POD_BYTES, type Contents } from '../devices/contents.ts';
 import {
   Hearer,

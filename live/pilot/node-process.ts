@@ -29,7 +29,7 @@ import { openUser } from '../base/identity.ts';
 import { LiveNode } from '../node/live-node.ts';
 import { openLog } from '../base/log.ts';
 import { viewOf } from '../node/node-view.ts';
-import { PodVisitors } from '../http/pod-visitors.ts';
+import { PodVisitors } from '../http/pod-requests.ts';
 import { DecisionReports } from './decision-reports.ts';
 import type { FromNode, ToNode } from './process-messages.ts';
 

@@ -7,9 +7,9 @@
 import { z } from 'zod';
 import { podIdOf } from '../../core/schema/pod-documents.ts';
 import { hashBytes, signHash, type Identity, type LiveIds } from '../base/identity.ts';
-import { ArchiveFault } from './fault.ts';
+import { ArchiveFault } from './archive-error.ts';
 import type { Naming } from './file-names.ts';
-import { FORM_NAMES, FORMS, type FormName } from './forms.ts';
+import { FORM_NAMES, FORMS, type FormName } from './rdf-formats.ts';
 import { documentsFromJson, documentsToJson, type OwnerDocuments } from './owner-documents.ts';
 import { packFiles, unpackFiles, WHOLE, type Files } from './packing.ts';
 import { bytesOfJson, isTree, listedSchema, readJson } from './pod-content.ts';

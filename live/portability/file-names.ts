@@ -1,5 +1,5 @@
 /** What the files of a tree are called in an archive, and which of these names other systems cannot tell apart or have at all. */
-import type { Form } from './forms.ts';
+import type { Form } from './rdf-formats.ts';
 import type { Resource } from './tree.ts';
 
 /** `given`: as people call them. `encoded`: as in a URL, which is how a pod's own content has them, and archives of version 1. */

@@ -1,8 +1,8 @@
 /** A folder of files as the tree of a pod: how people make one who have no program for it. */
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { ArchiveFault } from './fault.ts';
-import { checkMediaType, FORMS, textOf } from './forms.ts';
+import { ArchiveFault } from './archive-error.ts';
+import { checkMediaType, FORMS, textOf } from './rdf-formats.ts';
 import { MAX_RESOURCE_BYTES, MAX_RESOURCES } from './limits.ts';
 import { iriOfPath } from './resource-path.ts';
 import { createTree, type Resource, type ResourceTree } from './tree.ts';

@@ -4,7 +4,7 @@
  */
 import type { BaseQuad, Literal, Term } from '@rdfjs/types';
 import { canonize } from 'rdf-canonize';
-import { ArchiveFault } from './fault.ts';
+import { ArchiveFault } from './archive-error.ts';
 import { MAX_CLOSER_LOOKS, MAX_IRI, MAX_RESOURCE_BYTES, MAX_TRIPLES_OF_RESOURCE } from './limits.ts';
 
 /** Absolute, and of characters that an IRI may have (RFC 3987) and the three forms can write without an escape. */

@@ -1,7 +1,7 @@
 /** JSON-LD (https://www.w3.org/TR/json-ld11/), expanded: without a context, so that nothing need be loaded to read it. */
 import type { Quad, Term } from '@rdfjs/types';
 import { JsonLdParser } from 'jsonld-streaming-parser';
-import { ArchiveFault } from './fault.ts';
+import { ArchiveFault } from './archive-error.ts';
 import { GraphReader, HALF_CHARACTER } from './graph.ts';
 import { MAX_JSON_DEPTH } from './limits.ts';
 import { quadsOf } from './n-quads.ts';

@@ -1,7 +1,7 @@
 /** N-Quads (https://www.w3.org/TR/n-quads/): a quad a line, its fourth part being the resource that says it. */
 import type { Quad } from '@rdfjs/types';
 import { Parser } from 'n3';
-import { ArchiveFault } from './fault.ts';
+import { ArchiveFault } from './archive-error.ts';
 import { GraphReader } from './graph.ts';
 
 /** Characters that are handed to a parser at once: so often it is looked at whether there is too much. */

@@ -19,7 +19,7 @@ import { podDeletionShape, podPolicyShape } from '../../core/schema/pod-terms.ts
 import { receiptShape } from '../../core/schema/pod-records.ts';
 import { LiveIds } from '../base/identity.ts';
 import { fromJson, JsonFault, toJson } from '../base/json-shape.ts';
-import { ArchiveFault } from './fault.ts';
+import { ArchiveFault } from './archive-error.ts';
 import type { Consented } from './solid-access.ts';
 
 /** Of the last uses. */

@@ -5,7 +5,7 @@
  * name, bytes that no entry owns) is refused without looking for it: what was read is packed again, and must give the same bytes.
  */
 import { unzipSync, zipSync, type Zippable } from 'fflate';
-import { ArchiveFault } from './fault.ts';
+import { ArchiveFault } from './archive-error.ts';
 import { MAX_ARCHIVE_BYTES, MAX_RESOURCES } from './limits.ts';
 
 export type Files = ReadonlyMap<string, Uint8Array>;

@@ -5,8 +5,8 @@
  * carried as they are.
  */
 import { z } from 'zod';
-import { ArchiveFault } from './fault.ts';
-import { FORMS } from './forms.ts';
+import { ArchiveFault } from './archive-error.ts';
+import { FORMS } from './rdf-formats.ts';
 import { packFiles, unpackFiles } from './packing.ts';
 import { readTreeFiles, writeTreeFiles } from './tree-files.ts';
 import type { ResourceTree } from './tree.ts';

@@ -3,7 +3,7 @@
  *
  * Segments are percent-encoded as `encodeURIComponent` does, so there is one way to write each, and all of it is ASCII.
  */
-import { ArchiveFault } from './fault.ts';
+import { ArchiveFault } from './archive-error.ts';
 import { MAX_PATH, MAX_PATH_SEGMENTS } from './limits.ts';
 
 /**

@@ -4,8 +4,8 @@
  */
 import type { LiveIds } from '../base/identity.ts';
 import { filesAsIn, MANIFEST, packSigned, readArchive, SIGNATURE } from './archive.ts';
-import { ArchiveFault } from './fault.ts';
-import { FORMS, isRdf, textOf, type FormName } from './forms.ts';
+import { ArchiveFault } from './archive-error.ts';
+import { FORMS, isRdf, textOf, type FormName } from './rdf-formats.ts';
 import { MAX_ARCHIVE_BYTES, MAX_CONTAINERS, MAX_RESOURCE_BYTES, MAX_RESOURCES } from './limits.ts';
 import { quadsOf } from './n-quads.ts';
 import { rebase } from './rebase.ts';

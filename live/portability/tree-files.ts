@@ -1,7 +1,7 @@
 /** A tree as files: one a resource, at its path below `tree/`, so that whoever opens an archive finds what they look for. */
-import { ArchiveFault } from './fault.ts';
+import { ArchiveFault } from './archive-error.ts';
 import { fileOf, isInTree, type Naming } from './file-names.ts';
-import { FORM_NAMES, FORMS, textOf, type Form } from './forms.ts';
+import { FORM_NAMES, FORMS, textOf, type Form } from './rdf-formats.ts';
 import { iriOfPath } from './resource-path.ts';
 import { createTree, hashOf, type Resource, type ResourceTree } from './tree.ts';
 import type { Files } from './packing.ts';

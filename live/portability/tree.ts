@@ -3,8 +3,8 @@
  * of a media type. A graph has no form here: it is kept as canonical text, and written in whichever form is asked for.
  */
 import { createHash } from 'node:crypto';
-import { ArchiveFault } from './fault.ts';
-import { checkMediaType } from './forms.ts';
+import { ArchiveFault } from './archive-error.ts';
+import { checkMediaType } from './rdf-formats.ts';
 import { MAX_CONTAINERS, MAX_RESOURCE_BYTES, MAX_RESOURCES } from './limits.ts';
 import { checkContainer, checkPath, containersAbove, POD_CONTAINERS } from './resource-path.ts';
 

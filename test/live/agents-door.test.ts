@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect } from 'chai';
 import express from 'express';
 import { routeAgents } from '../../live/http/agents-http.ts';
-import { isOfThisMachine } from '../../viz/own-names.ts';
+import { isOfThisMachine } from '../../live/base/host-check.ts';
 import { makeFolder, removeFolder } from './pilot.ts';
 
 describe('agents of whoever runs a gateway', () => {

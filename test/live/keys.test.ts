@@ -29,7 +29,7 @@ import {
   sealContent,
   unwrapKey,
   wrapKey,
-} from '../../live/devices/sealing.ts';
+} from '../../live/devices/encryption.ts';
 import { law } from '../laws/law.ts';
 
 const POD = hashBytes('a pod');

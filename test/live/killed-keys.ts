@@ -12,7 +12,7 @@ Object.assign(fs, { [call]: kill });
 syncBuiltinESMExports();
 
 const { KeyFiles } = await import('../../live/devices/key-files.ts');
-const { createKey } = await import('../../live/devices/sealing.ts');
+const { createKey } = await import('../../live/devices/encryption.ts');
 const files = new KeyFiles(folder);
 files.add(pod, createKey());
 files.destroy(pod);

@@ -9,7 +9,7 @@ import { DEFAULT_PARAMETERS } from '../../core/schema/parameters.ts';
 import { LiveIds, openIdentity, readIdentity, type Identity } from '../../live/base/identity.ts';
 import { Caller } from '../../live/client/caller.ts';
 import { GatewayCalls, GatewayRefused } from '../../live/client/gateway-calls.ts';
-import { readLedger } from '../../live/client/told-ledger.ts';
+import { readLedger } from '../../live/client/ledger-client.ts';
 import { startFederation, type Federation } from '../../live/pilot/federation.ts';
 import {
   expectReplays,

@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { hashBytes, passingIdentity } from '../../live/base/identity.ts';
 import { Contents } from '../../live/devices/contents.ts';
 import * as payloads from '../../live/devices/payloads.ts';
-import { deriveAgreement } from '../../live/devices/sealing.ts';
+import { deriveAgreement } from '../../live/devices/encryption.ts';
 
 const TASK = { kind: 'text', text: 'yes' } as const;
 const ANSWER = { model: 'a/b', output: { kind: 'text', text: 'Downhill.', finishReason: 'stop' } } as const;

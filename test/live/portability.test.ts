@@ -6,9 +6,9 @@ import { startFederation, type Federation } from '../../live/pilot/federation.ts
 import { openIdentity } from '../../live/base/identity.ts';
 import { PodOwner, GatewayRefused } from '../../live/client/pod-owner.ts';
 import { readArchive, writeArchive } from '../../live/portability/archive.ts';
-import { FORM_NAMES } from '../../live/portability/forms.ts';
+import { FORM_NAMES } from '../../live/portability/rdf-formats.ts';
 import { contentOfTree } from '../../live/portability/pod-content.ts';
-import { exportPod, importPod } from '../../live/portability/pod-moves.ts';
+import { exportPod, importPod } from '../../live/portability/pod-migration.ts';
 import { podOfAnn } from './portability/some-pods.ts';
 import { makeFolder, metricsWhen, pilotNode, pilotOf, removeFolder } from './pilot.ts';
 import { itLong } from '../long.ts';

@@ -7,7 +7,7 @@ import {
   type ToolCall,
   type UpstreamFields,
 } from '../../inference/task.ts';
-import { isCount, isName, MAX_TOKENS } from '../question.ts';
+import { isCount, isName, MAX_TOKENS } from '../ask-request.ts';
 import { invalidValue, unsupportedParameter } from './errors.ts';
 
 export interface ApiRequest {

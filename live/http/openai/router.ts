@@ -12,7 +12,7 @@ import { nameOf, requestIdOf } from '../http-replies.ts';
 import { describeBodyError, jsonReader } from '../json-body.ts';
 import type { Metrics } from '../metrics.ts';
 import { beganMsOf, type OpenRequests } from '../open-requests.ts';
-import { readTerms, type Terms } from '../question.ts';
+import { readTerms, type Terms } from '../ask-request.ts';
 import { ApiError, errorOfEnding, sendApiError, unknownModel } from './errors.ts';
 import { readChatRequest, readCompletionRequest, readEmbeddingRequest, type ApiRequest } from './requests.ts';
 import { ApiResponse } from './responses.ts';

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { DataFactory } from 'n3';
-import { FORM_NAMES, FORMS } from '../../../live/portability/forms.ts';
+import { FORM_NAMES, FORMS } from '../../../live/portability/rdf-formats.ts';
 import { rebase } from '../../../live/portability/rebase.ts';
 import { iriOfPath, POD_ROOT } from '../../../live/portability/resource-path.ts';
 import { itLong } from '../../long.ts';

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { readArchive, writeArchive } from '../../../live/portability/archive.ts';
 import { findLostNames } from '../../../live/portability/file-names.ts';
-import { FORMS } from '../../../live/portability/forms.ts';
+import { FORMS } from '../../../live/portability/rdf-formats.ts';
 import { unpackFiles } from '../../../live/portability/packing.ts';
 import { createTree, type Resource, type ResourceTree } from '../../../live/portability/tree.ts';
 import { graphAt, Owners } from './some-pods.ts';

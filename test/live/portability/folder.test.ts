@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { expect } from 'chai';
-import { ArchiveFault } from '../../../live/portability/fault.ts';
+import { ArchiveFault } from '../../../live/portability/archive-error.ts';
 import { readFolder } from '../../../live/portability/folder.ts';
 
 describe('a folder as the tree of a pod', () => {

@@ -1,8 +1,8 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
 import { readArchive, writeArchive } from '../../../live/portability/archive.ts';
-import { ArchiveFault } from '../../../live/portability/fault.ts';
-import { FORM_NAMES, FORMS } from '../../../live/portability/forms.ts';
+import { ArchiveFault } from '../../../live/portability/archive-error.ts';
+import { FORM_NAMES, FORMS } from '../../../live/portability/rdf-formats.ts';
 import { treeOfContent } from '../../../live/portability/pod-content.ts';
 import { iriOfPath } from '../../../live/portability/resource-path.ts';
 import { Owners, podOfAnn } from './some-pods.ts';

@@ -3,7 +3,7 @@ import { EMPTY_CONSENT_LOG, READING_USE } from '../../../core/schema/consent-doc
 import { readArchive, writeArchive } from '../../../live/portability/archive.ts';
 import { consentedIn, MAX_RECEIPTS } from '../../../live/portability/owner-documents.ts';
 import { accessOf } from '../../../live/portability/solid-access.ts';
-import { putOnSolidServer } from '../../../live/portability/solid-carry.ts';
+import { putOnSolidServer } from '../../../live/portability/solid-upload.ts';
 import { linkTo, SolidFault, type SolidPlace } from '../../../live/portability/solid-http.ts';
 import { readFromSolidServer } from '../../../live/portability/solid-server.ts';
 import { createTree, type Resource } from '../../../live/portability/tree.ts';

@@ -19,7 +19,7 @@ import { deletionHash, podIdOf, policyHash } from '../../../core/schema/pod-docu
 import type { PodPolicy } from '../../../core/schema/pod-terms.ts';
 import { LiveIds, openIdentity, signHash, type Identity } from '../../../live/base/identity.ts';
 import type { PodArchive } from '../../../live/portability/archive.ts';
-import { FORMS } from '../../../live/portability/forms.ts';
+import { FORMS } from '../../../live/portability/rdf-formats.ts';
 import { GraphReader } from '../../../live/portability/graph.ts';
 import type { OwnerDocuments } from '../../../live/portability/owner-documents.ts';
 import { iriOfPath, POD_ROOT } from '../../../live/portability/resource-path.ts';

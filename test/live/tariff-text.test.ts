@@ -7,7 +7,7 @@ import {
   readFirstPrices,
   readPrices,
   type Prices,
-} from '../../live/client/tariff-words.ts';
+} from '../../live/client/tariff-text.ts';
 
 const LAST: Prices = {
   ...{ currency: 'EUR', fixedMicros: 3_000_000, lifelineRequests: 20 },

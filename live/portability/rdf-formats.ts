@@ -1,6 +1,6 @@
 /** The three forms in which the graphs of a pod are written. */
 import { decodeText, SAVE_AS_UTF8 } from '../../sim/scenario/text-encoding.ts';
-import { ArchiveFault } from './fault.ts';
+import { ArchiveFault } from './archive-error.ts';
 import { readJsonLd, writeJsonLd } from './json-ld.ts';
 import { MAX_RESOURCE_BYTES } from './limits.ts';
 import { readNQuads, writeNQuads } from './n-quads.ts';

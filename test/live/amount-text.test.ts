@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
-import { readAmount, sayAmount } from '../../live/client/amount-words.ts';
+import { readAmount, sayAmount } from '../../live/client/amount-text.ts';
 
 describe('amounts of money, as people type them', () => {
   it('are read as they are meant', () => {

@@ -8,7 +8,7 @@ import type { Receipt } from '../../core/schema/pod-records.ts';
 import { signHash } from '../base/identity.ts';
 import { GatewayRefused, versionsBeginning, type PodContents, type PodOwner } from '../client/pod-owner.ts';
 import type { PodArchive } from './archive.ts';
-import type { FormName } from './forms.ts';
+import type { FormName } from './rdf-formats.ts';
 import { MAX_RECEIPTS } from './owner-documents.ts';
 import { contentOfTree, treeOfContent } from './pod-content.ts';
 

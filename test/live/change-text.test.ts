@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { readTrackRule, sayNumber } from '../../live/client/change-words.ts';
+import { readTrackRule, sayNumber } from '../../live/client/change-text.ts';
 
 describe('rules of a track, as operators type them', () => {
   it('are read in the unit of each field, and said as they were typed', () => {

@@ -9,7 +9,7 @@ import { hashBytes, idOfPublicKey, PeerTableFull } from '../base/identity.ts';
 import { JsonFault, parseJson } from '../base/json-shape.ts';
 import type { LiveNode } from '../node/live-node.ts';
 import { ParcelFault } from './pod-parcel.ts';
-import { HeardRequests } from './heard-requests.ts';
+import { HeardRequests } from './replay-guard.ts';
 import { findTimeFault, readAuthorization, textOf, type Authorization } from '../base/signed-request.ts';
 
 /** Somebody asks, and has proved who it is. */

@@ -5,7 +5,7 @@ import { podPolicyShape, type PodPolicy } from '../../core/schema/pod-terms.ts';
 import { GatewayCalls, GatewayRefused } from './gateway-calls.ts';
 import type { Identity, LiveIds } from '../base/identity.ts';
 import { fromJson } from '../base/json-shape.ts';
-import type { CopyTold, KnownPod, PageTold, PodPlace, PodTold } from './pod-answers.ts';
+import type { CopyTold, KnownPod, PageTold, PodPlace, PodTold } from './pod-responses.ts';
 
 /** A host that has not said by then what it has is told of as silent, in ms. */
 const LOOK_MS = 2_000;

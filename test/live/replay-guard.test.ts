@@ -1,7 +1,7 @@
 import { readFileSync, truncateSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { HeardRequests } from '../../live/http/heard-requests.ts';
+import { HeardRequests } from '../../live/http/replay-guard.ts';
 import { makeFolder, removeFolder } from './pilot.ts';
 
 /** Hashes that have their place in one row. */

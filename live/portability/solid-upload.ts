@@ -5,8 +5,8 @@
  * went there, signature and all.
  */
 import { MANIFEST, SIGNATURE, type PodArchive } from './archive.ts';
-import { ArchiveFault } from './fault.ts';
-import { FORMS } from './forms.ts';
+import { ArchiveFault } from './archive-error.ts';
+import { FORMS } from './rdf-formats.ts';
 import { unpackFiles } from './packing.ts';
 import { rebase } from './rebase.ts';
 import { POD_ROOT, RESERVED_CONTAINER } from './resource-path.ts';

@@ -27,8 +27,8 @@ import { contentOf, refOf } from './agent-documents.ts';
 import { IdempotencyKeys, numbersOf } from './idempotency-keys.ts';
 import { fieldsOf, fromJson, JsonFault } from '../base/json-shape.ts';
 import type { LiveNode } from '../node/live-node.ts';
-import type { PodVisitors } from './pod-visitors.ts';
-import type { Visit } from './pod-visits.ts';
+import type { PodVisitors } from './pod-requests.ts';
+import type { Visit } from './authenticator.ts';
 
 /** So long pod hosts have to say how it stands with a pod before an agent begins. */
 const LOOK_MS = 2_000;

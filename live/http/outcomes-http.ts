@@ -26,8 +26,8 @@ import {
 } from './http-replies.ts';
 import type { Metrics } from './metrics.ts';
 import { beganMsOf } from './open-requests.ts';
-import { readDocument, sendWrong, type Authenticator } from './pod-visits.ts';
-import { readQuestion } from './question.ts';
+import { readDocument, sendWrong, type Authenticator } from './authenticator.ts';
+import { readQuestion } from './ask-request.ts';
 
 const BODY_LIMIT = 512 * 1024;
 const NDJSON = 'application/x-ndjson';

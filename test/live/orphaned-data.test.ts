@@ -2,7 +2,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { layOut } from '../../live/pilot/layout.ts';
-import { findLeftBehind } from '../../live/pilot/left-behind.ts';
+import { findLeftBehind } from '../../live/pilot/orphaned-data.ts';
 import { makeFolder, pilotNode, pilotOf, removeFolder } from './pilot.ts';
 
 describe('a scenario that is edited between two starts', () => {

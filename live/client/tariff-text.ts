@@ -5,7 +5,7 @@ import { CURRENCY_CODE, splitAmount } from '../../sim/scenario/amounts.ts';
 import { readCount } from '../../sim/scenario/numbers.ts';
 import { CURRENCY, FIRST } from '../../sim/scenario/resolve-economy.ts';
 import { parseQuantity, SHARE } from '../../sim/scenario/units.ts';
-import { groupDigits, readAmount, sayAmount } from './amount-words.ts';
+import { groupDigits, readAmount, sayAmount } from './amount-text.ts';
 
 /** What a tariff is to be; what is not said stays as it is. */
 export interface WantedTariff {
