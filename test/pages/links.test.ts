@@ -8,7 +8,7 @@ const FOLDERS = ['.', 'docs', 'scenarios', 'bench', 'test/spec'];
 const SOURCE = /`((?:core|sim|live|viz|cli|test|bench|docs|scenarios)\/[\w./-]+)`/g;
 
 const pages = FOLDERS.flatMap((folder) =>
-  readdirSync(join(ROOT, folder))
+  readdirSync(join(ROOT, folder), { recursive: folder === 'docs', encoding: 'utf8' })
     .filter((name) => name.endsWith('.md'))
     .map((name) => join(folder, name)),
 );
