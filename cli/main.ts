@@ -1,15 +1,15 @@
 import { Command, InvalidArgumentError } from 'commander';
-import { addModelCommands } from './model-commands.ts';
-import { addMoneyCommands } from './money-commands.ts';
-import { addOperatorCommands } from './operator-commands.ts';
-import { addPodCommands } from './pod-commands.ts';
+import { addModelCommands } from './federation/models/commands.ts';
+import { addMoneyCommands } from './billing/commands.ts';
+import { addOperatorCommands } from './governance/commands.ts';
+import { addPodCommands } from './federation/pods/commands.ts';
 import { VERSION } from '../core/node/version.ts';
-import type { ConformOptions } from './conform.ts';
-import type { StudyOptions } from './study.ts';
-import type { TablesOptions } from './tables.ts';
-import type { WorkerOptions } from './worker.ts';
-import { complain, fit } from './lines.ts';
-import { USAGE } from './usage.ts';
+import type { ConformOptions } from './testing/conform.ts';
+import type { StudyOptions } from './experiments/study.ts';
+import type { TablesOptions } from './analysis/tables.ts';
+import type { WorkerOptions } from './experiments/worker.ts';
+import { complain, fit } from './terminal/lines.ts';
+import { USAGE } from './terminal/usage.ts';
 
 const EXCEL = 'write CSV with a byte order mark, semicolons and decimal commas';
 
@@ -53,7 +53,7 @@ program
         process.exitCode = USAGE;
         return;
       }
-      const { studySeeds } = await import('./study.ts');
+      const { studySeeds } = await import('./experiments/study.ts');
       process.exitCode = await studySeeds(file, options);
       return;
     }
@@ -68,11 +68,11 @@ program
       return;
     }
     if ((options.jobs ?? 1) > 1) {
-      const { runOnCores } = await import('./run-threads.ts');
+      const { runOnCores } = await import('./simulation/run-threads.ts');
       process.exitCode = await runOnCores(file, options.jobs!, options);
       return;
     }
-    const { runScenario } = await import('./run.ts');
+    const { runScenario } = await import('./simulation/run.ts');
     process.exitCode = await runScenario(file, options);
   });
 
@@ -97,7 +97,7 @@ for (const command of studies)
     .option('--excel', EXCEL)
     .option('--json', 'print all means, intervals and differences as one JSON object')
     .action(async (files: string | string[], options: StudyOptions) => {
-      const { compareScenarios, sweepScenario } = await import('./study.ts');
+      const { compareScenarios, sweepScenario } = await import('./experiments/study.ts');
       process.exitCode = await (typeof files === 'string'
         ? sweepScenario(files, options)
         : compareScenarios(files, options));
@@ -110,7 +110,7 @@ program
   .option('--out <dir>', 'instead of the folder of the run, or runs/tables for several')
   .option('--excel', EXCEL)
   .action(async (runs: string[], options: TablesOptions) => {
-    const { writeRunTables } = await import('./tables.ts');
+    const { writeRunTables } = await import('./analysis/tables.ts');
     process.exitCode = writeRunTables(runs, options);
   });
 
@@ -121,7 +121,7 @@ program
   .option('--seed <n>', 'instead of the seed in the file', wholeNumber)
   .option('--json', 'print the finding as one JSON object')
   .action(async (file: string, options: object) => {
-    const { checkScenario } = await import('./check.ts');
+    const { checkScenario } = await import('./testing/check.ts');
     process.exitCode = await checkScenario(file, options);
   });
 
@@ -136,7 +136,7 @@ program
   .option('--json', 'print findings and coverage as one JSON object')
   .option('--keep', 'keep how the runs went as what is usual, for later campaigns to be compared with')
   .action(async (files: string[], options: object) => {
-    const { fuzzScenarios } = await import('./fuzz.ts');
+    const { fuzzScenarios } = await import('./testing/fuzz.ts');
     process.exitCode = await fuzzScenarios(files, options);
   });
 
@@ -146,7 +146,7 @@ program
   .requiredOption('--redis <url>', 'where they are handed out: redis://USER:PASSWORD@HOST:PORT, or rediss://')
   .option('--jobs <n>', 'runs at once; one for each core by default', oneOrMore)
   .action(async (options: WorkerOptions) => {
-    const { work } = await import('./worker.ts');
+    const { work } = await import('./experiments/worker.ts');
     process.exitCode = await work(options);
   });
 
@@ -158,7 +158,7 @@ program
   .option('--no-storm', 'the story with its own faults, as `run` has it; so without --seed, too')
   .option('--out <file>', 'instead of runs/found-<scenario>-<seed>.yaml and .json')
   .action(async (file: string, options: object) => {
-    const { shrinkFinding } = await import('./shrink.ts');
+    const { shrinkFinding } = await import('./testing/shrink.ts');
     process.exitCode = await shrinkFinding(file, options);
   });
 
@@ -167,7 +167,7 @@ program
   .description('say whether scenarios are well-formed, and where not')
   .argument('<file...>', 'scenarios, YAML, or JSON as `resolve` prints it')
   .action(async (files: string[]) => {
-    const { validateFiles } = await import('./validate.ts');
+    const { validateFiles } = await import('./simulation/validate.ts');
     process.exitCode = await validateFiles(files);
   });
 
@@ -176,7 +176,7 @@ program
   .description('print a scenario with nothing left to guess, and its hash')
   .argument('<file>', 'scenario, YAML')
   .action(async (file: string) => {
-    const { resolveFile } = await import('./resolve.ts');
+    const { resolveFile } = await import('./simulation/resolve.ts');
     process.exitCode = await resolveFile(file);
   });
 
@@ -184,7 +184,7 @@ program
   .command('schema')
   .description('print the JSON Schema of scenarios')
   .action(async () => {
-    const { printSchema } = await import('./schema.ts');
+    const { printSchema } = await import('./simulation/schema.ts');
     process.exitCode = await printSchema();
   });
 
@@ -194,7 +194,7 @@ program
   .argument('[run]', 'folder of a run')
   .option('--port <n>', 'port to listen on', portNumber, 4173)
   .action(async (run: string | undefined, options: { port: number }) => {
-    const { viewRun } = await import('./view.ts');
+    const { viewRun } = await import('./analysis/view.ts');
     process.exitCode = await viewRun(run, options);
   });
 
@@ -210,7 +210,7 @@ program
   .option('--at <time>', 'as things stood then, as 90s or 5min; at the end by default')
   .option('--setting <name>', 'of a node: why it goes by this number, as retries')
   .action(async (run: string, subject: string, name: string, options: { at?: string; setting?: string }) => {
-    const { whyRun } = await import('./why.ts');
+    const { whyRun } = await import('./analysis/why.ts');
     process.exitCode = await whyRun(run, subject, name, options);
   });
 
@@ -221,7 +221,7 @@ program
   .argument('<event>', 'its number, as verdicts and trace.jsonl have it', wholeNumber)
   .option('--json', 'print the envelopes as JSON, with what is in them')
   .action(async (run: string, event: number, options: { json?: boolean }) => {
-    const { traceEvent } = await import('./trace.ts');
+    const { traceEvent } = await import('./analysis/trace.ts');
     process.exitCode = await traceEvent(run, event, options);
   });
 
@@ -241,7 +241,7 @@ program
   .option('--json', 'print the signed report as JSON, and nothing else')
   .option('--verify <file>', 'say whether a report is as its tester has signed it, and test nothing')
   .action(async (subject: string | undefined, options: ConformOptions) => {
-    const { conform } = await import('./conform.ts');
+    const { conform } = await import('./testing/conform.ts');
     process.exitCode = await conform(subject, options);
   });
 
@@ -262,7 +262,7 @@ program
   .option('--restart', 'start a node again whose process has ended')
   .option('--journals <MB>', 'what the journals of each node may take; 0: it keeps none', wholeNumber, 64)
   .action(async (file: string, options: object) => {
-    const { runLive } = await import('./live.ts');
+    const { runLive } = await import('./federation/live.ts');
     process.exitCode = await runLive(file, options);
   });
 
@@ -276,7 +276,7 @@ program
   .description("run a live node's journal through the core again and compare what it sent")
   .argument('<journal>', 'journal of one node')
   .action(async (journal: string) => {
-    const { replayJournalFile } = await import('./replay.ts');
+    const { replayJournalFile } = await import('./testing/replay.ts');
     process.exitCode = await replayJournalFile(journal);
   });
 

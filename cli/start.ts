@@ -1,9 +1,9 @@
 /** Does what the command line says. */
 import './engine-flags.ts';
 import { CommanderError } from 'commander';
-import { complain, guardConsole } from './lines.ts';
+import { complain, guardConsole } from './terminal/lines.ts';
 import { program } from './main.ts';
-import { isOutside, USAGE } from './usage.ts';
+import { isOutside, USAGE } from './terminal/usage.ts';
 
 /** They do not end by themselves. */
 const SERVERS = ['live', 'view', 'worker'];

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { sayVote } from '../../cli/in-force.ts';
+import { sayVote } from '../../cli/governance/settings.ts';
 import { NEVER_US } from '../../core/kernel/time.ts';
 
 describe('what is said of an operator', () => {

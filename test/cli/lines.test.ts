@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { fit, wrap } from '../../cli/lines.ts';
+import { fit, wrap } from '../../cli/terminal/lines.ts';
 
 describe('lines for a narrow window', () => {
   it('are broken at spaces, and a word that is too long stays whole', () => {

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { awaitOrder, describeWait, type Wait } from '../../cli/model-wait.ts';
+import { awaitOrder, describeWait, type Wait } from '../../cli/federation/models/wait.ts';
 import { CallFailed } from '../../live/client/caller.ts';
 import type { ListedModel, ListedVersion } from '../../live/http/models-http.ts';
 

@@ -3,8 +3,8 @@ import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
-import { confirmEnd } from '../../cli/pod-deletion.ts';
-import { policyOf } from '../../cli/pod-policies.ts';
+import { confirmEnd } from '../../cli/federation/pods/deletion.ts';
+import { policyOf } from '../../cli/federation/pods/policy-options.ts';
 import { startFederation, type Federation } from '../../live/pilot/federation.ts';
 import { makeFolder, pilotNode, pilotOf, removeFolder } from '../live/pilot.ts';
 

@@ -14,8 +14,8 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { writeOutput } from '../../cli/pod-files.ts';
-import { Misused } from '../../cli/usage.ts';
+import { writeOutput } from '../../cli/terminal/files.ts';
+import { Misused } from '../../cli/terminal/usage.ts';
 
 describe('a file that a command writes', () => {
   const folder = mkdtempSync(join(tmpdir(), 'watershed-output-'));

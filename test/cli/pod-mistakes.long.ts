@@ -4,7 +4,7 @@ import { cpSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
-import { policyOf } from '../../cli/pod-policies.ts';
+import { policyOf } from '../../cli/federation/pods/policy-options.ts';
 import { readIdentity } from '../../live/base/identity.ts';
 import { PodOwner } from '../../live/client/pod-owner.ts';
 import { PodRecords } from '../../live/client/pod-records.ts';

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
-import { printSummary } from '../../cli/report.ts';
-import { printStanding, type Standing } from '../../cli/standing.ts';
+import { printSummary } from '../../cli/simulation/report.ts';
+import { printStanding, type Standing } from '../../cli/simulation/outcomes.ts';
 import { loadScenario } from '../../sim/scenario/load.ts';
 import { simulate } from '../../sim/explore/simulate.ts';
 import { summarize } from '../../sim/record/summary.ts';

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { findWantOfRoom } from '../../cli/room.ts';
+import { findWantOfRoom } from '../../cli/terminal/memory-check.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
 
 type Places = Pick<ResolvedScenario, 'clusters' | 'nodes'>;

@@ -10,7 +10,7 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { RunPlace } from '../../cli/run-place.ts';
+import { RunPlace } from '../../cli/simulation/run-folder.ts';
 
 describe('the folder of a run', () => {
   let parent: string;

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { describeStudy, printStudy } from '../../cli/study-report.ts';
+import { describeStudy, printStudy } from '../../cli/experiments/study-report.ts';
 import type { Part } from '../../sim/study/part.ts';
 import type { Variant } from '../../sim/study/study.ts';
 import type { Json } from '../live/pilot.ts';

@@ -8,7 +8,7 @@ import { basename, dirname, join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { Command } from 'commander';
 import '../../cli/engine-flags.ts';
-import { parseSeeds } from '../../cli/seed-range.ts';
+import { parseSeeds } from '../../cli/experiments/seed-range.ts';
 import type * as Fuzz from '../../sim/explore/fuzz.ts';
 import type * as Load from '../../sim/scenario/load.ts';
 import type { CoveredBranch } from './branches.ts';

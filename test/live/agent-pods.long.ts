@@ -1,7 +1,7 @@
 import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { runPodVerb } from '../../cli/pod.ts';
+import { runPodVerb } from '../../cli/federation/pods/pod.ts';
 import { locksOf } from '../../core/consent/agent-proposal.ts';
 import type { Receipt } from '../../core/schema/pod-records.ts';
 import { hashNgrams } from '../../live/devices/embedding-model.ts';

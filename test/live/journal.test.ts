@@ -1,7 +1,7 @@
 import { appendFileSync, copyFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { replayJournalFile } from '../../cli/replay.ts';
+import { replayJournalFile } from '../../cli/testing/replay.ts';
 import { BEAT, FOUND } from '../../core/node/kinds.ts';
 import { nameOfKind } from '../../core/node/protocol.ts';
 import { VERSION } from '../../core/node/version.ts';

@@ -1,8 +1,8 @@
 import { existsSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { runModelVerb } from '../../cli/model.ts';
-import { findEmptyRegions } from '../../cli/model-file.ts';
+import { runModelVerb } from '../../cli/federation/models/model.ts';
+import { findEmptyRegions } from '../../cli/federation/models/inspect.ts';
 import { PUBLISHER_FOLDER } from '../../live/pilot/layout.ts';
 import { openIdentity } from '../../live/base/identity.ts';
 import { listModelsAt } from '../../live/client/publisher.ts';

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
-import { runLive } from '../../cli/live.ts';
+import { runLive } from '../../cli/federation/live.ts';
 import { replayJournal } from '../../live/node/replay.ts';
 import { isAlive, journalsOf, makeFolder, removeFolder, sleep, until } from './pilot.ts';
 import { itLong } from '../long.ts';

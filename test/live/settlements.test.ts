@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { json } from 'node:stream/consumers';
 import { expect } from 'chai';
 import express from 'express';
-import { checkIsNew, spreadPayment, takeBackPayment } from '../../cli/debts.ts';
+import { checkIsNew, spreadPayment, takeBackPayment } from '../../cli/billing/debts.ts';
 import { routeSettlements, type ToldSettlement } from '../../live/http/settlements-http.ts';
 import { BorderTrade, MONTH_US, REQUEST_MICROS } from '../core/economy/border-trade.ts';
 import { SECOND_US } from '../rig.ts';

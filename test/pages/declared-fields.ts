@@ -16,8 +16,8 @@ const SOURCES = [
   'sim/record/files.ts',
   'sim/world/watcher.ts',
   'sim/scenario/resolved.ts',
-  'cli/report.ts',
-  'cli/standing.ts',
+  'cli/simulation/report.ts',
+  'cli/simulation/outcomes.ts',
 ];
 
 export interface Field {

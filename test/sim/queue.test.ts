@@ -22,7 +22,7 @@ const { runSeeds } = await built<typeof import('../../sim/explore/pool.ts')>('si
 const { partsOnCores } = await built<typeof import('../../sim/study/pool.ts')>('sim/study/pool.js');
 const { partsByWorkers, seedsByWorkers } =
   await built<typeof import('../../sim/queue/runs.ts')>('sim/queue/runs.js');
-const WORKER = new URL('../../dist/cli/worker.js', import.meta.url).href;
+const WORKER = new URL('../../dist/cli/experiments/worker.js', import.meta.url).href;
 
 describe('where Redis listens', () => {
   it('is read from a URL, of which only host and port are told', () => {

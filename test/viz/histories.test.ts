@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Page } from 'playwright-core';
-import { printStanding, standingFrom } from '../../cli/standing.ts';
+import { printStanding, standingFrom } from '../../cli/simulation/outcomes.ts';
 import { headerOf } from '../../sim/record/recorder.ts';
 import { loadScenario } from '../../sim/scenario/load.ts';
 import type { Summary } from '../../sim/record/summary.ts';

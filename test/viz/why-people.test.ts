@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { runScenario } from '../../cli/run.ts';
+import { runScenario } from '../../cli/simulation/run.ts';
 import type { Fact, PodStory, RequestStory } from '../../sim/record/frame.ts';
 import { traceBack } from '../../viz/data/trace.ts';
 import { ViewError } from '../../viz/data/view.ts';

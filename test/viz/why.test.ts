@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { whyRun } from '../../cli/why.ts';
+import { whyRun } from '../../cli/analysis/why.ts';
 import { loadScenario } from '../../sim/scenario/load.ts';
 import { ViewError } from '../../viz/data/view.ts';
 import { explain, type Subject } from '../../viz/why/why.ts';

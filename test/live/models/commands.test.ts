@@ -4,7 +4,7 @@ import { cpSync, existsSync, readFileSync, truncateSync, writeFileSync } from 'n
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
-import { prepareLiveModels, type LiveModelOptions } from '../../../cli/live-models.ts';
+import { prepareLiveModels, type LiveModelOptions } from '../../../cli/federation/live-models.ts';
 import type { Federation } from '../../../live/pilot/federation.ts';
 import { loadScenario } from '../../../sim/scenario/load.ts';
 import { askUntil, makeFolder, removeFolder } from '../pilot.ts';

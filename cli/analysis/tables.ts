@@ -1,0 +1,69 @@
+import { existsSync, statSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { hashScenario } from '../../sim/scenario/hash.ts';
+import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
+import { partOf } from '../../sim/study/part.ts';
+import { graphmlOf } from '../../sim/tables/graphml.ts';
+import { nameRun, RunRecord } from '../../sim/tables/record.ts';
+import { timelineOf } from '../../sim/tables/timeline.ts';
+import { writeTables, type LabelledRows, type TableOptions } from '../../sim/study/table-writer.ts';
+import { loadForCli, USAGE } from '../terminal/load-scenario.ts';
+import { complain, counted, say } from '../terminal/lines.ts';
+import { readSummary } from '../simulation/run-folder.ts';
+import { isFreeForTables, reportFailure } from '../experiments/study.ts';
+
+export interface TablesOptions extends TableOptions {
+  readonly out?: string;
+}
+
+/** A run folder or a scenario file from the command line. */
+interface Source {
+  readonly name: string;
+  readonly scenario: ResolvedScenario;
+  readonly hash: string;
+  /** The recorded summary of a run folder. */
+  readonly summary: ReturnType<typeof readSummary>;
+}
+
+/** `watershed tables RUN…`: exports runs or scenarios. It simulates them again, because a run folder lacks some of the data. */
+export function writeRunTables(names: readonly string[], options: TablesOptions): number {
+  const byRun = new Map<string, Source>();
+  for (const name of names) {
+    const isFolder = existsSync(name) && statSync(name).isDirectory();
+    const scenario = loadForCli(isFolder ? join(name, 'scenario.json') : name);
+    if (scenario === null) return USAGE;
+    const summary = isFolder ? readSummary(name) : null;
+    const hash = hashScenario(scenario);
+    const run = nameRun(scenario, hash, summary?.simulatedUs);
+    const earlier = byRun.get(run);
+    if (earlier === undefined) byRun.set(run, { name, scenario, hash, summary });
+    else complain(`${name} is the same run as ${earlier.name}, and is written only once`);
+  }
+  const sources = [...byRun.values()];
+  const isOwn = names.length === 1 && sources[0].summary !== null;
+  const folder = options.out ?? (isOwn ? join(names[0], 'tables') : join('runs', 'tables'));
+  if (!isFreeForTables(folder)) return USAGE;
+  try {
+    writeTables(folder, [], simulateEach(sources, folder), options);
+  } catch (error) {
+    return reportFailure(error);
+  }
+  say(`${counted(sources.length, 'run')} written to ${folder}/`);
+  say('columns.csv says what each column means; Perfetto opens .timeline.json, and Gephi .graphml');
+  return 0;
+}
+
+/** Simulates one source at a time, writes its timeline and graph, and yields its rows. */
+function* simulateEach(sources: readonly Source[], folder: string): Generator<LabelledRows> {
+  for (const { name, scenario, hash, summary } of sources) {
+    const record = new RunRecord(scenario, hash, summary?.simulatedUs);
+    const { run, digest, rows } = partOf(record);
+    writeFileSync(join(folder, `${run}.timeline.json`), timelineOf(record));
+    writeFileSync(join(folder, `${run}.graphml`), graphmlOf(scenario));
+    if (summary !== null && summary.digest !== digest)
+      complain(
+        `${name} was recorded by Watershed ${summary.version}, and this build simulates it differently; the tables show the new result`,
+      );
+    yield { label: { name, settings: {} }, rows };
+  }
+}

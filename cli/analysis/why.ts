@@ -1,0 +1,64 @@
+import { nearestSpelling } from '../../core/kernel/did-you-mean.ts';
+import { parseDuration } from '../../sim/scenario/units.ts';
+import { ViewError } from '../../viz/data/view.ts';
+import { explain, SUBJECTS, type Reasons, type Subject } from '../../viz/why/why.ts';
+import { complain, say } from '../terminal/lines.ts';
+import { USAGE } from '../terminal/usage.ts';
+
+/** So many names are listed where none is near. */
+const MOST_LISTED = 12;
+
+/** `watershed why`: says in sentences why a pod, a model, a node, a request or an agent of a run is as it is. Returns the exit code. */
+export async function whyRun(
+  run: string,
+  subject: string,
+  name: string,
+  options: { readonly at?: string; readonly setting?: string },
+): Promise<number> {
+  if (!(SUBJECTS as readonly string[]).includes(subject)) {
+    const near = nearestSpelling(subject, SUBJECTS);
+    return refuse(
+      `${subject}: a pod, a model, a node, a request or an agent is expected${near === null ? '' : `; ${near}?`}`,
+    );
+  }
+  const atUs = options.at === undefined ? null : parseDuration(options.at);
+  if (options.at !== undefined && atUs === null)
+    return refuse(`--at ${options.at}: a time with its unit is expected, as in 90s or 5min`);
+  const { setting } = options;
+  if (setting !== undefined && subject !== 'node')
+    return refuse(`--setting ${setting}: only nodes have settings, as in \`why RUN node france/gateway-1\``);
+  let reasons: Reasons;
+  try {
+    reasons = await explain({
+      run,
+      subject: subject as Subject,
+      name,
+      atUs,
+      ...(setting === undefined ? {} : { setting }),
+    });
+  } catch (error) {
+    if (!(error instanceof ViewError)) throw error;
+    return refuse(error.message);
+  }
+  if ('names' in reasons) return refuse(`${run} has no ${subject} ${name}${suggest(name, reasons.names)}`);
+  const [title, ...lines] = reasons.lines;
+  say(`${title}\n`);
+  for (const line of lines) say(line);
+  const { asked = [] } = reasons;
+  if (asked.length > 0) say('Asked of it last; `why RUN request NAME` tells more:');
+  for (const { id, text } of asked) say(`  ${id}  ${text}`);
+  return 0;
+}
+
+function suggest(name: string, names: readonly string[]): string {
+  if (names.length === 0) return ', and no others';
+  const near = nearestSpelling(name, names);
+  if (near !== null) return `; ${near}?`;
+  const rest = names.length - MOST_LISTED;
+  return `; it has ${names.slice(0, MOST_LISTED).join(', ')}${rest > 0 ? ` and ${rest} more` : ''}`;
+}
+
+function refuse(message: string): number {
+  complain(message);
+  return USAGE;
+}

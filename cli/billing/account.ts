@@ -1,0 +1,333 @@
+/** What whoever has an account types: to ask, and to see what that has cost. */
+import { randomUUID } from 'node:crypto';
+import { existsSync } from 'node:fs';
+import type { Bill } from '../../core/economy/billing/bill.ts';
+import { monthOf } from '../../core/economy/billing/calendar.ts';
+import { useShape, type Use } from '../../core/economy/ledger/documents.ts';
+import { tokensOf } from '../../core/economy/ledger/records.ts';
+import { findTariff } from '../../core/economy/billing/tariffs.ts';
+import { isRegionAllowed } from '../../core/schema/regions.ts';
+import { KeyFault, LiveIds, passingIdentity, type Identity } from '../../live/base/identity.ts';
+import { fieldsOf, JsonFault, toJson } from '../../live/base/json-shape.ts';
+import { readMonth, sayMonth } from '../../live/base/months.ts';
+import { sayAmount } from '../../live/client/amount-text.ts';
+import {
+  checkBill,
+  isOfPod,
+  readToldAccount,
+  type CheckedBill,
+  type Difference,
+  type ToldAccount,
+} from '../../live/client/bill-check.ts';
+import { GatewayCalls, GatewayRefused, type Call, type Gateway } from '../../live/client/gateway-calls.ts';
+import { readReceipt, Receipts } from '../../live/client/receipts.ts';
+import { askStreamed } from '../../live/client/streamed-answer.ts';
+import { currencyOf, readToldMoney, type ToldMoney } from '../../live/client/ledger-client.ts';
+import { AnswerPrinter } from '../federation/answer-printer.ts';
+import { sayTime } from '../governance/format.ts';
+import { alignColumns, COLUMNS, complain, counted, formatNumber, quoted, say } from '../terminal/lines.ts';
+import { checkOutput, describeFileFault, readJsonInput, writeOutput } from '../terminal/files.ts';
+import { AN_ADDRESS, gatewaysAt, identityFor } from '../federation/owner.ts';
+import { describePrices } from './prices.ts';
+import { DEFAULT_OWNER, Misused, USAGE } from '../terminal/usage.ts';
+
+export interface AccountWhere {
+  readonly at?: string;
+  readonly owner: string;
+}
+
+const PATIENCE_MS = 10_000;
+const DEADLINE_MS = 30_000;
+const REFUSED = 1;
+/** EX_TEMPFAIL */
+const AGAIN = 75;
+
+const VERBS = { ask, account: showAccount, bill: showBill, receipts: showReceipts };
+export type AccountVerb = keyof typeof VERBS;
+
+/** Returns the exit code. */
+export async function runAccountVerb(verb: AccountVerb, ...words: readonly unknown[]): Promise<number> {
+  try {
+    return await (VERBS[verb] as (...words: readonly unknown[]) => Promise<number>)(...words);
+  } catch (error) {
+    if (error instanceof GatewayRefused) {
+      complain(quoted(`${error.code}: ${error.message}`));
+      return error.retryable ? AGAIN : REFUSED;
+    }
+    const isMisuse = [Misused, KeyFault, JsonFault, RangeError].some((kind) => error instanceof kind);
+    const told = isMisuse ? (error as Error).message : describeFileFault(error);
+    if (told === null) throw error;
+    complain(quoted(told));
+    return USAGE;
+  }
+}
+
+/** Why a gateway is not to be asked, or null. */
+type GatewayFault = (gateway: Gateway) => string | null;
+
+class Subscriber {
+  readonly ids = new LiveIds([]);
+  readonly identity: Identity;
+  private readonly calls: GatewayCalls;
+
+  constructor({ at, owner }: AccountWhere, identity = identityFor('account', owner)) {
+    this.identity = identity;
+    this.calls = new GatewayCalls(this.identity, gatewaysAt(at));
+  }
+
+  async read(path: string, findFault: GatewayFault = () => null): Promise<Record<string, unknown>> {
+    const answer = await this.calls.ask({ method: 'GET', path, patienceMs: PATIENCE_MS, findFault });
+    return fieldsOf(JSON.parse(Buffer.from(answer).toString('utf8')), 'answer');
+  }
+
+  /** Where its account is; null: it has none, or none of these gateways keeps it. */
+  async home(): Promise<ToldMoney | null> {
+    try {
+      return readToldMoney(await this.read('/v1/account'), this.ids, 'answer');
+    } catch (error) {
+      if (error instanceof GatewayRefused && error.code === 'ELSEWHERE') return null;
+      throw error;
+    }
+  }
+
+  /** The cluster of the gateway that has signed a receipt. */
+  async issuerOf({ gateway }: Use): Promise<ToldMoney> {
+    const told = await this.read('/v1/ledger', ({ id }) =>
+      id === this.ids.idOf(gateway) ? null : 'another gateway has signed the receipt',
+    );
+    return readToldMoney(told, this.ids, 'answer');
+  }
+
+  /** A gateway sees the text even if it refuses. So only those are asked that the person has allowed. */
+  async limitGateways(
+    home: ToldMoney | null,
+    { at = '', region: regions = [] }: AskOptions,
+  ): Promise<GatewayFault> {
+    if (home !== null)
+      return ({ cluster }) => (cluster === home.cluster ? null : `your account is in ${home.cluster}`);
+    if (AN_ADDRESS.test(at)) return () => null;
+    if (regions.length > 0)
+      return ({ region }) =>
+        isRegionAllowed(regions, region) ? null : `--region does not allow a gateway in ${region}`;
+    const first = await this.calls.first(PATIENCE_MS);
+    return ({ cluster }) =>
+      cluster === first.cluster ? null : `without --region only ${first.cluster} is asked`;
+  }
+
+  /** Under one key and until one time, so that it is one use, whichever gateway answers in the end (R2-7). */
+  ask(
+    question: object,
+    findFault: GatewayFault,
+    onText: (text: string) => void,
+  ): Promise<Record<string, unknown>> {
+    const body = { ...question, deadlineMs: DEADLINE_MS, untilMs: Date.now() + DEADLINE_MS };
+    const call: Call = {
+      ...{ method: 'POST', path: '/v1/ask', key: randomUUID() },
+      ...{ patienceMs: DEADLINE_MS, waitMs: DEADLINE_MS, isRefusalCached: true },
+      body: Buffer.from(JSON.stringify(body)),
+      findFault,
+    };
+    return askStreamed(this.calls, call, onText);
+  }
+}
+
+export interface AskOptions extends AccountWhere {
+  readonly model: string;
+  readonly region?: readonly string[];
+  readonly maxTokens?: number;
+  readonly json?: boolean;
+}
+
+async function ask(text: string, options: AskOptions): Promise<number> {
+  // A user who has not made a key yet asks anonymously. A mistyped --owner is still an error.
+  const isAnonymous = options.owner === DEFAULT_OWNER && !existsSync(DEFAULT_OWNER);
+  const subscriber = new Subscriber(options, isAnonymous ? passingIdentity() : undefined);
+  const { model, region: regions, maxTokens, json = false } = options;
+  const home = await subscriber.home();
+  const findFault = await subscriber.limitGateways(home, options);
+  const printer = new AnswerPrinter(json);
+  const { answer, receipt, cluster } = await subscriber
+    .ask({ model, text, regions, maxTokens, stream: true }, findFault, (piece) => printer.write(piece))
+    .finally(() => printer.endLine());
+  printer.finish(fieldsOf(answer, 'answer'));
+  if (receipt === undefined) {
+    const why =
+      home === null ? 'you have no account in that cluster' : 'no tariff or account of yours is in force';
+    complain(`Computed in ${quoted(String(cluster))}. There is no receipt: ${why}.`);
+    return 0;
+  }
+  const use = readReceipt(receipt, subscriber.ids, 'receipt');
+  const { genesis } = home ?? (await subscriber.issuerOf(use));
+  new Receipts(options.owner, genesis, subscriber.ids).keep([use]);
+  complain(
+    `${counted(tokensOf(use), 'token')}, computed in ${quoted(String(cluster))}; the receipt lies beside your key.`,
+  );
+  return 0;
+}
+
+async function showAccount(options: AccountWhere): Promise<number> {
+  const subscriber = new Subscriber(options);
+  const told = await subscriber.read('/v1/account');
+  const money = readToldMoney(told, subscriber.ids, 'answer');
+  const { tariffs, wallUs, cluster } = money;
+  const currency = currencyOf(money);
+  const { balanceMicros, isInArrears, lifelinesLeft, nextDayWallUs, subscription } = told;
+  say(`${quoted(cluster)} at ${sayTime(wallUs)}, account ${subscriber.identity.id.slice(0, 8)}`);
+  const tariff = findTariff(tariffs, wallUs);
+  const balance =
+    typeof balanceMicros === 'number' ? sayAmount(balanceMicros, currency) : 'cannot be counted';
+  say(`  balance    ${balance}${isInArrears === true ? '; others go first until it is paid' : ''}`);
+  if (subscription === null) say('  Your account has ended, or has yet to begin.');
+  else if (tariff !== null)
+    say(
+      `  free       ${String(lifelinesLeft)} of ${tariff.lifelineRequests} answers today; new ones at ${sayTime(Number(nextDayWallUs), wallUs)}`,
+    );
+  const prepaid = subscription === null ? 0 : Number(fieldsOf(subscription, 'answer')['prepaidTokens']);
+  if (prepaid > 0) say(`  paid for   ${counted(prepaid, 'token')} a month`);
+  describePrices(money);
+  return 0;
+}
+
+export interface BillOptions extends AccountWhere {
+  readonly receipts?: string;
+  readonly tariff?: string;
+  readonly lines?: boolean;
+}
+
+/** With files nobody is asked. */
+async function showBill(word: string | undefined, options: BillOptions): Promise<number> {
+  const { receipts: file, tariff } = options;
+  if (file === undefined && tariff !== undefined) throw new Misused('--tariff goes with --receipts');
+  if (file !== undefined && /receipts-[0-9a-f]{8}\.jsonl$/.test(file))
+    throw new Misused(
+      `${file} lacks the terms of your account; watershed receipts --export FILE writes them with the receipts`,
+    );
+  const ids = new LiveIds([]);
+  let account: ToldAccount;
+  let told: ToldMoney;
+  let receipts: readonly Use[];
+  if (file === undefined) {
+    const subscriber = new Subscriber(options);
+    const month = word === undefined ? '' : `?month=${encodeURIComponent(word)}`;
+    account = readToldAccount(await subscriber.read(`/v1/bill${month}`), ids, 'answer');
+    told = account;
+    receipts = new Receipts(options.owner, account.genesis, ids).all();
+  } else {
+    account = readToldAccount(readJsonInput(file), ids, file);
+    told = tariff === undefined ? account : readToldMoney(readJsonInput(tariff), ids, tariff);
+    if (told.genesis !== account.genesis)
+      throw new Misused(`${tariff} is of ${told.cluster}, and ${file} of ${account.cluster}`);
+    receipts = account.receipts;
+  }
+  const { billing, wallUs } = account;
+  const month = word === undefined ? monthOf(billing, wallUs) : readMonth(billing, word);
+  if (month === null)
+    throw new Misused(`${word}: a month is expected, as ${sayMonth(billing, monthOf(billing, wallUs))}`);
+  const checked = checkBill(ids, account, told.tariffs, receipts, month);
+  if (checked.own === null) throw new Misused('the sums are beyond what can be counted exactly');
+  say(
+    `${quoted(account.cluster)}, ${sayMonth(billing, month)}, account ${ids.idOf(account.subscriber).slice(0, 8)}`,
+  );
+  describeBill(checked.own, currencyOf(told), options.lines === true);
+  return describeCheck(checked, currencyOf(told));
+}
+
+function describeBill({ lines, fixedMicros, micros }: Bill, currency: string, isWhole: boolean): void {
+  const sumOf = (part: 'prepaidTokens' | 'meteredTokens' | 'micros'): number =>
+    lines.reduce((sum, line) => sum + line[part], 0);
+  const free = lines.filter(({ freeTokens }) => freeTokens > 0).length;
+  const stored = lines.filter(({ use }) => isOfPod(use));
+  const mibHours = stored.reduce((sum, { use }) => sum + use.mibHours!, 0);
+  const storedMicros = stored.reduce((sum, line) => sum + line.micros, 0);
+  if (isWhole) {
+    const rows = lines.map(({ use, micros: cost }) => [
+      sayTime(use.wallUs),
+      use.mibHours === null ? counted(tokensOf(use), 'token') : counted(use.mibHours, 'MiB-hour'),
+      sayAmount(cost, ''),
+    ]);
+    for (const line of alignColumns(rows, COLUMNS - 2)) say(`  ${line}`);
+  }
+  const rows = [
+    ['a month', sayAmount(fixedMicros, '')],
+    [`${counted(free, 'free answer')}`, sayAmount(0, '')],
+    [`${counted(sumOf('prepaidTokens'), 'token')} paid for with that`, sayAmount(0, '')],
+    [`${counted(sumOf('meteredTokens'), 'token')} more`, sayAmount(sumOf('micros') - storedMicros, '')],
+    ...(mibHours === 0 ? [] : [[`${counted(mibHours, 'MiB-hour')} of pods`, sayAmount(storedMicros, '')]]),
+    [currency === '' ? 'all' : `all, in ${currency}`, sayAmount(micros, '')],
+  ];
+  for (const line of alignColumns(rows, COLUMNS - 2)) say(`  ${line}`);
+}
+
+const WHAT: Readonly<Record<Difference['what'], (difference: Difference, currency: string) => string>> = {
+  'no receipt': ({ told }, currency) =>
+    `${counted(told!.tokens, 'token')} for ${sayAmount(told!.micros, currency)}: you have no receipt`,
+  'not billed': ({ own }, currency) =>
+    `${counted(own!.tokens, 'token')} for ${sayAmount(own!.micros, currency)}: not billed`,
+  tokens: ({ own, told }) =>
+    `${counted(told!.tokens, 'token')} billed, ${formatNumber(own!.tokens)} on your receipt`,
+  price: ({ own, told }, currency) =>
+    `billed ${sayAmount(told!.micros, currency)}, and ${sayAmount(own!.micros, currency)} by the tariff`,
+};
+
+/** Returns the exit code: 1 if a person has to show something else than the cluster says. */
+function describeCheck({ own, told, differences }: CheckedBill, currency: string): number {
+  if (told === null) {
+    say('The cluster has no bill for that month.');
+    return own!.micros === 0 ? 0 : REFUSED;
+  }
+  if (differences.length === 0 && own!.micros === told.micros) {
+    say('The cluster says the same, answer by answer.');
+    return 0;
+  }
+  say(`The cluster says ${sayAmount(told.micros, currency)}. What differs:`);
+  if (own!.fixedMicros !== told.fixedMicros)
+    say(
+      `  ${sayAmount(told.fixedMicros, currency)} a month, and ${sayAmount(own!.fixedMicros, currency)} by the tariff`,
+    );
+  for (const difference of differences)
+    say(`  ${sayTime(difference.wallUs)}  ${WHAT[difference.what](difference, currency)}`);
+  if (differences.some(({ what }) => what === 'no receipt'))
+    say('Receipts for agents, pods and other machines of yours: watershed receipts --take');
+  return REFUSED;
+}
+
+export interface ReceiptsOptions extends AccountWhere {
+  readonly export?: string;
+  readonly take?: boolean;
+  readonly force?: boolean;
+}
+
+async function showReceipts(options: ReceiptsOptions): Promise<number> {
+  const { export: file, take, force } = options;
+  if (file !== undefined) checkOutput(file, force);
+  const subscriber = new Subscriber(options);
+  const { ids } = subscriber;
+  const answer = await subscriber.read('/v1/receipts');
+  const told = readToldAccount(answer, ids, 'answer');
+  const receipts = new Receipts(options.owner, told.genesis, ids);
+  let own = receipts.all();
+  const answers = told.receipts.filter((one) => !isOfPod(one));
+  const missing = answers.filter(({ id }) => !own.some((one) => one.id === id));
+  if (take === true) {
+    receipts.keep(missing);
+    own = receipts.all();
+  }
+  say(
+    `You have ${counted(own.length, 'receipt')}; ${quoted(told.cluster)} knows of ${counted(answers.length, 'answer')}.`,
+  );
+  if (missing.length > 0)
+    say(
+      take === true
+        ? `${counted(missing.length, 'receipt')} taken over from it.`
+        : `${counted(missing.length, 'receipt')} are missing here: --take takes them over, if you have asked that elsewhere.`,
+    );
+  if (file === undefined) return 0;
+  const idOf = (peer: number): string => ids.idOf(peer);
+  const json = {
+    ...answer,
+    receipts: [...own, ...told.receipts.filter(isOfPod)].map((use) => toJson(useShape, use, idOf)),
+  };
+  writeOutput(file, Buffer.from(`${JSON.stringify(json, null, 1)}\n`), force);
+  say(`They are in ${file}, with what the cluster says: watershed bill --receipts ${file}`);
+  return 0;
+}

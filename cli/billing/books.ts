@@ -1,0 +1,241 @@
+/** `watershed ledger`: what use costs in a cluster, and its books; as tables for spreadsheets, too. */
+import { dirname, join, parse as parsePath } from 'node:path';
+import {
+  keepBooks,
+  reversedTransactions,
+  type Books,
+  type Transaction,
+} from '../../core/economy/billing/bookkeeping.ts';
+import { PURPOSES } from '../../core/economy/ledger/documents.ts';
+import { nameOf } from '../../core/economy/ledger/names.ts';
+import type { Records } from '../../core/economy/ledger/records.ts';
+import { LiveIds, type Identity } from '../../live/base/identity.ts';
+import { sayMonth } from '../../live/base/months.ts';
+import { decimalOf, sayAmount } from '../../live/client/amount-text.ts';
+import { CallFailed } from '../../live/client/caller.ts';
+import { currencyOf, readLedger, type ToldLedger } from '../../live/client/ledger-client.ts';
+import { readTransfers, type Transfer } from '../../live/client/settlement-client.ts';
+import { lineOf } from '../../sim/tables/table.ts';
+import { ClusterAt, readerOf, type ClusterWhere } from '../governance/cluster-client.ts';
+import { sayTime } from '../governance/format.ts';
+import { alignColumns, COLUMNS, complain, counted, quoted, say } from '../terminal/lines.ts';
+import { checkOutput, writeOutput } from '../terminal/files.ts';
+import { describePrices } from './prices.ts';
+import { Misused } from '../terminal/usage.ts';
+
+export interface BooksOptions extends ClusterWhere {
+  readonly csv?: string;
+  readonly excel?: boolean;
+  readonly export?: string;
+  readonly force?: boolean;
+}
+
+export async function showBooks(options: BooksOptions): Promise<number> {
+  const { csv, export: priceFile, force, excel = false } = options;
+  if (excel && csv === undefined) throw new Misused('--excel goes with --csv FILE');
+  const files = csv === undefined ? [] : [csv, accountsFileOf(csv)];
+  for (const file of [...files, priceFile ?? []].flat()) checkOutput(file, force);
+  const ids = new LiveIds([]);
+  const at = new ClusterAt(options);
+  const { log } = await at.read(ids);
+  const reader = readerOf(options, log.genesis.cluster);
+  const ledger = await readLedger(at.nodesOf('gateway'), reader, ids);
+  const { records, bills, billing, wallUs } = ledger;
+  if (priceFile !== undefined) {
+    writeOutput(priceFile, Buffer.from(`${JSON.stringify(ledger.prices, null, 1)}\n`), force);
+    say(`What use costs in ${ledger.cluster} is in ${priceFile}.`);
+    if (csv === undefined) return 0;
+  }
+  if (csv !== undefined && records === null)
+    throw new Misused(`the journal of ${ledger.cluster} is told to its operators: --key says who you are`);
+  // A node that is named by its URL stands for its cluster.
+  const whole = at.clusters.includes(ledger.cluster)
+    ? new ClusterAt({ ...options, node: ledger.cluster })
+    : at;
+  const transfers = records === null ? [] : await findTransfers(whole, reader, ledger);
+  // Only the journal shows reversed entries, each with its counter-entry.
+  const reversed = records === null || csv === undefined ? [] : reversedTransactions(ids, records);
+  const others = [...bills, ...transfers.map(transactionOf), ...reversed];
+  const books = records && keepBooks(ids, { ...records, subscriptions: new Map() }, billing, wallUs, others);
+  if (ledger.silent.length > 0)
+    complain(`Not all is known: ${quoted(ledger.silent.join(', '))} did not answer.`);
+  if (books === null && records !== null)
+    throw new Misused('the sums are beyond what can be counted exactly');
+  if (csv !== undefined) {
+    const [journal = '', accounts = ''] = files;
+    const texts = textsOf(ledger, records!, transfers, ids);
+    writeOutput(journal, toCsv(journalOf(ledger, books!, texts), excel), force);
+    writeOutput(accounts, toCsv(accountsOf(ledger, books!), excel), force);
+    say(
+      `${counted(books!.transactions.length, 'transaction')} written to ${journal}, and what is on each account to ${accounts}`,
+    );
+    return 0;
+  }
+  say(`${ledger.cluster}, as ${quoted(ledger.node)} knows it at ${sayTime(wallUs)}`);
+  if (ledger.tariffs.length === 0) {
+    say('Nobody pays for anything yet: watershed ledger tariff enters what use costs.');
+    return 0;
+  }
+  describePrices(ledger);
+  if (books === null) describeSums(ledger);
+  else describeBooks(ledger, books, records!, ids);
+  return 0;
+}
+
+/** Bridges know what clusters have paid one another, and gateways do not. */
+async function findTransfers(at: ClusterAt, reader: Identity, ledger: ToldLedger): Promise<Transfer[]> {
+  try {
+    return await readTransfers(at.findNodes('bridge'), reader, currencyOf(ledger));
+  } catch (error) {
+    if (!(error instanceof CallFailed)) throw error;
+    complain(`What was settled with other clusters is left out: ${quoted(error.message)}`);
+    return [];
+  }
+}
+
+function transactionOf({ cluster, statement, micros, wallUs }: Transfer): Transaction {
+  const entries = [
+    { account: 'cash', micros },
+    { account: `settlement ${cluster}`, micros: -micros },
+  ];
+  return { wallUs, about: `statement ${cluster} ${statement}`, entries };
+}
+
+/** What strangers are told. */
+function describeSums({ balances, tariffs }: ToldLedger): void {
+  const rows = Object.entries(balances ?? {}).map(([account, micros]) => [account, sayAmount(micros, '')]);
+  if (rows.length === 0) return;
+  say(`\nBooks, in ${currencyOf({ tariffs })}`);
+  for (const line of alignColumns(rows, COLUMNS - 2)) say(`  ${line}`);
+}
+
+interface Sums {
+  debit: number;
+  credit: number;
+}
+
+function sumsOf({ transactions }: Books): Map<string, Sums> {
+  const sums = new Map<string, Sums>();
+  for (const { account, micros } of transactions.flatMap(({ entries }) => entries)) {
+    const sum = sums.get(account) ?? { debit: 0, credit: 0 };
+    if (micros > 0) sum.debit += micros;
+    else sum.credit -= micros;
+    sums.set(account, sum);
+  }
+  return sums;
+}
+
+const OF_SUBSCRIBER = 'subscriber ';
+
+function describeBooks(ledger: ToldLedger, books: Books, records: Records, ids: LiveIds): void {
+  const sums = sumsOf(books);
+  const own = [...sums].filter(([account]) => account.startsWith(OF_SUBSCRIBER));
+  const others = [...sums].filter(([account]) => !account.startsWith(OF_SUBSCRIBER));
+  const all = own.reduce(
+    (sum, [, { debit, credit }]) => ({ debit: sum.debit + debit, credit: sum.credit + credit }),
+    { debit: 0, credit: 0 },
+  );
+  const rowOf = ([name, { debit, credit }]: readonly [string, Sums]): string[] => [
+    ...[quoted(name), sayAmount(debit, ''), sayAmount(credit, '')],
+    sayAmount(debit - credit, ''),
+  ];
+  const rows = [...others, ['subscribers', all] as const].map(rowOf);
+  say();
+  for (const line of alignColumns(
+    [[`Books, in ${currencyOf(ledger)}`, 'debit', 'credit', 'balance'], ...rows],
+    COLUMNS,
+  ))
+    say(line);
+  if (records.subscriptions.size === 0) {
+    say('\nNobody has an account yet: watershed ledger subscribe ID');
+    return;
+  }
+  const people = [...records.subscriptions.keys()].map((subscriber) => {
+    const id = ids.idOf(subscriber);
+    const { debit, credit } = sums.get(`${OF_SUBSCRIBER}${id}`) ?? { debit: 0, credit: 0 };
+    return [id.slice(0, 8), sayAmount(credit, ''), sayAmount(debit, ''), sayAmount(credit - debit, '')];
+  });
+  say();
+  for (const line of alignColumns([['Subscriber', 'has paid', 'was charged', 'balance'], ...people], COLUMNS))
+    say(line);
+}
+
+/** What a transaction is about, for people. */
+function textsOf(
+  { billing }: ToldLedger,
+  { payments, spendings, reversed }: Records,
+  transfers: readonly Transfer[],
+  ids: LiveIds,
+): (about: string) => string {
+  const texts = new Map<string, string>();
+  const undone = [...(reversed ?? [])];
+  for (const [name, { reversal }] of undone)
+    texts.set(
+      `${name} reversed`,
+      `reversed on ${dateOf(reversal.wallUs)} UTC${reversal.reason && `: ${reversal.reason}`}`,
+    );
+  for (const payment of [...payments, ...undone.flatMap(([, { document }]) => document.payment ?? [])])
+    texts.set(nameOf(ids, 'payment', payment), payment.reference);
+  for (const spending of [...spendings, ...undone.flatMap(([, { document }]) => document.spending ?? [])]) {
+    const { purpose, payee, reference } = spending;
+    const text = [PURPOSES[purpose]!, payee, reference].filter((one) => one !== '').join(': ');
+    texts.set(nameOf(ids, 'spending', spending), text);
+  }
+  for (const transfer of transfers) texts.set(transactionOf(transfer).about, transfer.reference);
+  return (about) => {
+    const [, month] = /^bill \S+ (\d+)$/.exec(about) ?? [];
+    return month === undefined ? (texts.get(about) ?? about) : `bill ${sayMonth(billing, Number(month))}`;
+  };
+}
+
+type Rows = readonly (readonly (string | number)[])[];
+
+function journalOf(ledger: ToldLedger, { transactions }: Books, textOf: (about: string) => string): Rows {
+  const currency = currencyOf(ledger);
+  const rows = transactions.flatMap(({ wallUs, about, entries }: Transaction, i) =>
+    entries.map(({ account, micros }) => [
+      ...[i + 1, dateOf(wallUs), textOf(about), account],
+      ...[micros > 0 ? amountOf(micros) : '', micros < 0 ? amountOf(-micros) : '', currency, about],
+    ]),
+  );
+  return [['transaction', 'date', 'text', 'account', 'debit', 'credit', 'currency', 'document'], ...rows];
+}
+
+function accountsOf(ledger: ToldLedger, books: Books): Rows {
+  const currency = currencyOf(ledger);
+  const rows = [...sumsOf(books)].map(([account, { debit, credit }]) => [
+    ...[account, amountOf(debit), amountOf(credit), amountOf(debit - credit), currency],
+  ]);
+  return [['account', 'debit', 'credit', 'balance', 'currency'], ...rows];
+}
+
+/** A number to a spreadsheet, which keeps fifteen digits of it. */
+function amountOf(micros: number): number {
+  return Number(decimalOf(micros));
+}
+
+/** In UTC, as spreadsheets read it. */
+function dateOf(wallUs: number): string {
+  return new Date(wallUs / 1_000).toISOString().slice(0, 19).replace('T', ' ');
+}
+
+/** With the mark by which spreadsheets know UTF-8. */
+function toCsv(rows: Rows, isExcel: boolean): Buffer {
+  return Buffer.from(`\uFEFF${rows.map((row) => (isExcel ? semicolonLineOf(row) : lineOf(row))).join('')}`);
+}
+
+/** A line for spreadsheets in countries that write decimal commas. Texts are escaped as usual, and quoted if they contain a semicolon. */
+function semicolonLineOf(row: Rows[number]): string {
+  const cells = row.map((cell) => {
+    if (typeof cell === 'number') return String(cell).replace('.', ',');
+    const text = lineOf([cell]).slice(0, -1);
+    return text.includes(';') && !text.startsWith('"') ? `"${text}"` : text;
+  });
+  return `${cells.join(';')}\n`;
+}
+
+/** `books.csv` and `books-accounts.csv`. */
+function accountsFileOf(file: string): string {
+  const { name, ext } = parsePath(file);
+  return join(dirname(file), `${name}-accounts${ext}`);
+}

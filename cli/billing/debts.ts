@@ -1,0 +1,185 @@
+/** `watershed ledger settle`: what a cluster and its neighbours owe one another, and what one of them has paid (R2-9). */
+import {
+  REMITTANCE,
+  REMITTANCE_TAKEN,
+  type RemittanceTaken,
+} from '../../core/economy/settlement/remittances.ts';
+import { nameOf } from '../../core/economy/ledger/names.ts';
+import type { Remittance } from '../../core/economy/settlement/documents.ts';
+import { LiveIds, readIdentity, signHash, type Identity } from '../../live/base/identity.ts';
+import { readAmount, sayAmount } from '../../live/client/amount-text.ts';
+import { Caller, CallFailed } from '../../live/client/caller.ts';
+import { readSettlements, transfersOf } from '../../live/client/settlement-client.ts';
+import type { ToldSettlement, ToldStatement } from '../../live/http/settlements-http.ts';
+import { ClusterAt, keyFolder, type ClusterWhere } from '../governance/cluster-client.ts';
+import { checkLength, isSameDay, readBankLine, type BankLine, type BankOptions } from './bank-reference.ts';
+import { sayTime } from '../governance/format.ts';
+import { quoted, say } from '../terminal/lines.ts';
+import { Misused } from '../terminal/usage.ts';
+
+/** With an amount: so much came in from another cluster. */
+export async function settleDebts(
+  cluster: string | undefined,
+  amount: string | undefined,
+  options: ClusterWhere & BankOptions & { readonly reverse?: boolean },
+): Promise<number> {
+  if (amount === undefined && (options.reference ?? options.on ?? options.reverse) !== undefined)
+    throw new Misused('how much came in? as watershed ledger settle CLUSTER 12.50EUR');
+  if (options.reverse === true && options.on !== undefined)
+    throw new Misused('--on does not go with --reverse, which keeps the date of the payment');
+  const at = new ClusterAt(options);
+  const ids = new LiveIds([]);
+  const { log } = await at.read(ids);
+  const own = log.genesis.cluster;
+  const identity = readIdentity(keyFolder(options, own));
+  const bridges = at.nodesOf('bridge');
+  const told = await readSettlements(bridges, identity);
+  const wallUs = told.wallMs * 1_000;
+  const settlements = told.settlements.filter((one) => cluster === undefined || one.cluster === cluster);
+  if (cluster !== undefined && settlements.length === 0)
+    throw new Misused(`${own} has no account with ${cluster}: a peering with a price begins one`);
+  if (amount === undefined) {
+    say(`What ${quoted(own)} and its neighbours owe one another, at ${sayTime(wallUs)}`);
+    if (settlements.length === 0) say('No peering has a price: nobody owes anything.');
+    for (const one of settlements) describeSettlement(one, wallUs);
+    return 0;
+  }
+  // There is an account for each currency that peerings with the cluster have named.
+  const settlement =
+    settlements.find((one) => amount.toUpperCase().includes(one.currency)) ?? settlements[0]!;
+  const { left, right, currency } = settlement;
+  const came = readBankLine(options, wallUs);
+  const micros = readAmount(amount, currency);
+  const isReversal = options.reverse === true;
+  if (!isReversal) checkIsNew(settlement, came, options.on !== undefined);
+  const totals = isReversal
+    ? takeBackPayment(settlement, micros, came.reference)
+    : spreadPayment(settlement, micros).map(([number, total]) => {
+        const { revision = null } = settlement.statements.find((one) => one.number === number)!;
+        return { number, micros: total, revision, ...came };
+      });
+  const caller = await openFirst(bridges, identity, ids);
+  try {
+    for (const total of totals) {
+      const terms = { left, right, currency, ...total };
+      const signature = signHash(identity, nameOf(ids, 'remittance', terms));
+      const remittance: Remittance = { ...terms, operator: ids.peerOf(identity.id), signature };
+      const { fault } = await caller.ask<RemittanceTaken>(REMITTANCE, remittance, REMITTANCE_TAKEN);
+      if (fault !== '') throw new CallFailed(`${caller.card.name} does not take it: ${fault}`);
+    }
+  } finally {
+    caller.close();
+  }
+  const what = isReversal ? 'is taken back from the payments of' : 'came in from';
+  say(`${sayAmount(micros, currency)} ${what} ${quoted(settlement.cluster)}: entered in ${quoted(own)}.`);
+  return 0;
+}
+
+type Total = Pick<Remittance, 'number' | 'micros' | 'wallUs' | 'reference'> & { readonly revision: number };
+
+/** The lowered totals after taking back an amount, starting with the newest statement. Throws Misused. */
+export function takeBackPayment(
+  { cluster, currency, statements }: ToldSettlement,
+  micros: number,
+  note: string,
+): Total[] {
+  const reference = `reversal ${note}`.trim();
+  checkLength('--reference', reference);
+  const owed = statements.filter((one) => one.givenMicros > one.takenMicros);
+  if (owed.some(({ lastPaid }) => lastPaid?.reference === reference))
+    throw new Misused(
+      'this reversal is already entered, so nothing has changed. To take back more, give another --reference',
+    );
+  const paid = owed.reduce((sum, one) => sum + one.paidMicros, 0);
+  if (micros === 0 || micros > paid)
+    throw new Misused(
+      `${sayAmount(paid, currency)} from ${cluster} is entered, and no more can be taken back`,
+    );
+  let left = micros;
+  return owed.toReversed().flatMap(({ number, paidMicros, lastPaid, revision = 0 }) => {
+    const part = Math.min(left, paidMicros);
+    left -= part;
+    if (part === 0) return [];
+    return [
+      { number, micros: paidMicros - part, revision: revision + 1, wallUs: lastPaid!.wallUs, reference },
+    ];
+  });
+}
+
+async function openFirst(
+  [first, ...others]: readonly string[],
+  identity: Identity,
+  ids: LiveIds,
+): Promise<Caller> {
+  try {
+    return await Caller.open(first!, identity, ids);
+  } catch (error) {
+    if (!(error instanceof CallFailed) || others.length === 0) throw error;
+    return openFirst(others, identity, ids);
+  }
+}
+
+/** Refuses a repeated payment. Throws Misused. */
+export function checkIsNew(settlement: ToldSettlement, came: BankLine, isDated: boolean): void {
+  const known = transfersOf(settlement).find(
+    (one) =>
+      one.micros > 0 &&
+      one.reference === came.reference &&
+      (isSameDay(one, came) || (came.reference !== '' && !isDated)),
+  );
+  if (known !== undefined)
+    throw new Misused(
+      `a payment with the same reference is already entered for ${sayTime(known.wallUs)}: if more has come, say so with another --reference`,
+    );
+}
+
+/** What the other cluster has yet to pay; less than 0: the other way round. */
+function openOf({ givenMicros, takenMicros, paidMicros }: ToldStatement): number {
+  const debt = givenMicros - takenMicros;
+  return debt - Math.sign(debt) * paidMicros;
+}
+
+/** What has come in, as the sums that have been paid by now of each statement: the oldest is paid first. */
+export function spreadPayment(
+  { cluster, currency, statements }: ToldSettlement,
+  micros: number,
+): [number: number, micros: number][] {
+  const owed = statements.filter((one) => openOf(one) > 0);
+  const all = owed.reduce((sum, one) => sum + openOf(one), 0);
+  if (micros === 0 || micros > all)
+    throw new Misused(`${cluster} owes ${sayAmount(all, currency)} that both have signed, and no more`);
+  let left = micros;
+  return owed.flatMap((one): [number, number][] => {
+    const part = Math.min(left, openOf(one));
+    left -= part;
+    return part === 0 ? [] : [[one.number, one.paidMicros + part]];
+  });
+}
+
+function describeSettlement(told: ToldSettlement, nowUs: number): void {
+  const { cluster, currency, statements, disputed, running, arrears, notice } = told;
+  const amountOf = (micros: number): string => sayAmount(micros, currency);
+  say(`\n${quoted(cluster)}`);
+  const open = statements.filter((one) => openOf(one) !== 0);
+  for (const one of open) {
+    const owed = openOf(one);
+    const who = owed > 0 ? 'owes' : 'is owed';
+    say(`  ${who} ${amountOf(Math.abs(owed))} for the time until ${sayTime(one.wallUs, nowUs)}`);
+  }
+  if (open.length === 0) say('  owes nothing, and is owed nothing');
+  for (const { micros, wallUs, reference } of transfersOf(told).slice(-1)) {
+    const note = reference === '' ? '' : ` (${quoted(reference)})`;
+    say(`  ${micros > 0 ? 'paid' : 'was paid'} last at ${sayTime(wallUs, nowUs)}${note}`);
+  }
+  const { givenMicros, takenMicros } = disputed;
+  if (givenMicros > 0) say(`  does not know of ${amountOf(givenMicros)} that it was served`);
+  if (takenMicros > 0) say(`  does not ask for ${amountOf(takenMicros)} that it has served`);
+  const both = `${amountOf(running.givenMicros)}, and has served ${amountOf(running.takenMicros)}`;
+  say(`  since then it was served ${both}`);
+  const limit = ({ limitedWallUs }: { limitedWallUs: number }): string =>
+    limitedWallUs <= nowUs ? 'until that is paid' : `from ${sayTime(limitedWallUs, nowUs)} on`;
+  if (arrears !== null)
+    say(`  It is late with ${amountOf(arrears.micros)}, and is served lifelines only ${limit(arrears)}.`);
+  if (notice !== null)
+    say(`  It waits for ${amountOf(notice.micros)}, and serves lifelines only ${limit(notice)}.`);
+}

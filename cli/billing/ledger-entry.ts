@@ -1,0 +1,147 @@
+/** How a document about money gets from an operator to the cluster: signed, told in words, and brought or passed on. */
+import { findReversalFault, findSpendingFault } from '../../core/economy/ledger/validation.ts';
+import { ledgerDocumentShape, type LedgerDocument } from '../../core/economy/ledger/documents.ts';
+import { nameOf } from '../../core/economy/ledger/names.ts';
+import { nameOfDocument } from '../../core/economy/ledger/records.ts';
+import { findTariffFault } from '../../core/economy/billing/tariffs.ts';
+import { numberOfChange } from '../../core/governance/rules/changes.ts';
+import type { Parameters } from '../../core/schema/parameters.ts';
+import { LiveIds, readIdentity } from '../../live/base/identity.ts';
+import { toJson } from '../../live/base/json-shape.ts';
+import { sayAmount } from '../../live/client/amount-text.ts';
+import { Caller, CallFailed } from '../../live/client/caller.ts';
+import type { DecisionLog } from '../../live/client/decision-log.ts';
+import { Operator } from '../../live/client/operator.ts';
+import { currencyOf, readLedger, type ToldLedger } from '../../live/client/ledger-client.ts';
+import { statedIn, Treasurer } from '../../live/client/treasurer.ts';
+import { ClusterAt, keyFolder, type ClusterWhere } from '../governance/cluster-client.ts';
+import { describeDocument, entryId } from './ledger-format.ts';
+import { counted, quoted, say } from '../terminal/lines.ts';
+import { writeOutput } from '../terminal/files.ts';
+import { Misused } from '../terminal/usage.ts';
+
+export interface Session {
+  readonly log: DecisionLog;
+  readonly ids: LiveIds;
+  readonly caller: Caller;
+  readonly ledger: ToldLedger;
+  readonly parameters: Parameters;
+  readonly treasurer: Treasurer;
+}
+
+export async function speak(where: ClusterWhere, act: (session: Session) => Promise<void>): Promise<number> {
+  const at = new ClusterAt(where);
+  const ids = new LiveIds([]);
+  const { url, log, told } = await at.read(ids);
+  const identity = readIdentity(keyFolder(where, log.genesis.cluster));
+  const ledger = await readLedger(at.nodesOf('gateway'), identity, ids);
+  const caller = await Caller.open(url, identity, ids);
+  const treasurer = new Treasurer(caller, log, ledger.genesis);
+  try {
+    // Who is no operator hears that first.
+    void treasurer.operator;
+    await act({ log, ids, caller, ledger, treasurer, parameters: told['inForce'] as Parameters });
+    return 0;
+  } finally {
+    caller.close();
+  }
+}
+
+export interface OutOptions {
+  readonly out?: string;
+  readonly force?: boolean;
+}
+
+/** Signs a document. Sends it to a node if it has enough signatures, and otherwise writes it to a file for the other operators. */
+export async function enter(
+  session: Session,
+  drafted: LedgerDocument,
+  { out, force }: OutOptions = {},
+): Promise<void> {
+  const { treasurer, caller, log, ledger } = session;
+  const name = nameOfDocument(caller.ids, drafted);
+  const isProposal = drafted.tariff !== null && log.archive !== null;
+  if (isKnown(session, name, drafted)) return;
+  const document = treasurer.sign(drafted);
+  const lacking = treasurer.lacking(document);
+  checkReversal(session, document);
+  if (lacking === 0) {
+    await treasurer.bring(document).catch((error: unknown) => {
+      throw error instanceof CallFailed ? new CallFailed(inAmounts(session, error.message)) : error;
+    });
+    for (const line of describeDocument(session, document)) say(line);
+    if (isProposal) await proposeTariff(session, document);
+    else if (document.reversal) say(`Entered in ${quoted(ledger.cluster)}.`);
+    else say(`Entered in ${quoted(ledger.cluster)}. To undo it: watershed ledger reverse ${entryId(name)}`);
+    return;
+  }
+  checkDraft(session, document);
+  if (lacking === treasurer.lacking(drafted)) say('You have already signed this.');
+  const path = out ?? `${statedIn(document)[0]}-${entryId(name)}.json`;
+  const json = toJson(ledgerDocumentShape, document, (peer) => caller.ids.idOf(peer));
+  writeOutput(path, Buffer.from(`${JSON.stringify({ format: 1, document: json }, null, 1)}\n`), force);
+  say(`Not entered yet in ${quoted(ledger.cluster)}:`);
+  for (const line of describeDocument(session, document)) say(`  ${line}`);
+  say(`It takes ${counted(lacking, 'more operator')} to sign it: watershed ledger sign ${path} --key KEY`);
+}
+
+/** Returns true, and says so, if the ledger already has this document. Throws Misused if it has the document but has reversed it. */
+function isKnown(session: Session, name: string, { tariff, reversal }: LedgerDocument): boolean {
+  const { ledger, ids } = session;
+  const reversed = ledger.records?.reversed;
+  if (reversed?.has(name) === true)
+    throw new Misused(
+      `this was entered as ${entryId(name)} and then reversed; to enter it again, give it another time or reference`,
+    );
+  const earlier = reversal && reversed?.get(reversal.entry)?.reversal;
+  // A tariff that was not adopted may be proposed again.
+  const isEntered =
+    tariff === null ? ledger.documents.has(name) : ledger.tariffs.some((one) => one.name === name);
+  if (earlier) sayKnown(session, nameOf(ids, 'reversal', earlier));
+  else if (isEntered) sayKnown(session, name);
+  return Boolean(earlier) || isEntered;
+}
+
+/** Answers a repeated command with the entry that it made the first time. */
+export function sayKnown(session: Session, name: string): void {
+  const { ledger } = session;
+  say(`Already entered in ${quoted(ledger.cluster)} as ${entryId(name)}, so nothing has changed:`);
+  for (const line of describeDocument(session, ledger.documents.get(name)!)) say(`  ${line}`);
+}
+
+/** Operators must be able to read the entry whose reversal they sign. */
+function checkReversal({ ledger, log }: Session, { reversal }: LedgerDocument): void {
+  if (!reversal) return;
+  const entry = ledger.documents.get(reversal.entry);
+  if (entry === undefined) throw new Misused(`${ledger.cluster} has no entry ${entryId(reversal.entry)}`);
+  if (
+    entry.tariff !== null &&
+    log.archive !== null &&
+    !ledger.tariffs.some(({ name }) => name === reversal.entry)
+  )
+    throw new CallFailed('this tariff has not been adopted; to stop it, vote no on its proposal');
+  const fault = findReversalFault(reversal, ledger.records!, null, log.wallUs);
+  if (fault !== null) throw new CallFailed(`no node would take it: ${fault}`);
+}
+
+/** Others are not asked to sign what a node will refuse in the end. */
+function checkDraft(session: Session, { tariff, spending }: LedgerDocument): void {
+  const fault =
+    tariff === null
+      ? spending && findSpendingFault(spending)
+      : findTariffFault(tariff, session.ledger.tariffs, session.parameters);
+  if (fault !== null) throw new CallFailed(`no node would take it: ${inAmounts(session, fault)}`);
+}
+
+/** Nodes count in millionths. */
+function inAmounts({ ledger }: Session, text: string): string {
+  return text.replaceAll(/(\d+) micros/g, (_, micros) => sayAmount(Number(micros), currencyOf(ledger)));
+}
+
+async function proposeTariff({ caller, log }: Session, document: LedgerDocument): Promise<void> {
+  const name = nameOfDocument(caller.ids, document);
+  const change = { what: numberOfChange('tariff'), name, value: 1, subject: null, teller: null };
+  const title = `Tariff from ${new Date(document.tariff!.fromWallUs / 1_000).toISOString().slice(0, 10)}`;
+  const proposed = await new Operator(caller, log).propose(title, [change]);
+  say(`Operators decide on it: watershed vote ${log.shortNameOf(proposed.name)} yes`);
+}

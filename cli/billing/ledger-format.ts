@@ -1,0 +1,54 @@
+/** Describes ledger documents to the operators who sign them. */
+import { PURPOSES, type LedgerDocument } from '../../core/economy/ledger/documents.ts';
+import { isEnding } from '../../core/economy/ledger/records.ts';
+import type { Ids, Peer } from '../../core/kernel/peers.ts';
+import { NEVER_US } from '../../core/kernel/time.ts';
+import { sayAmount } from '../../live/client/amount-text.ts';
+import { describeTariff } from '../../live/client/tariff-text.ts';
+import { sayTime } from '../../live/client/times.ts';
+import { currencyOf, type ToldLedger } from '../../live/client/ledger-client.ts';
+import { counted, quoted } from '../terminal/lines.ts';
+
+interface Reader {
+  readonly ledger: ToldLedger;
+  readonly ids: Ids;
+}
+
+/** The short form of an entry's name, which `ledger reverse` accepts. */
+export function entryId(name: string): string {
+  return name.slice(0, 8);
+}
+
+export function describeDocument(session: Reader, document: LedgerDocument): string[] {
+  const { ledger, ids } = session;
+  const { tariff, subscription, payment, spending, reversal } = document;
+  if (reversal) {
+    const entry = ledger.documents.get(reversal.entry);
+    const reason = reversal.reason === '' ? '' : ` (${quoted(reversal.reason)})`;
+    const lines = entry === undefined ? [] : describeDocument(session, entry);
+    return [`Reversal of entry ${entryId(reversal.entry)}${reason}:`, ...lines.map((line) => `  ${line}`)];
+  }
+  const whom = (peer: Peer): string => ids.idOf(peer).slice(0, 8);
+  const when = (wallUs: number): string => sayTime(wallUs, ledger.wallUs);
+  if (tariff !== null)
+    return [
+      `A tariff from ${when(tariff.fromWallUs)} on:`,
+      ...describeTariff(tariff).map((one) => `  ${one}`),
+    ];
+  if (subscription !== null) {
+    const { subscriber, fromWallUs, untilWallUs, prepaidTokens } = subscription;
+    if (isEnding(subscription)) return [`The account of ${whom(subscriber)} ends ${when(untilWallUs)}.`];
+    const until = untilWallUs === NEVER_US ? '' : ` until ${when(untilWallUs)}`;
+    return [
+      `${whom(subscriber)} has an account from ${when(fromWallUs)} on${until}, with ${counted(prepaidTokens, 'token')} a month.`,
+    ];
+  }
+  const { micros, reference, wallUs } = (payment ?? spending)!;
+  const amount = sayAmount(micros, currencyOf(ledger));
+  const note = ` at ${when(wallUs)}${reference === '' ? '' : ` (${quoted(reference)})`}`;
+  if (payment !== null) return [`${amount} came in from ${whom(payment.subscriber)}${note}.`];
+  const { purpose, payee, subscriber, isImport } = spending!;
+  const to = subscriber === null ? quoted(payee) : whom(subscriber);
+  const away = isImport ? ', which leaves the region' : '';
+  return [`${amount} went to ${to} for ${PURPOSES[purpose]}${note}${away}.`];
+}

@@ -1,0 +1,61 @@
+/** `watershed ledger reverse`: enters a signed counter-entry for a mistaken ledger entry. */
+import type { LedgerDocument } from '../../core/economy/ledger/documents.ts';
+import { sortOf, subscriberOf } from '../../core/economy/ledger/records.ts';
+import { checkLength } from './bank-reference.ts';
+import type { ClusterWhere } from '../governance/cluster-client.ts';
+import { enter, speak, type OutOptions, type Session } from './ledger-entry.ts';
+import { describeDocument, entryId } from './ledger-format.ts';
+import { counted, say } from '../terminal/lines.ts';
+import { Misused } from '../terminal/usage.ts';
+
+export interface ReverseOptions extends ClusterWhere, OutOptions {
+  readonly reason?: string;
+  readonly all?: boolean;
+}
+
+const LISTED = 20;
+const LEAST_LETTERS = 4;
+
+export function reverseEntry(id: string | undefined, options: ReverseOptions): Promise<number> {
+  const { reason = '' } = options;
+  checkLength('--reason', reason);
+  return speak(options, async (session) => {
+    const entries = [...session.ledger.documents].filter(([, document]) => !document.reversal);
+    if (id === undefined) return listEntries(session, entries, options.all === true);
+    const found = entries.filter(([name]) => name.startsWith(id.toLowerCase()));
+    if (found.length !== 1 || id.length < LEAST_LETTERS)
+      throw new Misused(
+        found.length === 0
+          ? `no entry has the id ${id}; watershed ledger reverse lists the entries`
+          : `${id} is too short to identify an entry; type more of the id`,
+      );
+    const [entry, document] = found[0]!;
+    const { treasurer, log } = session;
+    const terms = {
+      entry,
+      sort: sortOf(document),
+      subscriber: subscriberOf(document),
+      wallUs: log.wallUs,
+      reason,
+    };
+    await enter(session, treasurer.draft('reversal', terms), options);
+  });
+}
+
+function listEntries(session: Session, entries: [string, LedgerDocument][], isAll: boolean): void {
+  const inOrder = entries.toSorted(([, left], [, right]) => dateOf(left) - dateOf(right));
+  const shown = isAll ? inOrder : inOrder.slice(-LISTED);
+  for (const [name, document] of shown) {
+    const [first, ...more] = describeDocument(session, document);
+    const note = session.ledger.records!.reversed?.has(name) === true ? '(reversed) ' : '';
+    say(`${entryId(name)}  ${note}${first}`);
+    for (const line of more) say(`  ${line}`);
+  }
+  const hidden = entries.length - shown.length;
+  if (hidden > 0) say(`--all also lists ${counted(hidden, 'earlier entry', 'earlier entries')}.`);
+  say(entries.length === 0 ? 'The ledger is empty.' : 'To reverse an entry: watershed ledger reverse ID');
+}
+
+function dateOf({ tariff, subscription, payment, spending }: LedgerDocument): number {
+  return (tariff ?? subscription)?.fromWallUs ?? (payment ?? spending)!.wallUs;
+}

@@ -1,0 +1,269 @@
+/** `watershed ledger VERB`: what operators enter about the money of their cluster. */
+import { monthOf, startOfMonth } from '../../core/economy/billing/calendar.ts';
+import { PURPOSES, type Subscription, type Tariff } from '../../core/economy/ledger/documents.ts';
+import { nameOf } from '../../core/economy/ledger/names.ts';
+import { isEnding, subscriptionAt } from '../../core/economy/ledger/records.ts';
+import { numberOfChange } from '../../core/governance/rules/changes.ts';
+import type { Peer } from '../../core/kernel/peers.ts';
+import { MINUTE_US, NEVER_US } from '../../core/kernel/time.ts';
+import { fieldsOf } from '../../live/base/json-shape.ts';
+import { readAmount } from '../../live/client/amount-text.ts';
+import { hintOf, sayDuration } from '../../live/client/change-text.ts';
+import { readTariffFile } from '../../live/client/tariff-file.ts';
+import {
+  isSamePrices,
+  MAX_TOKENS,
+  mergeWanted,
+  readFirstPrices,
+  readPrices,
+  readTerm,
+  TERMS,
+  type WantedTariff,
+} from '../../live/client/tariff-text.ts';
+import { readDate } from '../../live/client/times.ts';
+import { currencyOf, readLedgerDocument, type ToldLedger } from '../../live/client/ledger-client.ts';
+import { statedIn } from '../../live/client/treasurer.ts';
+import { readCount } from '../../sim/scenario/numbers.ts';
+import { PREPAID_TOKENS } from '../../sim/scenario/resolve-economy.ts';
+import { decodeText, SAVE_AS_UTF8 } from '../../sim/scenario/text-encoding.ts';
+import { checkLength, isSameDay, readBankLine, type BankLine, type BankOptions } from './bank-reference.ts';
+import type { ClusterWhere } from '../governance/cluster-client.ts';
+import { sayTime } from '../governance/format.ts';
+import { enter, sayKnown, speak, type OutOptions, type Session } from './ledger-entry.ts';
+import { entryId } from './ledger-format.ts';
+import { counted, say } from '../terminal/lines.ts';
+import { readInput, readJsonInput } from '../terminal/files.ts';
+import { Misused } from '../terminal/usage.ts';
+
+export type TariffOptions = ClusterWhere & WantedTariff & OutOptions;
+
+/** Prices that nobody names stay; a first tariff has those of scenarios. */
+export function enterTariff(file: string | undefined, options: TariffOptions): Promise<number> {
+  const written = file === undefined ? {} : readTariffFile(readText(file), file);
+  const wanted = mergeWanted(written, options);
+  if (TERMS.every((term) => wanted[term] === undefined))
+    throw new Misused('what is use to cost? as --fixed 3.50EUR; watershed ledger shows what it costs now');
+  return speak(options, async (session) => {
+    const { ledger, log, treasurer, parameters } = session;
+    const last = ledger.tariffs.at(-1)?.tariff;
+    const prices = last === undefined ? readFirstPrices(wanted) : readPrices(wanted, last);
+    const { from } = wanted;
+    const typedUs = from === undefined ? null : readTerm(wanted, 'from', () => readDate(from, log.wallUs));
+    if (isTariffKnown(session, wanted, typedUs)) return;
+    const noticeUs = ledger.tariffs.length === 0 ? 0 : parameters.tariffNoticeUs;
+    const earliestUs = log.wallUs + noticeUs;
+    const nextMonth = (): number => startOfMonth(parameters, monthOf(parameters, earliestUs) + 1);
+    const fromWallUs = typedUs ?? (noticeUs === 0 ? log.wallUs : nextMonth());
+    // The suggested time leaves a minute or more to type it.
+    const suggestedUs = (Math.ceil(earliestUs / MINUTE_US) + 1) * MINUTE_US;
+    if (noticeUs > 0 && fromWallUs < earliestUs)
+      throw new Misused(
+        `from ${from}: subscribers get ${sayDuration(noticeUs)} of notice, so use --from '${sayTime(suggestedUs, log.wallUs)}' or later`,
+      );
+    await enter(session, treasurer.draft('tariff', { ...prices, fromWallUs, noticeUs }), options);
+  });
+}
+
+/** Returns true, and says so, if a tariff with the wanted terms has been entered or is being voted on. */
+function isTariffKnown(session: Session, wanted: WantedTariff, fromWallUs: number | null): boolean {
+  const { ledger, log } = session;
+  const isWanted = (tariff: Tariff | null | undefined): boolean =>
+    !!tariff &&
+    (fromWallUs ?? tariff.fromWallUs) === tariff.fromWallUs &&
+    tariff.currency ===
+      (ledger.tariffs.length === 0 ? readFirstPrices(wanted).currency : currencyOf(ledger)) &&
+    isSamePrices(readPrices(wanted, tariff), tariff);
+  const entered = ledger.tariffs.slice(fromWallUs === null ? -1 : 0).find(({ tariff }) => isWanted(tariff));
+  if (entered !== undefined && ledger.documents.has(entered.name)) {
+    sayKnown(session, entered.name);
+    return true;
+  }
+  const [proposed] =
+    log.proposals.find(([, { changes }]) =>
+      changes.some(
+        ({ what, name }) => what === numberOfChange('tariff') && isWanted(ledger.documents.get(name)?.tariff),
+      ),
+    ) ?? [];
+  if (proposed === undefined) return false;
+  say(
+    `Already proposed, so nothing has changed. To read it: watershed decisions ${log.shortNameOf(proposed)}`,
+  );
+  return true;
+}
+
+function readText(file: string): string {
+  const decoded = decodeText(readInput(file));
+  if ('fault' in decoded) throw new Misused(`${file}: ${decoded.fault}: ${SAVE_AS_UTF8}`);
+  return decoded.text;
+}
+
+export interface SubscribeOptions extends ClusterWhere {
+  readonly prepaid?: string;
+  readonly from?: string;
+  readonly until?: string;
+  readonly end?: boolean;
+}
+
+export function enterSubscription(who: string, options: SubscribeOptions): Promise<number> {
+  const { from, until, end } = options;
+  const prepaid = options.prepaid === undefined ? undefined : readCount(options.prepaid, 0, MAX_TOKENS);
+  if (end === true) return speak(options, (session) => endSubscription(session, who, until ?? from));
+  return speak(options, async (session) => {
+    const { ledger, log, treasurer } = session;
+    const subscriber = findSubscriber(session, who, true);
+    const fromWallUs = from === undefined ? log.wallUs : readDate(from);
+    const untilWallUs = until === undefined ? NEVER_US : readDate(until);
+    const before = subscriptionAt(ledger.records!, subscriber, fromWallUs);
+    const prepaidTokens = prepaid ?? before?.prepaidTokens ?? PREPAID_TOKENS;
+    if (before?.untilWallUs === untilWallUs && before.prepaidTokens === prepaidTokens)
+      return sayKnown(session, nameOf(session.ids, 'subscription', before));
+    const known = ledger.records!.subscriptions.get(subscriber) ?? [];
+    const isRival = (one: Subscription): boolean =>
+      one.fromWallUs === fromWallUs &&
+      (one.untilWallUs !== untilWallUs || one.prepaidTokens !== prepaidTokens);
+    // Which of two with one date counts is decided by their hashes.
+    if (known.some(isRival))
+      throw new Misused(
+        `other terms were entered from ${from} on: to replace them, begin a minute later, or undo them with watershed ledger reverse`,
+      );
+    await enter(
+      session,
+      treasurer.draft('subscription', { subscriber, fromWallUs, untilWallUs, prepaidTokens }),
+    );
+    const next = known.find((one) => one.fromWallUs > fromWallUs && one.fromWallUs < untilWallUs);
+    if (next !== undefined) say(describeSuccessor(next, log.wallUs));
+  });
+}
+
+/** The subscription that begins last counts, whichever was entered last. */
+function describeSuccessor(next: Subscription, nowUs: number): string {
+  const what = isEnding(next)
+    ? `the account ends ${sayTime(next.untilWallUs, nowUs)}`
+    : `it has ${counted(next.prepaidTokens, 'token')} a month from ${sayTime(next.fromWallUs, nowUs)} on`;
+  return `But ${what}, as was entered before. To change that, subscribe with a --from after it.`;
+}
+
+/** Ends an account by a subscription that covers only its last microsecond, and so replaces the one in force. */
+async function endSubscription(session: Session, who: string, date: string | undefined): Promise<void> {
+  const { ledger, log, treasurer } = session;
+  const subscriber = findSubscriber(session, who);
+  const untilWallUs = date === undefined ? log.wallUs : readDate(date);
+  const when = (wallUs: number): string => sayTime(wallUs, log.wallUs);
+  const last = subscriptionAt(ledger.records!, subscriber, untilWallUs - 1);
+  if (last === null) {
+    const ended = ledger
+      .records!.subscriptions.get(subscriber)!
+      .findLast((one) => one.untilWallUs <= untilWallUs);
+    if (ended !== undefined && date === undefined)
+      return sayKnown(session, nameOf(session.ids, 'subscription', ended));
+    const note = ended === undefined ? '' : `: it has already ended ${when(ended.untilWallUs)}`;
+    throw new Misused(`${who} has no account that could end ${when(untilWallUs)}${note}`);
+  }
+  const terms = { subscriber, fromWallUs: untilWallUs - 1, untilWallUs, prepaidTokens: last.prepaidTokens };
+  await enter(session, treasurer.draft('subscription', terms));
+  const next = ledger
+    .records!.subscriptions.get(subscriber)!
+    .find((one) => one.fromWallUs >= untilWallUs && !isEnding(one));
+  if (next !== undefined)
+    say(`It has an account again from ${when(next.fromWallUs)} on, as was entered before.`);
+}
+
+export function enterPayment(
+  who: string,
+  amount: string,
+  options: ClusterWhere & BankOptions,
+): Promise<number> {
+  return speak(options, async (session) => {
+    const { ledger, log, treasurer } = session;
+    const terms = {
+      ...{ subscriber: findSubscriber(session, who), micros: readPositive(amount, ledger) },
+      ...readBankLine(options, log.wallUs),
+    };
+    checkIsNew(ledger.records!.payments, terms, options.on !== undefined, (one) =>
+      nameOf(session.ids, 'payment', one),
+    );
+    await enter(session, treasurer.draft('payment', terms));
+  });
+}
+
+export interface SpendOptions extends ClusterWhere, BankOptions, OutOptions {
+  readonly to?: string;
+  readonly import?: boolean;
+}
+
+export function enterSpending(amount: string, purpose: string, options: SpendOptions): Promise<number> {
+  const place = (PURPOSES as readonly string[]).indexOf(purpose);
+  if (place < 0) throw new Misused(`money is not spent on ${purpose}${hintOf(purpose, PURPOSES)}`);
+  const { to } = options;
+  if (to === undefined) throw new Misused('--to: who is paid?');
+  checkLength('--to', to);
+  return speak(options, async (session) => {
+    const { ledger, log, treasurer } = session;
+    const subscriber = purpose === 'rebate' ? findSubscriber(session, to) : null;
+    const terms = {
+      ...{ purpose: place, micros: readPositive(amount, ledger), subscriber },
+      ...{ payee: subscriber === null ? to : '', isImport: options.import === true },
+      ...readBankLine(options, log.wallUs),
+    };
+    checkIsNew(ledger.records!.spendings, terms, options.on !== undefined, (one) =>
+      nameOf(session.ids, 'spending', one),
+    );
+    await enter(session, treasurer.draft('spending', terms), options);
+  });
+}
+
+/**
+ * Refuses a payment or a spending that repeats an earlier one, unless `--on` puts it on another day. It is an error, because the money may
+ * really have been paid twice. Throws Misused.
+ */
+function checkIsNew<T extends BankLine>(
+  entered: readonly T[],
+  terms: NoInfer<Partial<T>> & BankLine,
+  isDated: boolean,
+  nameEntry: (entry: T) => string,
+): void {
+  const keys = (Object.keys(terms) as (keyof T)[]).filter((key) => key !== 'wallUs' && key !== 'signatures');
+  const known = entered.find(
+    (one) => keys.every((key) => one[key] === terms[key]) && (!isDated || isSameDay(one, terms)),
+  );
+  if (known !== undefined)
+    throw new Misused(
+      `already entered as ${entryId(nameEntry(known))}, for ${sayTime(known.wallUs)}, so nothing has changed. If it was paid again, give another --reference, or another day with --on`,
+    );
+}
+
+/** Another operator signs what lies in a file. */
+export function signDocument(file: string, options: ClusterWhere): Promise<number> {
+  const { document } = fieldsOf(readJsonInput(file), file);
+  return speak(options, async (session) => {
+    const read = readLedgerDocument(document, session.caller.ids, `${file}: document`);
+    if (statedIn(read) === undefined) throw new Misused(`${file}: nothing is to be signed in it`);
+    const { ids, ledger } = session;
+    if (read.spending !== null && !ledger.documents.has(nameOf(ids, 'spending', read.spending)))
+      checkIsNew(ledger.records!.spendings, read.spending, true, (one) => nameOf(ids, 'spending', one));
+    await enter(session, read, { out: file, force: true });
+  });
+}
+
+function readPositive(amount: string, ledger: ToldLedger): number {
+  const currency = currencyOf(ledger);
+  if (currency === '') throw new Misused('the cluster has no tariff yet: watershed ledger tariff enters one');
+  if (/^\s*[-−]/.test(amount))
+    throw new Misused(`${amount}: amounts are positive; to correct an entry, use watershed ledger reverse`);
+  const micros = readAmount(amount, currency);
+  if (micros === 0) throw new Misused(`${amount}: that is nothing`);
+  return micros;
+}
+
+/** By an id, or the first letters of one that has an account. Throws Misused. */
+function findSubscriber({ ledger, caller }: Session, word: string, isNew = false): Peer {
+  const { ids } = caller;
+  const known = [...(ledger.records?.subscriptions.keys() ?? [])];
+  const found = known.filter((one) => ids.idOf(one).startsWith(word.toLowerCase()));
+  if (found.length === 1 && word.length >= 4) return found[0]!;
+  if (isNew && /^[0-9a-f]{64}$/.test(word)) return ids.peerOf(word);
+  const hint = isNew
+    ? 'the id of a key is expected, 64 hexadecimal digits: watershed pod key prints it'
+    : 'nobody with an account has such an id: watershed ledger lists them';
+  throw new Misused(`${word}: ${found.length > 1 ? 'several ids begin like that' : hint}`);
+}

@@ -1,0 +1,299 @@
+import { monthOf, startOfMonth } from '../../core/economy/billing/calendar.ts';
+import { VERSION } from '../../core/node/version.ts';
+import { WALL_EPOCH_US } from '../../sim/base/clocks.ts';
+import type { RunResult } from '../../sim/study/part.ts';
+import { rangeOf, valueOf } from '../../sim/study/measures.ts';
+import { estimate, estimateDifference, isSignificant, type Estimate } from '../../sim/study/statistics.ts';
+import type { Progress, Seeds, Variant } from '../../sim/study/study.ts';
+import { alignColumns, COLUMNS, counted, formatNumber, say } from '../terminal/lines.ts';
+
+type Parts = Progress['parts'];
+
+/** Names of figures that any run of a study has, in the order in which they were first told. */
+function namesOf(parts: Parts): string[] {
+  const names = new Set<string>();
+  for (const part of parts.flat())
+    for (const [name, value] of Object.entries(part?.measures ?? {})) if (value !== null) names.add(name);
+  return [...names];
+}
+
+/** Of one variant by seed; null: not run, or nothing to measure. */
+function valuesOf(parts: readonly (RunResult | null)[], name: string): (number | null)[] {
+  return parts.map((part) => (part === null ? null : valueOf(part.measures, name)));
+}
+
+function estimateOf(parts: readonly (RunResult | null)[], name: string): Estimate | null {
+  return estimate(
+    valuesOf(parts, name).filter((value) => value !== null),
+    rangeOf(name),
+  );
+}
+
+/** What `--json` prints. */
+export function describeStudy(
+  variants: readonly Variant[],
+  seeds: Seeds,
+  { parts, done, total }: Progress,
+): object {
+  const names = namesOf(parts);
+  const differencesOf = (i: number): object => {
+    const base = baseOf(variants, i);
+    const pair = [parts[base], parts[i]];
+    const differences = Object.fromEntries(names.map((name) => [name, differenceOf(pair, 1, name)]));
+    return base === i ? {} : { base: variants[base].name, differences };
+  };
+  return {
+    version: VERSION,
+    seeds,
+    done,
+    total,
+    variants: variants.map(({ name, settings }, i) => ({
+      name,
+      settings,
+      runs: parts[i].flatMap((part) =>
+        part === null ? [] : [{ run: part.run, seed: part.seed, digest: part.digest, verdict: part.verdict }],
+      ),
+      measures: Object.fromEntries(names.map((measure) => [measure, estimateOf(parts[i], measure)])),
+      ...differencesOf(i),
+    })),
+  };
+}
+
+/** Against the first variant, seed by seed. */
+function differenceOf(parts: Parts, i: number, name: string): Estimate | null {
+  return estimateDifference(valuesOf(parts[0], name), valuesOf(parts[i], name), rangeOf(name));
+}
+
+/**
+ * A table for people, in 80 columns.
+ * @param show words: only figures that have one of them in their name; none: as is usual
+ */
+export function printStudy(
+  variants: readonly Variant[],
+  { from, to }: Seeds,
+  progress: Progress,
+  show: readonly string[] = [],
+): void {
+  const { parts } = progress;
+  const all = namesOf(parts);
+  const chosen = all.filter((name) => show.some((word) => name.includes(word)));
+  if (show.length > 0 && chosen.length === 0) say(`nothing is called ${show.join(', ')}: ${all.join('; ')}`);
+  const names = chosen.length > 0 ? chosen : variants.length > 2 ? usualOf(all) : all;
+  say();
+  say(`${variants[0].scenario.name}, seeds ${from} to ${to}: means and their 95 % intervals`);
+  say();
+  const [tables, note] =
+    variants.length === 1
+      ? oneOf(parts, names)
+      : variants.length === 2
+        ? twoOf(variants, parts, names)
+        : manyOf(variants, parts, names);
+  for (const rows of tables) {
+    for (const line of alignColumns(rows, COLUMNS)) console.log(line);
+    say();
+  }
+  for (const line of note) say(line);
+  const cells = tables.flat(2);
+  if (cells.some((cell) => cell.includes(ALIKE))) say(ALIKE_NOTE);
+  if (cells.some((cell) => cell.startsWith('['))) say(CLIPPED_NOTE);
+  printTwins(variants, parts);
+  for (const line of new Set(variants.flatMap(({ scenario }) => describeCutMonth(scenario)))) say(line);
+  printVerdicts(variants, parts);
+}
+
+type Rows = string[][];
+type Told = readonly [tables: readonly Rows[], note: readonly string[]];
+
+function oneOf(parts: Parts, names: readonly string[]): Told {
+  const rows = names.map((name) => {
+    const told = estimateOf(parts[0], name);
+    if (told?.isAlike === true) return [name, tell(told.mean), '', `all runs ${ALIKE}`];
+    return [name, ...tellEstimate(told), told === null ? '' : `${tell(told.least)} – ${tell(told.most)}`];
+  });
+  return [[[['', 'mean', '', 'least – most'], ...rows]], []];
+}
+
+const BY_CHANCE = '* more than chance explains; of twenty such marks one may be wrong all the same';
+
+const ALIKE = 'alike';
+const ALIKE_NOTE = `${ALIKE}: all runs alike, so there is no interval; other seeds may still differ`;
+const CLIPPED_NOTE = '[low, high]: an interval clipped to the possible values; use more seeds';
+
+function twoOf(variants: readonly Variant[], parts: Parts, names: readonly string[]): Told {
+  const rows = names.map((name) => {
+    const means = parts.map((ofVariant) => estimateOf(ofVariant, name));
+    const [difference, margin] = tellEstimate(differenceOf(parts, 1, name), true);
+    return [name, ...means.map((mean) => (mean === null ? '–' : tell(mean.mean))), difference, margin];
+  });
+  const legend = variants.map(({ name }, i) => `${'AB'[i]}  ${name}`);
+  return [[[['', 'A', 'B', 'B − A', ''], ...rows]], [...legend, BY_CHANCE]];
+}
+
+/** What most people ask first; other figures are in the tables. */
+const FIRST = ['answered, %', 'half answered within, s', '95 % answered within, s'];
+
+function usualOf(names: readonly string[]): readonly string[] {
+  const asked = FIRST.filter((name) => names.includes(name));
+  return asked.length > 0 ? asked : names.slice(0, 3);
+}
+
+/** As many figures beside one another as there is room for, and the others below. */
+function manyOf(variants: readonly Variant[], parts: Parts, names: readonly string[]): Told {
+  const tables: Rows[] = [];
+  let beside: string[] = [];
+  for (const name of names) {
+    const rows = besideOneAnother(variants, parts, [...beside, name]);
+    const isFitting = alignColumns(rows, COLUMNS).every(({ length }) => length <= COLUMNS);
+    if (isFitting && beside.length > 0) tables.pop();
+    beside = isFitting ? [...beside, name] : [name];
+    tables.push(isFitting ? rows : besideOneAnother(variants, parts, beside));
+  }
+  return [tables, [...legendOf(variants), BY_CHANCE]];
+}
+
+function besideOneAnother(variants: readonly Variant[], parts: Parts, shown: readonly string[]): Rows {
+  const row = (name: string, estimates: readonly (Estimate | null)[], isDifference = false): string[] => [
+    name,
+    ...estimates.flatMap((one) => tellEstimate(one, isDifference)),
+  ];
+  const heading = ['', ...shown.flatMap((name) => [SHORT[name] ?? name, ''])];
+  const means = variants.map((_, i) =>
+    row(
+      `${i + 1}`,
+      shown.map((name) => estimateOf(parts[i], name)),
+    ),
+  );
+  const differences = variants.flatMap((_, i) => {
+    const base = baseOf(variants, i);
+    if (base === i) return [];
+    const of = shown.map((name) => differenceOf([parts[base], parts[i]], 1, name));
+    return [row(`${i + 1} − ${base + 1}`, of, true)];
+  });
+  return [heading, ...means, [''], ...differences];
+}
+
+/** With what a variant is compared: what was set first has its first value there, and all else is the same. */
+function baseOf(variants: readonly Variant[], i: number): number {
+  const [, ...others] = Object.entries(variants[i].settings);
+  return variants.findIndex(({ settings }) => others.every(([path, text]) => settings[path] === text));
+}
+
+/** Longer values have a letter in the legend, and are written out below. */
+const LONG = 16;
+const letterAt = (i: number): string => (10 + i).toString(36);
+
+/** What the numbers of variants mean: a column for each place that was set, if there is room. */
+function legendOf(variants: readonly Variant[]): string[] {
+  const paths = Object.keys(variants[0].settings);
+  const heading = ['', ...paths.map((path) => path.split('.').at(-1)!)];
+  const values = variants.flatMap(({ settings }) => Object.values(settings));
+  const long = [...new Set(values.filter(({ length }) => length > LONG))];
+  const letterOf = (value: string): string => (long.includes(value) ? letterAt(long.indexOf(value)) : value);
+  const rows = variants.map(({ settings }, i) => [`${i + 1}`, ...Object.values(settings).map(letterOf)]);
+  const lines = alignColumns([heading, ...rows], COLUMNS);
+  // The variants of `compare` share all their settings, and only their names tell them apart.
+  const isSwept = variants.some(({ settings }) =>
+    paths.some((path) => settings[path] !== variants[0].settings[path]),
+  );
+  const isClear = isSwept && paths.length > 1 && new Set(heading).size === heading.length;
+  return isClear && lines.every(({ length }) => length <= COLUMNS)
+    ? [...lines, '', ...long.map((value, i) => `${letterAt(i)}: ${value}`)]
+    : variants.map(({ name }, i) => `${i + 1}  ${name}`);
+}
+
+const SHORT: Readonly<Record<string, string>> = {
+  'answered, %': 'answered, %',
+  'half answered within, s': '50 % in, s',
+  '95 % answered within, s': '95 % in, s',
+};
+
+/** The mean, and how far it may be off; of a difference with its sign, and a star where it is none by chance. */
+function tellEstimate(told: Estimate | null, isDifference = false): [string, string] {
+  if (told === null) return ['–', ''];
+  const { mean, margin } = told;
+  const sign = isDifference && mean > 0 ? '+' : '';
+  const isStarred = isDifference && isSignificant(told);
+  return [
+    // A consistent difference must not be rounded to 0.
+    `${sign}${isDifference && exceedsMargin(told) && tell(mean) === '0' ? mean.toPrecision(1).replace('-', '−') : tell(mean)}`,
+    margin === null ? '' : `${tellSpread(told, margin)}${isStarred ? ' *' : isDifference ? '  ' : ''}`,
+  ];
+}
+
+function tellSpread({ mean, interval }: Estimate, margin: number): string {
+  if (interval === null) return ALIKE;
+  const [low, high] = interval;
+  if (low > mean - margin || high < mean + margin) return `[${tell(low)}, ${tell(high)}]`;
+  return tell(margin) === '0' ? '± <0.01' : `± ${tell(margin)}`;
+}
+
+function exceedsMargin(difference: Estimate | null): boolean {
+  return difference !== null && difference.margin !== null && Math.abs(difference.mean) > difference.margin;
+}
+
+function tell(value: number): string {
+  const size = Math.abs(value);
+  const rounded = size >= 1_000 ? Math.round(value) : Number(value.toFixed(size >= 100 ? 1 : 2));
+  return size >= 1_000 ? formatNumber(rounded).replace('-', '−') : String(rounded).replace('-', '−');
+}
+
+/** No difference at all is rather a setting that never came into play than a finding. Messages vary with any hash, so they are let off. */
+function printTwins(variants: readonly Variant[], parts: Parts): void {
+  const isTwin = (i: number): boolean => {
+    const pair = [parts[baseOf(variants, i)], parts[i]];
+    const isAlike = (name: string): boolean =>
+      name.startsWith('messages')
+        ? !exceedsMargin(differenceOf(pair, 1, name))
+        : valuesOf(pair[0], name).join() === valuesOf(pair[1], name).join();
+    return pair[0] !== pair[1] && parts[i].some(Boolean) && namesOf(pair).every(isAlike);
+  };
+  const twins = variants.filter((_, i) => isTwin(i));
+  if (twins.length > 0)
+    say(
+      `${twins[0].name}${twins.length > 1 ? `, and ${twins.length - 1} more` : ''}: no outcome differs under any seed. ` +
+        'Does it come into play, or has a cluster or a track a value of its own?',
+    );
+}
+
+/** People pay early in a month and operators spend late, so a stub of one bends the figures of money. */
+function describeCutMonth({ clusters, parameters, durationUs }: Variant['scenario']): string[] {
+  if (clusters.every(({ economy }) => economy === undefined)) return [];
+  const month = monthOf(parameters, WALL_EPOCH_US + durationUs - 1);
+  const [fromUs, untilUs] = [month, month + 1].map((one) => startOfMonth(parameters, one) - WALL_EPOCH_US);
+  if (untilUs - durationUs < (untilUs - fromUs) / 10) return [];
+  return [
+    `The last month is cut short, which bends “pay” and “costs covered”: it ends at ${Math.floor(untilUs / 1_000_000)} s.`,
+  ];
+}
+
+function printVerdicts(variants: readonly Variant[], parts: Parts): void {
+  for (const [i, ofVariant] of parts.entries()) {
+    const which = variants.length === 1 ? '' : ` of ${variants[i].name}`;
+    const vacuous = ofVariant.filter((part) => part?.verdict === 'vacuous');
+    if (vacuous.length > 0) say(`${counted(vacuous.length, 'run')}${which} vacuous: ${vacuous[0]!.reason}`);
+    const failed = ofVariant.filter(
+      (part) => part !== null && part.verdict !== 'pass' && part.verdict !== 'vacuous',
+    );
+    if (failed.length === 0) continue;
+    const seeds = failed.map((part) => part!.seed);
+    say(
+      `${counted(failed.length, 'run')}${which} did not pass: seeds ${seeds.slice(0, 12).join(', ')}${seeds.length > 12 ? ' …' : ''}`,
+    );
+    say(`  ${failed[0]!.verdict}: ${failed[0]!.reason}`);
+  }
+}
+
+/** On a terminal: how far it is, how long it will take, and what is known so far. */
+export function showProgress(
+  variants: readonly Variant[],
+  { done, total, parts }: Progress,
+  spentMs: number,
+): void {
+  if (!process.stderr.isTTY) return;
+  const [name] = namesOf(parts).filter((one) => one.endsWith('%'));
+  const known = name === undefined ? null : estimateOf(parts[variants.length - 1], name);
+  const told = known === null ? '' : `  ${name} ${tellEstimate(known).join(' ')}`;
+  process.stderr.write(
+    `\r${done} of ${total} runs, ${(spentMs / 1000).toFixed(0)} s${told}\x1b[K`.slice(0, 84),
+  );
+}

@@ -1,0 +1,30 @@
+import { availableParallelism } from 'node:os';
+import { parseRedisUrl } from '../../sim/queue/redis.ts';
+import { serveRuns, type ServeOptions } from '../../sim/queue/serve.ts';
+import { complain } from '../terminal/lines.ts';
+import { tellFault } from './redis.ts';
+
+export interface WorkerOptions extends Partial<ServeOptions> {
+  readonly redis: string;
+}
+
+/** `watershed worker`: does runs for whoever asks for them, until it is stopped. */
+export async function work({
+  redis,
+  jobs = availableParallelism(),
+  ...more
+}: WorkerOptions): Promise<number> {
+  const stop = new AbortController();
+  for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, () => stop.abort());
+  try {
+    const done = await serveRuns(
+      { place: parseRedisUrl(redis), tell: complain },
+      { jobs, ...more },
+      stop.signal,
+    );
+    complain(`stopped after ${done} runs`);
+    return 0;
+  } catch (error) {
+    return tellFault(error);
+  }
+}

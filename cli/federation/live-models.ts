@@ -1,0 +1,114 @@
+/** Prepares the models of `watershed live`: applies `--model`, and downloads the scenario's sources once the user agrees. */
+import { homedir } from 'node:os';
+import { createInterface } from 'node:readline/promises';
+import type { ModelLocation } from '../../live/models/archive.ts';
+import { ModelFault } from '../../live/models/file-names.ts';
+import type { DownloadPlan } from '../../live/models/hub-model.ts';
+import { locateModel, packModel } from '../../live/models/model-files.ts';
+import { modelsNeedingFiles } from '../../live/pilot/model-locations.ts';
+import type { UpstreamEntry } from '../../live/upstream/config.ts';
+import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
+import { complain } from '../terminal/lines.ts';
+import { describeDownload, MAX_TEST_LOAD_BYTES, openSource, testLoad, withCopy } from './models/source.ts';
+import { Misused } from '../terminal/usage.ts';
+
+export interface LiveModelOptions {
+  /** The values of `--model`: NAME=SOURCE. */
+  readonly pairs: readonly string[];
+  readonly upstreams: readonly UpstreamEntry[];
+  /** Download without asking. */
+  readonly yes: boolean;
+  /** Test-load each model before any node starts. This uses the CPU, so it is skipped for other providers. */
+  readonly isOnCpu: boolean;
+  readonly signal: AbortSignal;
+}
+
+/** Returns `modelFiles` for `startFederation`. Throws Misused, a ModelFault or a HubFault. */
+export async function prepareLiveModels(
+  scenario: ResolvedScenario,
+  { pairs, upstreams, yes, isOnCpu, signal }: LiveModelOptions,
+): Promise<Record<string, ModelLocation>> {
+  const overrides = parsePairs(pairs, scenario);
+  const needed = modelsNeedingFiles(scenario, upstreams);
+  for (const name of overrides.keys())
+    if (!needed.some((model) => model.name === name))
+      complain(`warning: --model ${name} is unused, because no node runs that model from files`);
+  const locations: Record<string, ModelLocation> = {};
+  for (const { name, ...written } of needed) {
+    const override = overrides.get(name);
+    const source = override ?? written.source;
+    if (source === undefined && written.file !== undefined)
+      throw new Misused(
+        `model ${name}: \`file:\` chooses a graph of a \`source:\`. For local files, add --model ${name}=PATH`,
+      );
+    if (source === undefined) continue;
+    const file = override === undefined ? written.file : undefined;
+    try {
+      const model = await openSource(source, {
+        file,
+        signal,
+        confirm: (plan) => confirm(name, plan, yes, signal),
+      });
+      const location = model.copies === undefined ? null : await locateModel(model, model.copies, signal);
+      if (isOnCpu && packModel(model).sizeBytes <= MAX_TEST_LOAD_BYTES)
+        await (location === null
+          ? withCopy(model, signal, (copy) => testLoad(source, copy))
+          : testLoad(source, location));
+      locations[name] = location ?? { path: source };
+    } catch (error) {
+      if (!(error instanceof ModelFault)) throw error;
+      // `live` has no --file: a local graph is chosen by its path, and a hub graph in the scenario.
+      const choice = source.startsWith('hf:')
+        ? 'with `source:` and `file:` in the scenario'
+        : 'by giving its path';
+      const problem = error.message.replace('with --file', choice);
+      throw new ModelFault(
+        override === undefined
+          ? `model ${name}: ${problem}\nTo use other files, add --model ${name}=FOLDER`
+          : `--model ${name}: ${problem}`,
+      );
+    }
+  }
+  return locations;
+}
+
+function parsePairs(
+  pairs: readonly string[],
+  { name: scenario, models }: ResolvedScenario,
+): Map<string, string> {
+  const sources = new Map<string, string>();
+  for (const pair of pairs) {
+    const [, name, source] = /^([^=]+)=(.+)$/s.exec(pair) ?? [];
+    if (name === undefined || source === undefined)
+      throw new Misused(
+        `--model ${pair}: a name and a path are expected, as lifeos/sense-maker-v1=model.onnx`,
+      );
+    if (!models.some((model) => model.name === name)) {
+      const known = models.map((model) => model.name).join(', ');
+      throw new Misused(`--model ${pair}: ${scenario} knows no model ${name}; it knows ${known}`);
+    }
+    // Shells do not expand a tilde after NAME= if the name contains a slash.
+    sources.set(
+      name,
+      source.replace(/^~(?=\/)/, () => homedir()),
+    );
+  }
+  return sources;
+}
+
+async function confirm(name: string, plan: DownloadPlan, yes: boolean, signal: AbortSignal): Promise<void> {
+  complain(`${name} needs a download:\n${describeDownload(plan)}`);
+  if (yes) return;
+  if (!process.stdin.isTTY)
+    throw new Misused('There is no terminal to ask for consent. Add --yes to download it.');
+  // With `terminal: false`, Ctrl-C stays an ordinary SIGINT.
+  const lines = createInterface({ input: process.stdin, output: process.stderr, terminal: false });
+  try {
+    const ended = new Promise<string>((resolve) => lines.once('close', () => resolve('')));
+    const answer = await Promise.race([lines.question('Download it? [y/N] ', { signal }), ended]);
+    if (!/^y(es)?$/i.test(answer.trim()))
+      throw new Misused('The download was declined, so no node was started.');
+  } finally {
+    lines.close();
+  }
+}

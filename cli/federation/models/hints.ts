@@ -1,0 +1,26 @@
+/** Prints a suggested command that can be pasted into a shell. */
+import { COLUMNS } from '../../terminal/lines.ts';
+
+/** `words` are printed as they are, and flag values are quoted if needed. Undefined flags are left out. A long command is continued with backslashes. */
+export function sayCommand(
+  words: readonly string[],
+  flags: Readonly<Record<string, string | readonly string[] | undefined>>,
+): void {
+  const options = Object.entries(flags).flatMap(([flag, value]) =>
+    value === undefined ? [] : `--${flag} ${[value].flat().map(quote).join(' ')}`,
+  );
+  const [first, ...rest] = [...words, ...options];
+  let line = `  ${first}`;
+  for (const part of rest) {
+    if (`${line} ${part} \\`.length <= COLUMNS) line += ` ${part}`;
+    else {
+      console.log(`${line} \\`);
+      line = `    ${part}`;
+    }
+  }
+  console.log(line);
+}
+
+function quote(value: string): string {
+  return /^[\w./:@=-]+$/.test(value) ? value : `'${value.replaceAll("'", `'\\''`)}'`;
+}

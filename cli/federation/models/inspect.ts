@@ -1,0 +1,98 @@
+/** Checks of a model and its description before it is signed. A signed version cannot be changed. */
+import type { ModelEntry } from '../../../core/schema/model-documents.ts';
+import { coversRegion, isRegionAllowed } from '../../../core/schema/regions.ts';
+import { INPUT_NAME } from '../../../live/devices/embedding-model.ts';
+import { exportCommand, type ModelDescription } from '../../../live/inference/model.ts';
+import { ModelFault } from '../../../live/models/file-names.ts';
+import { needsPooling, POOLING_CONFIG } from '../../../live/models/pooling-files.ts';
+import type { ListedVersion } from '../../../live/http/models-http.ts';
+import { packModel, type ModelFiles } from '../../../live/models/model-files.ts';
+import { MODEL, REGION } from '../../../sim/scenario/fields.ts';
+import { complain, formatNumber } from '../../terminal/lines.ts';
+import { MAX_TEST_LOAD_BYTES, testLoad, withCopy } from './source.ts';
+
+/** The signed entry has no field for a version's origin, so the origin is the last line of its purpose. */
+const SOURCE_LINE = /(?:^|\n)source: (hf:\S+@[0-9a-f]{40})$/;
+
+export function purposeWithSource(purpose: string, { origin }: ModelFiles): string {
+  if (origin === undefined) return purpose;
+  return `${purpose}${purpose === '' ? '' : '\n'}source: hf:${origin.repository}@${origin.commit}`;
+}
+
+export function splitPurpose(text: string): { purpose: string; source: string | undefined } {
+  return { purpose: text.replace(SOURCE_LINE, ''), source: SOURCE_LINE.exec(text)?.[1] };
+}
+
+/** Throws a ModelFault if compute nodes could not run the model. `alwaysLoad` test-loads it even if it is large. */
+export async function vetModel(
+  source: string,
+  model: ModelFiles,
+  alwaysLoad = false,
+  signal?: AbortSignal,
+): Promise<void> {
+  if (needsPooling(model) && !model.files.some(({ name }) => name === POOLING_CONFIG))
+    complain('warning: the model does not state its pooling. If it is not mean, publish with --pooling.');
+  if (packModel(model).sizeBytes > MAX_TEST_LOAD_BYTES && !alwaysLoad) {
+    checkSignature(source, model);
+    complain(
+      'note: the model is larger than 1 GiB, so its files were checked but it was not loaded. Add --test-load to load it before signing.',
+    );
+    return;
+  }
+  const description = await withCopy(model, signal, (copy) => testLoad(source, copy));
+  if (description !== null && model.outline.inputs.includes('input_ids'))
+    complain(describeModel(description));
+}
+
+function describeModel({ task, contextTokens, hasChatTemplate, pooling }: ModelDescription): string {
+  const kind =
+    task === 'generation'
+      ? `a language model ${hasChatTemplate ? 'with' : 'without'} a chat template`
+      : `an embedding model with ${pooling === 'graph' ? 'built-in' : pooling} pooling`;
+  return `Tested: ${kind}, for up to ${formatNumber(contextTokens)} tokens.`;
+}
+
+/** Refuses the common kinds of unsupported graph by the names of their inputs and outputs, for a model that is too large to load. */
+function checkSignature(source: string, { outline: { inputs, outputs } }: ModelFiles): void {
+  if (inputs.includes(INPUT_NAME)) return;
+  if (!inputs.includes('input_ids') || inputs.some((name) => /^(encoder|decoder|pixel)_/.test(name)))
+    throw new ModelFault(
+      `${source}: the graph takes ${inputs.slice(0, 4).join(', ')}. Choose a sentence-embedding model or a decoder-only language model.`,
+    );
+  if (outputs.includes('logits') && !inputs.some((name) => name.startsWith('past_key_values.')))
+    throw new ModelFault(
+      `${source}: the graph has no KV cache. Export it with ${exportCommand('text-generation-with-past')}`,
+    );
+}
+
+/** What is wrong with how a model is to be called, or where it may be; or null. */
+export function findNameFault(name: string, regions: readonly string[]): string | null {
+  if (!MODEL.test(name)) return `--name ${name}: a name as lifeos/sense-maker-v1 is expected`;
+  const odd = regions.find((region) => !REGION.test(region));
+  return odd === undefined ? null : `${odd}: a region is expected, as eu or eu/fr`;
+}
+
+/** Settings of a release that are allowed, but likely mistakes. `earlier`: the other versions of its model, the newest first. */
+export function findWarnings(
+  { version, regions, keptIn }: Pick<ModelEntry, 'version' | 'regions' | 'keptIn'>,
+  earlier: readonly ListedVersion[],
+  areRegionsSaid: boolean,
+): string[] {
+  const where = `it may be in ${regions.join(', ')} only`;
+  const warnings = keptIn
+    .filter((one) => !isRegionAllowed(regions, one) && !regions.some((part) => coversRegion(one, part)))
+    .map((one) => `${where}, so no copy can be kept in ${one}`);
+  const [newest] = earlier;
+  if (!areRegionsSaid && newest?.regions.some((one) => !isRegionAllowed(regions, one)))
+    warnings.push(
+      `without --regions ${where}, and version ${newest.version} in ${newest.regions.join(', ')}`,
+    );
+  if (earlier.some((one) => one.version === version))
+    warnings.push(`there is another version ${version}: revoke withdraws both`);
+  return warnings;
+}
+
+/** Regions in which no node is that is known. */
+export function findEmptyRegions(regions: readonly string[], known: readonly string[]): string[] {
+  return regions.filter((region) => !known.some((one) => coversRegion(region, one)));
+}

@@ -1,0 +1,40 @@
+/** Progress of long transfers, on stderr. */
+import { COLUMNS } from '../../terminal/lines.ts';
+
+const BAR_COLUMNS = 24;
+const REDRAW_MS = 100;
+/** Without a terminal, progress is a new line, so it is printed rarely. */
+const LOG_MS = 5_000;
+
+export function formatBytes(bytes: number): string {
+  if (bytes < 1e5) return `${Math.ceil(bytes / 1e3)} kB`;
+  return bytes < 1e9 ? `${(bytes / 1e6).toFixed(1)} MB` : `${(bytes / 1e9).toFixed(2)} GB`;
+}
+
+export class ProgressBar {
+  private readonly label: string;
+  private shownMs = performance.now();
+  private isDrawn = false;
+
+  constructor(label: string) {
+    this.label = label;
+  }
+
+  readonly show = (doneBytes: number, totalBytes: number): void => {
+    const { isTTY, columns } = process.stderr;
+    if (performance.now() - this.shownMs < (isTTY ? REDRAW_MS : LOG_MS)) return;
+    this.shownMs = performance.now();
+    const share = doneBytes / totalBytes;
+    const figures = `${Math.floor(100 * share)}%  ${formatBytes(doneBytes)} of ${formatBytes(totalBytes)}`;
+    if (!isTTY) return console.error(`${this.label} ${figures}`);
+    const bar = '#'.repeat(Math.floor(BAR_COLUMNS * share)).padEnd(BAR_COLUMNS, '-');
+    process.stderr.write(`\r${`${this.label} [${bar}] ${figures}`.slice(0, (columns || COLUMNS) - 1)}\x1b[K`);
+    this.isDrawn = true;
+  };
+
+  /** Erases the bar, so that the next message starts on a clean line. */
+  clear(): void {
+    if (this.isDrawn) process.stderr.write('\r\x1b[K');
+    this.isDrawn = false;
+  }
+}

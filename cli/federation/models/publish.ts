@@ -1,0 +1,131 @@
+/** `watershed model publish`: opens or downloads a model, checks it, signs it and uploads it to a node. */
+import { isRegionAllowed } from '../../../core/schema/regions.ts';
+import { CallFailed, readCard, type Caller } from '../../../live/client/caller.ts';
+import { Publisher } from '../../../live/client/publisher.ts';
+import type { DownloadPlan } from '../../../live/models/hub-model.ts';
+import { isHubSource, parseHubSource } from '../../../live/models/hub-settings.ts';
+import { packModel, type ModelFiles } from '../../../live/models/model-files.ts';
+import type { Pooling } from '../../../live/models/pooling-files.ts';
+import { addressOf } from '../../../sim/conform/model-sync.ts';
+import { complain, say } from '../../terminal/lines.ts';
+import { findNameFault, findWarnings, purposeWithSource, vetModel } from './inspect.ts';
+import { sayCommand } from './hints.ts';
+import { ProgressBar } from './progress.ts';
+import { describeDownload, openSource } from './source.ts';
+import { Misused } from '../../terminal/usage.ts';
+
+export interface PublishOptions {
+  readonly name?: string;
+  readonly file?: string;
+  readonly pooling?: Pooling;
+  readonly testLoad?: boolean;
+  readonly version?: number;
+  readonly licence?: string;
+  readonly purpose: string;
+  readonly memory?: number;
+  readonly regions?: string[];
+  readonly keptIn?: string[];
+  readonly approvedBy?: string[];
+  readonly point: boolean;
+}
+
+/** The node that receives the version. */
+interface Target {
+  readonly name: string;
+  readonly url: string;
+  /** The options that selected it, for suggested commands. */
+  readonly where: { readonly dir?: string; readonly node?: string; readonly key?: string };
+  /** Throws if the publisher's key is missing, and warns about regions that have no node. */
+  check(regions: readonly string[]): Promise<void>;
+  /** Connects as the publisher for the duration of `act`. */
+  speak(act: (caller: Caller) => Promise<void>): Promise<void>;
+}
+
+const MB = 1_000_000;
+
+export async function publishModel(source: string, options: PublishOptions, target: Target): Promise<void> {
+  const { keptIn = [], file, pooling, testLoad } = options;
+  const places = [...(options.regions ?? []), ...keptIn];
+  const nameOf = (repository: string | undefined): string => {
+    const name = options.name ?? repository?.toLowerCase();
+    if (name === undefined) throw new Misused('a local model needs --name, e.g. --name my/model');
+    const fault = findNameFault(name, places);
+    if (fault !== null) throw new Misused(fault);
+    return name;
+  };
+  // Everything that can be checked without the model is checked before a long download.
+  if (isHubSource(source) || options.name !== undefined)
+    nameOf(isHubSource(source) ? parseHubSource(source).repository : undefined);
+  const { name: node, region } = await readCard(target.url);
+  const regions = options.regions ?? [region];
+  // The node would refuse the file but keep the signed entry, and the number would be spent.
+  if (!isRegionAllowed(regions, region))
+    throw new CallFailed(
+      `NO_ELIGIBLE_NODE: ${options.name ?? source} may not be in ${region}, where ${node} is: name another with --node`,
+    );
+  await target.check(places);
+  const { model, name } = await untilInterrupted(async (signal) => {
+    const confirm = (plan: DownloadPlan): void => complain(describeDownload(plan));
+    const model = await openSource(source, { file, pooling, signal, confirm });
+    const name = nameOf(model.origin?.repository);
+    await vetModel(source, model, testLoad, signal);
+    return { model, name };
+  });
+  await signAndUpload(target, model, name, regions, options);
+}
+
+async function signAndUpload(
+  target: Target,
+  model: ModelFiles,
+  name: string,
+  regions: string[],
+  options: PublishOptions,
+): Promise<void> {
+  const packed = packModel(model);
+  await target.speak(async (caller) => {
+    const publisher = new Publisher(caller);
+    const known = (await publisher.list()).find((one) => one.name === name);
+    const description = {
+      name,
+      version: options.version ?? (known?.versions[0]?.version ?? 0) + 1,
+      licence: options.licence ?? model.licence ?? 'unknown',
+      purpose: purposeWithSource(options.purpose, model),
+      approvals: options.approvedBy ?? [],
+      requiredMemoryBytes: options.memory === undefined ? 2 * packed.sizeBytes : options.memory * MB,
+      regions,
+      keptIn: options.keptIn ?? [],
+    };
+    const [hashing, uploading] = [new ProgressBar('hashing'), new ProgressBar('uploading')];
+    const release = await publisher.release(packed, description, hashing.show).finally(() => hashing.clear());
+    const earlier = known?.versions.filter(({ id }) => id !== release.id) ?? [];
+    for (const warning of findWarnings(release.entry, earlier, options.regions !== undefined))
+      complain(`warning: ${warning}`);
+    await publisher.bring(release, uploading.show).finally(() => uploading.clear());
+    if (options.point) publisher.point(name, release.id, known?.stable ?? null);
+    await publisher.listed(name, release.id, options.point);
+    const { version } = release.entry;
+    say(`${addressOf(name, release.id)} is version ${version}, at ${caller.card.name}`);
+    const { dir, node, key } = target.where;
+    if (!options.point) {
+      say('Nobody runs it yet. To make it the stable version:');
+      return sayCommand(['watershed model point', `${name} ${version}`], { dir, node, key });
+    }
+    if (earlier.length > 0) say('Nodes that run the model now try this version, one per cluster first.');
+    say(`To run it on a compute node in ${regions.join(', ')}:`);
+    sayCommand(['watershed model pull', name], { node: target.name, dir });
+  });
+}
+
+/** Runs `act` with a signal that Ctrl-C aborts, so that it can remove its temporary files. */
+async function untilInterrupted<T>(act: (signal: AbortSignal) => Promise<T>): Promise<T> {
+  const interrupt = new AbortController();
+  const abort = (): void => interrupt.abort();
+  process.once('SIGINT', abort).once('SIGTERM', abort);
+  try {
+    const result = await act(interrupt.signal);
+    interrupt.signal.throwIfAborted();
+    return result;
+  } finally {
+    process.off('SIGINT', abort).off('SIGTERM', abort);
+  }
+}

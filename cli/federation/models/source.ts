@@ -1,0 +1,101 @@
+/** Turns a folder, an ONNX file or an `hf:` source into a checked model, for `model publish` and `live`. */
+import { existsSync, mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { Accelerator, AcceleratorError, type ModelDescription } from '../../../live/devices/accelerator.ts';
+import type { ModelLocation } from '../../../live/models/archive.ts';
+import { ModelFault } from '../../../live/models/file-names.ts';
+import { downloadHubModel, type DownloadPlan, type HubOptions } from '../../../live/models/hub-model.ts';
+import { isHubSource, isRepositoryId } from '../../../live/models/hub-settings.ts';
+import { openLocalModel } from '../../../live/models/local-model.ts';
+import { locateModel, type ModelFiles } from '../../../live/models/model-files.ts';
+import { withPooling } from '../../../live/models/pooling-files.ts';
+import { complain } from '../../terminal/lines.ts';
+import { formatBytes, ProgressBar } from './progress.ts';
+
+/** Loading a model takes memory in proportion to its size. Larger models are not test-loaded, which keeps memory use bounded. */
+export const MAX_TEST_LOAD_BYTES = 2 ** 30;
+
+type SourceOptions = Pick<HubOptions, 'file' | 'pooling' | 'signal' | 'confirm'>;
+
+/** Throws a ModelFault or a HubFault. A model from the hub also has `copies`, a folder in the cache for `locateModel`. */
+export async function openSource(
+  source: string,
+  options: SourceOptions,
+): Promise<ModelFiles & { readonly copies?: string }> {
+  if (!isHubSource(source)) {
+    const repository = source.replace(/^https:\/\/(huggingface|hf)\.co\/([^/]+\/[^/?#]+).*$/, '$2');
+    if (!existsSync(source) && isRepositoryId(repository) && !/\.onnx$/i.test(source))
+      throw new ModelFault(`there is no file ${source}. For a model on the hub, write hf:${repository}`);
+    const model = await openLocalModel(source, options.file);
+    return options.pooling === undefined ? model : withPooling(model, options.pooling);
+  }
+  const bar = new ProgressBar('downloading');
+  try {
+    return await downloadHubModel(source, {
+      ...options,
+      onProgress: bar.show,
+      confirm: (plan) => {
+        bar.clear();
+        return options.confirm?.(plan);
+      },
+      onNote: (note) => {
+        bar.clear();
+        complain(`note: ${note}`);
+      },
+    });
+  } finally {
+    bar.clear();
+  }
+}
+
+export function describeDownload({ repository, commit, graph, licence, bytes, cache }: DownloadPlan): string {
+  return [
+    `  Model     ${repository} (commit ${commit.slice(0, 7)})`,
+    `  Graph     ${graph}`,
+    `  Licence   ${licence ?? 'not stated'}`,
+    `  Download  ${formatBytes(bytes)}, into ${cache}`,
+  ].join('\n');
+}
+
+/** Calls `act` with a location that the runtime can load. If that needs a copy, the copy is temporary. */
+export async function withCopy<T>(
+  model: ModelFiles,
+  signal: AbortSignal | undefined,
+  act: (location: ModelLocation) => Promise<T>,
+): Promise<T> {
+  const copies = mkdtempSync(join(tmpdir(), 'watershed-model-'));
+  try {
+    return await act(await locateModel(model, copies, signal));
+  } finally {
+    rmSync(copies, { recursive: true, force: true });
+  }
+}
+
+/**
+ * Loads the model and runs it once, as a compute node does. Throws a ModelFault if that fails. `shown` names the model in messages.
+ * Returns null if the runtime is not installed.
+ */
+export async function testLoad(shown: string, location: ModelLocation): Promise<ModelDescription | null> {
+  const name = 'tried';
+  try {
+    const accelerator = await Accelerator.create({ models: [{ name, ...location }], provider: 'cpu' });
+    const description = accelerator.describe(name);
+    await accelerator.close();
+    for (const note of description.notes) complain(`note: ${note}`);
+    return description;
+  } catch (error) {
+    if (!(error instanceof AcceleratorError)) throw error;
+    // A machine that only publishes does not need the runtime.
+    if (error.code === 'RUNTIME_MISSING') {
+      complain(`warning: ${shown} was not test-loaded, because onnxruntime-node is not installed`);
+      return null;
+    }
+    throw new ModelFault(
+      error.message
+        .replace(`model ${name} (${location.path})`, () => location.path)
+        .replace(`model ${name}`, () => location.path)
+        .replaceAll(location.path, () => shown),
+    );
+  }
+}

@@ -1,0 +1,88 @@
+/** The verbs of `watershed pod` for agents that are given pods. */
+import { fieldsOf } from '../../../live/base/json-shape.ts';
+import type { PodAgents, AgentLook, AgentTold } from '../../../live/client/pod-agents.ts';
+import type { PodRecords } from '../../../live/client/pod-records.ts';
+import { quoted } from '../../terminal/lines.ts';
+import type { PodLog } from '../../../live/client/pod-log.ts';
+import { readJsonInput } from '../../terminal/files.ts';
+import { AGAIN, Misused } from '../../terminal/usage.ts';
+
+/** Has an agent begun that does what a file says, in which pods are called as their owner calls them. */
+export async function beginAgent(
+  agents: PodAgents,
+  records: PodRecords,
+  log: PodLog,
+  file: string,
+  key: string | undefined,
+): Promise<number> {
+  const { order, pods } = readOrder(records, file);
+  const begun = await agents.begin(order, key);
+  console.log(lineOf(begun));
+  if (begun.consent !== null) console.log(`given your pods under ${begun.consent}`);
+  // Each step leaves a receipt at each of its pods: those of earlier agents make room.
+  for (const number of pods) await log.makeRoom(number);
+  return 0;
+}
+
+export async function showAgents(
+  agents: PodAgents,
+  records: PodRecords,
+  agent: string | undefined,
+): Promise<number> {
+  if (agent !== undefined) {
+    showAgent(records, await agents.look(checked(agent)));
+    return 0;
+  }
+  const { agents: found, silent } = await agents.list();
+  for (const told of found) console.log(lineOf(told));
+  if (silent.length > 0) console.log(`no answer from ${silent.join(', ')}`);
+  else if (found.length === 0) console.log('no agent acts for you');
+  return silent.length > 0 && found.length === 0 ? AGAIN : 0;
+}
+
+export async function stopAgent(agents: PodAgents, agent: string, isRevoked: boolean): Promise<number> {
+  console.log(lineOf(await agents.stop(checked(agent), isRevoked)));
+  return 0;
+}
+
+/** It becomes part of a path. */
+function checked(agent: string): string {
+  if (/^\w[\w.:-]*$/.test(agent)) return agent;
+  throw new Misused(`${JSON.stringify(agent)} is no id of an agent: pod agents lists them`);
+}
+
+function showAgent(records: PodRecords, look: AgentLook): void {
+  console.log(lineOf(look));
+  for (const { step, pod, consent } of look.used) {
+    const name = records.pods.find(({ number }) => number === pod.number)?.name ?? `pod ${pod.number}`;
+    console.log(`  step ${step} was given ${name} under ${consent}`);
+  }
+  for (const result of look.results) console.log(JSON.stringify(result));
+}
+
+function lineOf({ agent, state, detail, step, steps, host }: AgentTold): string {
+  const why = detail === undefined ? '' : `: ${quoted(detail)}`;
+  return `${agent}  ${state}, ${step} of ${steps} steps, at ${host}${why}`;
+}
+
+/** An order with numbers for the names of pods. It may not leave where the first of them is at home, if it does not say so. */
+function readOrder(
+  records: PodRecords,
+  file: string,
+): { readonly order: unknown; readonly pods: ReadonlySet<number> } {
+  const order = fieldsOf(readJsonInput(file), file);
+  const { steps } = order;
+  const given = new Set<number>();
+  if (!Array.isArray(steps)) return { order, pods: given };
+  const homes: string[] = [];
+  const numbered = (steps as unknown[]).map((step) => {
+    const pods = typeof step === 'object' && step !== null ? (step as { pods?: unknown }).pods : undefined;
+    if (!Array.isArray(pods)) return step;
+    const found = pods.map((name) => records.find(String(name)));
+    homes.push(...found.map(({ policy }) => policy.terms.homeRegion));
+    for (const { number } of found) given.add(number);
+    return { ...(step as object), pods: found.map(({ number }) => number) };
+  });
+  const regions = homes.length > 0 ? { regions: homes.slice(0, 1) } : {};
+  return { order: { ...regions, ...order, steps: numbered }, pods: given };
+}

@@ -1,0 +1,160 @@
+/** `watershed pod hosts`, `release` and `confirm-clock`: pod hosts after a long absence or a clock jump (R6.2-2). */
+import { join } from 'node:path';
+import { RELEASE_WARNING } from '../../../core/pods/metadata/absence.ts';
+import { POD_OVERRIDDEN, POD_OVERRIDE } from '../../../core/schema/kinds.ts';
+import type { PodOverride } from '../../../core/schema/pod-records.ts';
+import { KeyFault, readIdentity } from '../../../live/base/identity.ts';
+import { Caller, CallFailed, readCard, readFrom } from '../../../live/client/caller.ts';
+import type { PodAbsence } from '../../../live/node/pod-counts.ts';
+import { findRunningFederation, readNodes } from '../../../live/pilot/federation-file.ts';
+import { complain, counted, say } from '../../terminal/lines.ts';
+import { AN_ADDRESS, gatewaysAt } from '../owner.ts';
+import { AGAIN, Misused, USAGE } from '../../terminal/usage.ts';
+
+export interface HostOptions {
+  readonly at?: string;
+  readonly key?: string;
+}
+
+interface Host {
+  readonly name: string;
+  readonly url: string;
+}
+
+const RUNS = 'runs';
+const REFUSED = 1;
+const HOUR_MS = 3_600_000;
+
+/** Prints the state of every pod host, and what to do about it. Returns 75 unless all of them answer and none is waiting. */
+export function showHosts({ at }: HostOptions): Promise<number> {
+  return reportingErrors(async () => {
+    const hosts = await findHosts(at);
+    const states = await Promise.all(hosts.map(readState));
+    if (hosts.length === 0) say('There are no pod hosts.');
+    const width = Math.max(0, ...hosts.map(({ name }) => name.length)) + 2;
+    hosts.forEach(({ name }, i) => {
+      const [first, ...details] = describe(states[i]!);
+      console.log(`${name.padEnd(width)}${first}`);
+      for (const detail of details) say(`  ${detail}`);
+    });
+    const quarantined = hosts.filter((_, i) => states[i]?.isQuarantined === true);
+    const jumped = hosts.filter((_, i) => (states[i]?.unconfirmedMs ?? 0) > 0);
+    if (quarantined.length > 0)
+      advise(
+        'A host in quarantine keeps its replicas but does not serve them. Start the hosts that it is waiting for. ' +
+          `If they are gone permanently, an operator can release it, but ${RELEASE_WARNING}:`,
+        'release',
+        quarantined,
+      );
+    if (jumped.length > 0)
+      advise(
+        "Retention ignores a clock jump or downtime until another machine's clock confirms the time, so expired pods are " +
+          'erased late. If the times above are correct, an operator can confirm them:',
+        'confirm-clock',
+        jumped,
+      );
+    return quarantined.length + jumped.length > 0 || states.includes(null) ? AGAIN : 0;
+  });
+}
+
+function advise(text: string, verb: string, hosts: readonly Host[]): void {
+  console.log('');
+  say(text);
+  console.log(`  watershed pod ${verb} ${hosts.map(({ name }) => name).join(' ')}`);
+}
+
+/** Returns a summary, followed by details. */
+function describe(state: PodAbsence | null): string[] {
+  if (state === null) return ['does not answer'];
+  const { isQuarantined, waitingFor, unconfirmedMs, wallMs } = state;
+  const lines = [isQuarantined ? 'in quarantine' : 'serving'];
+  if (waitingFor.length > 0) lines.push(`waiting for ${waitingFor.join(', ')}`);
+  if (unconfirmedMs > 0) {
+    const hours = Math.round(unconfirmedMs / HOUR_MS);
+    const gap = hours < 48 ? counted(hours, 'hour') : counted(Math.round(hours / 24), 'day');
+    const time = new Date(wallMs).toISOString().slice(0, 16).replace('T', ' ');
+    lines.push(`clock unconfirmed: it shows ${time} UTC after a gap of ${gap}`);
+  }
+  return lines;
+}
+
+/** Returns null if the host does not answer. Hosts of earlier releases report no state, and have no quarantine. */
+async function readState({ url }: Host): Promise<PodAbsence | null> {
+  try {
+    const { self } = (await readFrom(url, '/v1/pod-hosts')) as { self?: PodAbsence };
+    return self ?? { isQuarantined: false, waitingFor: [], unconfirmedMs: 0, wallMs: 0 };
+  } catch (error) {
+    if (error instanceof CallFailed) return null;
+    throw error;
+  }
+}
+
+/** Sends an operator's order to the named hosts. Each host logs it. */
+export function overrideHosts(
+  verb: 'release' | 'confirm-clock',
+  names: readonly string[],
+  { at, key }: HostOptions,
+): Promise<number> {
+  return reportingErrors(async () => {
+    const known = await findHosts(at);
+    const hosts = names.map((name) => {
+      const host = known.find((one) => one.name.normalize() === name.normalize());
+      if (host !== undefined) return host;
+      throw new Misused(
+        `${name} is not a pod host; the hosts are ${known.map((one) => one.name).join(', ')}`,
+      );
+    });
+    const order: PodOverride = { release: verb === 'release', confirmClock: verb === 'confirm-clock' };
+    for (const { name, url } of hosts) {
+      const caller = await Caller.open(url, readIdentity(key ?? (await findOperatorKey(at, url))));
+      const done = await caller
+        .ask<PodOverride>(POD_OVERRIDE, order, POD_OVERRIDDEN)
+        .finally(() => caller.close());
+      if (done.release) {
+        say(`${name}: quarantine released`);
+        complain(`Warning: ${RELEASE_WARNING}.`);
+      } else if (done.confirmClock) say(`${name}: clock confirmed; expired pods will be erased`);
+      else
+        say(
+          `${name}: nothing changed; ${order.release ? 'it is not in quarantine' : 'its clock needs no confirmation'}`,
+        );
+    }
+    return 0;
+  });
+}
+
+async function findOperatorKey(at: string | undefined, url: string): Promise<string> {
+  if (isAddress(at)) throw new Misused("--key is required with a URL: name the folder of the operator's key");
+  return join(folderAt(at), 'operators', (await readCard(url)).cluster, '1');
+}
+
+/** All pod hosts of a local federation, or those of the cluster of the node at a URL. */
+async function findHosts(at: string | undefined): Promise<Host[]> {
+  const hosts = isAddress(at)
+    ? ((await readFrom(gatewaysAt(at)[0]!, '/v1/pod-hosts'))['hosts'] as Host[] | undefined)
+    : readNodes(folderAt(at))!.filter(({ types }) => types.includes('pod-host'));
+  if (!Array.isArray(hosts)) throw new Misused(`${at} is not a Watershed node`);
+  return hosts.toSorted((left, right) => (left.name < right.name ? -1 : 1));
+}
+
+function isAddress(at: string | undefined): boolean {
+  return at !== undefined && AN_ADDRESS.test(at);
+}
+
+function folderAt(at: string | undefined): string {
+  const folder = at ?? findRunningFederation(RUNS);
+  if (folder !== null && readNodes(folder) !== null) return folder;
+  throw new Misused(
+    `no live federation runs in ${at ?? `${RUNS}/`}; start one with watershed live, or give a node's URL with --at`,
+  );
+}
+
+async function reportingErrors(run: () => Promise<number>): Promise<number> {
+  try {
+    return await run();
+  } catch (error) {
+    if (![Misused, KeyFault, CallFailed].some((kind) => error instanceof kind)) throw error;
+    complain((error as Error).message);
+    return error instanceof CallFailed ? REFUSED : USAGE;
+  }
+}

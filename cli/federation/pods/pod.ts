@@ -1,0 +1,371 @@
+import { buffer } from 'node:stream/consumers';
+import { patternShape, type Pattern } from '../../../core/schema/consent-documents.ts';
+import { compilePolicy } from '../../../core/schema/location-policy.ts';
+import { lastOf } from '../../../core/schema/pod-version.ts';
+import { hashBytes, KeyFault } from '../../../live/base/identity.ts';
+import { fieldsOf, JsonFault } from '../../../live/base/json-shape.ts';
+import { PodRecords, type RecordedPod } from '../../../live/client/pod-records.ts';
+import { counted, quoted } from '../../terminal/lines.ts';
+import { MANY_USES, PodLog } from '../../../live/client/pod-log.ts';
+import { PodAgents } from '../../../live/client/pod-agents.ts';
+import {
+  PodOwner,
+  GatewayRefused,
+  versionsBeginning,
+  type PodContents,
+} from '../../../live/client/pod-owner.ts';
+import type { FormName } from '../../../live/portability/rdf-formats.ts';
+import { beginAgent, showAgents, stopAgent } from './agents.ts';
+import type { SolidOptions } from './archives.ts';
+import { findExpiry, otherTermsOf, placesOf, policyOf, tell, type PolicyOptions } from './policy-options.ts';
+import { deletePod, showCertificate } from './deletion.ts';
+import { rulePod } from './policy.ts';
+import { explainUnwritten, warnOfGrant } from './empty-pods.ts';
+import { checkOutput, describeFileFault, readInput, writeOutput } from '../../terminal/files.ts';
+import { dateOf, showLog } from './access-log.ts';
+import { checkName, findGatewaysOf, gatewaysAt, identityFor } from '../owner.ts';
+import { AGAIN, Misused, USAGE } from '../../terminal/usage.ts';
+
+interface ExportOptions {
+  readonly form: FormName;
+  readonly version?: string;
+  readonly force?: boolean;
+  readonly grant?: readonly string[];
+}
+
+const DAY_US = 86_400_000_000;
+const REFUSED = 1;
+const HASH_DIGITS = 12;
+/** What reads and writes archives takes a third of a second to load: only who carries pods waits for it. */
+const archives = (): Promise<typeof import('./archives.ts')> => import('./archives.ts');
+/** Verbs for which no gateway of a federation is asked. */
+const ALONE: readonly string[] = ['key', 'pack', 'show', 'carry', 'fetch'];
+/** Verbs whose first word names a pod that lies somewhere. */
+const OF_A_POD = 'write read history where grant withdraw policy log delete certificate export'.split(' ');
+
+/** `watershed pod VERB`: returns the exit code. */
+export async function runPodVerb(
+  verb: string,
+  where: { readonly at?: string; readonly owner: string },
+  words: readonly unknown[],
+): Promise<number> {
+  try {
+    const all = ALONE.includes(verb) ? [] : gatewaysAt(where.at);
+    const identity = identityFor(verb, where.owner);
+    const pod = OF_A_POD.includes(verb)
+      ? new PodRecords(where.owner, new PodOwner(identity, [])).lookUp(String(words[0]))
+      : undefined;
+    const isEnding = verb === 'delete' || verb === 'certificate';
+    const gateways = (pod && (await findGatewaysOf(pod, identity, where.at, isEnding))) ?? all;
+    const owner = new PodOwner(identity, gateways);
+    const agents = new PodAgents(owner, gateways);
+    const records = new PodRecords(where.owner, owner);
+    const commands = new PodCommands(owner, records, new PodLog(where.owner, owner), agents);
+    const act = commands[verb as keyof PodCommands] as (
+      ...words: readonly unknown[]
+    ) => Promise<number> | number;
+    return await Promise.resolve(act.call(commands, ...words)).catch(async (error: unknown) => {
+      await explainUnwritten(error, owner, records, verb, words[0]);
+      throw error;
+    });
+  } catch (error) {
+    if (error instanceof GatewayRefused) {
+      console.error(quoted(`${error.code}: ${error.message}`));
+      if (!error.definite) console.error('It may have been done: asking again does no harm.');
+      else if (error.retryable) console.error('Nothing was done; another time it may be.');
+      return error.retryable ? AGAIN : error.code === 'NOT_A_NODE' ? USAGE : REFUSED;
+    }
+    const isOurs = [JsonFault, KeyFault, Misused].some((kind) => error instanceof kind);
+    const told = isOurs ? (error as Error).message : describeFileFault(error);
+    if (told === null) throw error;
+    console.error(told);
+    return USAGE;
+  }
+}
+
+/** What a person does at the terminal with pods: one method a verb. */
+class PodCommands {
+  private readonly owner: PodOwner;
+  private readonly records: PodRecords;
+  private readonly usesOfPods: PodLog;
+  private readonly agentsOfOwner: PodAgents;
+
+  constructor(owner: PodOwner, records: PodRecords, log: PodLog, agents: PodAgents) {
+    this.owner = owner;
+    this.records = records;
+    this.usesOfPods = log;
+    this.agentsOfOwner = agents;
+  }
+
+  key(): number {
+    console.log(this.owner.id);
+    return 0;
+  }
+
+  async create(name: string, options: PolicyOptions): Promise<number> {
+    if (options.home === undefined) {
+      console.error('--home REGION: where is it at home? as eu/fr');
+      return USAGE;
+    }
+    checkName(name);
+    const { home } = options;
+    const places = policyOf(home, options);
+    const { pod, isNew } = this.records.begin(name, (number, before) => {
+      if (before === null) return this.owner.signPolicy(number, 1, home, places);
+      // The same again is the very same; another policy comes after what hosts may have heard.
+      const isSame = JSON.stringify([home, places]) === JSON.stringify([before.homeRegion, before.policy]);
+      const version = before.version + (isSame ? 0 : 1);
+      return this.owner.signPolicy(number, version, home, places, before.sinceWallUs);
+    });
+    try {
+      await this.owner.setPolicy(pod.policy);
+    } catch (error) {
+      const isNever = error instanceof GatewayRefused && error.definite && !error.retryable;
+      if (isNever && isNew) this.records.forget(pod.number);
+      throw error;
+    }
+    this.records.update(pod.number, { isBegun: true });
+    tell(`${name} has begun, ${placesOf(home, places)}`, otherTermsOf(places));
+    return 0;
+  }
+
+  async write(name: string, file: string | undefined, key: string | undefined): Promise<number> {
+    const pod = this.records.find(name);
+    const bytes = file === undefined ? await buffer(process.stdin) : readInput(file);
+    const { vector, isFragile, primary } = await this.owner.write(
+      pod.policy,
+      bytes,
+      pod.vector,
+      key ?? keyOf(pod, bytes),
+    );
+    this.records.update(pod.number, { vector: [...vector] });
+    console.log(`${name}: ${counted(bytes.length, 'byte')} written at ${primary}`);
+    if (isFragile) console.log('Fragile: one host has it, and its policy lets no second one have it now.');
+    return 0;
+  }
+
+  async read(
+    name: string,
+    options: { readonly out?: string; readonly version?: string; readonly force?: boolean },
+  ): Promise<number> {
+    if (options.out !== undefined) checkOutput(options.out, options.force);
+    const found = await this.contentsOf(name, options.version === undefined ? 'last' : 'all');
+    const chosen = versionsBeginning(found, options.version ?? '');
+    if (chosen.length !== 1) {
+      const which = versionsBeginning(found, '')
+        .map(({ content }) => content.hash.slice(0, HASH_DIGITS))
+        .join(', ');
+      console.error(`${chosen.length} versions are meant; choose with --version: ${which}`);
+      return REFUSED;
+    }
+    if (options.out === undefined) process.stdout.write(chosen[0]!.bytes);
+    else writeOutput(options.out, chosen[0]!.bytes, options.force);
+    // The next write replaces what its writer has seen, so a read that shows nothing must not count.
+    const isOwn = this.records.lookUp(name) !== undefined;
+    const last = new Set(lastOf(found.versions).map(({ content }) => content.hash));
+    if (isOwn && last.has(chosen[0]!.content.hash)) {
+      this.records.update(this.records.find(name).number, { vector: [...found.vector] });
+      if (last.size > 1)
+        console.error(`Your next write replaces all ${last.size} versions: read the others first.`);
+    }
+    // Others read on while the owner does, and need not wait until somebody looks at the log.
+    if (found.receiptCount >= MANY_USES) await this.usesOfPods.makeRoom(this.records.find(name).number);
+    return 0;
+  }
+
+  async list(): Promise<number> {
+    const heard = await this.askHosts();
+    const deleted = heard ?? new Set();
+    const living = this.records.pods.filter(({ goneWallUs }) => goneWallUs === 0);
+    for (const { name, number, policy, isBegun } of living) {
+      const { homeRegion, policy: places, version } = policy.terms;
+      const expiry = findExpiry(policy.terms);
+      if (deleted.has(number)) console.log(`${name}  deleted`);
+      else if (expiry !== null) console.log(`${name}  its days ended on ${expiry}`);
+      else tell(`${name}  ${placesOf(homeRegion, places)} (policy ${version})`, otherTermsOf(places));
+      if (!isBegun) console.log('  whether it has begun is not known: create it again');
+      console.log(`  ${this.owner.id}/${number}`);
+    }
+    if (living.length === 0) console.log('none yet: watershed pod create NAME --home REGION');
+    for (const { name, goneWallUs } of this.records.pods)
+      if (goneWallUs > 0) console.log(`${name}  gone from every pod host, ${dateOf(goneWallUs)}`);
+    return heard === null ? AGAIN : 0;
+  }
+
+  /** What was done at other devices pod hosts know; null: none answers, and there is what was done here. */
+  private async askHosts(): Promise<ReadonlySet<number> | null> {
+    try {
+      return this.records.heed(await this.owner.pods());
+    } catch (error) {
+      if (!(error instanceof GatewayRefused)) throw error;
+      console.error(`${quoted(error.message)}: these are the pods that are known at this device`);
+      return null;
+    }
+  }
+
+  async history(name: string): Promise<number> {
+    const { number } = this.records.find(name);
+    const { versions, names } = await this.owner.look(number, this.owner.id, null, 'all');
+    const last = lastOf(versions);
+    for (const version of versions) {
+      const { content, wallUs, dot } = version;
+      const host = this.owner.ids.idOf(dot.host);
+      const at = `${dateOf(wallUs)}  ${names[host] ?? host.slice(0, HASH_DIGITS)}`;
+      const kept = last.includes(version) ? '' : '  written over, kept by the legal hold';
+      console.log(
+        `${content.hash.slice(0, HASH_DIGITS)}  ${counted(content.sizeBytes, 'byte')}  ${at}${kept}`,
+      );
+    }
+    if (last.length > 1)
+      console.log(
+        'They were written without knowledge of each other; read each with --version, and write what is to follow them.',
+      );
+    return 0;
+  }
+
+  async where(name: string): Promise<number> {
+    const places = await this.owner.where(this.records.find(name).number);
+    const width = Math.max(0, ...places.map(({ host }) => host.length)) + 2;
+    for (const { host, isSilent, region, sizes, isQuarantined } of places) {
+      const bytes = sizes.reduce((sum, size) => sum + size, 0);
+      const held =
+        sizes.length === 0 ? 'nothing' : `${counted(sizes.length, 'version')}, ${counted(bytes, 'byte')}`;
+      const state = isQuarantined === true ? '  in quarantine' : '';
+      console.log(`${host.padEnd(width)}${isSilent ? 'does not answer' : `${region}  ${held}${state}`}`);
+    }
+    if (places.some(({ isQuarantined }) => isQuarantined === true))
+      console.log(
+        'A host in quarantine keeps its replica but does not serve it.\nFor details, run: watershed pod hosts',
+      );
+    const silent = places.filter(({ isSilent }) => isSilent).map(({ host }) => host);
+    if (places.length > 0 && silent.length === 0) return 0;
+    console.error(
+      places.length === 0
+        ? 'The gateway knows of no pod host yet.'
+        : `What ${silent.join(', ')} ${silent.length === 1 ? 'has' : 'have'} is not known.`,
+    );
+    return AGAIN;
+  }
+
+  async grant(name: string, reader: string, days: number, purpose: string): Promise<number> {
+    if (!/^[0-9a-f]{64}$/.test(reader)) {
+      console.error(
+        'reader: an id of 64 hexadecimal digits is expected, as `watershed pod key` shows theirs',
+      );
+      return USAGE;
+    }
+    const { number, policy } = this.records.find(name);
+    const { homeRegion, policy: places } = policy.terms;
+    const regions = compilePolicy(homeRegion, places).selectors;
+    const untilWallUs = Date.now() * 1_000 + days * DAY_US;
+    let isTold = true;
+    const known = await this.owner.consentOf(number, () => (isTold = false));
+    await warnOfGrant(this.owner, number, name, isTold);
+    const pattern = this.owner.consentTo(number, reader, purpose, untilWallUs, known);
+    const consent = this.owner.toJson(patternShape, pattern);
+    const json = { owner: this.owner.id, number, regions, consent };
+    console.log(Buffer.from(JSON.stringify(json)).toString('base64url'));
+    return 0;
+  }
+
+  policy(name: string, options: PolicyOptions): Promise<number> {
+    return rulePod(this.owner, this.records, name, options);
+  }
+
+  log(name: string): Promise<number> {
+    return showLog(this.owner, this.usesOfPods, this.records.find(name).number);
+  }
+
+  async withdraw(name: string): Promise<number> {
+    await this.owner.withdraw(this.records.find(name).number);
+    console.log(`nobody else may read ${name} any more: no pod host gives it to others`);
+    return 0;
+  }
+
+  agent(file: string, key: string | undefined): Promise<number> {
+    return beginAgent(this.agentsOfOwner, this.records, this.usesOfPods, file, key);
+  }
+
+  agents(agent: string | undefined): Promise<number> {
+    return showAgents(this.agentsOfOwner, this.records, agent);
+  }
+
+  stop(agent: string, isRevoked: boolean): Promise<number> {
+    return stopAgent(this.agentsOfOwner, agent, isRevoked);
+  }
+
+  delete(name: string, isForced: boolean): Promise<number> {
+    return deletePod(this.owner, this.records, name, isForced);
+  }
+
+  certificate(name: string): Promise<number> {
+    return showCertificate(this.owner, this.records, name);
+  }
+
+  async export(name: string, file: string | undefined, options: ExportOptions): Promise<number> {
+    const { exportArchive, refusing } = await archives();
+    const patterns = (options.grant ?? []).map((grant) => this.patternOf(readGrant(grant)));
+    return refusing(() =>
+      exportArchive(this.owner, this.records, this.usesOfPods, name, file, { ...options, patterns }),
+    );
+  }
+
+  async import(name: string, file: string, options: { readonly home?: string }): Promise<number> {
+    checkName(name);
+    const { importArchive, refusing } = await archives();
+    return refusing(() => importArchive(this.owner, this.records, name, file, options));
+  }
+
+  async show(file: string): Promise<number> {
+    const { showArchive, refusing } = await archives();
+    return refusing(() => showArchive(this.owner, file));
+  }
+
+  async pack(
+    folder: string,
+    file: string | undefined,
+    options: { readonly force?: boolean },
+  ): Promise<number> {
+    const { packFolder, refusing } = await archives();
+    return refusing(() => packFolder(folder, file, options.force));
+  }
+
+  async carry(file: string, url: string, options: SolidOptions): Promise<number> {
+    const { carryArchive, refusing } = await archives();
+    return refusing(() => carryArchive(this.owner, file, url, options));
+  }
+
+  async fetch(url: string, file: string, options: SolidOptions): Promise<number> {
+    const { fetchArchive, refusing } = await archives();
+    return refusing(() => fetchArchive(this.owner, url, file, options));
+  }
+
+  private patternOf({ consent }: Record<string, unknown>): Pattern {
+    return this.owner.fromJson(patternShape, consent, 'grant.consent') as Pattern;
+  }
+
+  private async contentsOf(name: string, which: 'last' | 'all'): Promise<PodContents> {
+    if (this.records.lookUp(name) !== undefined)
+      return this.owner.read(this.records.find(name).number, this.owner.id, null, which);
+    // A grant is long, and no name of a pod is like one.
+    const grant = name.length > 256 ? readGrant(name) : null;
+    if (grant === null) return this.owner.read(this.records.find(name).number);
+    const { owner, number, regions } = grant;
+    const pattern = this.patternOf(grant);
+    const places = Array.isArray(regions) ? regions.map(String) : [];
+    return this.owner.read(Number(number), String(owner), this.owner.readingUnder(pattern, places));
+  }
+}
+
+function readGrant(text: string): Record<string, unknown> {
+  try {
+    return fieldsOf(JSON.parse(Buffer.from(text, 'base64url').toString('utf8')), 'grant');
+  } catch {
+    throw new JsonFault('grant: what `watershed pod grant` has printed is expected');
+  }
+}
+
+/** Whoever asks for the same once more, as nobody knows what came of it, asks under the same key. */
+function keyOf({ policy, vector }: RecordedPod, bytes: Uint8Array): string {
+  return hashBytes(JSON.stringify([policy.signature, vector, hashBytes(bytes)]));
+}

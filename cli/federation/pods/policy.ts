@@ -1,0 +1,91 @@
+/** `watershed pod policy`. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { GatewayRefused, type PodOwner, type PodPlace } from '../../../live/client/pod-owner.ts';
+import type { PodRecords, RecordedPod } from '../../../live/client/pod-records.ts';
+import { awaitSealed, sealContents } from '../../../live/client/pod-encryption.ts';
+import { confirmEnd } from './deletion.ts';
+import {
+  asksForChange,
+  describeTerms,
+  otherTermsOf,
+  placesOf,
+  policyOf,
+  tell,
+  type PolicyOptions,
+} from './policy-options.ts';
+import { checkIsHere } from '../owner.ts';
+import { AGAIN } from '../../terminal/usage.ts';
+
+const REFUSED = 1;
+/** A machine that starts again has confirmed a policy by then. */
+const CONFIRM_MS = 8_000;
+
+/** Shows the policy, or changes the terms that are named. */
+export async function rulePod(
+  owner: PodOwner,
+  records: PodRecords,
+  name: string,
+  options: PolicyOptions,
+): Promise<number> {
+  const pod = records.find(name);
+  const placed = await owner.where(pod.number);
+  if (placed.some(({ isDeleted }) => isDeleted))
+    throw GatewayRefused.definitely('DELETED', `${name} has been deleted`);
+  if (asksForChange(options)) checkIsHere(pod, placed);
+  const { terms } = await inForce(owner, records, pod, placed);
+  if (!asksForChange(options)) {
+    const { homeRegion, policy, version } = terms;
+    tell(`${name} lies ${placesOf(homeRegion, policy)} (policy ${version})`, describeTerms(terms));
+    const known = Math.max(0, ...placed.map(({ policyVersion }) => policyVersion));
+    if (known > 0 && known < version)
+      console.error(`That was set elsewhere: hosts here go by policy ${known}.`);
+    return 0;
+  }
+  const home = options.home ?? terms.homeRegion;
+  const places = policyOf(home, options, terms.policy);
+  const next = owner.signPolicy(pod.number, terms.version + 1, home, places, terms.sinceWallUs);
+  if (!(await confirmEnd(name, next.terms))) return REFUSED;
+  let open = placed.filter(({ isOpen }) => isOpen).map(({ host }) => host);
+  const isHolding = places.retention.legalHold && !terms.policy.retention.legalHold;
+  if (open.length > 0 && isHolding && places.encryptionRequired && terms.policy.encryptionRequired) {
+    console.error(`waiting for ${open.join(', ')} to let go of an open copy …`);
+    open = await awaitSealed(owner, pod.number);
+    if (open.length > 0) console.error(`${open.join(', ')} still has it, and keeps it while a hold lasts`);
+  }
+  if (options.encrypt === true && open.length > 0)
+    records.update(pod.number, { vector: [...(await sealContents(owner, next))] });
+  const missing = await setPolicy(owner, next);
+  records.update(pod.number, { policy: next as RecordedPod['policy'], isBegun: true });
+  const where = placesOf(home, places);
+  if (missing.length === 0) tell(`${name} lies ${where}: in force at every pod host`, otherTermsOf(places));
+  else {
+    tell(`${name} is to lie ${where}: ${missing.join(', ')} has not confirmed`, otherTermsOf(places));
+    console.log('What may still lie there is given to nobody.');
+  }
+  return missing.length === 0 ? 0 : AGAIN;
+}
+
+/** Sets a policy, and waits a little for pod hosts that are away. Returns who has not confirmed it. */
+async function setPolicy(owner: PodOwner, policy: RecordedPod['policy']): Promise<readonly string[]> {
+  const untilMs = performance.now() + CONFIRM_MS;
+  for (;;) {
+    const missing = await owner.setPolicy(policy);
+    if (missing.length === 0 || performance.now() > untilMs) return missing;
+    await sleep(CONFIRM_MS / 8);
+  }
+}
+
+/** A policy that hosts know of and the records do not, as it was set from elsewhere, is the one that counts. */
+async function inForce(
+  owner: PodOwner,
+  records: PodRecords,
+  pod: RecordedPod,
+  placed: readonly PodPlace[],
+): Promise<RecordedPod['policy']> {
+  const known = Math.max(0, ...placed.map(({ policyVersion }) => policyVersion));
+  if (known <= pod.policy.terms.version) return pod.policy;
+  const { policy } = await owner.look(pod.number);
+  if (policy.terms.version <= pod.policy.terms.version) return pod.policy;
+  records.update(pod.number, { policy: policy as RecordedPod['policy'] });
+  return policy as RecordedPod['policy'];
+}

@@ -1,0 +1,98 @@
+/** `watershed charter`: operators agree on how they decide from then on. */
+import { existsSync } from 'node:fs';
+import { LiveIds, passingIdentity, readIdentity } from '../../live/base/identity.ts';
+import { Caller, type NodeCard } from '../../live/client/caller.ts';
+import { CharterDraft, tracksWith } from '../../live/client/charter-draft.ts';
+import { bringDocument } from '../../live/client/operator.ts';
+import { findShareWarnings } from '../../sim/scenario/vote-shares.ts';
+import { ClusterAt, isReachable, keyFolder, type ClusterWhere } from './cluster-client.ts';
+import { describeTrack } from './format.ts';
+import { quoted, say } from '../terminal/lines.ts';
+import { readJsonInput, writeOutput } from '../terminal/files.ts';
+import { Misused } from '../terminal/usage.ts';
+import { describeVotesNeeded } from './vote-counts.ts';
+
+export interface CharterOptions extends ClusterWhere {
+  readonly ballot?: number;
+  readonly rule?: readonly string[];
+  readonly teller?: readonly string[];
+  readonly sign?: boolean;
+}
+
+/** Drafts the first file if it is not there, adds what the others hold, signs it if it is to, and brings it once all have signed. */
+export async function signCharter(files: readonly string[], options: CharterOptions): Promise<number> {
+  const [file = '', ...others] = files;
+  const ids = new LiveIds([]);
+  const isNew = !existsSync(file);
+  const { ballot, rule, teller } = options;
+  const isDrafting = [ballot, rule, teller].some((one) => one !== undefined);
+  // With one operator a mistyped name would bring the usual rules into force, for good.
+  if (isNew && !isDrafting && (options.sign === true || others.length > 0))
+    throw new Misused(`${file}: there is no such file; watershed charter ${file} drafts one`);
+  if (!isNew && isDrafting)
+    throw new Misused(`${file} is drafted, and its rules are what others sign: draft another file`);
+  let draft = isNew ? await draftCharter(ids, options) : new CharterDraft(readJsonInput(file), ids, file);
+  const { cluster } = draft.log.genesis;
+  for (const other of others) draft = draft.join(new CharterDraft(readJsonInput(other), ids, other), other);
+  const signedBefore = draft.signers.length;
+  if (options.sign === true) draft = draft.signedBy(readIdentity(keyFolder(options, cluster)));
+  const isChanged = isNew || others.length > 0 || options.sign === true;
+  if (isChanged) writeOutput(file, Buffer.from(`${JSON.stringify(draft.toJson(), null, 1)}\n`), true);
+  describeCharter(draft, file);
+  if (options.sign === true && draft.signers.length === signedBefore)
+    say('You had already signed this charter.');
+  if (draft.isSigned && isReachable(options)) await bring(draft, { node: cluster, ...options });
+  else if (draft.isSigned)
+    say(`All have signed. Once the nodes run again, bring it: watershed charter ${file}`);
+  return 0;
+}
+
+async function draftCharter(ids: LiveIds, options: CharterOptions): Promise<CharterDraft> {
+  const at = new ClusterAt(options);
+  const { log, told } = await at.read(ids);
+  const { cluster, operators } = log.genesis;
+  if (log.archive !== null) throw new Misused(`${cluster} has a charter: its tracks say how that is changed`);
+  const tracks = tracksWith(options.ballot, options.rule ?? []);
+  const named = options.teller;
+  const tellers: NodeCard[] =
+    named === undefined ? await at.cards(cluster) : await Promise.all(named.map((one) => at.card(one)));
+  if (tellers.length < operators.length)
+    throw new Misused(
+      `${operators.length} operators need a node each that counts for them: ${tellers.length} of ${cluster} ${named === undefined ? 'answer' : 'are named'}`,
+    );
+  const stranger = tellers.find(
+    (one, i) => one.cluster !== cluster || tellers.findIndex(({ id }) => id === one.id) < i,
+  );
+  if (stranger !== undefined)
+    throw new Misused(`--teller ${stranger.name}: each operator needs a node of its own, in ${cluster}`);
+  return CharterDraft.draft(told, log, tellers, tracks);
+}
+
+function describeCharter({ log, charter, signers, isSigned }: CharterDraft, file: string): void {
+  say(`${log.genesis.cluster} is to decide by ballots of its operators:`);
+  for (const track of charter.tracks) {
+    say(`  ${track.name}: ${describeTrack(track)}`);
+    say(`    ${describeVotesNeeded(track, charter.tellers.length)}`);
+    for (const warning of findShareWarnings(track)) say(`    warning: ${warning}`);
+  }
+  for (const { operator, teller } of charter.tellers)
+    say(
+      `  ${log.callOperator(operator)}${signers.includes(operator) ? ' has signed' : ' has yet to sign'}; ${quoted(log.callNode(teller))} counts for it`,
+    );
+  if (!isSigned) say(`Each signs this file, or a copy of it: watershed charter ${file} --sign --key KEY`);
+}
+
+async function bring({ charter, log: { ids } }: CharterDraft, options: CharterOptions): Promise<void> {
+  const { url, log } = await new ClusterAt(options).read(ids);
+  const caller = await Caller.open(url, passingIdentity(), ids);
+  try {
+    const isNew = await bringDocument(caller, { charter });
+    say(
+      isNew
+        ? `All have signed. It is in force: ${quoted(log.node)} has it, and tells the others.`
+        : `This charter is already in force at ${quoted(log.node)}.`,
+    );
+  } finally {
+    caller.close();
+  }
+}

@@ -1,0 +1,232 @@
+/** What operators of a cluster have decided, and what they have yet to decide, in lines for people. */
+import { openOf } from '../../core/governance/documents/archive.ts';
+import { timesOf, trackOf, quorumOfChain, type Chain } from '../../core/governance/log/chain.ts';
+import { CHANGES } from '../../core/governance/rules/changes.ts';
+import {
+  EXTENDED,
+  NO,
+  OUTCOMES,
+  PASSED,
+  YES,
+  type Ballot,
+  type Delegation,
+  type Entry,
+  type Proposal,
+} from '../../core/governance/documents/documents.ts';
+import { nameOf } from '../../core/governance/documents/hashes.ts';
+import type { Track } from '../../core/governance/rules/tracks.ts';
+import { NEVER_US } from '../../core/kernel/time.ts';
+import { sayChange, sayDuration, sayNumber } from '../../live/client/change-text.ts';
+import type { DecidedStep, DecisionLog } from '../../live/client/decision-log.ts';
+import { sayTime } from '../../live/client/times.ts';
+import { SHARE_NAMES } from '../../viz/words/shares.ts';
+import { quoted } from '../terminal/lines.ts';
+import { describeProposedTariff } from './tariff-proposal.ts';
+
+export { sayTime };
+
+const MINUTE_S = 60;
+const HOUR_S = 60 * MINUTE_S;
+const DAY_S = 24 * HOUR_S;
+
+/** `in 12 s`, `3 min ago`. */
+function sayDistance(wallUs: number, nowUs: number): string {
+  const seconds = Math.round(Math.abs(wallUs - nowUs) / 1_000_000);
+  const [unit, name] =
+    seconds < 2 * MINUTE_S
+      ? [1, 's']
+      : seconds < 2 * HOUR_S
+        ? [MINUTE_S, 'min']
+        : seconds < 2 * DAY_S
+          ? [HOUR_S, 'h']
+          : [DAY_S, 'days'];
+  const distance = `${Math.round(seconds / unit)} ${name}`;
+  return wallUs > nowUs ? `in ${distance}` : `${distance} ago`;
+}
+
+function saySpan(wallUs: number, nowUs: number): string {
+  return `${sayTime(wallUs, nowUs)} (${sayDistance(wallUs, nowUs)})`;
+}
+
+function sayShare(ppm: number): string {
+  return SHARE_NAMES[ppm] ?? sayNumber(ppm, 'ppm');
+}
+
+/** How a kind of question is decided. */
+export function describeTrack(track: Track): string {
+  const { discussionUs, ballotUs, quorumPpm, yesPpm, passPpm, passUnheardPpm, timelockUs, lastsUs } = track;
+  const said = [
+    discussionUs > 0 ? `discussed for ${sayDuration(discussionUs)}` : '',
+    `votes for ${sayDuration(ballotUs)}${track.endsEarly ? ', or until it cannot fail any more' : ''}`,
+    `${sayShare(quorumPpm)} must vote`,
+    yesPpm > 0 ? `${sayShare(yesPpm)} of all must say yes` : '',
+    `${sayShare(passPpm)} of yes and no passes`,
+    passUnheardPpm === passPpm ? '' : `${sayShare(passUnheardPpm)} where hardly anybody votes`,
+    timelockUs > 0 ? `in force ${sayDuration(timelockUs)} after the count` : '',
+    lastsUs === NEVER_US ? '' : `ends after ${sayDuration(lastsUs)} unless it is confirmed`,
+    track.probationUs > 0 ? `new operators vote after ${sayDuration(track.probationUs)}` : '',
+  ];
+  return said.filter((one) => one !== '').join('; ');
+}
+
+type SaidBallots = readonly Pick<Ballot, 'operator' | 'choice'>[];
+type SaidDelegations = readonly Pick<Delegation, 'operator' | 'to' | 'version'>[];
+
+/** Who has voted how, a line for each answer, and whom it waits for. */
+export function describeVoters(
+  { electorate }: Chain,
+  ballots: SaidBallots,
+  delegations: SaidDelegations,
+  log: DecisionLog,
+  isOpen: boolean,
+): string[] {
+  const heard = new Map<string, string[]>();
+  for (const { operator } of electorate) {
+    const choices = new Set(
+      ballots.filter((one) => one.operator === operator).map(({ choice }) => choice.join()),
+    );
+    const delegate = delegations
+      .filter((one) => one.operator === operator)
+      .reduce(
+        (last, one) => (last === null || one.version > last.version ? one : last),
+        null as SaidDelegations[number] | null,
+      );
+    const word =
+      choices.size > 1
+        ? 'twice, differently: it counts for nobody'
+        : choices.size === 0
+          ? isOpen
+            ? 'not yet'
+            : 'has not voted'
+          : (SAID[[...choices][0]!] ?? 'a preference');
+    const isThrough = choices.size === 0 && delegate !== null && delegate.to !== null;
+    const who = `${quoted(log.callOperator(operator))}${isThrough ? ` (${quoted(log.callOperator(delegate.to!))} votes for it)` : ''}`;
+    heard.set(word, [...(heard.get(word) ?? []), who]);
+  }
+  return [...heard]
+    .sort(([left], [right]) => placeOf(left) - placeOf(right))
+    .map(([word, who]) => `${word}: ${who.join(', ')}`);
+}
+
+const SAID: Readonly<Record<string, string>> = { [YES]: 'yes', [NO]: 'no', '': 'abstains' };
+
+function placeOf(word: string): number {
+  const place = ['yes', 'no', 'abstains'].indexOf(word);
+  return place < 0 ? 3 : place;
+}
+
+/** What is to be decided: what it would do, until when, who has voted, and what it waits for. */
+export function describeProposal(log: DecisionLog, name: string, proposal: Proposal): string[] {
+  const { chain, open } = log.archive!;
+  const { wallUs: nowUs } = log;
+  const track = trackOf(chain, proposal);
+  const all = [...open.values()];
+  const ballots = all.flatMap(({ ballot }) => (ballot?.proposal === name ? [ballot] : []));
+  const delegations = all.flatMap(({ delegation }) => delegation ?? []);
+  const head = `${log.shortNameOf(name)}  ${quoted(proposal.title)}`;
+  const by = `proposed by ${quoted(log.callOperator(proposal.author))}, track ${proposal.track}`;
+  const changes = describeChanges(log, proposal);
+  if (track === undefined) return [head, by, ...changes, 'its track is gone: nobody decides it'];
+  const { opensWallUs, closesWallUs } = timesOf(chain, name, proposal, track);
+  const extended = chain.outcomes.get(name) === EXTENDED ? ', extended since others lead than before' : '';
+  const window =
+    nowUs < opensWallUs
+      ? `discussed until ${saySpan(opensWallUs, nowUs)}, then votes until ${sayTime(closesWallUs, nowUs)}`
+      : nowUs < closesWallUs
+        ? `votes until ${saySpan(closesWallUs, nowUs)}${extended}`
+        : `votes ended ${saySpan(closesWallUs, nowUs)}; ${describeCount(log, name)}`;
+  return [
+    head,
+    by,
+    ...changes,
+    window,
+    ...describeVoters(chain, ballots, delegations, log, nowUs < closesWallUs),
+    ...describeComments(log, name),
+  ];
+}
+
+function describeChanges(log: DecisionLog, { changes }: Proposal): string[] {
+  return changes.flatMap((change) => [
+    quoted(sayChange(change, log)),
+    ...(CHANGES[change.what] === 'tariff' ? describeProposedTariff(log, change.name) : []),
+  ]);
+}
+
+/** What operators have said about a proposal, in their order. */
+function describeComments(log: DecisionLog, proposal: string): string[] {
+  return openOf(log.archive!, 'comment')
+    .filter((one) => one.proposal === proposal)
+    .sort((left, right) => left.wallUs - right.wallUs)
+    .map(
+      ({ operator, wallUs, text }) =>
+        `${sayTime(wallUs, log.wallUs)}  ${quoted(log.callOperator(operator))}: “${quoted(text)}”`,
+    );
+}
+
+/** Whom the count of a ballot that is over waits for. */
+function describeCount(log: DecisionLog, name: string): string {
+  const { chain, open } = log.archive!;
+  const told = new Set(
+    [...open.values()].flatMap(({ poll }) =>
+      poll?.proposal === name && !poll.isEarly ? [poll.operator] : [],
+    ),
+  );
+  const quorum = quorumOfChain(chain);
+  const silent = chain.electorate.filter(({ operator }) => !told.has(operator));
+  if (told.size >= quorum) return 'it is being counted';
+  const names = silent.map(({ teller }) => quoted(log.callNode(teller))).join(', ');
+  return `${told.size} of the ${quorum} nodes that it takes have counted; it waits for ${names}`;
+}
+
+/** One line for a decision. */
+export function describeDecision(log: DecisionLog, { height, decision }: DecidedStep): string {
+  const { entry } = decision;
+  const outcome = entry.proposal === null ? sayAppointments(log, entry) : describeOutcome(entry);
+  return `${height}  ${sayTime(entry.wallUs, log.wallUs)}  ${outcome}`;
+}
+
+function sayAppointments(log: DecisionLog, { appointments }: Entry): string {
+  const said = appointments.map(
+    ({ operator, teller }) => `${log.callNode(teller)} counts for ${log.callOperator(operator)}`,
+  );
+  return quoted(said.join('; '));
+}
+
+function describeOutcome({ proposal, count }: Entry): string {
+  const { yes, no, abstained, electorate, outcome } = count!;
+  const abstentions = abstained > 0 ? `, ${abstained} abstained` : '';
+  return `${OUTCOMES[outcome]}  ${quoted(proposal!.title)}  (${yes} yes, ${no} no${abstentions}, of ${electorate})`;
+}
+
+/** Two entries after one: what each says, and who has chosen it. */
+export function describeRivals(log: DecisionLog): string[] {
+  const chosen = [...log.archive!.open.values()].flatMap(({ resolution }) => resolution ?? []);
+  return log.rivals.map(([name, { entry }]) => {
+    const by = chosen.filter((one) => one.entry === name).map(({ operator }) => log.callOperator(operator));
+    const outcome = entry.proposal === null ? sayAppointments(log, entry) : describeOutcome(entry);
+    return `${name.slice(0, 8)}  ${outcome}${by.length === 0 ? '' : `; chosen by ${quoted(by.join(', '))}`}`;
+  });
+}
+
+/** All that an entry holds, in words. */
+export function describeEntry(log: DecisionLog, { decision, before }: DecidedStep): string[] {
+  const { proposal, ballots, delegations, count } = decision.entry;
+  if (proposal === null || count === null) return [];
+  const track = trackOf(before, proposal)!;
+  return [
+    `proposed by ${quoted(log.callOperator(proposal.author))}, track ${proposal.track}: ${describeTrack(track)}`,
+    ...describeChanges(log, proposal),
+    ...describeVoters(before, ballots, delegations, log, false),
+    ...(count.outcome === PASSED ? describeEffect(log, decision.entry.height) : []),
+    ...describeComments(log, nameOf(log.ids, 'proposal', proposal)),
+  ];
+}
+
+function describeEffect(log: DecisionLog, height: number): string[] {
+  const effects = log.archive!.chain.effects.filter((effect) => effect.height === height);
+  const [first] = effects;
+  if (first === undefined) return ['another decision had made it impossible: nothing has changed'];
+  const { fromWallUs, untilWallUs } = first;
+  const until = untilWallUs === NEVER_US ? '' : ` until ${sayTime(untilWallUs, log.wallUs)}`;
+  return [`in force from ${sayTime(fromWallUs, log.wallUs)}${until}`];
+}

@@ -1,0 +1,303 @@
+/** What an operator of a live cluster signs at the terminal: proposals, votes, delegations, and who counts for it. */
+import { existsSync } from 'node:fs';
+import { isDeepStrictEqual } from 'node:util';
+import { openOf } from '../../core/governance/documents/archive.ts';
+import { timesOf, trackOf } from '../../core/governance/log/chain.ts';
+import { MAX_COMMENT_BYTES, MAX_TITLE_BYTES, NO, YES } from '../../core/governance/documents/documents.ts';
+import { NEVER_US } from '../../core/kernel/time.ts';
+import { nameOf } from '../../core/governance/documents/hashes.ts';
+import { hasIdentity, KeyFault, LiveIds, openIdentity, readIdentity } from '../../live/base/identity.ts';
+import { fieldsOf, JsonFault } from '../../live/base/json-shape.ts';
+import { Caller, CallFailed } from '../../live/client/caller.ts';
+import {
+  findOperator,
+  readChanges,
+  sayChange,
+  type Candidate,
+  type WantedChanges,
+} from '../../live/client/change-text.ts';
+import type { DecisionLog } from '../../live/client/decision-log.ts';
+import { Operator } from '../../live/client/operator.ts';
+import { listModelsAt } from '../../live/client/publisher.ts';
+import { isSameText } from '../../live/client/name-matching.ts';
+import { findShareWarnings } from '../../sim/scenario/vote-shares.ts';
+import { showBooks } from '../billing/books.ts';
+import { signCharter } from './charter.ts';
+import { ClusterAt, keyFolder, type ClusterWhere } from './cluster-client.ts';
+import { settleDebts } from '../billing/debts.ts';
+import { sayTime } from './format.ts';
+import { showDecisions } from './decisions.ts';
+import { findDecision, findProposal } from './find-proposal.ts';
+import { showSettings } from './settings.ts';
+import {
+  enterPayment,
+  enterSpending,
+  enterSubscription,
+  enterTariff,
+  signDocument,
+} from '../billing/ledger.ts';
+import { reverseEntry } from '../billing/ledger-reverse.ts';
+import { complain, quoted, say } from '../terminal/lines.ts';
+import { describeFileFault, readJsonInput, writeOutput } from '../terminal/files.ts';
+import { checkNewName, checkSeats, takenTellers } from './operator-changes.ts';
+import { findUnknownNames } from './unknown-names.ts';
+import { Misused, USAGE } from '../terminal/usage.ts';
+import { changedTracks, checkDelegation, currentDelegates, describeVotesNeeded } from './vote-counts.ts';
+
+export interface ProposeOptions extends ClusterWhere, Omit<WantedChanges, 'admit'> {
+  readonly admit?: readonly string[];
+  readonly track?: string;
+}
+
+const REFUSED = 1;
+
+const VERBS = {
+  charter: signCharter,
+  decisions: showDecisions,
+  settings: showSettings,
+  propose,
+  vote,
+  discuss,
+  delegate,
+  appoint,
+  settle,
+  apply,
+  books: showBooks,
+  tariff: enterTariff,
+  subscribe: enterSubscription,
+  pay: enterPayment,
+  spend: enterSpending,
+  sign: signDocument,
+  reverse: reverseEntry,
+  debts: settleDebts,
+};
+export type OperatorVerb = keyof typeof VERBS;
+
+/** Returns the exit code. */
+export async function runOperatorVerb(verb: OperatorVerb, ...words: readonly unknown[]): Promise<number> {
+  try {
+    return await (VERBS[verb] as (...words: readonly unknown[]) => Promise<number>)(...words);
+  } catch (error) {
+    const isMisuse = [Misused, KeyFault, JsonFault, RangeError].some((kind) => error instanceof kind);
+    const told =
+      isMisuse || error instanceof CallFailed ? (error as Error).message : describeFileFault(error);
+    if (told === null) throw error;
+    complain(quoted(told));
+    return error instanceof CallFailed ? REFUSED : USAGE;
+  }
+}
+
+interface OperatorSession {
+  readonly url: string;
+  readonly at: ClusterAt;
+  readonly log: DecisionLog;
+  readonly operator: Operator;
+}
+
+async function speak(where: ClusterWhere, act: (session: OperatorSession) => Promise<void>): Promise<number> {
+  const at = new ClusterAt(where);
+  const { url, log } = await at.read(new LiveIds([]));
+  const identity = readIdentity(keyFolder(where, log.genesis.cluster));
+  const caller = await Caller.open(url, identity, log.ids);
+  try {
+    await act({ at, url, log, operator: new Operator(caller, log) });
+    return 0;
+  } finally {
+    caller.close();
+  }
+}
+
+function propose(title: string, options: ProposeOptions): Promise<number> {
+  const bytes = Buffer.byteLength(title);
+  if (title.trim() === '' || bytes > MAX_TITLE_BYTES)
+    throw new Misused(
+      `a title of 1 to ${MAX_TITLE_BYTES} bytes is expected; discuss takes what else there is to say`,
+    );
+  const admit = options.admit?.map(readCandidate);
+  return speak(options, async ({ at, url, log, operator }) => {
+    const { chain } = operator;
+    const model = (await Promise.all((options.model ?? []).map((one) => withHashes(one, url)))).flat();
+    const changes = readChanges({ ...options, model, admit: admit ?? [] }, log);
+    if (changes.length === 0) throw new Misused('what is to change? watershed propose --help lists what can');
+    const known = log.proposals.find(
+      ([, one]) =>
+        isSameText(one.title, title) &&
+        one.track === (options.track ?? one.track) &&
+        isDeepStrictEqual(one.changes, changes),
+    );
+    if (known === undefined) checkSeats(log, changes);
+    const { name, proposal } =
+      known === undefined
+        ? await operator.propose(title, changes, options.track)
+        : { name: known[0], proposal: known[1] };
+    const { closesWallUs } = timesOf(chain, name, proposal, trackOf(chain, proposal)!);
+    const short = log.shortNameOf(name);
+    say(`${short}  ${quoted(title)}`);
+    for (const change of changes) say(`  ${quoted(sayChange(change, log))}`);
+    for (const track of changedTracks(chain, changes)) {
+      say(`  then, on ${track.name}: ${describeVotesNeeded(track, chain.electorate.length)}`);
+      for (const warning of findShareWarnings(track)) complain(`warning: ${warning}`);
+    }
+    if (known !== undefined) say('This has already been proposed, so no second proposal was made.');
+    say(`Operators vote until ${sayTime(closesWallUs, log.wallUs)}: watershed vote ${short} yes`);
+    for (const warning of await findUnknownNames(changes, at, log.genesis.cluster)) complain(quoted(warning));
+  });
+}
+
+/** `my/model-v1@2=off`, once for each version of that number, with its hash in place of it. */
+async function withHashes(text: string, url: string): Promise<string[]> {
+  const [, name, version, value] = /^(.+)@(\d+)(=.*)$/.exec(text) ?? [];
+  if (/@sha256:[0-9a-f]{64}=/.test(text)) return [text];
+  if (name === undefined)
+    throw new Misused(`--model ${text}: decisions are about one version, as my/model-v1@2=off`);
+  const model = (await listModelsAt(url)).find((one) => one.name === name);
+  const found = model?.versions.filter((one) => String(one.version) === version) ?? [];
+  if (found.length === 0) throw new Misused(`no version ${version} of ${name} is known here`);
+  return found.map(({ id }) => `${name}@sha256:${id}${value}`);
+}
+
+function readCandidate(file: string): Candidate {
+  const { name, operator, teller, boot } = fieldsOf(readJsonInput(file), file);
+  const isId = (id: unknown): id is string => typeof id === 'string' && /^[0-9a-f]{64}$/.test(id);
+  if (typeof name !== 'string' || !isId(operator) || !isId(teller) || !Number.isSafeInteger(boot))
+    throw new Misused(`${file}: an application is expected, as watershed apply writes it`);
+  return { name, operator, teller, boot: boot as number };
+}
+
+const CHOICES: Readonly<Record<string, number[]>> = { yes: [YES], no: [NO], abstain: [] };
+
+function vote(word: string, choice: string, where: ClusterWhere): Promise<number> {
+  const chosen = Object.hasOwn(CHOICES, choice) ? CHOICES[choice] : undefined;
+  if (chosen === undefined) throw new Misused(`${choice}: yes, no or abstain is expected`);
+  return speak(where, async ({ log, operator }) => {
+    const { chain } = operator;
+    const [name, proposal] = findProposal(log, word);
+    const track = trackOf(chain, proposal);
+    if (track === undefined) throw new CallFailed('the track of this proposal is gone: nobody decides it');
+    const { opensWallUs, closesWallUs } = timesOf(chain, name, proposal, track);
+    if (log.wallUs < opensWallUs)
+      throw new CallFailed(
+        `it is discussed until ${sayTime(opensWallUs, log.wallUs)}; votes are cast from then on`,
+      );
+    const seat = chain.rules.seats.find((one) => one.operator === operator.peer)!;
+    if (seat.votesFromWallUs === NEVER_US)
+      throw new CallFailed(
+        'the node that counted for you counts for another by now: appoint one of your own',
+      );
+    if (!chain.electorate.includes(seat))
+      throw new CallFailed(
+        `you are new here: you vote once something has been decided after ${sayTime(seat.votesFromWallUs, log.wallUs)}`,
+      );
+    const cast = [...log.archive!.open.values()].find(
+      ({ ballot }) => ballot?.proposal === name && ballot.operator === operator.peer,
+    )?.ballot;
+    if (cast && cast.choice.join() !== chosen.join())
+      throw new CallFailed('you have voted otherwise: two different votes would count for nobody');
+    const isNew = await operator.vote(name, chosen);
+    say(`${log.shortNameOf(name)}  ${quoted(proposal.title)}: ${choice}`);
+    if (!isNew) say('You had already cast this vote. It counts once.');
+    else if (log.wallUs >= closesWallUs)
+      say(
+        `Votes ended at ${sayTime(closesWallUs, log.wallUs)}: yours counts only if nobody has counted yet.`,
+      );
+  });
+}
+
+function discuss(word: string, text: string, where: ClusterWhere): Promise<number> {
+  const bytes = Buffer.byteLength(text);
+  if (bytes > MAX_COMMENT_BYTES)
+    throw new Misused(`a comment has at most ${MAX_COMMENT_BYTES} bytes, and this one ${bytes}: make it two`);
+  return speak(where, async ({ log, operator }) => {
+    const decided = findDecision(log, word)?.decision.entry.proposal;
+    const [name, { title }] = decided
+      ? [nameOf(log.ids, 'proposal', decided), decided]
+      : findProposal(log, word);
+    const isKnown = openOf(log.archive!, 'comment').some(
+      (one) => one.proposal === name && one.operator === operator.peer && isSameText(one.text, text),
+    );
+    if (isKnown) return say(`You have already made this comment on “${quoted(title)}”.`);
+    await operator.comment(name, text);
+    say(`All operators can read it beside “${quoted(title)}”: watershed decisions`);
+  });
+}
+
+function delegate(word: string, where: ClusterWhere): Promise<number> {
+  return speak(where, async ({ log, operator }) => {
+    const to = word === 'nobody' ? null : findOperator(log, word);
+    if (to === operator.peer) throw new Misused('you vote for yourself: watershed delegate nobody');
+    if (to !== null && !log.authority.operators.includes(to))
+      throw new Misused(`${word} is no operator by now`);
+    const { chain } = operator;
+    const isKnown = (currentDelegates(log, chain).get(operator.peer) ?? null) === to;
+    const notes = to === null ? [] : checkDelegation(log, chain, operator.peer, to);
+    // Sign it even if it is known: this node may not have received a different delegation yet.
+    await operator.delegate(to);
+    if (to === null) say(isKnown ? 'You already have no delegate.' : 'Nobody votes for you any more.');
+    else say(`${quoted(log.callOperator(to))} ${isKnown ? 'already ' : ''}votes for you where you do not.`);
+    for (const note of notes) say(note);
+  });
+}
+
+function settle(word: string, where: ClusterWhere): Promise<number> {
+  return speak(where, async ({ log, operator }) => {
+    const found = log.rivals.filter(([name]) => name.startsWith(word));
+    if (log.rivals.length === 0) throw new Misused('no decisions contradict each other');
+    if (found.length !== 1) throw new Misused(`${word} is none of them: watershed decisions shows which`);
+    if (!(await operator.settle(found[0]![0]))) say('You had already chosen this decision.');
+    say('It stands once all operators have chosen it but those who are proved to have signed both.');
+  });
+}
+
+function appoint(node: string, where: ClusterWhere): Promise<number> {
+  return speak(where, async ({ at, log, operator }) => {
+    const card = await at.card(node);
+    if (card.cluster !== log.genesis.cluster)
+      throw new Misused(`${card.name} is of another cluster: ${card.cluster}`);
+    const other = operator.chain.rules.seats.find(({ teller }) => log.ids.idOf(teller) === card.id);
+    if (other !== undefined && other.operator !== operator.peer)
+      throw new Misused(
+        `${card.name} counts for ${log.callOperator(other.operator)}: each needs a node of its own`,
+      );
+    if (operator.hasAppointed(card)) return say(`You have already appointed ${quoted(card.name)}.`);
+    await operator.appoint(card);
+    say(`${quoted(card.name)} counts for you as soon as the others have noted it.`);
+  });
+}
+
+/** Writes down who somebody is, so that operators can admit them. */
+async function apply(
+  file: string,
+  options: ClusterWhere & { name: string; teller?: string },
+): Promise<number> {
+  const { key } = options;
+  if (key === undefined || /^\d+$/.test(key))
+    throw new Misused('--key: in which folder is your key, or is one to be made?');
+  if (existsSync(file)) throw new Misused(`${file} is there already`);
+  const at = new ClusterAt(options);
+  const { log } = await at.read(new LiveIds([]));
+  checkNewName(log, options.name);
+  const taken = takenTellers(log).map((teller) => log.ids.idOf(teller));
+  const cards =
+    options.teller === undefined ? await at.cards(log.genesis.cluster) : [await at.card(options.teller)];
+  const card = cards.find(({ id }) => !taken.includes(id));
+  if (card === undefined)
+    throw new Misused('each node counts for an operator: a new one needs a node of its own');
+  if (card.cluster !== log.genesis.cluster)
+    throw new Misused(`${card.name} is of another cluster: ${card.cluster}`);
+  const isNew = !hasIdentity(key);
+  const { id } = openIdentity(key);
+  if (isNew) complain(`Your key was made in ${key}: whoever has it is you.`);
+  const application = {
+    format: 1,
+    name: options.name,
+    operator: id,
+    node: card.name,
+    teller: card.id,
+    boot: card.bootNumber,
+  };
+  writeOutput(file, Buffer.from(`${JSON.stringify(application, null, 1)}\n`));
+  say(
+    `${file} says who you are, and that ${quoted(card.name)} counts for you. An operator proposes you: watershed propose "Admit ${options.name}" --admit ${file}`,
+  );
+  return 0;
+}

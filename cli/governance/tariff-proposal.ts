@@ -1,0 +1,30 @@
+/** Describes a proposed tariff to voters, who would otherwise see only its hash. */
+import type { DecisionLog } from '../../live/client/decision-log.ts';
+import { sayDuration } from '../../live/client/change-text.ts';
+import { describeTariff } from '../../live/client/tariff-text.ts';
+import { sayTime } from '../../live/client/times.ts';
+import { quoted } from '../terminal/lines.ts';
+
+/** All terms of the named tariff, each marked `new` or `same`, and the `old` terms that it replaces. */
+export function describeProposedTariff(
+  { tariffs, wallUs }: Pick<DecisionLog, 'tariffs' | 'wallUs'>,
+  name: string,
+): string[] {
+  const proposed = tariffs.get(name)?.tariff;
+  if (proposed === undefined) return ['its prices are missing here; a node that has the tariff shows them'];
+  const { fromWallUs, noticeUs } = proposed;
+  const before = [...tariffs.values()]
+    .filter((one) => one.fromWallUs !== null && one.tariff.fromWallUs < fromWallUs)
+    .sort(
+      (left, right) =>
+        left.fromWallUs! - right.fromWallUs! || left.tariff.fromWallUs - right.tariff.fromWallUs,
+    )
+    .at(-1)?.tariff;
+  const [terms, oldTerms] = [describeTariff(proposed), before === undefined ? [] : describeTariff(before)];
+  const notice = noticeUs === 0 ? 'the decision' : `${sayDuration(noticeUs)} after the decision`;
+  return [
+    `from ${sayTime(fromWallUs, wallUs)}, but no earlier than ${notice}:`,
+    ...terms.map((line) => `  ${oldTerms.includes(line) ? 'same' : 'new'}: ${quoted(line)}`),
+    ...oldTerms.filter((line) => !terms.includes(line)).map((line) => `  old: ${quoted(line)}`),
+  ];
+}

@@ -1,0 +1,106 @@
+/** Tells operators what will count: how many votes a rule takes, and which delegations exceed a delegate's limit. */
+import { openOf } from '../../core/governance/documents/archive.ts';
+import type { Chain } from '../../core/governance/log/chain.ts';
+import { CHANGES, type Change } from '../../core/governance/rules/changes.ts';
+import { PASSED } from '../../core/governance/documents/documents.ts';
+import { findNeeded } from '../../core/governance/voting/tally.ts';
+import { changeTrack, type Track } from '../../core/governance/rules/tracks.ts';
+import {
+  delegateLimit,
+  listDelegates,
+  weighBallots,
+  type SaidBallot,
+  type SaidDelegation,
+} from '../../core/governance/voting/delegation.ts';
+import type { Peer } from '../../core/kernel/peers.ts';
+import { CallFailed } from '../../live/client/caller.ts';
+import type { DecisionLog } from '../../live/client/decision-log.ts';
+import { counted, quoted } from '../terminal/lines.ts';
+
+/** A track's shares as numbers of operators. */
+export function describeVotesNeeded(track: Track, electorate: number): string {
+  const [votes, yes] = findNeeded(track, {
+    outcome: PASSED,
+    yes: electorate,
+    no: 0,
+    abstained: 0,
+    electorate,
+  });
+  return `${Math.max(1, votes)} of ${counted(electorate, 'operator')} must vote; if all vote yes or no, it takes ${yes} yes`;
+}
+
+/** The tracks that a proposal changes, as they would be afterwards. */
+export function changedTracks({ rules }: Chain, changes: readonly Change[]): Track[] {
+  return rules.tracks.flatMap((track) => {
+    const own = changes.filter(
+      ({ what, name }) => CHANGES[what] === 'track' && name.startsWith(`${track.name}.`),
+    );
+    const apply = (last: Track, { name, value }: Change): Track =>
+      changeTrack(last, name.split('.')[1]!, value ?? 0) ?? last;
+    return own.length === 0 ? [] : own.reduce(apply, track);
+  });
+}
+
+function votersOf({ electorate }: Chain): Peer[] {
+  return electorate.map(({ operator }) => operator);
+}
+
+function describeLimit({ electorate }: Chain): string {
+  return `a delegate carries at most ${counted(delegateLimit(electorate.length), 'other vote')}`;
+}
+
+/** Each operator's current delegate. */
+export function currentDelegates({ archive }: DecisionLog, { rules }: Chain): Map<Peer, Peer> {
+  const operators = rules.seats.map(({ operator }) => operator);
+  return listDelegates(operators, openOf(archive!, 'delegation'));
+}
+
+/**
+ * Checks a new delegation. Returns the conditions under which it would not count.
+ * Throws CallFailed if the delegate already carries as many votes as it can.
+ */
+export function checkDelegation(log: DecisionLog, chain: Chain, from: Peer, to: Peer): string[] {
+  const voters = votersOf(chain);
+  const limit = delegateLimit(voters.length);
+  const name = (one: Peer): string => quoted(log.callOperator(one));
+  const delegates = currentDelegates(log, chain);
+  const carriedBy = (one: Peer): Peer[] =>
+    [...delegates.keys()].filter((other) => other !== from && delegates.get(other) === one);
+  const carried = carriedBy(to);
+  if (carried.length >= limit)
+    throw new CallFailed(
+      `${name(to)} already votes for ${carried.map(name).join(', ')}, and ${describeLimit(chain)}; choose another delegate, or vote yourself`,
+    );
+  const notes: string[] = [];
+  if (!voters.includes(from))
+    notes.push('You have no vote yet, so the delegation counts only once you have one.');
+  if (!voters.includes(to))
+    notes.push(`${name(to)} has no vote yet, so the delegation does not count until then.`);
+  const next = delegates.get(to);
+  if (next === from) notes.push(`${name(to)} delegates to you: if neither of you votes, neither counts.`);
+  else if (next !== undefined)
+    notes.push(
+      `If ${name(to)} does not vote, both votes pass to ${name(next)}. Yours may then be lost: ${describeLimit(chain)}.`,
+    );
+  const own = carriedBy(from).filter((one) => one !== to);
+  if (own.length > 0)
+    notes.push(
+      `You vote for ${own.map(name).join(', ')}. If you do not vote, a vote may be lost: ${describeLimit(chain)}.`,
+    );
+  return notes;
+}
+
+/** A line about delegated votes that a count leaves out because of the limit, or none. */
+export function describeLostVotes(
+  chain: Chain,
+  ballots: readonly SaidBallot[],
+  delegations: readonly SaidDelegation[],
+): string[] {
+  const voters = votersOf(chain);
+  const sum = (some: readonly SaidDelegation[], electorate: readonly Peer[]): number =>
+    weighBallots(electorate, ballots, some).reduce((all, { votes }) => all + votes, 0);
+  // Absent operators change nothing but the limit, and ten times as many raise it beyond reach.
+  const absent = Array.from({ length: 10 * voters.length }, (_, i) => -1 - i);
+  const lost = sum(delegations, [...voters, ...absent]) - sum(delegations, voters);
+  return lost === 0 ? [] : [`not counted: ${counted(lost, 'delegated vote')}, since ${describeLimit(chain)}`];
+}

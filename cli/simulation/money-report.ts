@@ -1,0 +1,50 @@
+import { paidOut, type MoneyTold } from '../../sim/checks/money.ts';
+import type { Summary } from '../../sim/record/summary.ts';
+import { alignColumns, formatNumber } from '../terminal/lines.ts';
+
+/** So many clusters are told here. */
+const MOST_CLUSTERS = 12;
+const MILLION = 1_000_000;
+
+/** What became of money in each cluster over the run, and of people by income. */
+export function printMoney({ money, fifths = [] }: Summary, say: (line?: string) => void): void {
+  if (money === undefined) return;
+  const clusters = [...new Set(money.map(({ cluster }) => cluster))];
+  say('Money');
+  const rows = clusters.slice(0, MOST_CLUSTERS).map((cluster) => {
+    const months = money.filter((month) => month.cluster === cluster);
+    const sum = (of: (month: MoneyTold) => number): number =>
+      months.reduce((all, month) => all + of(month), 0);
+    return [
+      cluster,
+      whole(sum(({ incomeMicros }) => incomeMicros)),
+      whole(sum(({ spentMicros }) => paidOut(spentMicros))),
+      whole(sum(({ leakageMicros }) => leakageMicros)),
+      whole(months.at(-1)!.arrearsMicros),
+      whole(sum(({ fromOthersMicros, toOthersMicros }) => fromOthersMicros - toOthersMicros)),
+      whole(months.at(-1)!.cashMicros),
+    ];
+  });
+  const heads = ['', 'paid in', 'spent', 'of it abroad', 'overdue', 'from peers', 'cash'];
+  for (const line of alignColumns([heads, ...rows], 78)) say(`  ${line}`);
+  if (clusters.length > MOST_CLUSTERS) say(`  and ${clusters.length - MOST_CLUSTERS} more, in summary.json`);
+  if (fifths.length > 0) printFifths(fifths, say);
+  say();
+}
+
+function printFifths(fifths: NonNullable<Summary['fifths']>, say: (line?: string) => void): void {
+  const countsOf = (of: (one: (typeof fifths)[number]) => number): string[] =>
+    [1, 2, 3, 4, 5].map((which) =>
+      formatNumber(fifths.reduce((sum, one) => (one.fifth === which ? sum + of(one) : sum), 0)),
+    );
+  const rows = [
+    ['by income, in fifths', 'least', '', '', '', 'most'],
+    ['answers', ...countsOf(({ answered }) => answered)],
+    ['not asked for: too dear', ...countsOf(({ forgone }) => forgone)],
+  ];
+  for (const line of alignColumns(rows, 78)) say(`  ${line}`);
+}
+
+function whole(micros: number): string {
+  return formatNumber(Math.round(micros / MILLION) || 0);
+}

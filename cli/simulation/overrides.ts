@@ -1,0 +1,20 @@
+import { parseChoice, type Choice, type Setting } from '../../sim/scenario/settings.ts';
+import { tellProblems } from '../terminal/load-scenario.ts';
+import { complain } from '../terminal/lines.ts';
+
+/** What `--set` says, or null where it says nothing that can be read, which is told then. */
+export function choicesOf(set: readonly string[] = []): Choice[] | null {
+  return tellProblems('--set', () => set.map(parseChoice)) ?? null;
+}
+
+/** A setting, with its value as it was typed. */
+export type TypedSetting = Setting & { readonly text: string };
+
+/** Like `choicesOf`, for commands that accept one value for each path. */
+export function settingsOf(set?: readonly string[]): TypedSetting[] | null {
+  const choices = choicesOf(set);
+  const many = choices?.find(({ values }) => values.length > 1);
+  if (many === undefined) return choices?.map(({ path, values }) => ({ path, ...values[0] })) ?? null;
+  complain(`--set ${many.path}: one value is expected here; \`sweep\` compares several`);
+  return null;
+}

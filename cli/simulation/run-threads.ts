@@ -1,0 +1,48 @@
+import { EXIT_CODES } from '../../sim/checks/checker.ts';
+import { runInThreads } from '../../sim/explore/part-threads.ts';
+import { divideClusters } from '../../sim/world/divide.ts';
+import { VERSION } from '../../core/node/version.ts';
+import { USAGE } from '../terminal/load-scenario.ts';
+import { complain, counted, formatNumber } from '../terminal/lines.ts';
+import { printRequests } from './report.ts';
+import { readRun, type RunOptions } from './run.ts';
+
+/** `watershed run FILE --jobs 2`: one run in so many event loops. Returns the exit code: nobody has judged it. */
+export async function runOnCores(file: string, jobs: number, options: RunOptions): Promise<number> {
+  if (options.out !== undefined || options.trace === true) {
+    const flag = options.trace === true ? '--trace' : '--out';
+    complain(`${flag}: a run on several cores writes nothing; leave out --jobs`);
+    return USAGE;
+  }
+  const wanted = readRun(file, options);
+  if (wanted === null) return USAGE;
+  const { scenario, untilUs = scenario.durationUs } = wanted;
+  const partOf = divideClusters(scenario, jobs);
+  const cores = Math.max(...partOf) + 1;
+  const beganMs = performance.now();
+  let run: Awaited<ReturnType<typeof runInThreads>>;
+  try {
+    run = await runInThreads(scenario, partOf, Math.min(untilUs, scenario.durationUs));
+  } catch (error) {
+    if (!(error instanceof RangeError)) throw error;
+    complain(`--jobs ${jobs}: ${error.message}; leave it out to run the scenario on one core`);
+    return USAGE;
+  }
+  const wallMs = Math.round(performance.now() - beganMs);
+  const { name, seed, nodes, clusters } = scenario;
+  const { digest, events, requests } = run;
+  const size = { nodes: nodes.length, clusters: clusters.length };
+  if (options.json === true) {
+    const told = { scenario: name, seed, version: VERSION, digest, verdict: 'unknown', events, wallMs };
+    console.log(JSON.stringify({ ...told, cores, ...size, requests }));
+  } else if (options.quiet === true) console.log(`unknown ${digest}`);
+  else {
+    const where = `${counted(size.nodes, 'node')} in ${counted(size.clusters, 'cluster')}`;
+    console.log(`\n${name}, seed ${seed}: ${where}, on ${counted(cores, 'core')}\n`);
+    if (requests.total > 0) printRequests({ requests }, console.log);
+    console.log(`${formatNumber(events)} events in ${(wallMs / 1_000).toFixed(1)} s\n`);
+    console.log('verdict  unknown   (a run on several cores is not judged, and writes nothing)');
+    console.log(`digest   ${digest}   (the same on one core)`);
+  }
+  return EXIT_CODES.unknown;
+}

@@ -1,0 +1,174 @@
+import { join } from 'node:path';
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { RunFolder } from '../../sim/record/files.ts';
+import { EXIT_CODES } from '../../sim/checks/checker.ts';
+import { drawStorm, underStorm } from '../../sim/scenario/nemesis/nemesis.ts';
+import { headerOf } from '../../sim/record/recorder.ts';
+import { parseDuration } from '../../sim/scenario/units.ts';
+import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
+import { Simulation } from '../../sim/explore/simulate.ts';
+import { summarize } from '../../sim/record/summary.ts';
+import { Histories } from '../../viz/data/histories.ts';
+import { viewStatus } from '../../viz/data/status-view.ts';
+import { loadToRun, USAGE } from '../terminal/load-scenario.ts';
+import { Interrupt } from '../terminal/interrupt.ts';
+import { complain } from '../terminal/lines.ts';
+import { printSummary, type ToldSummary } from './report.ts';
+import { RunPlace } from './run-folder.ts';
+import { standingFrom } from './outcomes.ts';
+import { settingsOf } from './overrides.ts';
+import { isOutside } from '../terminal/usage.ts';
+
+export interface RunOptions {
+  readonly seed?: number;
+  readonly until?: string;
+  readonly out?: string;
+  readonly storm?: boolean;
+  readonly trace?: boolean;
+  readonly json?: boolean;
+  readonly quiet?: boolean;
+  readonly set?: readonly string[];
+}
+
+/** What is to be run, and until when, if not to its end; null: it cannot be read, which is told then. */
+export function readRun(
+  file: string,
+  { set, seed, until, storm }: RunOptions,
+): { readonly scenario: ResolvedScenario; readonly untilUs: number | undefined } | null {
+  const settings = settingsOf(set);
+  const seeded = settings === null ? null : loadToRun(file, seed, settings);
+  if (seeded === null) return null;
+  const untilUs = until === undefined ? undefined : parseDuration(until);
+  if (untilUs === null) {
+    complain(`--until ${until}: a time with its unit is expected, as in 90s or 5min`);
+    return null;
+  }
+  return { scenario: storm === true ? underStorm(seeded, drawStorm(seeded, seeded.seed)) : seeded, untilUs };
+}
+
+/** `watershed run`. Returns the exit code of the verdict. */
+export async function runScenario(file: string, options: RunOptions): Promise<number> {
+  const wantedRun = readRun(file, options);
+  if (wantedRun === null) return USAGE;
+  const { scenario, untilUs } = wantedRun;
+  const wanted = options.out ?? join('runs', nameRun(scenario, options));
+  const opened = openFolder(wanted, scenario, options);
+  if (opened === null) return USAGE;
+  const { place, folder } = opened;
+  const interrupt = new Interrupt();
+  try {
+    const summary = await record(scenario, folder, interrupt, options, untilUs);
+    const before = place.settle();
+    report(summary, scenario, place.path, options);
+    if (before !== null && (before.isLost || options.quiet !== true)) complain(before.told);
+    return EXIT_CODES[summary.verdict];
+  } catch (error) {
+    const before = place.giveUp();
+    if (!isOutside(error)) throw error;
+    complain(`${error.message}: what is in ${place.path} is not the whole run${before}`);
+    return USAGE;
+  } finally {
+    interrupt.end();
+  }
+}
+
+/** Runs a scenario, and writes all that comes of it. */
+async function record(
+  scenario: ResolvedScenario,
+  folder: RunFolder,
+  interrupt: Interrupt,
+  options: RunOptions,
+  untilUs: number | undefined,
+): Promise<ToldSummary> {
+  const histories = new Histories();
+  const simulation = new Simulation(scenario, {
+    reel: {
+      frame: (frame) => folder.frame(frame),
+      story: (story) => folder.story(story),
+      podStory: (story) => folder.podStory(story),
+      decisions: (decisions) => folder.decisions(decisions),
+      fact: (fact) => {
+        histories.take(fact);
+        folder.fact(fact);
+      },
+    },
+    watchers: folder.trace === null ? [] : [folder.trace],
+    ...(untilUs === undefined ? {} : { untilUs }),
+  });
+  const wallMs = await runToEnd(simulation, interrupt, options.json !== true && options.quiet !== true);
+  simulation.close();
+  const { verdict, reasons } = simulation.verdict();
+  const summary: ToldSummary = {
+    ...summarize(simulation.world, verdict, reasons, wallMs, simulation.checker),
+    standing: standingFrom(viewStatus(histories, headerOf(scenario))),
+    written: folder.written,
+  };
+  folder.close(summary);
+  return summary;
+}
+
+/** A run that is cut short or under a storm is another one: it leaves the folder of the plain run alone. */
+function nameRun({ name, seed }: ResolvedScenario, { storm, until }: RunOptions): string {
+  const special = [storm === true ? '-storm' : '', until === undefined ? '' : `-until-${until}`];
+  return `${name}-${seed}${special.join('')}`;
+}
+
+/** Opens the folder of the run, or says why it cannot be written and gives null. */
+function openFolder(
+  wanted: string,
+  scenario: ResolvedScenario,
+  options: RunOptions,
+): { readonly place: RunPlace; readonly folder: RunFolder } | null {
+  let place: RunPlace | null = null;
+  try {
+    place = new RunPlace(wanted, options.out !== undefined);
+    const folder = new RunFolder(place.path, scenario, headerOf(scenario), options.trace === true);
+    return { place, folder };
+  } catch (error) {
+    const before = place?.giveUp() ?? '';
+    const why = (error as Error).message;
+    complain(`the run cannot be written to ${wanted}: ${why}; name another folder by --out${before}`);
+    return null;
+  }
+}
+
+function report(summary: ToldSummary, scenario: ResolvedScenario, path: string, options: RunOptions): void {
+  if (options.json === true) console.log(JSON.stringify(summary));
+  else if (options.quiet === true) console.log(`${summary.verdict} ${summary.digest}`);
+  else printSummary(summary, scenario, path);
+}
+
+/** Between two looks at the clock, the terminal and Ctrl-C. */
+const TURN_MS = 50;
+const TURN_EVENTS = 2_000;
+/** Advances until the end or Ctrl-C, with a line of progress on a terminal. Returns the wall time it took, ms. */
+async function runToEnd(
+  simulation: Simulation,
+  interrupt: Interrupt,
+  withProgress: boolean,
+): Promise<number> {
+  const startMs = performance.now();
+  let turnMs = startMs;
+  const showsProgress = withProgress && process.stderr.isTTY;
+  while (!simulation.isDone && !interrupt.isAsked) {
+    simulation.advance(TURN_EVENTS);
+    if (performance.now() - turnMs < TURN_MS) continue;
+    if (showsProgress) showProgress(simulation);
+    await nextTurn();
+    turnMs = performance.now();
+  }
+  if (showsProgress) process.stderr.write('\r\x1b[K');
+  if (!simulation.isDone) console.error('stopped: what was simulated so far is kept');
+  return performance.now() - startMs;
+}
+
+function showProgress({ world }: Simulation): void {
+  const share = Math.min(1, world.nowUs / world.scenario.durationUs);
+  const filled = Math.round(share * 30);
+  const bar = '█'.repeat(filled) + '░'.repeat(30 - filled);
+  const minutes = (world.nowUs / 60_000_000).toFixed(1);
+  const percent = String(Math.floor(share * 100)).padStart(3);
+  process.stderr.write(
+    `\r${bar} ${percent} %  ${minutes} min, ${world.users.requests.length} requests, ${world.users.open} open\x1b[K`,
+  );
+}

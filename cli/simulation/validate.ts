@@ -1,0 +1,41 @@
+import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
+import { loadScenarioOrLibrary } from '../../sim/scenario/load.ts';
+import { formatDuration } from '../../sim/scenario/units.ts';
+import { findSinglePoints } from '../../sim/base/topology.ts';
+import { findScenarioShareWarnings } from '../../sim/scenario/vote-shares.ts';
+import { counted } from '../terminal/lines.ts';
+import { tellProblems, USAGE } from '../terminal/load-scenario.ts';
+import { findWantOfRoom } from '../terminal/memory-check.ts';
+
+/** `watershed validate`: 0 if all files are scenarios that can be run, 64 if not; a line for each, or its problems. */
+export function validateFiles(files: string[]): Promise<number> {
+  let wrong = 0;
+  for (const file of files) {
+    const scenario = tellProblems(file, () => loadScenarioOrLibrary(file));
+    if (scenario === undefined) wrong++;
+    else if (scenario === null) console.log(`${file}: well-formed (for scenarios to include)`);
+    else {
+      console.log(`${file}: ${describeScenario(scenario)}`);
+      const want = findWantOfRoom(scenario);
+      if (want !== null) console.log(`  warning: ${want}`);
+      for (const point of findSinglePoints(scenario)) console.log(`  warning: ${point}`);
+      for (const warning of findScenarioShareWarnings(scenario)) console.log(`  warning: ${warning}`);
+    }
+  }
+  return Promise.resolve(wrong === 0 ? 0 : USAGE);
+}
+
+function describeScenario({ clusters, nodes, durationUs, workloads, faults }: ResolvedScenario): string {
+  const asked = workloads.reduce(
+    (sum, { fromUs, untilUs, meanGapUs }) => sum + (untilUs - fromUs) / meanGapUs,
+    0,
+  );
+  const parts = [
+    counted(clusters.length, 'cluster'),
+    counted(nodes.length, 'node'),
+    `about ${counted(Math.round(asked), 'request')}`,
+    counted(faults.length, 'fault'),
+    formatDuration(durationUs),
+  ];
+  return `well-formed (${parts.join(', ')})`;
+}

@@ -1,0 +1,56 @@
+import { mkdirSync, readFileSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
+import { DEFAULT_PARAMETERS, type ParameterName } from '../../core/schema/parameters.ts';
+import { writeDurably } from '../../live/base/durable-file.ts';
+import { drawStorm, underStorm } from '../../sim/scenario/nemesis/nemesis.ts';
+import { hashScenario } from '../../sim/scenario/hash.ts';
+import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
+import type { Usual } from '../../sim/explore/usual.ts';
+
+/** Where it is kept what is usual for a scenario: beside it, in `usual/`. */
+export function usualPath(file: string): string {
+  return join(dirname(file), 'usual', `${basename(file).replace(/\.\w+$/, '')}.json`);
+}
+
+/** What is kept beside a scenario; null: nothing. Throws SyntaxError. */
+export function readUsual(file: string): Usual | null {
+  let text;
+  try {
+    text = readFileSync(usualPath(file), 'utf8');
+  } catch {
+    return null;
+  }
+  return JSON.parse(text) as Usual;
+}
+
+export function writeUsual(file: string, { print, seeds, figures }: Usual): string {
+  const path = usualPath(file);
+  mkdirSync(dirname(path), { recursive: true });
+  // A line a figure, so that a change of one is a change of one line.
+  const lines = Object.entries(figures).map(
+    ([name, bounds]) => `  ${JSON.stringify(name)}: ${JSON.stringify(bounds)}`,
+  );
+  writeDurably(
+    path,
+    `{"print": ${JSON.stringify(print)}, "seeds": ${seeds}, "figures": {\n${lines.join(',\n')}\n}}\n`,
+  );
+  return path;
+}
+
+/** Seeds whose storms stand for all of a scenario. */
+const SOME_SEEDS = [1, 2, 3];
+
+/**
+ * Tells campaigns apart that cannot be compared: other demand, other harm, other parameters than the usual ones. What the protocol
+ * takes for usual is a part of what is judged.
+ */
+export function stormFingerprint(scenario: ResolvedScenario): string {
+  const stormy = SOME_SEEDS.map((seed) => {
+    const run = underStorm({ ...scenario, seed }, drawStorm(scenario, seed));
+    const chosen = Object.entries(run.parameters).filter(
+      ([name, value]) => value !== DEFAULT_PARAMETERS[name as ParameterName],
+    );
+    return hashScenario({ ...run, parameters: Object.fromEntries(chosen) as never }).slice(0, 16);
+  });
+  return stormy.join(' ');
+}

@@ -1,0 +1,155 @@
+import { closeSync, existsSync, openSync, readFileSync, statSync } from 'node:fs';
+import { join } from 'node:path';
+import { ConformError, openLiveWire, type LiveWire } from '../../live/client/conform-wire.ts';
+import { KeyFault, openIdentity, type Identity } from '../../live/base/identity.ts';
+import { readSignedReport, signReport } from '../../live/client/signed-report.ts';
+import { examine } from '../../sim/conform/conform.ts';
+import { DISCOVERY } from '../../sim/conform/discovery-suite.ts';
+import { MODELS } from '../../sim/conform/models-suite.ts';
+import { tellReport, type ConformanceReport } from '../../sim/conform/report.ts';
+import { putTesterBeside } from '../../sim/conform/simulated.ts';
+import type { Wire } from '../../sim/conform/wire.ts';
+import { nearestSpelling } from '../../core/kernel/did-you-mean.ts';
+import { decodeText, SAVE_AS_UTF8 } from '../../sim/scenario/text-encoding.ts';
+import { loadForCli, USAGE } from '../terminal/load-scenario.ts';
+import { complain, say } from '../terminal/lines.ts';
+import { writeOutput } from '../terminal/files.ts';
+import { isOutside } from '../terminal/usage.ts';
+
+export interface ConformOptions {
+  readonly node?: string;
+  readonly key: string;
+  readonly json?: boolean;
+  readonly out?: string;
+  readonly verify?: string;
+  readonly host: string;
+  readonly operator?: readonly string[];
+  readonly publisher?: string;
+}
+
+/** Not fully tested is never a pass. */
+const EXIT_CODES: Readonly<Record<ConformanceReport['verdict'], number>> = {
+  conforms: 0,
+  'does not conform': 1,
+  'not fully tested': 2,
+};
+
+/** `watershed conform`: tests a node by the protocol. Returns the exit code. */
+export async function conform(subject: string | undefined, options: ConformOptions): Promise<number> {
+  if (options.verify !== undefined) return verifyReport(options.verify);
+  if (subject === undefined)
+    return refuse('name a scenario, or the address of a live node; or a report to --verify');
+  const wire: (Wire & Partial<LiveWire>) | null = await openWire(subject, options);
+  if (wire === null) return USAGE;
+  // Before all else: nobody waits for a report that cannot be signed or written.
+  const tester = openTester(options);
+  if (tester === null) {
+    await wire.close?.();
+    return USAGE;
+  }
+  const report = await examine(wire, options.json === true ? undefined : showSuite).finally(() =>
+    wire.close?.(),
+  );
+  const obstacle = findObstacle(report, options.host);
+  if (obstacle !== null) {
+    if (process.stderr.isTTY) process.stderr.write('\r\x1b[K');
+    for (const one of report.left) complain(`left at the node: ${one}`);
+    return refuse(`nothing is signed: ${obstacle}`);
+  }
+  const signed = signReport(report, tester);
+  const text = JSON.stringify(signed, null, 1);
+  if (options.out !== undefined) writeOutput(options.out, Buffer.from(`${text}\n`), true);
+  if (options.json === true) console.log(text);
+  else {
+    if (process.stderr.isTTY) process.stderr.write('\r\x1b[K');
+    for (const line of tellReport(report)) say(line);
+    say(`signed by ${signed.tester}, whose key is in ${join(options.key, 'key.pem')}`);
+  }
+  return EXIT_CODES[report.verdict];
+}
+
+/** A fault of the test's setup that explains all failures, or null. */
+function findObstacle({ suites, driver }: ConformanceReport, host: string): string | null {
+  const failures = suites.flatMap(({ suite, checks }) =>
+    checks.filter(({ outcome }) => outcome === 'failed').map(({ detail }) => ({ suite, detail })),
+  );
+  const isNotReady = failures.some(({ detail }) => detail.includes('NOT_READY'));
+  if (isNotReady && failures.every(({ suite }) => suite === DISCOVERY.name))
+    return 'the node is not ready; test it once it has started and been admitted to a cluster';
+  if (failures.length === 0 || driver !== 'live') return null;
+  if (failures.every(({ detail }) => detail.includes('NOT_ADMITTED: not reached at the address')))
+    return `the node cannot call back at ${host}; --host names an address of this machine that it can reach`;
+  if (failures.every(({ suite, detail }) => suite === MODELS.name && detail.includes('NOT_ADMITTED')))
+    return 'the node takes no orders from the first --operator; name the key of whoever runs it first';
+  return null;
+}
+
+/** The key of the tester, which is made if there is none; null if it cannot be had, or the report not be written. That is told. */
+function openTester({ key, out }: ConformOptions): Identity | null {
+  try {
+    if (out !== undefined) closeSync(openSync(out, 'a'));
+    return openIdentity(key);
+  } catch (error) {
+    if (!(error instanceof KeyFault || isOutside(error))) throw error;
+    refuse(error.message);
+    return null;
+  }
+}
+
+/** A file is a scenario; all else is where a live node listens. */
+async function openWire(subject: string, options: ConformOptions): Promise<Wire | null> {
+  if (existsSync(subject)) return openSimulated(subject, options.node);
+  const isAddress = /^https?:\/\//.test(subject) || /^[^/]+:\d+$/.test(subject);
+  if (!isAddress) {
+    refuse(`${subject}: there is no such file, and an address has a port, as 127.0.0.1:9000`);
+    return null;
+  }
+  const { host, operator = [], publisher = null } = options;
+  try {
+    const wire = await openLiveWire({ address: subject, host, operators: operator, publisher });
+    for (const folder of wire.strangers)
+      complain(`warning: ${folder} is the key of no operator of that cluster, and takes no part`);
+    return wire;
+  } catch (error) {
+    if (!(error instanceof ConformError || error instanceof KeyFault)) throw error;
+    refuse(error.message);
+    return null;
+  }
+}
+
+function showSuite(requirement: string): void {
+  if (process.stderr.isTTY) process.stderr.write(`\r${requirement} …\x1b[K`);
+}
+
+/** A world with a tester beside a node: the one that is named, or the one that plays the most roles. */
+function openSimulated(file: string, name: string | undefined): Wire | null {
+  const scenario = loadForCli(file);
+  if (scenario === null) return null;
+  const names = scenario.nodes.map((node) => node.name);
+  const [busiest] = scenario.nodes.toSorted((left, right) => right.types.length - left.types.length);
+  const wanted = name ?? busiest.name;
+  if (names.includes(wanted)) return putTesterBeside(scenario, wanted).wire;
+  const near = nearestSpelling(wanted, names);
+  refuse(`${file} has no node ${wanted}${near === null ? '' : `; ${near}?`}`);
+  return null;
+}
+
+function verifyReport(file: string): number {
+  if (!existsSync(file) || !statSync(file).isFile()) return refuse(`${file}: there is no such file`);
+  const decoded = decodeText(readFileSync(file));
+  if ('fault' in decoded) return refuse(`${file}: ${decoded.fault}: ${SAVE_AS_UTF8}`);
+  const read = readSignedReport(decoded.text);
+  if (read.fault !== null) {
+    complain(`${file}: ${read.fault}`);
+    return 1;
+  }
+  const { report, tester } = read.signed;
+  const found = report.verdict === 'not fully tested' ? 'was not fully tested' : report.verdict;
+  say(`${file}: ${report.node.name} ${found}; as ${tester} has signed it`);
+  return 0;
+}
+
+function refuse(message: string): number {
+  complain(message);
+  return USAGE;
+}
