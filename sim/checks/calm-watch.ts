@@ -8,7 +8,7 @@ import type { ResolvedScenario } from '../scenario/resolved.ts';
 import type { OwnedAgent } from '../people/owned-agent.ts';
 import type { UserRequest } from '../people/users.ts';
 import type { World } from '../world/world.ts';
-import { flatMap } from '../invariants/lists.ts';
+import { flatMap } from '../invariants/support/lists.ts';
 
 const BUSY: readonly number[] = [OVERLOADED, DEADLINE_EXCEEDED];
 

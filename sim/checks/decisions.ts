@@ -4,7 +4,7 @@ import { OUTCOMES, type Entry } from '../../core/governance/documents/documents.
 import { isElection } from '../../core/governance/councils/elections.ts';
 import { isDeclaration } from '../../core/governance/councils/rfcs.ts';
 import { WALL_EPOCH_US } from '../base/clocks.ts';
-import { decisionsOf } from '../invariants/decisions-known.ts';
+import { decisionsOf } from '../invariants/governance/decision-logs.ts';
 import { Opinions } from '../people/opinions.ts';
 import type { Scope } from '../people/scopes.ts';
 import { isSetupProposal } from '../scenario/resolve-scope.ts';

@@ -1,5 +1,5 @@
 import { DEAD, LEFT } from '../../core/membership/member.ts';
-import { ownPeerOf, worldPeerOf } from '../invariants/conditions.ts';
+import { ownPeerOf, worldPeerOf } from '../invariants/support/node-conditions.ts';
 import type { MemberChange, MembershipView } from '../record/frame.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';

@@ -6,7 +6,7 @@ import type { Parameters } from '../../core/schema/parameters.ts';
 import type { Node } from '../../core/node/node-state.ts';
 import type { Searcher } from '../../core/requests/search-state.ts';
 import { readClock } from '../base/clocks.ts';
-import { isAlive } from '../invariants/conditions.ts';
+import { isAlive } from '../invariants/support/node-conditions.ts';
 import type { Machine } from '../world/machine.ts';
 import { NamesOfNode } from '../base/names.ts';
 import { describePull, isHeldWhole, isMember, isWithinReach } from './unmet.ts';

@@ -7,7 +7,7 @@ import { LOAD, LOADED, SIGN, SIGNED, STORE, STORED, type Load } from '../../core
 import { DISK_FINE } from '../../core/schema/disk-conditions.ts';
 import { SET } from '../../core/settings/settings.ts';
 import { load } from '../devices/disk.ts';
-import { CLOCKS_APART_US, easeUs } from '../invariants/conditions.ts';
+import { CLOCKS_APART_US, easeUs } from '../invariants/support/node-conditions.ts';
 import { hadFullDisk, Invariant, mayForget } from '../invariants/invariant.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';

@@ -1,4 +1,4 @@
-import { keyOf, recordOn } from '../invariants/agent-plans-kept.ts';
+import { keyOf, recordOn } from '../invariants/agents/plan-execution.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
 import { isLive, isMember } from './unmet.ts';

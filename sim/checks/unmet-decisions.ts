@@ -8,13 +8,13 @@ import {
   IS_READY,
   SEATED,
   UNSEATED,
-} from '../invariants/decisions-known.ts';
+} from '../invariants/governance/decision-logs.ts';
 import { hadFullDisk, mayForget } from '../invariants/invariant.ts';
 import { withinReach } from './peered.ts';
 import type { Scope } from '../people/scopes.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
-import { flatMap } from '../invariants/lists.ts';
+import { flatMap } from '../invariants/support/lists.ts';
 
 /** R8.2-5: that members hold the same decisions, and that ballots are counted when they are over. */
 export function missingDecisions(world: World, members: readonly Machine[]): string[] {

@@ -1,9 +1,9 @@
-import { ownPeerOf } from '../invariants/conditions.ts';
+import { ownPeerOf } from '../invariants/support/node-conditions.ts';
 import type { Machine } from '../world/machine.ts';
 import { arePeered } from './peered.ts';
 import { isLive, isMember } from './unmet.ts';
 import type { World } from '../world/world.ts';
-import { flatMap } from '../invariants/lists.ts';
+import { flatMap } from '../invariants/support/lists.ts';
 
 /** R5.2-4: that each bridge knows what the bridges of peered clusters export by now; what was lost on its way is told again. */
 export function missingExports(world: World, machines: readonly Machine[]): string[] {

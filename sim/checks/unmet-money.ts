@@ -2,13 +2,13 @@ import type { Ledger } from '../../core/economy/ledger/state.ts';
 import type { Held, Settlement } from '../../core/economy/settlement/state.ts';
 import { compareTexts } from '../../core/kernel/texts.ts';
 import { SECOND_US } from '../../core/kernel/time.ts';
-import { isHonest } from '../invariants/conditions.ts';
+import { isHonest } from '../invariants/support/node-conditions.ts';
 import { WALL_EPOCH_US } from '../base/clocks.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
 import { arePeered } from './peered.ts';
 import { isLive, isMember } from './unmet.ts';
-import { flatMap, flatten } from '../invariants/lists.ts';
+import { flatMap, flatten } from '../invariants/support/lists.ts';
 
 /** Of what a node lacks so much is told: more comes with it. */
 const MOST_TOLD = 3;

@@ -1,17 +1,17 @@
 import type { Now } from '../../core/kernel/time.ts';
 import { NO_ELIGIBLE_NODE, OVERLOADED } from '../../core/schema/outcomes.ts';
 import { readClock } from '../base/clocks.ts';
-import { rangesOf } from '../invariants/conditions.ts';
-import { mayLackPolicies, copyOn } from '../invariants/pod-knowledge.ts';
-import { allows, standing } from '../invariants/pods-at-home.ts';
-import { mayBeOver } from '../invariants/retention.ts';
+import { rangesOf } from '../invariants/support/node-conditions.ts';
+import { mayLackPolicies, copyOn } from '../invariants/pods/replication/record-order.ts';
+import { allows, standing } from '../invariants/pods/policy/data-residency.ts';
+import { mayBeOver } from '../invariants/pods/policy/retention-period.ts';
 import type { Machine } from '../world/machine.ts';
 import { isLive, isMember } from './unmet.ts';
 import type { OwnedPod } from '../people/owned-pod.ts';
 import type { World } from '../world/world.ts';
-import { hasKey } from '../invariants/pod-remains.ts';
-import { isTight, isDurable, mayLead, bytesOf } from '../invariants/pod-copies.ts';
-import { trustOf } from '../invariants/attested-trust.ts';
+import { hasKey } from '../invariants/pods/policy/stored-data.ts';
+import { isTight, isDurable, mayLead, bytesOf } from '../invariants/pods/replication/replica-counts.ts';
+import { trustOf } from '../invariants/trust/attested-trust.ts';
 
 /** What a host is worth that may have keys (R8.1-2). */
 const COMMUNITY = 3;

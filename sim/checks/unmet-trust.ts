@@ -1,10 +1,10 @@
-import { lastWordsOf } from '../invariants/attested-trust.ts';
-import { ownPeerOf, worldPeerOf } from '../invariants/conditions.ts';
-import { auditsOf } from '../invariants/true-standing.ts';
+import { lastWordsOf } from '../invariants/trust/attested-trust.ts';
+import { ownPeerOf, worldPeerOf } from '../invariants/support/node-conditions.ts';
+import { auditsOf } from '../invariants/trust/trust-history.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
 import { isLive, isMember } from './unmet.ts';
-import { flatMap } from '../invariants/lists.ts';
+import { flatMap } from '../invariants/support/lists.ts';
 
 /** R8.1-3, R3-2: that index nodes have heard the last word of each member on trust, and whatever another of them has heard or can prove. */
 export function unheardTestimony(world: World, machines: readonly Machine[]): string[] {

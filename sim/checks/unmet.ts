@@ -1,10 +1,16 @@
 import { MAX_STREAM_US } from '../../core/schema/request-spec.ts';
 import { isCovered, mayRegress } from '../invariants/invariant.ts';
-import { countAhead, findDue, isLoadedAt, maySeed, memoryFor } from '../invariants/known-models.ts';
-import { hasRoomFor } from '../invariants/model-room.ts';
-import { countCopies, lastSafeWrite } from '../invariants/pod-copies.ts';
-import { mayLackPolicies } from '../invariants/pod-knowledge.ts';
-import { mayBeOver } from '../invariants/retention.ts';
+import {
+  countAhead,
+  findDue,
+  isLoadedAt,
+  maySeed,
+  memoryFor,
+} from '../invariants/models/expected-versions.ts';
+import { hasRoomFor } from '../invariants/models/disk-space.ts';
+import { countCopies, lastSafeWrite } from '../invariants/pods/replication/replica-counts.ts';
+import { mayLackPolicies } from '../invariants/pods/replication/record-order.ts';
+import { mayBeOver } from '../invariants/pods/policy/retention-period.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import { ALIVE, SUSPECT } from '../../core/membership/member.ts';
 import type { Now } from '../../core/kernel/time.ts';
@@ -17,8 +23,8 @@ import { missingDecisions } from './unmet-decisions.ts';
 import type { GoalName } from '../scenario/resolved-expectations.ts';
 import type { UserRequest } from '../people/users.ts';
 import type { World } from '../world/world.ts';
-import { ownPeerOf, worldPeerOf } from '../invariants/conditions.ts';
-import { flatMap } from '../invariants/lists.ts';
+import { ownPeerOf, worldPeerOf } from '../invariants/support/node-conditions.ts';
+import { flatMap } from '../invariants/support/lists.ts';
 
 /** What is still owed to some nodes, a line each; nothing: the goal is reached. */
 export type FindUnmet = (world: World, machines: readonly Machine[]) => string[];

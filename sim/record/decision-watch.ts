@@ -1,5 +1,5 @@
 import { WALL_EPOCH_US } from '../base/clocks.ts';
-import { decisionsOf } from '../invariants/decisions-known.ts';
+import { decisionsOf } from '../invariants/governance/decision-logs.ts';
 import type { Scope } from '../people/scopes.ts';
 import type { World } from '../world/world.ts';
 import { DecisionStories } from './decision-stories.ts';

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
 import { sortFew } from '../../core/kernel/lists.ts';
-import { flatMap, flatten } from '../../sim/invariants/lists.ts';
+import { flatMap, flatten } from '../../sim/invariants/support/lists.ts';
 import { law } from './law.ts';
 
 describe('quicker ways with lists', () => {

@@ -4,7 +4,7 @@ import { nameOf } from '../../core/governance/documents/hashes.ts';
 import { takeDocument } from '../../core/governance/documents/intake.ts';
 import { WALL_EPOCH_US } from '../../sim/base/clocks.ts';
 import { simulate } from '../../sim/explore/simulate.ts';
-import { decisionsOf } from '../../sim/invariants/decisions-known.ts';
+import { decisionsOf } from '../../sim/invariants/governance/decision-logs.ts';
 import { signResolution } from '../../sim/people/signed-governance.ts';
 import { DecisionStories } from '../../sim/record/decision-stories.ts';
 import type { Decisions } from '../../sim/record/decisions.ts';

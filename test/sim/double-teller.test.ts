@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { simulate } from '../../sim/explore/simulate.ts';
-import { decisionsOf } from '../../sim/invariants/decisions-known.ts';
+import { decisionsOf } from '../../sim/invariants/governance/decision-logs.ts';
 import { DECISIONS } from './deciding.ts';
 import { load } from './scenario-text.ts';
 import { itLong } from '../long.ts';

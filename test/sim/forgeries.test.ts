@@ -5,7 +5,7 @@ import type { Envelope } from '../../core/kernel/envelope.ts';
 import { integer, list, record, text } from '../../core/kernel/shape.ts';
 import { createDice } from '../../sim/engine/seeds.ts';
 import { simulate } from '../../sim/explore/simulate.ts';
-import { decisionsOf } from '../../sim/invariants/decisions-known.ts';
+import { decisionsOf } from '../../sim/invariants/governance/decision-logs.ts';
 import { alterSigned } from '../../sim/malice/alterations.ts';
 import { DECISIONS } from './deciding.ts';
 import { load } from './scenario-text.ts';

@@ -1,7 +1,7 @@
 import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
 import { ANSWER, NOTE_DEAD, NOTE_EXPIRED, NOTE_SUSPECTED, PING, RUN } from '../../core/node/kinds.ts';
-import { AdmissionHonoured } from '../../sim/invariants/admission-honoured.ts';
+import { AdmissionHonoured } from '../../sim/invariants/membership/admission.ts';
 import { Lineage } from '../../sim/checks/lineage.ts';
 import { FIND_UNMET } from '../../sim/checks/unmet.ts';
 import { loadScenario } from '../../sim/scenario/load.ts';

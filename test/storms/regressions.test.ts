@@ -7,7 +7,7 @@ import { loadScenario } from '../../sim/scenario/load.ts';
 import { usersStopUs } from '../../sim/scenario/resolve-users.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
 import { simulate } from '../../sim/explore/simulate.ts';
-import { decisionsOf } from '../../sim/invariants/decisions-known.ts';
+import { decisionsOf } from '../../sim/invariants/governance/decision-logs.ts';
 import { itLong } from '../long.ts';
 
 /** What fuzzing has found, by the harm that showed it: a seed alone would draw something else one day. */

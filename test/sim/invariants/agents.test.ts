@@ -15,16 +15,16 @@ import {
   ANSWER,
   REFUSED,
 } from '../../../core/node/kinds.ts';
-import { AgentPlansKept } from '../../../sim/invariants/agent-plans-kept.ts';
-import { AgentsToldTrue } from '../../../sim/invariants/agents-told-true.ts';
-import { AgentStepsOnce } from '../../../sim/invariants/agent-steps-once.ts';
-import { AgentsConsented } from '../../../sim/invariants/agents-consented.ts';
-import { AgentsStopped } from '../../../sim/invariants/agents-stopped.ts';
+import { AgentPlansKept } from '../../../sim/invariants/agents/plan-execution.ts';
+import { AgentsToldTrue } from '../../../sim/invariants/agents/status-reports.ts';
+import { AgentStepsOnce } from '../../../sim/invariants/agents/step-results.ts';
+import { AgentsConsented } from '../../../sim/invariants/agents/consent.ts';
+import { AgentsStopped } from '../../../sim/invariants/agents/stop.ts';
 import type { OwnedAgent } from '../../../sim/people/owned-agent.ts';
 import { FRANCE_COMPUTE, FRANCE_FRONT, setStage, US_COMPUTE } from './stage.ts';
 import { unheardAgents } from '../../../sim/checks/unmet-agents.ts';
-import { AgentsAdmitted } from '../../../sim/invariants/agents-admitted.ts';
-import { JobsRun } from '../../../sim/invariants/jobs-run.ts';
+import { AgentsAdmitted } from '../../../sim/invariants/agents/admission.ts';
+import { JobsRun } from '../../../sim/invariants/requests/job-execution.ts';
 
 const SECOND_US = 1_000_000;
 

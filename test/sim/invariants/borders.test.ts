@@ -1,9 +1,9 @@
 import { expect } from 'chai';
 import { CROSS, RUN } from '../../../core/node/kinds.ts';
-import { ExportsHonoured } from '../../../sim/invariants/exports-honoured.ts';
+import { ExportsHonoured } from '../../../sim/invariants/federation/exported-models.ts';
 import type { Invariant } from '../../../sim/invariants/invariant.ts';
-import { OneCrossing } from '../../../sim/invariants/one-crossing.ts';
-import { RecordsAuthentic } from '../../../sim/invariants/records-authentic.ts';
+import { OneCrossing } from '../../../sim/invariants/federation/single-crossing.ts';
+import { RecordsAuthentic } from '../../../sim/invariants/federation/cluster-records.ts';
 import type { ResolvedPeering } from '../../../sim/scenario/resolved.ts';
 import { Peerings } from '../../../sim/base/peerings.ts';
 import type { World } from '../../../sim/world/world.ts';

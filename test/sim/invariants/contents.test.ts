@@ -12,11 +12,11 @@ import {
   RUN,
   TESTIMONY,
 } from '../../../core/node/kinds.ts';
-import { AnswersDerived } from '../../../sim/invariants/answers-derived.ts';
-import { ContentsDeclared } from '../../../sim/invariants/contents-declared.ts';
-import { RegionsHonoured } from '../../../sim/invariants/regions-honoured.ts';
-import { TrustEarned } from '../../../sim/invariants/trust-earned.ts';
-import { TrustHonoured } from '../../../sim/invariants/trust-honoured.ts';
+import { AnswersDerived } from '../../../sim/invariants/requests/answer-provenance.ts';
+import { ContentsDeclared } from '../../../sim/invariants/runtime/content-references.ts';
+import { RegionsHonoured } from '../../../sim/invariants/requests/prompt-residency.ts';
+import { TrustEarned } from '../../../sim/invariants/trust/required-trust.ts';
+import { TrustHonoured } from '../../../sim/invariants/trust/requested-trust.ts';
 import type { UserRequest } from '../../../sim/people/users.ts';
 import { FRANCE_COMPUTE, FRANCE_FRONT, said, setStage, US_COMPUTE, US_FRONT, type Stage } from './stage.ts';
 

@@ -1,10 +1,10 @@
 import { expect } from 'chai';
 import { SESSION } from '../../../core/node/kinds.ts';
 import { createInvariants } from '../../../sim/invariants/all.ts';
-import { ClocksSteady } from '../../../sim/invariants/clocks-steady.ts';
-import { CutsRespected } from '../../../sim/invariants/cuts-respected.ts';
-import { MessagesConserved } from '../../../sim/invariants/messages-conserved.ts';
-import { TablesBounded } from '../../../sim/invariants/tables-bounded.ts';
+import { ClocksSteady } from '../../../sim/invariants/runtime/monotonic-clocks.ts';
+import { CutsRespected } from '../../../sim/invariants/runtime/partitions.ts';
+import { MessagesConserved } from '../../../sim/invariants/runtime/message-conservation.ts';
+import { TablesBounded } from '../../../sim/invariants/runtime/table-bounds.ts';
 import { Lineage } from '../../../sim/checks/lineage.ts';
 import { INVARIANTS } from '../../../sim/scenario/resolved-expectations.ts';
 import { Simulation } from '../../../sim/explore/simulate.ts';

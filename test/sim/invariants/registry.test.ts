@@ -1,8 +1,8 @@
 import { expect } from 'chai';
 import { Envelope } from '../../../core/kernel/envelope.ts';
 import { EVIDENCE, FOUND, MANIFEST, ROWS, type Announcement } from '../../../core/node/kinds.ts';
-import { ManifestsAuthentic } from '../../../sim/invariants/manifests-authentic.ts';
-import { QuarantineHolds } from '../../../sim/invariants/quarantine-holds.ts';
+import { ManifestsAuthentic } from '../../../sim/invariants/discovery/manifest-authenticity.ts';
+import { QuarantineHolds } from '../../../sim/invariants/discovery/equivocation.ts';
 import { FIND_UNMET } from '../../../sim/checks/unmet.ts';
 import { tinyNode, tinyScenario } from '../tiny-scenario.ts';
 import { FRANCE_COMPUTE, FRANCE_FRONT, setStage, type Stage } from './stage.ts';

@@ -23,12 +23,12 @@ import {
   UNKNOWN_MODEL,
 } from '../../../core/schema/outcomes.ts';
 import { WALL_EPOCH_US } from '../../../sim/base/clocks.ts';
-import { BreakersBounded } from '../../../sim/invariants/breakers-bounded.ts';
-import { DeadlinesKept } from '../../../sim/invariants/deadlines-kept.ts';
+import { BreakersBounded } from '../../../sim/invariants/requests/breaker-ejection-limit.ts';
+import { DeadlinesKept } from '../../../sim/invariants/requests/deadlines.ts';
 import type { Invariant } from '../../../sim/invariants/invariant.ts';
-import { OneOutcome } from '../../../sim/invariants/one-outcome.ts';
-import { RefusedForCause } from '../../../sim/invariants/refused-for-cause.ts';
-import { WorkOnce } from '../../../sim/invariants/work-once.ts';
+import { OneOutcome } from '../../../sim/invariants/requests/single-outcome.ts';
+import { RefusedForCause } from '../../../sim/invariants/requests/rejection-cause.ts';
+import { WorkOnce } from '../../../sim/invariants/requests/duplicate-execution.ts';
 import { FRANCE_COMPUTE, FRANCE_FRONT, said, setStage, US_COMPUTE, US_FRONT, type Stage } from './stage.ts';
 
 const outcome = (code: number) => ({ note: NOTE_OUTCOME, code });

@@ -1,9 +1,9 @@
 import { expect } from 'chai';
 import { ANSWER, CANCEL, PIECE, REFUSED, RUN } from '../../../core/node/kinds.ts';
 import { UNKNOWN_OUTCOME } from '../../../core/schema/outcomes.ts';
-import { CancelsObeyed } from '../../../sim/invariants/cancels-obeyed.ts';
-import { RECEIPT } from '../../../sim/invariants/known-accounts.ts';
-import { StreamsWhole } from '../../../sim/invariants/streams-whole.ts';
+import { CancelsObeyed } from '../../../sim/invariants/requests/cancellation.ts';
+import { RECEIPT } from '../../../sim/invariants/economy/usage/accounts.ts';
+import { StreamsWhole } from '../../../sim/invariants/requests/stream-order.ts';
 import { FRANCE_COMPUTE, FRANCE_FRONT, said, setStage, type Stage } from './stage.ts';
 
 type Message = readonly [kind: number, body: unknown];

@@ -1,0 +1,206 @@
+import type { Envelope } from '../../../core/kernel/envelope.ts';
+import { INFER, RUN, STORE, type Infer, type Store } from '../../../core/node/kinds.ts';
+import type { AgentRecord, ProposedPlan } from '../../../core/schema/agent-plan.ts';
+import type { RequestSpec } from '../../../core/schema/request-spec.ts';
+import type { Machine } from '../../world/machine.ts';
+import type { OwnedAgent } from '../../people/owned-agent.ts';
+import type { World } from '../../world/world.ts';
+import { ownPeerOf } from '../support/node-conditions.ts';
+import { Invariant, labelOf, hasLied } from '../invariant.ts';
+
+const BEGUN = 0;
+const FAILED = 5;
+/** Errors after which it may help to ask again. On the wire. */
+const TO_BE_RETRIED: readonly number[] = [1, 3, 4, 5, 10, 11, 12];
+/** An agent may be charged so much that it has not used: for taking a step, and for how clocks are read. */
+const UNUSED_US = 1_000_000;
+/** R5.3-3: clocks differ by so much at most. */
+const SKEW_US = 30_000_000;
+const AGENT = 'agent/';
+
+/** What is left of an agent's time at its host, by the steady clock of one of its lives. */
+interface Left {
+  life: number;
+  atUs: number;
+  leftUs: number;
+  /** The run of a step that is under way is to begin by then. */
+  untilUs: number;
+}
+
+/** R4-6, by what its owner has signed and what the disk of its host says that it has done. */
+export class AgentPlansKept extends Invariant {
+  readonly name = 'agent-plans-kept';
+  override readonly subject = 'agents';
+  readonly promise =
+    'an agent does the steps of its plan in their order, at one host, within its tokens and its time, and is not begun again';
+  readonly watches = { sent: [RUN, INFER, STORE] } as const;
+  /** By host and agent. */
+  private readonly left = new Map<string, Left>();
+  /** By host, life, agent and step: how often it was run. */
+  private readonly runs = new Map<string, number>();
+
+  override onSent(world: World, envelope: Envelope): void {
+    const { kind, from, to, body } = envelope;
+    const machine = world.machines[from];
+    if (machine === undefined || machine.adversary !== null || machine.node.agents === null) return;
+    if (kind === STORE) {
+      for (const { key, record } of (body as Store).writes)
+        if (key.startsWith(AGENT)) this.judgeRecord(world, machine, key, record?.agent ?? null);
+    } else if (kind === INFER) this.judgeBeginning(world, machine, body as Infer);
+    else if (from === to) {
+      const agent = world.owners.agentOf(envelope);
+      if (agent !== null) this.judgeStep(world, machine, agent, body as RequestSpec);
+    }
+  }
+
+  /** A host is about to have the next step run. */
+  private judgeStep(world: World, machine: Machine, agent: OwnedAgent, spec: RequestSpec): void {
+    this.checked++;
+    const say = (what: string): void =>
+      this.violate(world, `${labelOf(agent.asked)}: ${machine.spec.name} ${what}`);
+    const key = keyOf(world, agent);
+    const kept = recordOn(machine, key);
+    if (kept === null) {
+      say('runs a step of it, and has nothing of it on its disk');
+      return;
+    }
+    const { steps, budgetTokens, untilWallUs } = agent.plan.plan;
+    const { results } = kept;
+    const step = results.length;
+    const planned = steps[step];
+    const run = `${machine.index} ${machine.lives} ${key} ${step}`;
+    const runs = (this.runs.get(run) ?? 0) + 1;
+    this.runs.set(run, runs);
+    const tries = machine.node.agents?.agents.get(ownPeerOf(world, machine, agent.owner), 0, agent.n)?.tries;
+    if (tries !== runs) say(`counts ${tries} tries of a step that it has run ${runs} times`);
+    const prompt = step === 0 ? planned.prompt : results[step - 1].answer;
+    if (prompt?.hash !== spec.prompt.hash || !isAsPlanned(spec, agent.plan.plan, step)) {
+      say(`runs something else than step ${step + 1} of its plan`);
+      return;
+    }
+    if (spentBy(kept) + spec.contextTokens + spec.maxTokens > budgetTokens)
+      say(`runs a step beyond its ${budgetTokens} tokens`);
+    const { monoUs, wallUs } = world.stepper.clockOf(machine);
+    const left = this.leftOf(machine, key, kept, monoUs);
+    const leftUs = left.leftUs - (monoUs - left.atUs);
+    left.untilUs = monoUs + leftUs;
+    if (leftUs <= 0 || wallUs >= untilWallUs) say('runs a step when its time is over');
+    else if (spec.timeLeftUs > leftUs) say('gives a step more time than it has left');
+    const other = world.machines.find(
+      (one) => one !== machine && one.adversary === null && recordOn(one, key)?.state === BEGUN,
+    );
+    // A gateway that has crashed does not know where it had sent the plan.
+    const isForgotten = Array.from({ length: agent.gateway + 1 }, (_, gateway) =>
+      world.owners.gatewayOf({ ...agent, gateway }),
+    ).some(({ lives, anchorUs }) => lives > 1 && anchorUs > agent.askedUs);
+    if (other !== undefined && !isForgotten) say(`is at work on it, and so is ${other.spec.name}`);
+  }
+
+  private judgeBeginning(world: World, machine: Machine, { prompt }: Infer): void {
+    const { monoUs } = world.stepper.clockOf(machine);
+    for (const asked of this.lineage.requestsOf(prompt.hash)) {
+      if (!('agent' in asked)) continue;
+      const left = this.left.get(`${machine.index} ${keyOf(world, world.owners.agents[asked.agent])}`);
+      if (left === undefined || left.life !== machine.lives) continue;
+      this.checked++;
+      if (monoUs >= left.untilUs)
+        this.violate(world, `${labelOf(asked)}: ${machine.spec.name} begins a step when its time is over`);
+    }
+  }
+
+  /** A checkpoint: what is left becomes less, and an agent that has ended is known for as long as it may be asked for again. */
+  private judgeRecord(world: World, machine: Machine, key: string, record: AgentRecord | null): void {
+    const before = recordOn(machine, key);
+    const { monoUs, wallUs } = world.stepper.clockOf(machine);
+    const known = record ?? before;
+    if (known === null || machine.platter.isRotten(key)) return;
+    this.checked++;
+    const { owner, ownerBoot, n } = known;
+    const agent = world.owners.agentOf({ origin: owner, originBoot: ownerBoot, n });
+    const label = agent === null ? key : labelOf(agent.asked);
+    if (record === null) {
+      const isOver = known.state !== BEGUN && wallUs >= known.plan.beginByWallUs + SKEW_US;
+      if (!isOver)
+        this.violate(world, `${label}: ${machine.spec.name} forgets it while it may be begun again`);
+      return;
+    }
+    const { maxAgents } = machine.node.config.parameters;
+    if (before === null && machine.node.agents!.agents.size > maxAgents)
+      this.violate(world, `${label}: ${machine.spec.name} begins it, and has ${maxAgents} others already`);
+    const spent = spentBy(known);
+    if (known.spentTokens !== spent)
+      this.violate(
+        world,
+        `${label}: ${machine.spec.name} counts ${known.spentTokens} tokens, and it has spent ${spent}`,
+      );
+    const left = before === null ? null : this.leftOf(machine, key, before, monoUs);
+    // An end waits for the checkpoint that is being written, and uses no time meanwhile.
+    const usedUs = left === null || record.state !== BEGUN ? 0 : monoUs - left.atUs;
+    const mostUs = (left?.leftUs ?? record.plan.plan.budgetUs) - usedUs;
+    if (record.leftUs > Math.max(0, mostUs))
+      this.violate(world, `${label}: ${machine.spec.name} gives it more time than it has left`);
+    const leastUs = left === null ? mostUs : left.leftUs - (monoUs - left.atUs);
+    if (record.leftUs < leastUs - UNUSED_US)
+      this.violate(world, `${label}: ${machine.spec.name} takes time from it that it has not used`);
+    const runs = this.runs.get(`${machine.index} ${machine.lives} ${key} ${record.results.length}`) ?? 0;
+    const isGivenUp =
+      record.state === FAILED && before?.state === BEGUN && TO_BE_RETRIED.includes(record.code);
+    if (isGivenUp && runs <= machine.node.config.parameters.retries)
+      this.violate(world, `${label}: ${machine.spec.name} gives it up after ${runs} tries of a step`);
+    if (before !== null && !hasLied(world, machine.spec.name)) {
+      const isKept = before.results.every(({ answer }, i) => record.results[i]?.answer.hash === answer.hash);
+      const isOver = before.state !== BEGUN;
+      const isMore = record.state !== before.state || record.results.length > before.results.length;
+      if (!isKept || (isOver && isMore))
+        this.violate(world, `${label}: ${machine.spec.name} takes back what it has done`);
+    }
+    this.left.set(`${machine.index} ${key}`, {
+      life: machine.lives,
+      atUs: monoUs,
+      leftUs: record.leftUs,
+      untilUs: left?.untilUs ?? 0,
+    });
+  }
+
+  /** After a boot its time goes on with the first that is seen of it. */
+  private leftOf({ index, lives }: Machine, key: string, { leftUs }: AgentRecord, atUs: number): Left {
+    const name = `${index} ${key}`;
+    let left = this.left.get(name);
+    if (left?.life !== lives) this.left.set(name, (left = { life: lives, atUs, leftUs, untilUs: 0 }));
+    return left;
+  }
+}
+
+function isAsPlanned(
+  spec: RequestSpec,
+  { steps, minTrust, allowedRegions }: ProposedPlan,
+  step: number,
+): boolean {
+  const planned = steps[step];
+  return (
+    planned?.model === spec.model &&
+    planned.contextTokens === spec.contextTokens &&
+    planned.maxTokens === spec.maxTokens &&
+    planned.pods.length === spec.pods.length &&
+    planned.pods.every(
+      ({ owner, number }, i) => spec.pods[i].owner === owner && spec.pods[i].number === number,
+    ) &&
+    spec.minTrust >= minTrust &&
+    spec.allowedRegions.every((region) => allowedRegions.includes(region))
+  );
+}
+
+/** Where an agent lies on the disk of its host. */
+export function keyOf({ identities }: World, { owner, n }: OwnedAgent): string {
+  return `${AGENT}${identities.idOf(owner)}/0/${n}`;
+}
+
+/** What its steps have read and written. */
+function spentBy({ plan, results }: AgentRecord): number {
+  const { steps } = plan.plan;
+  return results.reduce((sum, { generatedTokens }, i) => sum + steps[i].contextTokens + generatedTokens, 0);
+}
+
+export function recordOn({ platter }: Machine, key: string): AgentRecord | null {
+  return platter.records.get(key)?.agent ?? null;
+}

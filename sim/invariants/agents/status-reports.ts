@@ -1,0 +1,204 @@
+import type { Envelope } from '../../../core/kernel/envelope.ts';
+import { AGENT_STATE, AGENT_STOP, AGENTS_FOUND, STEP_RESULT } from '../../../core/node/kinds.ts';
+import type { AgentsFound, AgentState, StepResult, StopAgent } from '../../../core/schema/agent-plan.ts';
+import type { ConsentFlow } from '../../people/consent-flow.ts';
+import type { Machine } from '../../world/machine.ts';
+import type { OwnedAgent } from '../../people/owned-agent.ts';
+import type { World } from '../../world/world.ts';
+import { CLOCKS_APART_US, ownPeerOf } from '../support/node-conditions.ts';
+import { keyOf, recordOn } from './plan-execution.ts';
+import { Invariant, labelOf } from '../invariant.ts';
+
+/** How an agent is, and how it can have ended. Numbers of the wire. */
+const BEGUN = 0;
+const DONE = 1;
+const STOPPED = 2;
+const REVOKED = 3;
+const EXHAUSTED = 4;
+const FAILED = 5;
+const CONSENT_REQUIRED = 7;
+/** So many agents are named at once. */
+const MOST_LISTED = 64;
+
+/** R4-6: what a host tells the owner of an agent is held against its disk, and against what the owner has asked for. */
+export class AgentsToldTrue extends Invariant {
+  readonly name = 'agents-told-true';
+  override readonly subject = 'agents';
+  readonly promise =
+    'what a host tells an owner of an agent is on its disk, and all of it: after a start, too; and how it ended has its cause';
+  readonly watches = { sent: [AGENT_STATE, AGENT_STOP, AGENTS_FOUND, STEP_RESULT], ticks: true } as const;
+  /** What owners have asked for, by agent. */
+  private readonly asked = new Map<number, { isStopped: boolean; isRevoked: boolean }>();
+  /** By host: in which life it was last seen, and by agent how many results were on its disk then. */
+  private readonly begun = new Map<number, { readonly life: number; readonly kept: Map<number, number> }>();
+  /** By host, life, agent and step: what was given out. */
+  private readonly given = new Set<string>();
+
+  /** What is on a disk when its node starts. */
+  override onTick(world: World): void {
+    for (const machine of world.machines) {
+      const { index, lives, isUp, peer } = machine;
+      if (!isUp || this.begun.get(index)?.life === lives) continue;
+      const hosted = world.owners.agents.filter(({ host }) => host === peer);
+      const kept = hosted.map((agent): [number, number] => [
+        agent.index,
+        recordOn(machine, keyOf(world, agent))?.results.length ?? 0,
+      ]);
+      this.begun.set(index, { life: lives, kept: new Map(kept) });
+    }
+  }
+
+  override onSent(world: World, envelope: Envelope): void {
+    const { kind, from, to, body } = envelope;
+    if (kind === AGENT_STOP) {
+      this.noteStop(world, envelope);
+      return;
+    }
+    const machine = world.machines[from];
+    // What is passed on to an owner was said before.
+    if (machine === undefined || machine.adversary !== null || to >= world.machines.length) return;
+    if (kind === AGENTS_FOUND) {
+      const { by, agents } = body as AgentsFound;
+      if (by !== from || machine.node.agents === null) return;
+      for (const state of agents) this.judgeState(world, machine, state);
+      this.judgeList(world, machine, envelope.origin, agents);
+    } else if ((body as AgentState | StepResult).host !== from) return;
+    else if (kind === AGENT_STATE) this.judgeState(world, machine, body as AgentState);
+    else this.judgeResult(world, machine, envelope);
+  }
+
+  /** Who does not hear of an agent cannot stop it. */
+  private judgeList(world: World, machine: Machine, owner: number, told: readonly AgentState[]): void {
+    if (told.length === MOST_LISTED) return;
+    const own = ownPeerOf(world, machine, owner);
+    for (const { origin, originBoot, n, storing } of machine.node.agents!.agents.entries()) {
+      if (origin !== own || storing !== 0) continue;
+      const agent = world.owners.agentOf({ origin: owner, originBoot, n });
+      if (agent === null || recordOn(machine, keyOf(world, agent)) === null) continue;
+      if (!told.some((state) => state.n === n && state.ownerBoot === originBoot))
+        this.violate(world, `${labelOf(agent.asked)}: ${machine.spec.name} does not name it to its owner`);
+    }
+  }
+
+  private noteStop(world: World, envelope: Envelope): void {
+    const agent = world.owners.agentOf(envelope);
+    if (agent === null) return;
+    const asked = this.asked.get(agent.index) ?? { isStopped: false, isRevoked: false };
+    const { isRevoked } = envelope.body as StopAgent;
+    asked.isRevoked ||= isRevoked;
+    asked.isStopped ||= !isRevoked;
+    this.asked.set(agent.index, asked);
+  }
+
+  private judgeResult(world: World, machine: Machine, envelope: Envelope): void {
+    const agent = world.owners.agentOf(envelope);
+    if (agent === null) return;
+    this.checked++;
+    const { step, answer, generatedTokens, used } = envelope.body as StepResult;
+    const kept = recordOn(machine, keyOf(world, agent))?.results[step];
+    if (kept?.answer.hash !== answer.hash || kept.generatedTokens !== generatedTokens)
+      this.violate(
+        world,
+        `${labelOf(agent.asked)}: ${machine.spec.name} gives out what step ${step + 1} has made, and it is not on its disk`,
+      );
+    const named = agent.plan.plan.steps[step]?.pods ?? [];
+    if (
+      used.length !== named.length ||
+      named.some(
+        ({ owner, number }, i) =>
+          used[i].owner !== owner || used[i].number !== number || used[i].proposal === '',
+      )
+    )
+      this.violate(
+        world,
+        `${labelOf(agent.asked)}: ${machine.spec.name} does not name the pods that step ${step + 1} was given`,
+      );
+    this.judgeBefore(world, machine, agent, step);
+  }
+
+  /** Whether its owner has the last result from before a crash nobody knows: it comes again before the next. */
+  private judgeBefore(world: World, { index, lives, spec }: Machine, agent: OwnedAgent, step: number): void {
+    const keyAt = (of: number): string => `${index} ${lives} ${agent.index} ${of}`;
+    this.given.add(keyAt(step));
+    const begun = this.begun.get(index);
+    const kept = begun?.life === lives ? (begun.kept.get(agent.index) ?? 0) : 0;
+    if (kept > 0 && step === kept && !this.given.has(keyAt(kept - 1)))
+      this.violate(
+        world,
+        `${labelOf(agent.asked)}: ${spec.name} has started again, and does not say what its last step before that has made`,
+      );
+  }
+
+  private judgeState(world: World, machine: Machine, told: AgentState): void {
+    const agent = world.owners.agentOf({ origin: told.owner, originBoot: told.ownerBoot, n: told.n });
+    if (agent === null) return;
+    this.checked++;
+    const kept = recordOn(machine, keyOf(world, agent));
+    const say = (what: string): void =>
+      this.violate(world, `${labelOf(agent.asked)}: ${machine.spec.name} says that ${what}`);
+    const isBehind = told.state === BEGUN && told.step <= (kept?.results.length ?? 0);
+    if (isBehind && isUnheard(world, machine, told)) return;
+    if (kept === null || kept.state !== told.state || kept.results.length !== told.step) {
+      say('it is further than its disk has kept');
+      return;
+    }
+    if (told.spentTokens !== kept.spentTokens)
+      say(`it has spent ${told.spentTokens} tokens, of ${kept.spentTokens}`);
+    const wrong = findCauseless(world, machine, agent, told, this.asked.get(agent.index));
+    if (wrong !== null) say(wrong);
+  }
+}
+
+/** Whether a host waits to hear that its disk has kept the last of an agent: it may be there already. */
+function isUnheard(world: World, machine: Machine, { owner, ownerBoot, n }: AgentState): boolean {
+  const agent = machine.node.agents?.agents.get(ownPeerOf(world, machine, owner), ownerBoot, n);
+  return agent !== undefined && agent.storing !== 0;
+}
+
+/** Whether an owner of a pod may have taken back, refused or limited what was authorised, so that it is no more. */
+export function mayBeShut(
+  { withdrawAskedUs, rounds, pattern, wanted }: ConsentFlow,
+  wallUs: number,
+): boolean {
+  const ends = [pattern?.terms.untilWallUs, ...rounds.map(({ decided }) => decided?.untilWallUs)];
+  return (
+    withdrawAskedUs < Infinity ||
+    wanted.uses > 0 ||
+    rounds.some(({ veto }) => veto !== null) ||
+    ends.some((untilWallUs) => untilWallUs !== undefined && wallUs + CLOCKS_APART_US >= untilWallUs)
+  );
+}
+
+/** An end for which there is no cause. */
+function findCauseless(
+  world: World,
+  machine: Machine,
+  { consentFlows, plan: { plan, consent } }: OwnedAgent,
+  { state, code, step, steps, spentTokens, leftUs }: AgentState,
+  asked = { isStopped: false, isRevoked: false },
+): string | null {
+  const { wallUs } = world.stepper.clockOf(machine);
+  switch (state) {
+    case DONE:
+      return step === plan.steps.length && steps === step ? null : `it is done after ${step} steps`;
+    case STOPPED:
+      return asked.isStopped ? null : 'its owner has stopped it';
+    case REVOKED: {
+      const isOver = wallUs >= Math.min(consent?.untilWallUs ?? 0, plan.untilWallUs);
+      const isShut = consentFlows.some((flow) => mayBeShut(flow, wallUs));
+      if (code === CONSENT_REQUIRED && (isOver || isShut)) return null;
+      return asked.isRevoked ? null : 'the consent to it is withdrawn';
+    }
+    case EXHAUSTED: {
+      const next = plan.steps[step];
+      const isSpent = spentTokens + next.contextTokens + next.maxTokens > plan.budgetTokens;
+      return isSpent || leftUs === 0 || wallUs >= plan.untilWallUs
+        ? null
+        : 'it has no tokens or no time left';
+    }
+    case FAILED:
+      return code === 0 ? 'it has failed, and not why' : null;
+    default:
+      return null;
+  }
+}

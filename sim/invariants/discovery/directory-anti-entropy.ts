@@ -1,0 +1,169 @@
+import type { Envelope } from '../../../core/kernel/envelope.ts';
+import { DIRECTORY, EVIDENCE, ROWS, TESTIMONY_SUM } from '../../../core/node/kinds.ts';
+import type { DirectoryPart, EvidenceFound, Rows } from '../../../core/schema/registry-bodies.ts';
+import type { TestimonySum } from '../../../core/schema/standing-documents.ts';
+import type { Machine } from '../../world/machine.ts';
+import type { World } from '../../world/world.ts';
+import { isHonest, listensTo } from '../support/node-conditions.ts';
+import { Invariant } from '../invariant.ts';
+import { Owed } from '../support/pending-replies.ts';
+
+type Index = NonNullable<Machine['node']['index']>;
+type Directory = Index['directory'];
+
+/** What one index node is to send another of some nodes, in one step. */
+interface Due {
+  readonly event: number;
+  readonly by: Machine;
+  readonly rows: Set<number>;
+  readonly proofs: Set<number>;
+  readonly questions: Set<number>;
+}
+
+/** R3-2, R4-3: what one index node has missed it gets from another, also of nodes that it does not hear. */
+export class DirectoriesCompared extends Invariant {
+  readonly name = 'directories-compared';
+  readonly promise =
+    'index nodes find by sums whether they list the same and have heard the same on trust, and then give one another what is newer and what proves somebody guilty';
+  readonly watches = {
+    handled: [DIRECTORY],
+    sent: [DIRECTORY, ROWS, EVIDENCE, TESTIMONY_SUM],
+    ticks: true,
+  } as const;
+  private readonly owed = new Owed();
+  private due: Due | null = null;
+  /** By sum of testimonies: the signatures that it has stood for. */
+  private readonly summed = new Map<string, string>();
+
+  override onHandled(world: World, { from, to, body }: Envelope): void {
+    this.settle(world);
+    const [asker, machine] = [world.machines[from], world.machines[to]];
+    const { index, membership, config } = machine.node;
+    if (index === null || asker.node.index === null || machine.wire !== null) return;
+    if (!isHonest(machine) || asker.adversary !== null || !listensTo(world, machine, from)) return;
+    const { monoUs, wallUs } = world.stepper.clockOf(machine);
+    // Whose admission has run out is struck off first.
+    if (membership !== null && wallUs >= membership.table.nextExpiryWallUs) return;
+    this.checked++;
+    const part = body as DirectoryPart;
+    const { directory } = index;
+    if (part.sums.length > 0) {
+      const isSame = hasSums(directory, part.sums);
+      const theirs = asker.node.index.directory;
+      if (hasSums(theirs, part.sums) && isSame !== areAlike(directory, theirs))
+        this.violate(
+          world,
+          `${machine.spec.name} cannot tell by sums whether ${asker.spec.name} lists the same`,
+        );
+      if (!isSame) this.owed.add(world, machine, DIRECTORY, from, 'lists others, and does not tell');
+      return;
+    }
+    const due: Due = {
+      event: world.events,
+      by: machine,
+      rows: new Set(),
+      proofs: new Set(),
+      questions: new Set(),
+    };
+    listDue(world, index, part, due);
+    // Of who has been silent for long there is nothing to tell.
+    for (const peer of due.rows) {
+      const slot = directory.slotOf(peer);
+      if (slot < 0 || monoUs - directory.heardAt(slot) >= config.parameters.silentAfterUs)
+        due.rows.delete(peer);
+    }
+    this.due = due;
+  }
+
+  override onSent(world: World, envelope: Envelope): void {
+    if (envelope.kind === TESTIMONY_SUM) {
+      this.judgeSum(world, world.machines[envelope.from], envelope.body as TestimonySum);
+      return;
+    }
+    this.owed.onSent(world, envelope);
+    const { due } = this;
+    if (due?.event !== world.events) return;
+    const { kind, body } = envelope;
+    if (kind === EVIDENCE) due.proofs.delete((body as EvidenceFound).evidence.first.manifest.id);
+    else if (kind === DIRECTORY)
+      for (const peer of (body as DirectoryPart).wanted) due.questions.delete(peer);
+    else for (const { announced } of (body as Rows).rows) due.rows.delete(announced.manifest.id);
+  }
+
+  /** A sum that stays when a vouch is withdrawn hides that from whoever has missed it. */
+  private judgeSum(world: World, { node, spec, adversary }: Machine, { sum }: TestimonySum): void {
+    if (adversary !== null) return;
+    const signatures = [...(node.index?.book?.speakers.values() ?? [])]
+      .flatMap(({ vouches, audits }) => [...vouches, ...audits].map(({ signature }) => signature))
+      .sort((left, right) => (left < right ? -1 : 1))
+      .join();
+    this.checked++;
+    if ((this.summed.get(sum) ?? signatures) !== signatures)
+      this.violate(world, `${spec.name} has one sum for testimonies that differ`);
+    this.summed.set(sum, signatures);
+  }
+
+  override onTick(world: World): void {
+    this.settle(world);
+  }
+
+  private settle(world: World): void {
+    const unsaid = this.owed.takeUnsaid(world);
+    if (unsaid !== null) this.violate(world, unsaid);
+    const { due } = this;
+    if (due === null || due.event === world.events) return;
+    this.due = null;
+    const complain = ([peer]: ReadonlySet<number>, fails: string): void => {
+      if (peer !== undefined)
+        this.violate(
+          world,
+          `${due.by.spec.name} compares directories, and ${fails} ${world.identities.names[peer]}`,
+        );
+    };
+    complain(due.rows, 'does not give what it has of');
+    complain(due.proofs, 'does not give its proof against');
+    complain(due.questions, 'does not ask for what it lacks of');
+  }
+}
+
+function listDue({ identities }: World, { directory, evidence }: Index, part: DirectoryPart, due: Due): void {
+  const { fromRank, untilRank, held, wanted } = part;
+  for (const peer of wanted) {
+    due.rows.add(peer);
+    if (evidence.has(peer)) due.proofs.add(peer);
+  }
+  if (untilRank === 0) return;
+  for (const slot of directory.slots()) {
+    const rank = identities.rank(directory.peerAt(slot));
+    if (rank >= fromRank && rank < untilRank) due.rows.add(directory.peerAt(slot));
+  }
+  for (const { peer, version, high, low, isQuarantined } of held) {
+    const slot = directory.slotOf(peer);
+    const own = slot < 0 ? null : directory.at(slot).version;
+    const order = own === null ? -1 : own.epoch - version.epoch || own.version - version.version;
+    const isOther =
+      order === 0 && (high !== directory.printHighAt(slot) || low !== directory.printLowAt(slot));
+    if (order <= 0) due.rows.delete(peer);
+    if (order < 0 || isOther || (isQuarantined && !evidence.has(peer))) due.questions.add(peer);
+    if (!isQuarantined && evidence.has(peer)) due.proofs.add(peer);
+  }
+}
+
+function hasSums(directory: Directory, sums: readonly number[]): boolean {
+  return sums.every(
+    (sum, i) => sum === (i % 2 === 0 ? directory.sumHighOf(i >> 1) : directory.sumLowOf(i >> 1)),
+  );
+}
+
+/** Whether two directories list the same nodes by the same announcements, and offer the same of them. */
+function areAlike(one: Directory, other: Directory): boolean {
+  return (
+    one.size === other.size &&
+    one.slots().every((slot) => {
+      const there = other.slotOf(one.peerAt(slot));
+      if (there < 0 || one.isQuarantinedAt(slot) !== other.isQuarantinedAt(there)) return false;
+      const [ours, theirs] = [one.at(slot), other.at(there)];
+      return ours.signature === theirs.signature && ours.attestations.length === theirs.attestations.length;
+    })
+  );
+}

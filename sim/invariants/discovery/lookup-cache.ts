@@ -1,0 +1,270 @@
+import type { Peer } from '../../../core/kernel/peers.ts';
+import type { Envelope } from '../../../core/kernel/envelope.ts';
+import type { Dialled } from '../../../core/schema/device-bodies.ts';
+import {
+  AGENT,
+  CANCEL,
+  CROSS,
+  DIALLED,
+  FIND,
+  FOUND,
+  NOTE_OUTCOME,
+  REFUSED,
+  RUN,
+  type Noted,
+} from '../../../core/node/kinds.ts';
+import type { Search, Searcher } from '../../../core/requests/search-state.ts';
+import { MAX_DRIFT_PPM, readClock } from '../../base/clocks.ts';
+import type { Machine } from '../../world/machine.ts';
+import type { World } from '../../world/world.ts';
+import { DEAD, isAlive, LEFT } from '../support/node-conditions.ts';
+import { Invariant } from '../invariant.ts';
+
+/** Harm is looked for once a second, and a node that was harmed is late for a while. */
+const LATE_US = 1_100_000;
+const AFTERMATH_US = 5_000_000;
+/** Of fewer answers the one that is needed may have made room for others. */
+const MANY = 32;
+/** On the wire. */
+const NOT_READY = 10;
+
+/** A question to an index node that was not answered. */
+interface Question {
+  readonly atUs: number;
+  readonly untilUs: number;
+}
+
+/** What one role of a node, in one of its lives, has asked index nodes and heard of them. */
+interface Memory {
+  /** By model: when an index node last said who offers it. */
+  readonly toldUs: Map<string, number>;
+  readonly answeredUs: Map<Peer, number>;
+  readonly open: Map<Peer, Question>;
+}
+
+/** R3-1. */
+export class RecalledTrue extends Invariant {
+  readonly name = 'recalled-true';
+  readonly promise =
+    'who hears nothing of an index node asks each of the others, and then goes by all that they said before, no longer than it may, asks nobody who has left or is known to be dead, and leaves an index node alone that was silent';
+  readonly watches = {
+    handled: [FOUND, REFUSED, DIALLED, CANCEL],
+    sent: [FIND, RUN, AGENT, CROSS],
+    notes: [NOTE_OUTCOME],
+    ticks: true,
+  } as const;
+  private readonly memories = new WeakMap<Searcher, Memory>();
+  /** Searches that an index node has answered, or that have asked somebody else by now. */
+  private readonly settled = new WeakSet<Search>();
+  /** When each node was last seen to be harmed, by its index. */
+  private readonly harmedUs: number[] = [];
+
+  /** By request and gateway: the index nodes that there were when it asked the first, and those that it has asked. */
+  private readonly rounds = new Map<number, { readonly all: readonly Peer[]; readonly asked: Peer[] }>();
+
+  override onTick({ machines, nowUs }: World): void {
+    for (const { index, isUp, pauses, isHarmed, computer } of machines) {
+      // A node that is slowed down keeps others from the cores that they share.
+      const isHeldUp = computer !== null && machines.some((one) => one.computer === computer && one.isHarmed);
+      if (!isUp || pauses > 0 || isHarmed || isHeldUp) this.harmedUs[index] = nowUs;
+    }
+  }
+
+  override onHandled(world: World, envelope: Envelope): void {
+    const { kind, from, attempt } = envelope;
+    if (kind === DIALLED) {
+      this.noteUnreached(world, envelope);
+      return;
+    }
+    if (kind === CANCEL) {
+      this.noteCancelled(world, envelope);
+      return;
+    }
+    const found = searchOf(world.machines[envelope.to], envelope);
+    if (found === null) return;
+    const { searcher, search } = found;
+    if (!search.isFinding || search.asked !== from || search.attempt !== attempt) return;
+    const memory = this.memoryOf(searcher);
+    memory.open.delete(from);
+    if (kind === REFUSED) return;
+    memory.toldUs.set(search.want.model, world.nowUs);
+    memory.answeredUs.set(from, world.nowUs);
+    this.settled.add(search);
+  }
+
+  /** A search that is cancelled does not wait long enough to notice that an index node is silent. */
+  private noteCancelled({ machines }: World, { to, origin, originBoot, n }: Envelope): void {
+    const { gateway, bridge } = machines[to].node;
+    for (const searcher of [gateway?.searcher, bridge?.inward]) {
+      const search = searcher?.searches.get(origin, originBoot, n);
+      if (search?.isFinding === true) this.memoryOf(searcher!).open.delete(search.asked);
+    }
+  }
+
+  /** Where nobody listens a question counts as unanswered at once. */
+  private noteUnreached({ machines, nowUs }: World, { to, body }: Envelope): void {
+    const { peer, isReached } = body as Dialled;
+    const machine = machines[to];
+    if (isReached || peer === null || machine === undefined || machine.wire !== null) return;
+    const { gateway, bridge } = machine.node;
+    for (const searcher of [gateway?.searcher, bridge?.inward]) {
+      const open = searcher && this.memories.get(searcher)?.open;
+      const question = open?.get(peer);
+      if (question === undefined) continue;
+      const atUs = Math.min(question.atUs, nowUs - machine.node.config.parameters.findTimeoutUs);
+      open!.set(peer, { ...question, atUs });
+    }
+  }
+
+  override onSent(world: World, envelope: Envelope): void {
+    const { kind, from, to } = envelope;
+    const machine = world.machines[from];
+    const found = searchOf(machine, envelope);
+    if (found === null || machine.adversary !== null || found.search.asked !== to) return;
+    const { searcher, search } = found;
+    const memory = this.memoryOf(searcher);
+    if (kind === FIND) {
+      this.judgeQuestion(world, machine, memory, search, to);
+      if (searcher === machine.node.gateway?.searcher) this.noteAsked(world, machine, envelope);
+    } else if (to !== from && !this.settled.has(search)) {
+      this.settled.add(search);
+      if (search.tried.length === 1) this.judgeWhole(world, machine, searcher, search);
+      this.judgeRecalled(world, machine, memory, search, to);
+    }
+  }
+
+  private noteAsked(world: World, { node, index }: Machine, envelope: Envelope): void {
+    const request = world.users.requestOf(envelope);
+    if (request === null) return;
+    const key = request.index * world.machines.length + index;
+    const round = this.rounds.get(key);
+    const all = indexNodesOf(node).slice();
+    if (round === undefined) this.rounds.set(key, { all, asked: [envelope.to] });
+    // One may go and be back before the round is over.
+    else if (round.all.length !== all.length) this.rounds.set(key, { all: [], asked: [] });
+    else round.asked.push(envelope.to);
+  }
+
+  /** A gateway says that no index node has answered. */
+  override onNoted(world: World, envelope: Envelope): void {
+    const request = world.users.requestOf(envelope);
+    const { node, spec, index, wire, adversary } = world.machines[envelope.from];
+    if (request === null || wire !== null || adversary !== null) return;
+    const key = request.index * world.machines.length + index;
+    const round = this.rounds.get(key);
+    this.rounds.delete(key);
+    if ((envelope.body as Noted).code !== NOT_READY || (node.affiliation?.leaving ?? null) !== null) return;
+    this.checked++;
+    const { recallUs, maxRecalled } = node.config.parameters;
+    const { searcher } = node.gateway!;
+    const { model } = request.want;
+    const ageUs = world.nowUs - (this.memoryOf(searcher).toldUs.get(model) ?? -Infinity);
+    const { answers } = searcher.recall;
+    const isKept =
+      answers.length < maxRecalled || answers.findLast((one) => one.model === model) === answers.at(-1);
+    if (ageUs < recallUs / 2 && isKept && maxRecalled > 0)
+      this.violate(
+        world,
+        `${spec.name} says that no index node answers, and does not go by what one said ${ageUs} µs ago`,
+      );
+    const now = indexNodesOf(node);
+    const { all, asked } = round ?? { all: now, asked: [] as Peer[] };
+    const isSame = all.length === now.length && all.every((peer, i) => peer === now[i]);
+    const unasked = all.find((peer) => !asked.includes(peer));
+    // Who has an answer to go by leaves those alone that were silent, and that may be too old a moment later.
+    if (isSame && unasked !== undefined && ageUs > 2 * recallUs)
+      this.violate(
+        world,
+        `${spec.name} says that no index node answers, and has not asked ${world.machines[unasked].spec.name}`,
+      );
+  }
+
+  /** Whom the last answer to the same question has named may be asked, unless it is gone. */
+  private judgeWhole(world: World, machine: Machine, { recall }: Searcher, search: Search): void {
+    const { want, candidates, bridges } = search;
+    const last = recall.answers.find(
+      ({ model, minTrust, allowedRegions }) =>
+        model === want.model &&
+        minTrust === want.minTrust &&
+        allowedRegions.join() === want.allowedRegions.join(),
+    );
+    const { monoUs } = world.stepper.clockOf(machine);
+    if (last === undefined || monoUs - last.heardUs > machine.node.config.parameters.recallUs) return;
+    const isLeftOut = (peer: Peer, taken: boolean): boolean => !taken && isAlive(world, machine, peer);
+    const lost =
+      last.found.bridges.find((peer) => isLeftOut(peer, bridges.includes(peer))) ??
+      last.found.candidates.find(({ peer }) =>
+        isLeftOut(peer, candidates?.some((one) => one.peer === peer) === true),
+      )?.peer;
+    if (lost !== undefined)
+      this.violate(
+        world,
+        `${machine.spec.name} goes by what it was told before, and leaves ${world.machines[lost].spec.name} out`,
+      );
+  }
+
+  private memoryOf(searcher: Searcher): Memory {
+    let memory = this.memories.get(searcher);
+    if (memory === undefined)
+      this.memories.set(searcher, (memory = { toldUs: new Map(), answeredUs: new Map(), open: new Map() }));
+    return memory;
+  }
+
+  private judgeRecalled(world: World, machine: Machine, memory: Memory, { want }: Search, to: Peer): void {
+    this.checked++;
+    const { recallUs } = machine.node.config.parameters;
+    const ageUs = world.nowUs - (memory.toldUs.get(want.model) ?? -Infinity);
+    const asks = `${machine.spec.name}, which no index node has answered, asks ${world.machines[to].spec.name}`;
+    if (ageUs > recallUs + 2 + (recallUs * MAX_DRIFT_PPM) / 1_000_000)
+      this.violate(world, `${asks} by what it was told ${ageUs} µs ago`);
+    const { membership } = machine.node;
+    const row = membership?.table.find(to) ?? 0;
+    if (membership !== null && (row < 0 || membership.table.stateAt(row) === LEFT))
+      this.violate(world, `${asks}, and knows that it is no member any more`);
+    else if (membership?.table.stateAt(row) === DEAD)
+      this.violate(world, `${asks}, and knows that it is dead`);
+  }
+
+  private judgeQuestion(world: World, machine: Machine, memory: Memory, search: Search, index: Peer): void {
+    const { nowUs } = world;
+    const { findTimeoutUs, indexRestUs, recallUs, maxRecalled } = machine.node.config.parameters;
+    const before = memory.open.get(index);
+    const now = { monoUs: 0, wallUs: 0 };
+    readClock(machine.clock, nowUs, now);
+    const untilUs = nowUs + search.deadlineUs - now.monoUs;
+    if (before === undefined || nowUs > before.atUs + findTimeoutUs)
+      memory.open.set(index, { atUs: nowUs, untilUs });
+    const silentUs = (before?.atUs ?? -Infinity) + findTimeoutUs;
+    // Whoever has given up before that has not noticed the silence.
+    if (before === undefined || before.untilUs < silentUs + LATE_US) return;
+    const isSilent = nowUs > silentUs + LATE_US && nowUs < silentUs + indexRestUs - LATE_US / 10;
+    const toldUs = memory.toldUs.get(search.want.model) ?? -Infinity;
+    const isHarmed = nowUs - (this.harmedUs[machine.index] ?? -Infinity) < AFTERMATH_US;
+    const isHeard = (memory.answeredUs.get(index) ?? -Infinity) >= before.atUs;
+    if (!isSilent || isHeard || isHarmed || nowUs - toldUs > recallUs / 2 || maxRecalled < MANY) return;
+    this.checked++;
+    this.violate(
+      world,
+      `${machine.spec.name} asks ${world.machines[index].spec.name}, which was silent a moment ago, and could go by what it knows`,
+    );
+  }
+}
+
+function indexNodesOf({ membership, config }: Machine['node']): readonly Peer[] {
+  return config.detector === 'heartbeat' ? config.indexNodes : (membership?.indexNodes ?? []);
+}
+
+/** What a node does for a request, in whichever role it waits for this or asks it. */
+function searchOf(
+  machine: Machine | undefined,
+  { kind, from, to, origin, originBoot, n, attempt }: Envelope,
+): { readonly searcher: Searcher; readonly search: Search } | null {
+  if (machine === undefined || machine.wire !== null) return null;
+  const other = kind === FOUND || kind === REFUSED ? from : to;
+  const { gateway, bridge } = machine.node;
+  for (const searcher of [gateway?.searcher, bridge?.inward]) {
+    const search = searcher?.searches.get(origin, originBoot, n);
+    if (search?.asked === other && search.attempt === attempt) return { searcher: searcher!, search };
+  }
+  return null;
+}

@@ -1,0 +1,288 @@
+import type { Load } from '../../../core/schema/manifest.ts';
+import type { Envelope } from '../../../core/kernel/envelope.ts';
+import {
+  BEAT,
+  FIND,
+  FOUND,
+  MANIFEST,
+  NOTE_DEAD,
+  NOTE_LEFT,
+  NOTE_READY,
+  NOTE_REMOVED,
+  OFFERED,
+  type Beat,
+  type Candidate,
+  type Find,
+  type Found,
+  type Noted,
+} from '../../../core/node/kinds.ts';
+import type { Offered } from '../../../core/schema/border-bodies.ts';
+import { MAX_DRIFT_PPM } from '../../base/clocks.ts';
+import type { Machine } from '../../world/machine.ts';
+import type { World } from '../../world/world.ts';
+import { isPlain, trustOf } from '../trust/attested-trust.ts';
+import { listensTo, ownPeerOf, versionListed } from '../support/node-conditions.ts';
+import { Invariant, isCovered } from '../invariant.ts';
+
+/** One answer names at most so many nodes, and bridges. */
+const MOST_NODES = 32;
+const MOST_BRIDGES = 8;
+/** So many models are named to a bridge. */
+const MOST_MODELS = 64;
+/** Who brings requests that are no tests must be so much worth. */
+const COMMUNITY = 3;
+
+/** What a node has told an index node itself, since that lists it. */
+interface Heard {
+  load: Load;
+  beatUs: number;
+  /** When it was last heard, with whatever it said. */
+  atUs: number;
+}
+
+interface Hearing {
+  readonly life: number;
+  readonly membership: Machine['node']['membership'];
+  readonly of: Map<number, Heard>;
+  /** Who has announced itself here; of others it may know by an index node that leaves their attestations out. */
+  readonly announced: Set<number>;
+}
+
+/** R3-3, R3-4. */
+export class DiscoveryTrue extends Invariant {
+  readonly name = 'discovery-true';
+  readonly promise =
+    'an index node tells of each node what that has last told it, leaves out nobody who could serve, and strikes off who is gone and nobody else';
+  readonly watches = {
+    handled: [BEAT, MANIFEST, FIND],
+    sent: [FOUND, OFFERED],
+    notes: [NOTE_REMOVED, NOTE_READY, NOTE_DEAD, NOTE_LEFT],
+  } as const;
+  /** By index node, then by node; one that starts, or joins its cluster again, has heard of nobody. */
+  private readonly heard: (Hearing | undefined)[] = [];
+  private asked: Find | null = null;
+  /** By index node: when it was last ready. */
+  private readonly readyUs: number[] = [];
+
+  override onHandled(world: World, { kind, from, to, body }: Envelope): void {
+    const machine = world.machines[to];
+    if (machine === undefined || machine.node.index === null || from >= world.machines.length) return;
+    if (kind === FIND) {
+      this.asked = body as Find;
+      return;
+    }
+    if (from !== to && !listensTo(world, machine, from)) return;
+    const { of, announced } = this.heardBy(machine);
+    const before = of.get(from);
+    if (kind === MANIFEST) {
+      announced.add(from);
+      if (before !== undefined) before.atUs = world.nowUs;
+      return;
+    }
+    const { version, load } = body as Beat;
+    // Of one that it does not list, or lists in another version, it asks for the manifest first.
+    const listed = versionListed(machine.node.index.directory, ownPeerOf(world, machine, from));
+    if (listed?.epoch !== version.epoch || listed.version !== version.version) return;
+    if (before === undefined) of.set(from, { load, beatUs: world.nowUs, atUs: world.nowUs });
+    else {
+      before.load = load;
+      before.beatUs = world.nowUs;
+      before.atUs = world.nowUs;
+    }
+  }
+
+  override onNoted(world: World, { from, body }: Envelope): void {
+    const { note, chosen } = body as Noted;
+    if (note === NOTE_READY) {
+      this.readyUs[from] = world.nowUs;
+      return;
+    }
+    if (note !== NOTE_REMOVED) {
+      this.judgeGone(world, world.machines[from], chosen);
+      return;
+    }
+    this.judgeRemoval(world, world.machines[from], chosen);
+    this.heard[from]?.of.delete(chosen);
+  }
+
+  /** Whom it has just found to be gone it offers no more. */
+  private judgeGone(world: World, machine: Machine, peer: number): void {
+    const { index, membership } = machine.node;
+    const own = ownPeerOf(world, machine, peer);
+    if (index === null || membership === null || !index.directory.has(own)) return;
+    // In the same step it may have heard that it is back.
+    const row = membership.table.find(own);
+    if (row < 0 || !membership.table.isLiveAt(row))
+      this.violate(
+        world,
+        `${machine.spec.name} knows that ${world.machines[peer].spec.name} is gone, and lists it`,
+      );
+  }
+
+  /** Whom it takes to be a member and has heard lately, it lists. */
+  private judgeRemoval(world: World, machine: Machine, peer: number): void {
+    const { membership, config } = machine.node;
+    const heard = this.heardBy(machine).of.get(peer);
+    const isOut = membership === null && config.detector !== 'heartbeat';
+    if (machine.adversary !== null || heard === undefined || isOut) return;
+    this.checked++;
+    const row = membership?.table.find(ownPeerOf(world, machine, peer)) ?? 0;
+    const isThere = membership === null || (row >= 0 && membership.table.isLiveAt(row));
+    const silentUs = world.nowUs - heard.beatUs;
+    const { silentAfterUs } = config.parameters;
+    if (isThere && silentUs < silentAfterUs - 2 - (silentAfterUs * MAX_DRIFT_PPM) / 1_000_000)
+      this.violate(
+        world,
+        `${machine.spec.name} strikes ${world.machines[peer].spec.name} off its list, which it heard ${silentUs} µs ago`,
+      );
+  }
+
+  override onSent(world: World, { kind, from, body }: Envelope): void {
+    const machine = world.machines[from];
+    if (machine.adversary !== null || machine.node.index === null) return;
+    if (kind === FOUND && this.asked === null) return;
+    this.checked++;
+    const listensUs = world.nowUs - (this.readyUs[from] ?? -Infinity);
+    const { warmUs } = machine.node.config.parameters;
+    if (listensUs < warmUs - 2 - (warmUs * MAX_DRIFT_PPM) / 1_000_000)
+      this.violate(
+        world,
+        `${machine.spec.name} says who there is, and has listened for ${listensUs} µs only`,
+      );
+    if (kind === OFFERED) this.judgeOffers(world, machine, body as Offered);
+    else this.judgeFound(world, machine, this.asked!, body as Found);
+  }
+
+  /** What a bridge is told that its cluster offers, people of others are served, and nothing else. */
+  private judgeOffers(world: World, machine: Machine, { models }: Offered): void {
+    if (models.length === MOST_MODELS) return;
+    const { directory } = machine.node.index!;
+    const slots = directory.slots();
+    const has = (slot: number, model: string): boolean =>
+      !directory.isQuarantinedAt(slot) && directory.loadAt(slot)?.installedModels.includes(model) === true;
+    const idle = models.find((model) => !slots.some((slot) => has(slot, model)));
+    if (idle !== undefined)
+      this.violate(world, `${machine.spec.name} says that ${idle} is offered, and lists nobody who has it`);
+    for (const [peer, { load }] of this.heardBy(machine).of) {
+      const { spec } = world.machines[peer];
+      const missing = load.installedModels.find((model) => !models.includes(model));
+      if (missing === undefined || spec.compute === null) continue;
+      if (directory.get(ownPeerOf(world, machine, peer))?.isQuarantined !== false) continue;
+      this.violate(world, `${machine.spec.name} does not say that ${spec.name} offers ${missing}`);
+    }
+  }
+
+  private judgeFound(world: World, machine: Machine, asked: Find, { candidates, bridges }: Found): void {
+    const hearing = this.heardBy(machine);
+    for (const candidate of candidates) {
+      const heard = hearing.of.get(candidate.peer);
+      const isKnown = isAttested(world, hearing, candidate.peer);
+      const fault = heard === undefined ? null : faultOf(world, asked, candidate, heard, isKnown);
+      if (fault !== null)
+        this.violate(
+          world,
+          `${machine.spec.name} names ${world.machines[candidate.peer].spec.name} ${fault}`,
+        );
+    }
+    const least = asked.minTrust > 1 ? COMMUNITY : 1;
+    for (const bridge of bridges)
+      if (isPlain(world, bridge) && trustOf(world, bridge) < least)
+        this.violate(
+          world,
+          `${machine.spec.name} names ${world.machines[bridge].spec.name} as a bridge, which is not worth it`,
+        );
+    this.judgeMissing(world, machine, asked, candidates, bridges);
+  }
+
+  private heardBy({ index, lives: life, node: { membership } }: Machine): Hearing {
+    let heard = this.heard[index];
+    if (heard?.life !== life || heard.membership !== membership)
+      this.heard[index] = heard = { life, membership, of: new Map(), announced: new Set() };
+    return heard;
+  }
+
+  /** Who could serve is named, or the answer is full of others who could. */
+  private judgeMissing(
+    world: World,
+    machine: Machine,
+    find: Find,
+    candidates: readonly Candidate[],
+    bridges: readonly number[],
+  ): void {
+    const { directory } = machine.node.index!;
+    const bytes =
+      world.scenario.models.find(({ name }) => name === find.model)?.requiredMemoryBytes ?? Infinity;
+    const isFull =
+      candidates.length === MOST_NODES &&
+      candidates.every((one) => couldServe(world, find, one.peer, one.load, bytes));
+    const hearing = this.heardBy(machine);
+    for (const [peer, { load }] of hearing.of) {
+      const { spec } = world.machines[peer];
+      if (!isAttested(world, hearing, peer)) continue;
+      const isOverlooked =
+        !isFull &&
+        couldServe(world, find, peer, load, bytes) &&
+        !candidates.some((candidate) => candidate.peer === peer);
+      const isUnnamed =
+        find.withBridges &&
+        bridges.length < MOST_BRIDGES &&
+        spec.types.includes('bridge') &&
+        isWorth(world, peer, find.minTrust > 1 ? COMMUNITY : 1) &&
+        !bridges.includes(peer);
+      if (!isOverlooked && !isUnnamed) continue;
+      // Two bodies under one version: such a node is offered to nobody.
+      if (directory.get(ownPeerOf(world, machine, peer))?.isQuarantined !== false) continue;
+      this.violate(world, `${machine.spec.name} does not name ${spec.name}, which could serve`);
+    }
+  }
+}
+
+/** Whether an index node has the attestations of another: from itself, or from index nodes that do not lie. */
+function isAttested({ scenario }: World, { announced }: Hearing, peer: number): boolean {
+  return announced.has(peer) || scenario.malice?.some(({ as }) => as === 'equivocating-index') !== true;
+}
+
+/** What is wrong with what is told of a node, or null. */
+function faultOf(
+  world: World,
+  { model }: Find,
+  told: Candidate,
+  { load, beatUs, atUs }: Heard,
+  isKnown: boolean,
+): string | null {
+  const { spec, adversary } = world.machines[told.peer];
+  const sinceBeatUs = world.nowUs - beatUs;
+  const slackUs = 2 + (sinceBeatUs * MAX_DRIFT_PPM) / 1_000_000;
+  if (told.load !== load && JSON.stringify(told.load) !== JSON.stringify(load))
+    return 'with another load than it has told';
+  if (told.ageUs < world.nowUs - atUs - slackUs || told.ageUs > sinceBeatUs + slackUs)
+    return `as heard ${told.ageUs} µs ago, and it was ${sinceBeatUs} µs`;
+  if (told.isOffered !== load.installedModels.includes(model)) return 'as if it had other models';
+  if (adversary !== null) return null;
+  if (told.region !== spec.region) return 'in another region';
+  if (told.gpuMemoryBytes !== (spec.compute?.gpuMemoryBytes ?? 0)) return 'with another memory';
+  const trust = trustOf(world, told.peer);
+  if (isPlain(world, told.peer) && (isKnown ? told.trust !== trust : told.trust > trust))
+    return `with trust ${told.trust}`;
+  return null;
+}
+
+function couldServe(world: World, find: Find, peer: number, load: Load, requiredBytes: number): boolean {
+  const { spec } = world.machines[peer];
+  return (
+    load.room > 0 &&
+    !load.draining &&
+    load.installedModels.includes(find.model) &&
+    (spec.compute?.gpuMemoryBytes ?? 0) >= requiredBytes &&
+    isCovered(spec.region, find.allowedRegions) &&
+    isWorth(world, peer, find.minTrust)
+  );
+}
+
+/** Whether a node is surely worth it: where trust can be earned, that is for others to judge. */
+function isWorth(world: World, peer: number, least: number): boolean {
+  return (
+    world.machines[peer].adversary === null &&
+    (least <= 1 || (isPlain(world, peer) && trustOf(world, peer) >= least))
+  );
+}

@@ -1,0 +1,58 @@
+import type { Held } from '../../../../core/economy/ledger/gossip.ts';
+import type { Ledger } from '../../../../core/economy/ledger/state.ts';
+import type { Envelope } from '../../../../core/kernel/envelope.ts';
+import { kindOf } from '../../../../core/node/kinds.ts';
+import type { Machine } from '../../../world/machine.ts';
+import type { World } from '../../../world/world.ts';
+import { isHonest, listensTo } from '../../support/node-conditions.ts';
+import { Invariant } from '../../invariant.ts';
+import { Owed } from '../../support/pending-replies.ts';
+
+/** As members say what they have: one sum, the sums of parts, names, and names in answer to names. */
+const HELD = kindOf('REPLICATE', 6);
+const NAMES = 2;
+
+/**
+ * R2-10: a gateway that lacks tariffs and accounts answers everybody for nothing. Whatever operators enter next makes up for
+ * an exchange that has broken off, so that is seldom seen by what comes of it.
+ */
+export class LedgersCompared extends Invariant {
+  readonly name = 'ledgers-compared';
+  readonly promise =
+    'a member that hears of a ledger with more or fewer documents than its own, or of a document that it lacks, says what it has';
+  readonly watches = { handled: [HELD], sent: [HELD], ticks: true } as const;
+  private readonly owed = new Owed();
+  /** How many documents whoever has said these sums had then. */
+  private readonly counts = new WeakMap<Held, number>();
+
+  override onSent(world: World, envelope: Envelope): void {
+    this.owed.onSent(world, envelope);
+    const machine = world.machines[envelope.from];
+    const held = envelope.body as Held;
+    if (held.step < NAMES && machine !== undefined && isHonest(machine))
+      this.counts.set(held, documentsOf(machine)?.size ?? 0);
+  }
+
+  override onHandled(world: World, { from, to, body }: Envelope): void {
+    const [other, machine] = [world.machines[from], world.machines[to]];
+    if (!isHonest(machine) || other?.cluster !== machine.cluster || !listensTo(world, machine, from)) return;
+    this.checked++;
+    const held = body as Held;
+    const documents = documentsOf(machine);
+    const count = documents?.size ?? 0;
+    const differs =
+      held.step === NAMES
+        ? held.names.some((name) => documents?.has(name) !== true)
+        : (this.counts.get(held) ?? count) !== count;
+    if (differs) this.owed.add(world, machine, HELD, from, 'has another ledger, and does not tell');
+  }
+
+  override onTick(world: World): void {
+    const unsaid = this.owed.takeUnsaid(world);
+    if (unsaid !== null) this.violate(world, unsaid);
+  }
+}
+
+function documentsOf({ node }: Machine): Ledger['documents'] | undefined {
+  return (node.features['ledger'] as Ledger | null)?.documents;
+}

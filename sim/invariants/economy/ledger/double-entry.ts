@@ -1,0 +1,98 @@
+import type { Books } from '../../../../core/economy/billing/bookkeeping.ts';
+import type { Treasurer } from '../../../people/treasurer.ts';
+import type { World } from '../../../world/world.ts';
+import { chargesOf, microsOf } from '../usage/charges.ts';
+import { Invariant } from '../../invariant.ts';
+
+/** What a cluster may have besides accounts of subscribers: none is an owner's. */
+const ACCOUNTS =
+  /^(?:subscriber .+|cash|income|renewal|operations|infrastructure|jobs|levy|rebate|rounding|imports)$/;
+
+/** R2-1, R2-3, R2-4, R2-6: the books that operators close each month, against what they have signed. */
+export class BooksBalanced extends Invariant {
+  readonly name = 'books-balanced';
+  readonly promise =
+    'each transaction sums to zero and is between accounts that a cluster may have, each account has what papers say to the last micro, and money leaves a region only for what operators have declared';
+  readonly watches = { ticks: true } as const;
+  private readonly judged = new Map<Treasurer, Books>();
+
+  override onTick(world: World): void {
+    for (const treasurer of world.treasurers.list) {
+      const { books } = treasurer;
+      if (books === null || books === this.judged.get(treasurer)) continue;
+      this.judged.set(treasurer, books);
+      this.judge(world, treasurer, books);
+    }
+  }
+
+  private judge(world: World, treasurer: Treasurer, { transactions, balances }: Books): void {
+    const { name } = world.scenario.clusters[treasurer.cluster];
+    this.checked++;
+    let abroad = 0;
+    for (const { about, entries } of transactions) {
+      const sum = entries.reduce((all, { micros }) => all + micros, 0);
+      if (sum !== 0) this.violate(world, `${name}: transaction ${about} sums to ${sum}`);
+      for (const { account, micros } of entries) {
+        if (account === 'imports') abroad += micros;
+        if (!ACCOUNTS.test(account)) this.violate(world, `${name}: there is no account ${account}`);
+      }
+    }
+    const declared = treasurer.outlays.taken.reduce(
+      (all, { isImport, micros }) => all + (isImport ? micros : 0),
+      0,
+    );
+    if (abroad > declared)
+      this.violate(world, `${name}: ${abroad} micros have left the region, and ${declared} were declared`);
+    const { billingDayUs, billingMonthUs } = world.scenario.parameters;
+    if (billingDayUs === 0 || billingMonthUs === 0) return;
+    const expected = balancesOf(world, treasurer.papers!);
+    for (const account of new Set([...expected.keys(), ...balances.keys()])) {
+      const [has, due] = [balances.get(account) ?? 0, expected.get(account) ?? 0];
+      if (has !== due)
+        this.violate(world, `${name}: ${account} has ${has} micros in the books, and not ${due}`);
+    }
+  }
+}
+
+const SPENT = ['operations', 'infrastructure', 'jobs', 'levy'];
+
+/** What each account comes to, by its name. */
+function balancesOf(
+  { scenario, identities }: World,
+  { tariffs, subscriptions, payments, spendings, uses, wallUs }: NonNullable<Treasurer['papers']>,
+): Map<string, number> {
+  const balances = new Map<string, number>();
+  const add = (account: string, micros: number): void => {
+    balances.set(account, (balances.get(account) ?? 0) + micros);
+  };
+  const accountOf = (user: number): string => `subscriber ${identities.idOf(user)}`;
+  for (const { subscriber, micros } of payments.filter((one) => one.wallUs <= wallUs)) {
+    add('cash', micros);
+    add(accountOf(subscriber), -micros);
+  }
+  for (const { purpose, subscriber, isImport, micros } of spendings.filter((one) => one.wallUs <= wallUs)) {
+    add(subscriber === null ? 'cash' : accountOf(subscriber), -micros);
+    add(subscriber !== null ? 'rebate' : isImport ? 'imports' : SPENT[purpose], micros);
+  }
+  for (const [user, terms] of subscriptions)
+    for (const charge of chargesOf(scenario.parameters, tariffs, terms, uses.get(user) ?? [], wallUs)) {
+      const { fixedMicros, renewalPpm, jobsPpm, levyPpm } = charge.tariff;
+      const earned = fixedMicros + Math.floor(charge.thousandths / 1_000);
+      let left = microsOf(charge);
+      add(accountOf(user), left);
+      const income = 1_000_000 - renewalPpm - jobsPpm - levyPpm;
+      for (const [account, ppm] of Object.entries({
+        renewal: renewalPpm,
+        jobs: jobsPpm,
+        levy: levyPpm,
+        income,
+      })) {
+        const micros = Number((BigInt(earned) * BigInt(ppm)) / 1_000_000n);
+        add(account, -micros);
+        left -= micros;
+      }
+      // What dividing leaves over is nobody's.
+      add('rounding', -left);
+    }
+  return balances;
+}

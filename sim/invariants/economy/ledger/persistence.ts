@@ -1,0 +1,138 @@
+import type { Ledger } from '../../../../core/economy/ledger/state.ts';
+import type { Settlement } from '../../../../core/economy/settlement/state.ts';
+import type { Usage } from '../../../../core/economy/usage/state.ts';
+import type { Use } from '../../../../core/economy/ledger/documents.ts';
+import type { Machine } from '../../../world/machine.ts';
+import type { World } from '../../../world/world.ts';
+import { easeUs, isHonest } from '../../support/node-conditions.ts';
+import { Invariant, mayForget } from '../../invariant.ts';
+import { tokensOf, usesOf } from '../usage/accounts.ts';
+import { isPaidFor } from '../settlement/agreed-prices.ts';
+import { flatMap } from '../../support/lists.ts';
+
+/** Each node is looked at once in so many seconds; one that has many records, once in a second for so many of them. */
+const EVERY = 4;
+const RECORDS = 2;
+
+/** What has crossed is to be written after a second. */
+const UNWRITTEN_US = 3_000_000;
+
+/** Sorts of records, by what follows the name of an account between clusters. */
+const SORT = /^settlement\/[^/]+\/(entries|statement|items|remittance)\//;
+
+/** What a node had when it was last looked at: how many records of each sort, and its uses. */
+interface Had {
+  readonly lives: number;
+  readonly counts: string;
+  readonly uses: readonly Use[];
+  atUs: number;
+}
+
+/** R2-10: a node that crashes now knows all of it again. */
+export class MoneyStored extends Invariant {
+  readonly name = 'money-stored';
+  readonly promise =
+    'what a node knows of money and use lies on its disk, once that has answered, and nothing else does';
+  readonly watches = { ticks: true } as const;
+  /** By node: what it had in which life, when it was last looked at. */
+  private readonly had = new Map<number, Had>();
+
+  /** By node, life and account: the first crossing that is not written yet, and when it was first seen. */
+  private readonly unwritten = new Map<string, { readonly id: string; readonly atUs: number }>();
+
+  override onTick(world: World): void {
+    if (!isPaidFor(world)) return;
+    const second = Math.floor(world.nowUs / 1_000_000);
+    for (const machine of world.own) {
+      this.judgeUnwritten(world, machine);
+      const every = Math.max(EVERY, Math.floor(machine.platter.records.size / RECORDS));
+      if ((second + machine.index) % every === 0 && isAtRest(world, machine)) this.judge(world, machine);
+    }
+  }
+
+  private judgeUnwritten(world: World, machine: Machine): void {
+    const settlement = machine.node.features['settlement'] as Settlement | null;
+    if (settlement === null) return;
+    for (const { account, unwritten } of settlement.accounts.values()) {
+      if (unwritten.length === 0 && this.unwritten.size === 0) continue;
+      const key = `${machine.index} ${machine.lives} ${account.left} ${account.right} ${account.currency}`;
+      const [first] = unwritten;
+      const before = this.unwritten.get(key);
+      if (first === undefined) this.unwritten.delete(key);
+      else if (before?.id !== first.id) this.unwritten.set(key, { id: first.id, atUs: world.nowUs });
+      else if (world.nowUs >= before.atUs + UNWRITTEN_US && easeUs(world, machine) > UNWRITTEN_US)
+        this.violate(
+          world,
+          `${machine.spec.name} has not written what crossed the border ${world.nowUs - before.atUs} µs ago`,
+        );
+    }
+  }
+
+  private judge(world: World, machine: Machine): void {
+    const { features } = machine.node;
+    const ledger = features['ledger'] as Ledger | null;
+    const usage = features['usage'] as Usage | null;
+    const settlement = features['settlement'] as Settlement | null;
+    if (ledger === null && usage === null && settlement === null) return;
+    this.checked++;
+    const { records } = machine.platter;
+    const users = [...(usage?.accounts.values() ?? [])];
+    const accounts = [...(settlement?.accounts.values() ?? [])];
+    const known = {
+      ledger: ledger?.documents.size ?? 0,
+      usage: sumOf(users, ({ months }) => sumOf([...months.values()], ({ size }) => size)),
+      entries: sumOf(accounts, ({ batches }) => batches.size),
+      statement: sumOf(accounts, ({ statements }) => statements.length),
+      items: sumOf(accounts, ({ settled }) => sumOf([...settled.values()], (pages) => pages.length)),
+      remittance: sumOf(accounts, ({ remittances }) => remittances.size),
+    };
+    const counts = `${machine.lives} ${records.size} ${Object.values(known).join(' ')}`;
+    // Most nodes have what they had.
+    const before = this.had.get(machine.index);
+    if (before?.counts === counts) {
+      before.atUs = world.nowUs;
+      return;
+    }
+    const written = new Map<string, number>();
+    for (const key of records.keys()) {
+      const name = key.startsWith('usage/')
+        ? 'usage'
+        : key.startsWith('ledger/')
+          ? 'ledger'
+          : SORT.exec(key)?.[1];
+      if (name !== undefined) written.set(name, (written.get(name) ?? 0) + 1);
+    }
+    const wrong = Object.entries(known).filter(([sort, count]) => count !== (written.get(sort) ?? 0));
+    for (const [sort, count] of wrong)
+      this.violate(
+        world,
+        `${machine.spec.name} knows ${count} records of ${sort}, and has ${written.get(sort) ?? 0} on its disk`,
+      );
+    this.compare(world, machine, counts, flatMap(users, usesOf));
+  }
+
+  /** What counts for a request stays so when the node starts again. */
+  private compare(
+    world: World,
+    { index, lives, diskLostUs, spec }: Machine,
+    counts: string,
+    uses: readonly Use[],
+  ): void {
+    const before = this.had.get(index);
+    this.had.set(index, { lives, counts, uses, atUs: world.nowUs });
+    if (before === undefined || before.lives === lives || diskLostUs >= before.atUs) return;
+    const known = new Map(uses.map((use) => [use.id, tokensOf(use)]));
+    if (before.uses.some((use) => (known.get(use.id) ?? 0) > tokensOf(use)))
+      this.violate(world, `${spec.name} has started, and goes by another use of a request than before`);
+  }
+}
+
+function sumOf<T>(items: readonly T[], count: (item: T) => number): number {
+  return items.reduce((sum, item) => sum + count(item), 0);
+}
+
+/** It has started, and waits for nothing from its disk, which is an honest one. */
+function isAtRest(world: World, machine: Machine): boolean {
+  const { node, spec } = machine;
+  return isHonest(machine) && node.features.writes === null && !mayForget(world, spec.name);
+}

@@ -1,0 +1,251 @@
+import type { SettlementAsked, SettlementPage } from '../../../../core/economy/settlement/messages.ts';
+import type { Use } from '../../../../core/economy/ledger/documents.ts';
+import type { Item } from '../../../../core/economy/settlement/documents.ts';
+import type { Entry, Held, Settlement } from '../../../../core/economy/settlement/state.ts';
+import type { Envelope } from '../../../../core/kernel/envelope.ts';
+import { kindOf } from '../../../../core/node/kinds.ts';
+import { WALL_EPOCH_US } from '../../../base/clocks.ts';
+import type { Machine } from '../../../world/machine.ts';
+import type { World } from '../../../world/world.ts';
+import { easeUs, lastHarmUs, READY, worldPeerOf } from '../../support/node-conditions.ts';
+import { hadFullDisk, Invariant, mayForget } from '../../invariant.ts';
+import { RECEIPT } from '../usage/accounts.ts';
+import { costsOf, isPaidFor } from './agreed-prices.ts';
+
+type Statement = Held['statements'][number];
+
+/** A bridge asks another what that has not settled. */
+const SETTLEMENT_ASKED = kindOf('DISCOVER', 12);
+const SETTLEMENT_PAGE = kindOf('RESPONSE', 31);
+/** Clusters settle under half of the id of a use. */
+const ID_LENGTH = 32;
+/** Periods in which something can be settled. */
+const PERIODS = 3;
+
+/** A month is settled so long after its end, at a node that starts then as well. */
+const SETTLED_US = 15_000_000;
+
+/** What a bridge has of an account. */
+interface Entered {
+  readonly entries: Map<string, Entry & { readonly sinceUs: number }>;
+  /** Entries by the batch that have been read. */
+  readonly read: Map<string, number>;
+}
+
+/** R2-9: statements against what both signers have entered. */
+export class SettlementsWhole extends Invariant {
+  readonly name = 'settlements-whole';
+  readonly promise =
+    'two clusters settle what both have entered, at the same price, and all of that: once, soon after each month, and before three have gone by';
+  readonly watches = { sent: [SETTLEMENT_ASKED, SETTLEMENT_PAGE, RECEIPT], ticks: true } as const;
+  /** Of what people have receipts for, by the id under which clusters settle it. */
+  private readonly tokens = new Map<string, number>();
+  /** By bridge and account. */
+  private readonly entered = new Map<string, Entered>();
+  /** By bridge, account and end of the period: when it first asked what the other side has. */
+  private readonly askedUs = new Map<string, number>();
+  /** Until when what has not been settled was asked for, by question. */
+  private readonly untilWallUs = new Map<string, number>();
+  /** By account: the statement of each item, and each statement that has been judged, by its number. */
+  private readonly settled = new Map<string, Map<string, number>>();
+
+  override onSent(world: World, envelope: Envelope): void {
+    const { kind, body } = envelope;
+    if (kind === SETTLEMENT_PAGE) this.judgePage(world, envelope);
+    else if (kind === RECEIPT) {
+      const { id, contextTokens, generatedTokens } = body as Use;
+      this.tokens.set(id.slice(0, ID_LENGTH), contextTokens + generatedTokens);
+    } else this.noteQuestion(world, envelope);
+  }
+
+  private noteQuestion({ machines, nowUs }: World, envelope: Envelope): void {
+    const { from, body } = envelope;
+    const { account, number, untilWallUs } = body as SettlementAsked;
+    if (number > 0 || machines[from] === undefined) return;
+    const key = `${from} ${nameOf(account)} ${untilWallUs}`;
+    if (!this.askedUs.has(key)) this.askedUs.set(key, nowUs);
+    this.untilWallUs.set(questionOf(envelope), untilWallUs);
+  }
+
+  /** The other side signs nothing that came after the end of a period. */
+  private judgePage(world: World, envelope: Envelope): void {
+    const { account, number, items } = envelope.body as SettlementPage;
+    const machine = world.machines[envelope.from];
+    const untilWallUs = this.untilWallUs.get(questionOf(envelope));
+    if (number > 0 || machine === undefined || machine.adversary !== null || untilWallUs === undefined)
+      return;
+    const state = machine.node.features['settlement'] as Settlement | null;
+    const held = [...(state?.accounts.values() ?? [])].find((one) => nameOf(one.account) === nameOf(account));
+    const inTime = new Set(
+      [...(held?.batches.values() ?? [])].flatMap((batch) =>
+        batch.flatMap(({ id, wallUs }) => (wallUs <= untilWallUs ? [id] : [])),
+      ),
+    );
+    if (items.length > 0) this.checked++;
+    if (items.some(({ id }) => !inTime.has(id)))
+      this.violate(world, `${machine.spec.name} tells as part of a period what came after it`);
+  }
+
+  override onTick(world: World): void {
+    if (!isPaidFor(world)) return;
+    for (const machine of world.own) {
+      const state = machine.node.features['settlement'] as Settlement | null;
+      if (state === null || !machine.isUp || machine.node.phase !== READY) continue;
+      for (const held of state.accounts.values()) this.read(world, machine, held);
+    }
+    for (const machine of world.own) {
+      const state = machine.node.features['settlement'] as Settlement | null;
+      if (state === null || !machine.isUp || machine.node.phase !== READY) continue;
+      for (const held of state.accounts.values()) this.judgeNew(world, machine, held);
+    }
+  }
+
+  private read({ nowUs }: World, machine: Machine, { account, batches }: Held): void {
+    const { entries, read } = this.enteredBy(machine, nameOf(account));
+    for (const [name, batch] of batches) {
+      const known = read.get(name) ?? 0;
+      if (known === batch.length) continue;
+      read.set(name, batch.length);
+      for (const entry of batch.slice(known)) {
+        const other = entries.get(entry.id);
+        if (other === undefined || entry.micros < other.micros)
+          entries.set(entry.id, { sinceUs: nowUs, ...entry });
+      }
+    }
+  }
+
+  /** What was not on its disk yet it has forgotten when it starts again. */
+  private enteredBy({ index, lives }: Machine, account: string): Entered {
+    const key = `${index} ${lives} ${account}`;
+    let entered = this.entered.get(key);
+    if (entered === undefined) this.entered.set(key, (entered = { entries: new Map(), read: new Map() }));
+    return entered;
+  }
+
+  /** What the signer of `left` has taken since the last tick. */
+  private judgeNew(world: World, machine: Machine, held: Held): void {
+    const account = nameOf(held.account);
+    let settled = this.settled.get(account);
+    if (settled === undefined) this.settled.set(account, (settled = new Map()));
+    for (const statement of held.statements.slice(-PERIODS)) {
+      if (settled.has(`${statement.number}`)) continue;
+      const items = (held.settled.get(statement.number) ?? []).flat();
+      if (items.length === statement.count) this.judge(world, machine, held, statement, items, settled);
+    }
+  }
+
+  private judge(
+    world: World,
+    machine: Machine,
+    held: Held,
+    statement: Statement,
+    items: readonly Item[],
+    settled: Map<string, number>,
+  ): void {
+    const account = nameOf(held.account);
+    const { number } = statement;
+    const [left, right] = statement.signatures.map(
+      ({ bridge }) => world.machines[worldPeerOf(world, machine, bridge)],
+    );
+    if (left !== machine || right === undefined) return;
+    settled.set(`${number}`, number);
+    if (!isSound(world, left, right)) return;
+    this.checked++;
+    const complain = (what: string): void =>
+      this.violate(world, `statement ${number} of ${left.spec.cluster} and ${right.spec.cluster} ${what}`);
+    const sides = [left, right].map((one) => this.enteredBy(one, account).entries);
+    const readUs = this.askedUs.get(`${left.index} ${account} ${statement.wallUs}`) ?? -Infinity;
+    // Who has started since may have lost what was not on its disk yet, or dropped what is settled.
+    const isLasting = left.anchorUs < readUs && right.anchorUs < readUs;
+    for (const { id, micros, isLeft } of items) {
+      if (settled.has(id)) complain(`settles again what statement ${settled.get(id)} has`);
+      settled.set(id, number);
+      const tokens = this.tokens.get(id);
+      const [server, served] = isLeft ? [left, right] : [right, left];
+      if (
+        tokens !== undefined &&
+        !costsOf(world, server.spec.cluster, served.spec.cluster, tokens).has(micros)
+      )
+        complain('has something at a price that they have never agreed on');
+      const entries = sides.map((side) => side.get(id));
+      // Of a request that has crossed twice the cheaper entry may have lapsed before the other.
+      const mayLapse = (entry: Entry): boolean =>
+        entry.micros < micros && entry.wallUs <= (held.statements[number - 1 - PERIODS]?.wallUs ?? 0);
+      if (
+        entries.some(
+          (entry) => entry !== undefined && !isAlike(entry, { micros, isLeft }) && !mayLapse(entry),
+        )
+      )
+        complain('has something at another price than one of them has entered');
+      else if (isLasting && entries.includes(undefined))
+        complain('has something that one of them has not entered');
+    }
+    const lastUs = held.statements[number - 2]?.wallUs ?? 0;
+    // A bridge that restarts with a full disk forgets its statement, and that month goes into a later one.
+    const wasFull = [left, right].some(({ spec, lives }) => lives > 1 && hadFullDisk(world, spec.name));
+    // Of all months at whose ends it was down it makes one statement, when it is back.
+    const endUs = statement.wallUs - WALL_EPOCH_US;
+    const wasDown = [left, right].some(({ anchorUs, lives }) => lives > 1 && anchorUs > endUs);
+    if (
+      !wasFull &&
+      !wasDown &&
+      this.isCalm(world, left, right) &&
+      this.isLate(world, statement, lastUs, items, sides)
+    )
+      complain('has something of a month for which there was none');
+    const sinceWallUs = held.statements[number - 1 - PERIODS]?.wallUs ?? 0;
+    const isDue = ({ wallUs, sinceUs }: { wallUs: number; sinceUs: number }): boolean =>
+      wallUs <= statement.wallUs && wallUs >= sinceWallUs && sinceUs < readUs;
+    for (const [id, entry] of sides[0]) {
+      const other = sides[1].get(id);
+      if (settled.has(id) || !isAlike(other, entry) || !isDue(entry) || !isDue(other!)) continue;
+      complain('lacks something that both have entered');
+      return;
+    }
+  }
+
+  /** Whether nothing has kept two bridges from settling for so long. */
+  private isCalm(world: World, left: Machine, right: Machine): boolean {
+    const easedUs = Math.min(easeUs(world, left), easeUs(world, right), world.nowUs - lastHarmUs(world));
+    return easedUs >= SETTLED_US;
+  }
+
+  /** Whether both had long entered something of a month that no statement was made of. */
+  private isLate(
+    { scenario, nowUs }: World,
+    { wallUs }: Statement,
+    lastUs: number,
+    items: readonly Item[],
+    sides: readonly Entered['entries'][],
+  ): boolean {
+    const before = wallUs - scenario.parameters.billingMonthUs;
+    const isOld = (entry: (Entry & { readonly sinceUs: number }) | undefined): boolean =>
+      entry !== undefined && entry.wallUs <= before && entry.sinceUs < nowUs - SETTLED_US;
+    return lastUs < before && items.some(({ id }) => sides.every((side) => isOld(side.get(id))));
+  }
+}
+
+function isAlike(
+  one: Pick<Entry, 'micros' | 'isLeft'> | undefined,
+  other: Pick<Entry, 'micros' | 'isLeft'>,
+): boolean {
+  return one !== undefined && one.micros === other.micros && one.isLeft === other.isLeft;
+}
+
+function questionOf({ origin, originBoot, n }: Envelope): string {
+  return `${origin} ${originBoot} ${n}`;
+}
+
+function nameOf({ left, right, currency }: Statement | Held['account']): string {
+  return `${left} ${right} ${currency}`;
+}
+
+/** Whether all bridges of both clusters are honest, and none has lost what it had. */
+function isSound(world: World, left: Machine, right: Machine): boolean {
+  return world.machines.every(
+    (one) =>
+      !one.spec.types.includes('bridge') ||
+      (one.cluster !== left.cluster && one.cluster !== right.cluster) ||
+      (one.adversary === null && one.diskLostUs < 0 && !mayForget(world, one.spec.name)),
+  );
+}

@@ -1,0 +1,62 @@
+import type { Settlement } from '../../../../core/economy/settlement/state.ts';
+import type { Envelope } from '../../../../core/kernel/envelope.ts';
+import { ANSWER, type Answer } from '../../../../core/node/kinds.ts';
+import type { Machine } from '../../../world/machine.ts';
+import type { World } from '../../../world/world.ts';
+import { Invariant } from '../../invariant.ts';
+
+/** R2-9: what one side has not entered, or at another price, nobody owes. */
+export class CrossingsEntered extends Invariant {
+  readonly name = 'crossings-entered';
+  readonly promise =
+    'a bridge enters each answer that it hands over a border, or takes from there, with who has served it, when, and what that costs by their peering';
+  readonly watches = { handled: [ANSWER], sent: [ANSWER] } as const;
+  /** In which event a bridge was last brought an answer, and by whom: what it says again later it has entered before. */
+  private broughtIn = -1;
+  private broughtBy = -1;
+
+  override onHandled({ machines, events }: World, { from, to }: Envelope): void {
+    if (to >= machines.length || machines[to].node.bridge === null) return;
+    this.broughtIn = events;
+    this.broughtBy = from;
+  }
+
+  override onSent(world: World, { from, to, body }: Envelope): void {
+    if (this.broughtIn !== world.events) return;
+    const [source, bridge, sink] = [world.machines[this.broughtBy], world.machines[from], world.machines[to]];
+    if (source === undefined || bridge === undefined || bridge.adversary !== null) return;
+    const isServed = sink !== undefined && sink.cluster !== bridge.cluster;
+    if (isServed) this.judge(world, bridge, sink, true, body as Answer);
+    else if (source.cluster !== bridge.cluster) this.judge(world, bridge, source, false, body as Answer);
+  }
+
+  private judge(world: World, bridge: Machine, other: Machine, isServed: boolean, answer: Answer): void {
+    const { node, spec } = bridge;
+    const { own, held } = node.bridge!.agreements;
+    const { peering } = [...held.values()].find(({ peering: { left, right } }) =>
+      [left.cluster, right.cluster].includes(other.spec.cluster),
+    ) ?? { peering: null };
+    if (!peering?.price) return;
+    const { left, right, price } = peering;
+    const server = left.cluster === (isServed ? spec : other.spec).cluster ? left : right;
+    const tokens = answer.contextTokens + answer.generatedTokens;
+    const micros = Math.floor((tokens * (server === left ? price.leftMicros : price.rightMicros)) / 1_000);
+    if (micros === 0) return;
+    this.checked++;
+    const across = left.genesis === own ? right.genesis : left.genesis;
+    const accounts = (node.features['settlement'] as Settlement | null)?.accounts.values() ?? [];
+    const kept = [...accounts].find(
+      ({ account }) => account.currency === price.currency && [account.left, account.right].includes(across),
+    );
+    const entry = kept?.unwritten.at(-1) ?? kept?.batches.get(kept.growing)?.at(-1);
+    const isRight =
+      entry?.micros === micros &&
+      entry.isLeft === (kept!.account.left === server.genesis) &&
+      entry.wallUs === world.stepper.clockOf(bridge).wallUs;
+    if (!isRight)
+      this.violate(
+        world,
+        `${spec.name} does not enter that ${server.cluster} has served an answer for ${micros} micros`,
+      );
+  }
+}

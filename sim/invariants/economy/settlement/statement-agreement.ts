@@ -1,0 +1,107 @@
+import type { Held, Settlement } from '../../../../core/economy/settlement/state.ts';
+import type { Envelope } from '../../../../core/kernel/envelope.ts';
+import { ANSWER, type Answer } from '../../../../core/node/kinds.ts';
+import type { Machine } from '../../../world/machine.ts';
+import type { World } from '../../../world/world.ts';
+import { READY } from '../../support/node-conditions.ts';
+import { Invariant, mayForget } from '../../invariant.ts';
+import { pricesOf } from './agreed-prices.ts';
+
+type Statement = Held['statements'][number];
+
+/** R2-4, R2-9. */
+export class SettlementsTrue extends Invariant {
+  readonly name = 'settlements-true';
+  readonly promise =
+    'two clusters never hold different statements about one period, and settle no more than what answers that crossed their border cost';
+  readonly watches = { sent: [ANSWER], ticks: true } as const;
+  /** What each answer has cost at most, and the sums of that by who has served whom in which currency. */
+  private readonly costs = new Map<string, number>();
+  private readonly served = new Map<string, number>();
+  /** The first that anybody has held, by account and number; and how many of each machine have been judged. */
+  private readonly firsts = new Map<string, { readonly statement: Statement; readonly by: string }>();
+  private readonly judged = new Map<string, number>();
+
+  override onSent(world: World, { from, to, origin, originBoot, n, body }: Envelope): void {
+    const [server, served] = [world.machines[from], world.machines[to]];
+    if (server === undefined || served === undefined || server.cluster === served.cluster) return;
+    const { contextTokens, generatedTokens } = body as Answer;
+    for (const [currency, micros] of pricesOf(world, server.spec.cluster, served.spec.cluster)) {
+      const way = `${server.spec.cluster} ${served.spec.cluster} ${currency}`;
+      const key = `${way} ${origin} ${originBoot} ${n}`;
+      const before = this.costs.get(key) ?? 0;
+      const cost = Math.max(before, Math.floor(((contextTokens + generatedTokens) * micros) / 1_000));
+      this.costs.set(key, cost);
+      this.served.set(way, (this.served.get(way) ?? 0) + cost - before);
+    }
+  }
+
+  override onTick(world: World): void {
+    if (this.served.size === 0) return;
+    // Two sides that are both false may agree on anything.
+    const falseOnes = new Set(
+      world.machines.filter((one) => one.adversary !== null).map((one) => one.spec.cluster),
+    );
+    for (const machine of world.own) {
+      const state = machine.node.features['settlement'] as Settlement | null;
+      if (state === null || !machine.isUp || machine.node.phase !== READY) continue;
+      for (const held of state.accounts.values()) {
+        const names = sidesOf(world, held);
+        if (names !== null && !names.some((name) => falseOnes.has(name)))
+          this.judge(world, machine, held, names);
+      }
+    }
+  }
+
+  private judge(world: World, machine: Machine, held: Held, names: readonly [string, string]): void {
+    const { statements, account } = held;
+    const of = `${names.join(' ')} ${account.currency}`;
+    const key = `${machine.index} ${machine.lives} ${of}`;
+    const last = statements.at(-1);
+    // Nobody hears of a statement before it is on the disk.
+    if (last === undefined || held.writing > 0 || this.judged.get(key) === last.number) return;
+    this.judged.set(key, last.number);
+    this.checked++;
+    const { name } = machine.spec;
+    for (const [i, server] of names.entries()) {
+      const micros = statements.reduce((sum, one) => sum + (i === 0 ? one.leftMicros : one.rightMicros), 0);
+      const most = this.served.get(`${server} ${names[1 - i]} ${account.currency}`) ?? 0;
+      if (micros > most)
+        this.violate(
+          world,
+          `${name}: ${micros} micros are settled for what ${server} has served, which cost ${most}`,
+        );
+    }
+    // Signers that have lost what they had signed may sign something else, until they hear of it.
+    const bridges = world.machines.filter(
+      ({ spec }) => names.includes(spec.cluster) && spec.types.includes('bridge'),
+    );
+    if (bridges.some((one) => one.diskLostUs >= 0 || mayForget(world, one.spec.name))) return;
+    for (const statement of statements) {
+      const first = this.firsts.get(`${of} ${statement.number}`);
+      if (first === undefined) this.firsts.set(`${of} ${statement.number}`, { statement, by: name });
+      else if (!isSame(first.statement, statement))
+        this.violate(
+          world,
+          `${name} holds another statement ${statement.number} with ${of} than ${first.by}`,
+        );
+    }
+  }
+}
+
+function isSame(one: Statement, other: Statement): boolean {
+  return (
+    one.leftMicros === other.leftMicros &&
+    one.rightMicros === other.rightMicros &&
+    one.items === other.items &&
+    one.wallUs === other.wallUs
+  );
+}
+
+/** The clusters of an account, in its order; null: the world does not know them. */
+function sidesOf({ machines }: World, { account }: Held): readonly [string, string] | null {
+  const nameOf = (genesis: string): string | undefined =>
+    machines.find(({ node }) => node.bridge?.agreements.own === genesis)?.spec.cluster;
+  const [left, right] = [nameOf(account.left), nameOf(account.right)];
+  return left === undefined || right === undefined ? null : [left, right];
+}

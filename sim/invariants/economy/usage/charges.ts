@@ -1,0 +1,105 @@
+import type { Subscription, Tariff, Use } from '../../../../core/economy/ledger/documents.ts';
+import type { Parameters } from '../../../../core/schema/parameters.ts';
+import type { Begun } from './accounts.ts';
+
+/** What somebody is charged for a month. */
+export interface Charge {
+  /** With which the month began. */
+  readonly tariff: Tariff;
+  /** In thousandths of a micro: nobody pays a part of one. */
+  readonly thousandths: number;
+}
+
+/** R2-2, R2-8: worked out again, where days and months have a length of their own: fixed charges, and tokens beyond lifelines and what is prepaid. */
+export function chargesOf(
+  { billingDayUs, billingMonthUs }: Pick<Parameters, 'billingDayUs' | 'billingMonthUs'>,
+  tariffs: readonly Begun[],
+  subscriptions: readonly Subscription[],
+  uses: readonly Use[],
+  untilWallUs: number,
+): Charge[] {
+  if (tariffs.length === 0 || subscriptions.length === 0) return [];
+  const monthOf = (wallUs: number): number => Math.floor(wallUs / billingMonthUs);
+  const begins = [...subscriptions, ...tariffs].map(({ fromWallUs }) => fromWallUs);
+  const byMonth = new Map<number, Use[]>();
+  for (const use of uses) {
+    const ofMonth = byMonth.get(monthOf(use.wallUs));
+    if (ofMonth === undefined) byMonth.set(monthOf(use.wallUs), [use]);
+    else ofMonth.push(use);
+  }
+  const charges: Charge[] = [];
+  for (let month = monthOf(Math.min(...begins)); month <= monthOf(untilWallUs); month++) {
+    const startUs = month * billingMonthUs;
+    const changes = begins.filter((wallUs) => wallUs > startUs && wallUs < startUs + billingMonthUs);
+    const firstUs = [startUs, ...changes.sort((left, right) => left - right)].find(
+      (wallUs) => lastOf(tariffs, wallUs) !== undefined && isCharged(termsAt(subscriptions, wallUs)),
+    );
+    if (firstUs === undefined) continue;
+    charges.push({
+      tariff: lastOf(tariffs, firstUs)!.tariff,
+      thousandths: chargeTokens(billingDayUs, tariffs, subscriptions, byMonth.get(month) ?? []),
+    });
+  }
+  return charges;
+}
+
+/** In whole micros: the last one is paid in full. */
+export function microsOf({ tariff, thousandths }: Charge): number {
+  return tariff.fixedMicros + Math.ceil(thousandths / 1_000);
+}
+
+function lastOf<T extends { readonly fromWallUs: number }>(all: readonly T[], wallUs: number): T | undefined {
+  return all.findLast(({ fromWallUs }) => fromWallUs <= wallUs);
+}
+
+function termsAt(subscriptions: readonly Subscription[], wallUs: number): Subscription | undefined {
+  const last = lastOf(subscriptions, wallUs);
+  return last !== undefined && wallUs < last.untilWallUs ? last : undefined;
+}
+
+/** A subscription of one microsecond marks the end of an account, and costs nothing. */
+function isCharged(terms: Subscription | undefined): boolean {
+  return terms !== undefined && terms.untilWallUs - terms.fromWallUs > 1;
+}
+
+function chargeTokens(
+  dayUs: number,
+  tariffs: readonly Begun[],
+  subscriptions: readonly Subscription[],
+  uses: readonly Use[],
+): number {
+  const lifelines = new Map<number, number>();
+  let [prepaid, metered, thousandths] = [0, 0, 0];
+  const inOrder = uses.toSorted((left, right) => left.wallUs - right.wallUs || (left.id < right.id ? -1 : 1));
+  for (const { wallUs, contextTokens, generatedTokens, mibHours } of inOrder) {
+    const tariff = lastOf(tariffs, wallUs)?.tariff;
+    const terms = termsAt(subscriptions, wallUs);
+    const tokens = contextTokens + generatedTokens;
+    if (tariff === undefined || terms === undefined) continue;
+    thousandths += (mibHours ?? 0) * (tariff.storageMicros ?? 0);
+    if (tokens === 0) continue;
+    const day = Math.floor(wallUs / dayUs);
+    const free = lifelines.get(day) ?? 0;
+    if (free < tariff.lifelineRequests) {
+      lifelines.set(day, free + 1);
+      continue;
+    }
+    const covered = Math.min(tokens, Math.max(0, terms.prepaidTokens - prepaid));
+    prepaid += covered;
+    const before = metered;
+    metered += tokens - covered;
+    thousandths += priceUpTo(tariff, metered) - priceUpTo(tariff, before);
+  }
+  return thousandths;
+}
+
+/** What so many tokens cost that are the first of their month, in thousandths. */
+function priceUpTo({ blocks }: Tariff, tokens: number): number {
+  let [sum, from] = [0, 0];
+  blocks.forEach(({ upToTokens, microsPerThousand }, i) => {
+    const end = i === blocks.length - 1 ? tokens : Math.min(tokens, upToTokens);
+    if (end > from) sum += (end - from) * microsPerThousand;
+    from = Math.max(from, end);
+  });
+  return sum;
+}

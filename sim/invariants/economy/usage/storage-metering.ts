@@ -1,0 +1,192 @@
+import type { Use } from '../../../../core/economy/ledger/documents.ts';
+import type { Usage } from '../../../../core/economy/usage/state.ts';
+import type { Envelope } from '../../../../core/kernel/envelope.ts';
+import { NOTE_POD_GONE, SIGN } from '../../../../core/node/kinds.ts';
+import { WALL_EPOCH_US } from '../../../base/clocks.ts';
+import type { Account } from '../../../people/billing.ts';
+import type { OwnedPod } from '../../../people/owned-pod.ts';
+import type { Treasurer } from '../../../people/treasurer.ts';
+import type { Machine } from '../../../world/machine.ts';
+import type { World } from '../../../world/world.ts';
+import { easeUs, isHonest, lastHarmUs, ownPeerOf } from '../../support/node-conditions.ts';
+import { MADE_GOOD_US } from '../../support/disk-losses.ts';
+import { Invariant } from '../../invariant.ts';
+import { KnownAccounts } from './accounts.ts';
+import { Lives } from '../../support/per-boot.ts';
+
+/** By then gateways have heard what pod hosts have counted at the end of a day. */
+const TOLD_US = 10_000_000;
+/** What had changed so long before the end of a day had done so by any right clock. */
+const SURELY_US = 2_000_000;
+/** A host has counted within so long. */
+const COUNTED_US = 100_000;
+const MIB = 1_048_576;
+const HOUR_US = 3_600_000_000;
+
+/** What a pod takes, by the copies of hosts. */
+interface Size {
+  bytes: number;
+  /** Since when no host has had another. */
+  sinceUs: number;
+  /** The most that any ever had. */
+  mostBytes: number;
+}
+
+const inOrder = (left: string, right: string): number => (left < right ? -1 : 1);
+
+/** What a host is to count at the end of a day, and what it has counted. */
+class Night {
+  day = -1;
+  /** MiB-hours of each pod that costs something, as it was at the last tick; null: the host was not at ease, or a copy has gone since. */
+  due: string | null = null;
+  counted: Use[] = [];
+}
+
+/** R2-1, R2-7: by what pods took on disks, where days have a length of their own. */
+export class StorageCounted extends Invariant {
+  readonly name = 'storage-counted';
+  override readonly subject = 'pods';
+  readonly promise =
+    'where pods cost something their owners are told of all that these took, once a day, and not once a copy';
+  readonly watches = { sent: [SIGN], notes: [NOTE_POD_GONE], ticks: true } as const;
+  private readonly nights = new Lives(() => new Night());
+  private readonly accounts = new KnownAccounts();
+  private readonly sizes = new Map<OwnedPod, Size>();
+  /** By cluster, the last day that was judged. */
+  private readonly judged = new Map<number, number>();
+
+  override onSent(world: World, { from, n }: Envelope): void {
+    const machine = world.machines[from];
+    if (machine.node.pods === null) return;
+    const use = (machine.node.features['usage'] as Usage | null)?.signing.get(n)?.use;
+    if (use === undefined || use.mibHours === null) return;
+    this.nights.of(machine).counted.push(use);
+    // A pod may be written and deleted between two ticks, with the end of a day in between.
+    for (const pod of podsOf(world, machine.cluster)) this.measure(world, machine.cluster, pod);
+  }
+
+  /** A copy may go and be back between two ticks. */
+  override onNoted({ machines }: World, { from }: Envelope): void {
+    this.nights.of(machines[from]).due = null;
+  }
+
+  /** Each host counts for itself, since any other may be down. */
+  private judgeHost(world: World, machine: Machine): void {
+    const { billingDayUs } = world.scenario.parameters;
+    const { spec, node } = machine;
+    const night = this.nights.of(machine);
+    const day = Math.floor(world.stepper.clockOf(machine).wallUs / billingDayUs);
+    const isOff = world.scenario.faults.some(
+      (fault) => fault.kind === 'clock' && fault.nodes.includes(spec.name),
+    );
+    const isAble = isHonest(machine) && easeUs(world, machine) > 0 && !isOff;
+    const all = podsOf(world, machine.cluster).flatMap(({ id, owner }) => {
+      const { copy = null, law } = node.pods?.entries.get(id) ?? {};
+      const bytes = copy?.versions.reduce((sum, { content }) => sum + content.sizeBytes, 0) ?? 0;
+      const price = this.accounts.termsOf(world, machine, owner)?.tariff.storageMicros ?? null;
+      return bytes === 0 || price === null || law!.deletion !== null || law!.policy === null
+        ? []
+        : `${ownPeerOf(world, machine, owner)}: ${Math.ceil((bytes / MIB) * (billingDayUs / HOUR_US))}`;
+    });
+    const due = isAble ? all.sort(inOrder).join(', ') : null;
+    // The day may have ended in this very moment.
+    if (day > night.day && world.stepper.clockOf(machine).wallUs % billingDayUs < COUNTED_US) return;
+    if (day === night.day + 1 && due !== null && due === night.due) {
+      const uses = night.counted.filter(({ wallUs }) => Math.floor(wallUs / billingDayUs) === night.day);
+      const counted = uses.map(({ subscriber, mibHours }) => `${subscriber}: ${mibHours}`).sort(inOrder);
+      this.checked++;
+      if (counted.join(', ') !== due)
+        this.violate(
+          world,
+          `${spec.name} counts ${uses.length} pods at the end of a day, and not just the ${all.length} as they lie there`,
+        );
+    }
+    if (day !== night.day) night.counted = [];
+    [night.day, night.due] = [day, due];
+  }
+
+  override onTick(world: World): void {
+    const { billingDayUs } = world.scenario.parameters;
+    if (billingDayUs === 0) return;
+    for (const treasurer of world.treasurers.list) {
+      const { cluster } = treasurer;
+      const { economy } = world.scenario.clusters[cluster];
+      if (economy!.tariffs.every(({ storageMicros }) => storageMicros === undefined)) continue;
+      for (const pod of podsOf(world, cluster)) this.measure(world, cluster, pod);
+      for (const machine of world.own)
+        if (machine.cluster === cluster && machine.spec.podStorage !== null) this.judgeHost(world, machine);
+      const day = Math.floor((WALL_EPOCH_US + world.nowUs - TOLD_US) / billingDayUs) - 1;
+      if (day === (this.judged.get(cluster) ?? day)) {
+        this.judged.set(cluster, day);
+        continue;
+      }
+      this.judged.set(cluster, day);
+      for (const account of treasurer.billing.accounts) this.judge(world, treasurer, account, day);
+    }
+  }
+
+  private measure({ machines, nowUs }: World, cluster: number, pod: OwnedPod): void {
+    const copies = machines.flatMap((machine) => {
+      const copy = machine.cluster === cluster ? machine.node.pods?.entries.get(pod.id)?.copy : null;
+      return copy === null || copy === undefined
+        ? []
+        : [copy.versions.reduce((sum, { content }) => sum + content.sizeBytes, 0)];
+    });
+    const [least, most] = copies.length === 0 ? [0, 0] : [Math.min(...copies), Math.max(...copies)];
+    const size = this.sizes.get(pod) ?? { bytes: 0, sinceUs: nowUs, mostBytes: 0 };
+    this.sizes.set(pod, size);
+    if (least !== most || most !== size.bytes) size.sinceUs = nowUs;
+    size.bytes = most;
+    size.mostBytes = Math.max(size.mostBytes, most);
+  }
+
+  private judge(world: World, { cluster }: Treasurer, { payer, subscriptions }: Account, day: number): void {
+    const { billingDayUs } = world.scenario.parameters;
+    const pods = podsOf(world, cluster).filter(({ owner }) => owner === payer.user);
+    const members = world.machines.filter((one) => one.cluster === cluster);
+    if (pods.length === 0 || members.some(({ adversary }) => adversary !== null)) return;
+    const counted = new Map<string, number>();
+    for (const { id, mibHours } of usesOf(world, cluster, payer.user, day))
+      counted.set(id, Math.min(mibHours!, counted.get(id) ?? Infinity));
+    const sum = [...counted.values()].reduce((all, one) => all + one, 0);
+    const hoursOf = (bytes: number): number => Math.ceil((bytes / MIB) * (billingDayUs / HOUR_US));
+    const sizes = pods.map((pod) => this.sizes.get(pod)!);
+    const most = sizes.reduce((all, { mostBytes }) => all + hoursOf(mostBytes), 0);
+    const who = world.identities.names[payer.user];
+    this.checked++;
+    if (sum > most || counted.size > pods.length)
+      this.violate(world, `${who} is to pay for ${sum} MiB-hours of a day, and all its pods took ${most}`);
+    const endUs = (day + 1) * billingDayUs - WALL_EPOCH_US;
+    const isQuiet =
+      endUs - lastHarmUs(world) >= MADE_GOOD_US &&
+      sizes.every(({ sinceUs }) => sinceUs < endUs - SURELY_US) &&
+      members.every(
+        (one) => Math.abs(world.stepper.clockOf(one).wallUs - WALL_EPOCH_US - world.nowUs) < SURELY_US,
+      ) &&
+      members.every((one) => one.diskLostUs < 0 && easeUs(world, one) >= MADE_GOOD_US) &&
+      members.every(
+        (one) => (this.accounts.termsOf(world, one, payer.user)?.tariff.storageMicros ?? null) !== null,
+      );
+    if (!isQuiet || subscriptions.at(-1)!.untilWallUs <= WALL_EPOCH_US + endUs) return;
+    const due = sizes.reduce((all, { bytes }) => all + hoursOf(bytes), 0);
+    if (sum !== due)
+      this.violate(world, `${who} is told of ${sum} MiB-hours of a day, and its pods took ${due}`);
+  }
+}
+
+function podsOf({ podOwners }: World, cluster: number): OwnedPod[] {
+  return podOwners.pods.filter(({ owner }) => podOwners.clusterOf(owner) === cluster);
+}
+
+function usesOf(world: World, cluster: number, user: number, day: number): Use[] {
+  const { billingDayUs } = world.scenario.parameters;
+  return world.machines.flatMap((machine) => {
+    const usage = machine.cluster === cluster ? (machine.node.features['usage'] as Usage | null) : null;
+    const months = usage?.accounts.get(ownPeerOf(world, machine, user))?.months.values() ?? [];
+    return [...months].flatMap((uses) =>
+      [...uses.values()].filter(
+        ({ wallUs, mibHours }) => mibHours !== null && Math.floor(wallUs / billingDayUs) === day,
+      ),
+    );
+  });
+}

@@ -1,0 +1,172 @@
+import type { Envelope } from '../../../core/kernel/envelope.ts';
+import { ANSWER, CROSS, REFUSED, WORKING, type Cross, type Refused } from '../../../core/node/kinds.ts';
+import type { RequestSpec } from '../../../core/schema/request-spec.ts';
+import type { UserRequest } from '../../people/users.ts';
+import type { Machine } from '../../world/machine.ts';
+import type { World } from '../../world/world.ts';
+import { isHonest } from '../support/node-conditions.ts';
+import { Invariant, isCovered, labelOf } from '../invariant.ts';
+
+/** NO_CAPABLE_NODE, NO_ELIGIBLE_NODE and CLUSTER_UNREACHABLE, on the wire; and what else others may have said: OVERLOADED and TRUST_TOO_LOW. */
+const NO_ELIGIBLE_NODE = 2;
+const NOBODY: readonly number[] = [1, NO_ELIGIBLE_NODE, 5];
+const NOBODY_ASKED: readonly number[] = [...NOBODY, 3, 6];
+
+/** A request that a bridge is to take abroad. */
+interface Outward {
+  readonly life: number;
+  readonly asker: number;
+  readonly attempt: number;
+  readonly want: RequestSpec;
+  readonly tried: number[];
+}
+
+/** R5.2-4, R5.3-1, R5.3-2. */
+export class CrossingsTried extends Invariant {
+  readonly name = 'crossings-tried';
+  readonly promise =
+    'a bridge gives no request up while it may ask another that it hears, takes in what its peering exports, by whichever bridge of that cluster it comes, and does not begin again with what it has answered';
+  readonly watches = { handled: [CROSS], sent: [CROSS, WORKING, ANSWER, REFUSED], ticks: true } as const;
+  /** By request and bridge. */
+  private readonly outward = new Map<number, Outward>();
+  /** A request that has just been brought, until the bridge has said something to that. */
+  private brought: {
+    readonly event: number;
+    readonly by: number;
+    readonly to: Machine;
+    readonly request: UserRequest;
+    /** Whether it comes from abroad, and is to be taken in. */
+    readonly isWelcome: boolean;
+  } | null = null;
+
+  override onHandled(world: World, envelope: Envelope): void {
+    this.onTick(world);
+    const { from, to, attempt, body } = envelope;
+    const request = world.users.requestOf(envelope);
+    const machine = world.machines[to];
+    if (request === null || machine.node.bridge === null || machine.wire !== null || !isHonest(machine))
+      return;
+    if (world.machines[from]?.adversary !== null) return;
+    const { path, want } = body as Cross;
+    const key = request.index * world.machines.length + to;
+    if (path.length === 0 && this.outward.get(key)?.life !== machine.lives)
+      this.outward.set(key, { life: machine.lives, asker: from, attempt, want, tried: [] });
+    const isWelcome = path.length > 0 && isToComeIn(world, machine, envelope, want);
+    this.brought = { event: world.events, by: from, to: machine, request, isWelcome };
+  }
+
+  override onSent(world: World, envelope: Envelope): void {
+    const { kind, from, to, origin, originBoot, n, attempt, body } = envelope;
+    if (kind === WORKING && this.brought === null) return;
+    const machine = world.machines[from];
+    const bridge = machine?.node.bridge ?? null;
+    if (bridge === null || machine.wire !== null || machine.adversary !== null) return;
+    const request = world.users.requestOf(envelope);
+    if (request === null) return;
+    const complain = (how: string): void =>
+      this.violate(world, `${labelOf(request)}: ${machine.spec.name} ${how}`, request);
+    const { brought } = this;
+    const isAnswered = bridge.answered.holds(origin, originBoot, n);
+    if (brought?.event === world.events && brought.by === to && kind !== CROSS) {
+      this.brought = null;
+      this.checked++;
+      if (kind === WORKING && isAnswered) complain('has answered it, and begins anew with it');
+      const isBarred = kind === REFUSED && (body as Refused).code === NO_ELIGIBLE_NODE;
+      if (isBarred && brought.isWelcome && !isAnswered)
+        complain('does not let it in, and its peering says so');
+    }
+    if (kind === WORKING) return;
+    const key = request.index * world.machines.length + from;
+    const outward = this.outward.get(key);
+    if (kind === CROSS) {
+      if ((body as Cross).path.length > 0) outward?.tried.push(to);
+      return;
+    }
+    const isOutward = outward?.life === machine.lives && outward.asker === to && outward.attempt === attempt;
+    const isInward = (world.machines[to]?.cluster ?? machine.cluster) !== machine.cluster;
+    if (
+      kind === ANSWER &&
+      (isOutward || isInward) &&
+      !isAnswered &&
+      machine.node.config.parameters.maxRemembered > 0
+    )
+      complain('does not remember what it has answered');
+    if (!isOutward || bridge.outward.searches.holds(origin, originBoot, n)) return;
+    this.outward.delete(key);
+    const other =
+      kind === ANSWER || isAnswered ? null : findUnasked(world, machine, outward, body as Refused);
+    if (other !== null && !(outward.tried.length > 0 && this.hasRetries(world, machine)))
+      complain(`gives up, and could ask ${world.machines[other].spec.name}`);
+  }
+
+  /** Of other requests. Those that end later in the same step still had the budget of retries. */
+  private hasRetries({ machines }: World, { index, lives }: Machine): boolean {
+    return [...this.outward].some(
+      ([key, { life, tried }]) => key % machines.length === index && life === lives && tried.length > 1,
+    );
+  }
+
+  override onTick(world: World): void {
+    const { brought } = this;
+    if (brought === null || brought.event === world.events) return;
+    this.brought = null;
+    if (brought.isWelcome)
+      this.violate(
+        world,
+        `${labelOf(brought.request)}: ${brought.to.spec.name} says nothing to ${world.machines[brought.by].spec.name}, which brings it`,
+        brought.request,
+      );
+  }
+}
+
+/** By the peering that a bridge holds. Where clusters pay one another debts may close the border, which others judge. */
+function isToComeIn(world: World, machine: Machine, envelope: Envelope, want: RequestSpec): boolean {
+  const { node, spec } = machine;
+  const { agreements, sessions, inward } = node.bridge!;
+  const sessionOf = (peer: number) =>
+    sessions.sessions.find((one) => one.peer === peer && one.lastHeardUs > 0);
+  const session = sessionOf(envelope.from);
+  const held = agreements.held.get(session?.genesis ?? '');
+  if (session === undefined || held === undefined || held.revocation !== null || want.pods.length > 0)
+    return false;
+  // What one bridge has brought only another of its cluster may take over.
+  const asker = inward.searches.get(envelope.origin, envelope.originBoot, envelope.n)?.asker;
+  if (asker !== undefined && sessionOf(asker)?.genesis !== session.genesis) return false;
+  const { left, right, fromWallUs, untilWallUs, price } = held.peering;
+  const { exports } = left.cluster === spec.cluster ? left : right;
+  const { wallUs } = world.stepper.clockOf(machine);
+  return (
+    price === null &&
+    wallUs >= fromWallUs &&
+    wallUs < untilWallUs &&
+    node.config.decided?.suspendedClusters.includes(session.cluster) !== true &&
+    (exports.includes('*') || exports.includes(want.model)) &&
+    sessions.ownModels.includes(want.model) &&
+    isCovered(spec.region, want.allowedRegions)
+  );
+}
+
+/** A bridge abroad that could have been asked, or null. */
+function findUnasked(
+  world: World,
+  machine: Machine,
+  { want, tried }: Outward,
+  { code }: Refused,
+): number | null {
+  const { bridge, config } = machine.node;
+  const { retries, retryBudgetLeast, sessionSilentUs } = config.parameters;
+  if (want.pods.length > 0 || !(tried.length === 0 ? NOBODY : NOBODY_ASKED).includes(code)) return null;
+  // What others are tried anew with may have left nothing for this one.
+  const isBusy = bridge!.outward.retriesInFlight > 0 || retryBudgetLeast < 2;
+  if (tried.length > retries || (tried.length > 0 && isBusy)) return null;
+  const { monoUs } = world.stepper.clockOf(machine);
+  const open = bridge!.sessions.sessions.find(
+    ({ peer, lastHeardUs, models, region }) =>
+      !tried.includes(peer) &&
+      lastHeardUs > 0 &&
+      monoUs - lastHeardUs < sessionSilentUs &&
+      models.includes(want.model) &&
+      isCovered(region, want.allowedRegions),
+  );
+  return open?.peer ?? null;
+}

@@ -1,0 +1,204 @@
+import type { ManifestVersion } from '../../../core/schema/manifest.ts';
+import type { Envelope } from '../../../core/kernel/envelope.ts';
+import {
+  CLUSTER_NEWS,
+  CROSS,
+  REFUSED,
+  SESSION,
+  WORKING,
+  type ClusterNews,
+  type Cross,
+  type NewsItem,
+  type Refused,
+} from '../../../core/node/kinds.ts';
+import { MAX_DRIFT_PPM } from '../../base/clocks.ts';
+import type { Machine } from '../../world/machine.ts';
+import type { World } from '../../world/world.ts';
+import { easeUs, LATE_US, READY, worldPeerOf } from '../support/node-conditions.ts';
+import { Invariant } from '../invariant.ts';
+import { Lives } from '../support/per-boot.ts';
+
+/** OVERLOADED, on the wire. */
+const FULL = 3;
+
+/** What a bridge has heard of one version of a cluster's record: how near, and when its own bridges spoke it at the latest. */
+interface Heard {
+  hops: number;
+  spokenUs: number;
+  /** By the last who told it: it may have had no time to check what came before. */
+  lastSpokenUs: number;
+  /** Somebody who forges has told it as well: the bridge may have taken that or not. */
+  isDoubtful: boolean;
+}
+
+/** R5.1-5, R5.2-4. */
+export class BordersTold extends Invariant {
+  readonly name = 'borders-told';
+  readonly promise =
+    'bridges tell how old and how far travelled their news of clusters are, know which of their sessions are up, ask nobody whom they do not hear, and let in as much as a peering allows, and no more';
+  readonly watches = {
+    handled: [CLUSTER_NEWS, SESSION, CROSS],
+    sent: [CLUSTER_NEWS, CROSS, WORKING, REFUSED],
+    ticks: true,
+  } as const;
+  /** By bridge, then by cluster and version. */
+  private readonly heard = new Lives(() => new Map<string, Heard>());
+  private readonly keys = new WeakMap<NewsItem['record'], string>();
+  /** By bridge, then by the bridge that it has heard: when. */
+  private readonly sessions = new Map<number, Map<number, number>>();
+  /** The event in which a bridge is brought a request that it does not work on yet. */
+  private newEvent = -1;
+  /** Whether the last one has a priority: there is less room for some. */
+  private isRanked = false;
+
+  override onHandled(world: World, envelope: Envelope): void {
+    const { kind, from, to, body } = envelope;
+    // Before it is ready a node hears nobody.
+    if (world.machines[to]?.node.phase !== READY) return;
+    if (kind === CROSS) {
+      const { origin, originBoot, n } = envelope;
+      const isKnown = world.machines[to].node.bridge?.inward.searches.holds(origin, originBoot, n);
+      if (isKnown === false) this.newEvent = world.events;
+      this.isRanked = ((body as Cross).priority ?? null) !== null;
+      return;
+    }
+    if (kind === SESSION) {
+      let of = this.sessions.get(to);
+      if (of === undefined) this.sessions.set(to, (of = new Map()));
+      of.set(from, world.nowUs);
+      return;
+    }
+    const isDoubtful = (world.machines[from]?.adversary ?? null) !== null;
+    const heard = this.heard.of(world.machines[to]);
+    for (const item of (body as ClusterNews).records) {
+      const key = this.keyOf(item);
+      const spokenUs = world.nowUs - item.ageUs;
+      const before = heard.get(key);
+      if (before === undefined)
+        heard.set(key, { hops: item.hops, spokenUs, lastSpokenUs: spokenUs, isDoubtful });
+      else {
+        before.hops = Math.min(before.hops, item.hops);
+        before.spokenUs = Math.max(before.spokenUs, spokenUs);
+        before.lastSpokenUs = spokenUs;
+        before.isDoubtful ||= isDoubtful;
+      }
+    }
+  }
+
+  override onSent(world: World, { kind, from, to, body }: Envelope): void {
+    const machine = world.machines[from];
+    if (machine === undefined || machine.adversary !== null || machine.node.bridge === null) return;
+    if (kind === WORKING) this.judgeLimit(world, machine, to);
+    else if (kind === REFUSED) {
+      if (!this.isRanked && (body as Refused).code === FULL) this.judgeLimit(world, machine, to, true);
+    } else if (kind === CROSS) this.judgeCrossing(world, machine, to, body as Cross);
+    else for (const item of (body as ClusterNews).records) this.judgeNews(world, machine, item);
+  }
+
+  override onTick(world: World): void {
+    for (const [index, heard] of this.sessions) {
+      const machine = world.machines[index];
+      const { bridge, config } = machine.node;
+      if (bridge === null || easeUs(world, machine) <= LATE_US) continue;
+      const { sessionSilentUs, sessionUs } = config.parameters;
+      for (const { peer, isUp } of bridge.sessions.sessions) {
+        this.checked++;
+        const other = worldPeerOf(world, machine, peer);
+        const silentUs = world.nowUs - (heard.get(other) ?? 0);
+        const { spec } = machine;
+        const name = world.machines[other]?.spec.name ?? 'nobody';
+        if (isUp && silentUs > sessionSilentUs + sessionUs + LATE_US)
+          this.violate(
+            world,
+            `${spec.name} takes its session with ${name} to be up after ${silentUs} µs of silence`,
+          );
+      }
+    }
+  }
+
+  /** What is sent into the dark costs its user the time until that counts as silence. */
+  private judgeCrossing(world: World, { index, node, spec }: Machine, to: number, { path }: Cross): void {
+    const heardUs = this.sessions.get(index)?.get(to);
+    // Gateways ask the bridges of their own cluster, and who begins settled has heard others before the run.
+    if (path.length === 0 || heardUs === undefined) return;
+    this.checked++;
+    const { sessionSilentUs } = node.config.parameters;
+    const silentUs = world.nowUs - heardUs;
+    if (silentUs > sessionSilentUs + 2 + (sessionSilentUs * MAX_DRIFT_PPM) / 1_000_000)
+      this.violate(
+        world,
+        `${spec.name} asks ${world.machines[to].spec.name}, of which it has heard nothing for ${silentUs} µs`,
+      );
+  }
+
+  private judgeNews(world: World, machine: Machine, item: NewsItem): void {
+    this.checked++;
+    const { record, hops, ageUs } = item;
+    const { cluster } = record.genesis;
+    const { spec } = machine;
+    const isOwn = cluster === spec.cluster;
+    const heard = this.heard.of(machine).get(this.keyOf(item));
+    const told = `${spec.name} tells of ${cluster}`;
+    const { clusterHops } = machine.node.config.parameters;
+    if (hops > clusterHops)
+      this.violate(world, `${told} over ${hops} bridges, at most ${clusterHops} are allowed`);
+    else if (isOwn && record.genesis.operators[0] === world.operators.operatorOf(machine)) {
+      // Others would forget a cluster that is there.
+      if (ageUs > 0 || hops > 1) this.violate(world, `${told}, its own, as if it had heard that of others`);
+    } else if (heard === undefined) {
+      if (!isOwn) this.violate(world, `${told}, of which it has not heard`);
+    } else if (heard.isDoubtful) return;
+    else if (!isOwn && hops <= heard.hops)
+      this.violate(world, `${told} over ${hops} bridges, and has heard of it over ${heard.hops}`);
+    else if (!isOwn) {
+      const leastUs = world.nowUs - heard.spokenUs;
+      const slackUs = 2 + (leastUs * MAX_DRIFT_PPM) / 1_000_000;
+      if (ageUs < leastUs - slackUs || ageUs > world.nowUs - heard.lastSpokenUs + slackUs)
+        this.violate(world, `${told} as ${ageUs} µs old, and it is ${leastUs} µs`);
+    }
+  }
+
+  /** What comes from another cluster is worked on by its share of what the peering allows, and only what is beyond that is refused at once as too much. */
+  private judgeLimit(world: World, machine: Machine, asker: number, isRefused = false): void {
+    const { scenario, machines } = world;
+    const other = machines[asker];
+    const { node, spec, cluster, wire } = machine;
+    if (this.newEvent !== world.events || wire !== null) return;
+    if (other === undefined || other.cluster === cluster) return;
+    this.newEvent = -1;
+    const agreed = [...node.bridge!.agreements.held.values()].find(({ peering: { left, right } }) =>
+      [left.cluster, right.cluster].includes(other.spec.cluster),
+    );
+    const most = world.peerings.signed.find(
+      ({ between, version }) =>
+        between.includes(spec.cluster) &&
+        between.includes(other.spec.cluster) &&
+        version === agreed?.peering.version,
+    )?.maxInFlight;
+    if (most === undefined || (most === null && !isRefused)) return;
+    this.checked++;
+    const bridges = scenario.nodes.filter(
+      (one) => one.cluster === spec.cluster && one.types.includes('bridge'),
+    );
+    const share = most === null ? Infinity : Math.max(1, Math.floor(most / bridges.length));
+    const searches = node.bridge!.inward.searches.entries();
+    const count = searches.filter((search) => machines[search.asker]?.cluster === other.cluster).length;
+    const works = `${spec.name} works on ${count} requests of ${other.spec.cluster}`;
+    if (!isRefused && count > share) this.violate(world, `${works}, ${share} are its share`);
+    const hasRoom = node.bridge!.inward.searches.size < node.config.parameters.maxSearches;
+    if (isRefused && hasRoom && count < share)
+      this.violate(world, `${works} and refuses another as too many, and has room for it`);
+  }
+
+  private keyOf({ record }: NewsItem): string {
+    const { genesis, version } = record;
+    let key = this.keys.get(record);
+    if (key === undefined)
+      this.keys.set(record, (key = `${genesis.cluster} ${genesis.operators.join()} ${versionOf(version)}`));
+    return key;
+  }
+}
+
+function versionOf({ epoch, version }: ManifestVersion): string {
+  return `${epoch}.${version}`;
+}

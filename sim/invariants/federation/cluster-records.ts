@@ -1,0 +1,132 @@
+import type { ClusterRecord } from '../../../core/schema/border-documents.ts';
+import type { Machine } from '../../world/machine.ts';
+import type { World } from '../../world/world.ts';
+import { easeUs, LATE_US, rangesOf, worldPeerOf } from '../support/node-conditions.ts';
+import { Invariant } from '../invariant.ts';
+
+/** R5.1-5: hearing is not trusting, but what was heard is what operators have signed. */
+export class RecordsAuthentic extends Invariant {
+  readonly name = 'records-authentic';
+  readonly promise =
+    'what a bridge lists of a cluster is what its operators say, and sessions are with the bridges of peered clusters, with each of them';
+  readonly watches = { ticks: true } as const;
+  /** Bodies never change: each is judged once. */
+  private readonly judged = new WeakSet<ClusterRecord>();
+  /** Bridges, and those with whom they had no session at the last tick and should, or had one and should not. */
+  private missing = new Set<string>();
+
+  override onTick(world: World): void {
+    const missing = new Set<string>();
+    for (const machine of world.machines) {
+      if (!machine.isUp || machine.node.bridge === null || machine.adversary !== null) continue;
+      const { directory, sessions } = machine.node.bridge;
+      for (const { record } of directory.entries.values())
+        if (!this.judged.has(record)) this.judgeRecord(world, machine, record);
+      for (const { peer, cluster } of sessions.sessions) this.judgeSession(world, machine, peer, cluster);
+      if (easeUs(world, machine) < LATE_US) continue;
+      const { wallUs } = world.stepper.clockOf(machine);
+      this.judgeMemory(world, machine);
+      for (const { peer, genesis } of sessions.sessions) {
+        if (isKept(machine, genesis, wallUs)) continue;
+        const pair = `${machine.index} ${peer} over`;
+        missing.add(pair);
+        if (this.missing.has(pair))
+          this.violate(world, `${machine.spec.name} keeps a session by a peering that is over`);
+      }
+      for (const peer of findUnmet(machine, wallUs)) {
+        const pair = `${machine.index} ${peer}`;
+        missing.add(pair);
+        if (!this.missing.has(pair)) continue;
+        const { name } = world.machines[worldPeerOf(world, machine, peer)].spec;
+        this.violate(
+          world,
+          `${machine.spec.name} has no session with ${name}, and a peering with its cluster`,
+        );
+      }
+    }
+    this.missing = missing;
+  }
+
+  /** Whom nobody has spoken for in a long time it forgets, unless there is a peering: sessions follow from the record. */
+  private judgeMemory(world: World, machine: Machine): void {
+    const { agreements, directory } = machine.node.bridge!;
+    for (const [key, { isProven }] of agreements.held)
+      if (isProven && !directory.entries.has(key))
+        this.violate(world, `${machine.spec.name} has forgotten a cluster with which it has a peering`);
+    if (directory.entries.size <= agreements.held.size + 1) return;
+    const [, { clusterForgetUs, clusterRoundUs }] = rangesOf(world);
+    const lastUs = world.stepper.clockOf(machine).monoUs - clusterForgetUs - clusterRoundUs - LATE_US;
+    for (const [key, { heardUs, ageUs, record }] of directory.entries)
+      if (key !== agreements.own && !agreements.held.has(key) && heardUs - ageUs < lastUs)
+        this.violate(
+          world,
+          `${machine.spec.name} lists ${record.genesis.cluster}, of which it has not heard for too long`,
+        );
+  }
+
+  private judgeRecord(world: World, { node, spec }: Machine, record: ClusterRecord): void {
+    this.judged.add(record);
+    const { names } = world.identities;
+    const nameOf = (peer: number): string => names[world.identities.peerOf(node.pure.idOf(peer))];
+    const owners = new Set(record.genesis.operators.map((peer) => ownerOf(nameOf(peer))));
+    const [owner] = owners;
+    const cluster = world.scenario.clusters.find(({ name }) => name === owner);
+    // Anybody may found a cluster of his own, of whatever name.
+    if (cluster === undefined || owners.size > 1) return;
+    this.checked++;
+    const own = world.scenario.nodes.filter(
+      (other) => other.cluster === cluster.name && other.types.includes('bridge'),
+    );
+    const stray = record.bridges
+      .map(({ peer }) => nameOf(peer))
+      .find((name) => !own.some((one) => one.name === name));
+    const isSame = record.genesis.cluster === cluster.name && record.region === cluster.region;
+    if (stray !== undefined)
+      this.violate(world, `${spec.name} takes ${stray} for a bridge of ${cluster.name}`);
+    else if (!isSame)
+      this.violate(world, `${spec.name} lists ${cluster.name} in another place or by another name`);
+  }
+
+  private judgeSession(world: World, machine: Machine, peer: number, cluster: string): void {
+    this.checked++;
+    const { spec } = machine;
+    const other = world.machines[worldPeerOf(world, machine, peer)] as Machine | undefined;
+    const isBridge = other?.spec.cluster === cluster && other.spec.types.includes('bridge');
+    const arePeered = world.peerings.haveAgreed(cluster, spec.cluster, world.nowUs);
+    if (!isBridge || !arePeered)
+      this.violate(world, `${spec.name} has a session with ${other?.spec.name ?? 'nobody'} for ${cluster}`);
+  }
+}
+
+/** Whether the peering that a bridge holds with a cluster is in force. */
+function isKept({ node }: Machine, key: string, wallUs: number): boolean {
+  const held = node.bridge!.agreements.held.get(key);
+  if (held === undefined || !held.isProven || held.revocation !== null) return false;
+  const { fromWallUs, untilWallUs, left, right } = held.peering;
+  const { cluster } = left.genesis === key ? left : right;
+  return (
+    wallUs >= fromWallUs &&
+    wallUs < untilWallUs &&
+    node.config.decided?.suspendedClusters.includes(cluster) !== true
+  );
+}
+
+/** Bridges of clusters with which a peering is in force, without a session. */
+function findUnmet(machine: Machine, wallUs: number): number[] {
+  const { node } = machine;
+  const { agreements, directory, sessions } = node.bridge!;
+  const unmet: number[] = [];
+  for (const key of agreements.held.keys()) {
+    const record = directory.entries.get(key)?.record;
+    if (record === undefined || !isKept(machine, key, wallUs)) continue;
+    for (const { peer } of record.bridges)
+      if (peer !== node.self && !sessions.sessions.some((one) => one.peer === peer && one.genesis === key))
+        unmet.push(peer);
+  }
+  return unmet;
+}
+
+/** `brazil` for `operator 1 of brazil`; '' of whoever operates no cluster. */
+function ownerOf(name: string): string {
+  return /^operator \d+ of (.+)$/.exec(name)?.[1] ?? '';
+}

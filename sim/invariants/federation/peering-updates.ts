@@ -1,0 +1,247 @@
+import type { Exports, PeeringNews, Session } from '../../../core/schema/border-bodies.ts';
+import type { Agreement } from '../../../core/peering/agreements.ts';
+import type { Envelope } from '../../../core/kernel/envelope.ts';
+import {
+  CROSS,
+  EXPORTS,
+  OFFERED,
+  PEERING,
+  REFUSED,
+  SESSION,
+  WORKING,
+  type Cross,
+  type Offered,
+} from '../../../core/node/kinds.ts';
+import type { Machine } from '../../world/machine.ts';
+import type { World } from '../../world/world.ts';
+import { listensTo, READY } from '../support/node-conditions.ts';
+import { Invariant } from '../invariant.ts';
+import { Owed } from '../support/pending-replies.ts';
+
+/** R5.2-4. */
+export class PeeringsKept extends Invariant {
+  readonly name = 'peerings-kept';
+  readonly promise =
+    'a bridge goes by the last that operators have signed, as soon as it has heard it, tells that to bridges that go by something earlier, and tells others what its cluster exports by it, what is new under another number';
+  readonly watches = {
+    handled: [PEERING, OFFERED, CROSS, EXPORTS, SESSION],
+    sent: [WORKING, REFUSED, EXPORTS, PEERING, SESSION],
+    steps: true,
+    ticks: true,
+  } as const;
+  private heard: {
+    readonly kind: number;
+    readonly from: number;
+    readonly body: unknown;
+    /** Of a peering that is told, the version that was held before. */
+    readonly version: number;
+    readonly wasWithdrawn: boolean;
+  } | null = null;
+  private readonly owed = new Owed();
+  /** By bridge, its life, and whom it tells: what it has last said that it exports. Whoever has heard the number asks for nothing more. */
+  private readonly told = new Map<string, Exports>();
+  /** By bridge and whom it has heard: the number of the exports that it has last been brought. */
+  private readonly brought = new Map<number, number>();
+  /** A request of another cluster that is no longer, or not yet, to be let in. */
+  private unwanted: { readonly event: number; readonly from: number; readonly why: string } | null = null;
+
+  override onHandled(world: World, { kind, from, to, body }: Envelope): void {
+    const machine = world.machines[to];
+    if (machine === undefined || machine.wire !== null || machine.node.phase !== READY) return;
+    if (machine.node.bridge === null) return;
+    if (kind === SESSION) {
+      this.hearSession(world, machine, from, body as Session);
+      return;
+    }
+    if (kind === EXPORTS) this.brought.set(to * world.machines.length + from, (body as Exports).version);
+    if (kind !== CROSS) {
+      const held = kind === PEERING ? heldWith(machine, otherOf(machine, body as PeeringNews)) : undefined;
+      const wasWithdrawn = (held?.revocation ?? null) !== null;
+      this.heard = { kind, from, body, version: held?.peering.version ?? 0, wasWithdrawn };
+      return;
+    }
+    const other = world.machines[from];
+    if ((body as Cross).path.length === 0 || other === undefined || other.cluster === machine.cluster) return;
+    const held = heldWith(machine, other.spec.cluster);
+    if (held === undefined) return;
+    this.checked++;
+    const { wallUs } = world.stepper.clockOf(machine);
+    const { fromWallUs, untilWallUs } = held.peering;
+    const isInForce = wallUs >= fromWallUs && wallUs < untilWallUs;
+    const { exports } = sideOf(held, machine.spec.cluster);
+    const { model } = (body as Cross).want;
+    const isExported =
+      (exports.includes('*') || exports.includes(model)) &&
+      machine.node.bridge.sessions.ownModels.includes(model);
+    const lack = !isInForce ? 'is not in force' : isExported ? null : 'does not bring it that model';
+    const why = held.revocation !== null ? 'was withdrawn' : lack;
+    this.unwanted = why === null ? null : { event: world.events, from, why };
+  }
+
+  /** Whoever goes on by earlier terms, or by a peering that is withdrawn, has missed something. */
+  private hearSession(
+    world: World,
+    machine: Machine,
+    from: number,
+    { genesis, peeringVersion }: Session,
+  ): void {
+    const { agreements, sessions } = machine.node.bridge!;
+    const held = agreements.held.get(genesis);
+    if (held === undefined || (held.revocation === null && peeringVersion >= held.peering.version)) return;
+    if (machine.adversary !== null || world.machines[from].adversary !== null || !held.isProven) return;
+    if (held.revocation !== null || sessions.sessions.some(({ peer }) => peer === from))
+      this.owed.add(world, machine, PEERING, from, 'does not say what has become of their peering to');
+  }
+
+  override onTick(world: World): void {
+    const unsaid = this.owed.takeUnsaid(world);
+    if (unsaid !== null) this.violate(world, unsaid);
+  }
+
+  override onStep(world: World, machine: Machine): void {
+    if (this.heard !== null) this.judgeStep(world, machine, this.heard);
+  }
+
+  private judgeStep(world: World, machine: Machine, heard: NonNullable<typeof this.heard>): void {
+    this.heard = null;
+    const { bridge } = machine.node;
+    if (bridge === null) return;
+    this.checked++;
+    if (heard.kind === OFFERED) {
+      // Operators may have decided that nobody gets some of them.
+      const withheld = machine.node.config.decided?.withheldModels ?? [];
+      const models = (heard.body as Offered).models.filter((model) => !withheld.includes(model));
+      const { ownModels } = bridge.sessions;
+      const isTaken = models.length === ownModels.length && models.every((one, i) => one === ownModels[i]);
+      if (!isTaken && machine.node.membership !== null && listensTo(world, machine, heard.from))
+        this.violate(world, `${machine.spec.name} does not take over what its cluster offers`);
+    } else if (heard.kind === EXPORTS) this.judgeExports(world, machine, heard.from, heard.body as Exports);
+    else {
+      const news = heard.body as PeeringNews;
+      const other = otherOf(machine, news);
+      if ((heldWith(machine, other)?.peering.version ?? heard.version) < heard.version)
+        this.violate(world, `${machine.spec.name} goes back to an earlier peering with ${other}`);
+      if ((world.machines[heard.from]?.adversary ?? null) === null) this.judgePeering(world, machine, news);
+      const held = heldWith(machine, other);
+      if (held === undefined || machine.adversary !== null) return;
+      if (held.revocation !== null && held.revocation.peering !== held.hash)
+        this.violate(
+          world,
+          `${machine.spec.name} takes its peering with ${other} for withdrawn, and an earlier one was`,
+        );
+      if (held.peering.version === heard.version && heard.wasWithdrawn && held.revocation === null)
+        this.violate(world, `${machine.spec.name} forgets that its peering with ${other} is withdrawn`);
+      if (held.peering.version === heard.version && heard.wasWithdrawn === (held.revocation !== null)) return;
+      for (const { peer } of machine.node.config.record?.bridges ?? [])
+        if (peer !== machine.peer && peer !== heard.from)
+          this.owed.add(world, machine, PEERING, peer, 'does not pass on what is new of a peering to');
+    }
+  }
+
+  override onSent(world: World, envelope: Envelope): void {
+    const { kind, from, to, body } = envelope;
+    if (kind === PEERING) {
+      this.owed.onSent(world, envelope);
+      return;
+    }
+    const machine = world.machines[from];
+    if (machine === undefined || machine.wire !== null || machine.adversary !== null) return;
+    if (kind === EXPORTS) {
+      this.judgeTold(world, machine, to, body as Exports);
+      return;
+    }
+    if (kind === SESSION) {
+      // What it says to have heard is not told to it again.
+      const { heardVersion } = body as Session;
+      const brought = this.brought.get(from * world.machines.length + to) ?? heardVersion;
+      if (heardVersion !== 0 && heardVersion !== brought)
+        this.violate(
+          world,
+          `${machine.spec.name} says to have heard of exports that it was not brought last`,
+        );
+      return;
+    }
+    const { unwanted } = this;
+    if (unwanted?.event !== world.events || unwanted.from !== to) return;
+    this.unwanted = null;
+    if (kind === REFUSED) return;
+    const { cluster } = world.machines[to].spec;
+    this.violate(
+      world,
+      `${machine.spec.name} lets a request of ${cluster} in, with which its peering ${unwanted.why}`,
+    );
+  }
+
+  /** Its own operators, and honest bridges, tell a bridge of nothing but what has been signed. */
+  private judgePeering(world: World, machine: Machine, { peering, revocation }: PeeringNews): void {
+    const { version } = peering;
+    const other = otherOf(machine, { peering });
+    const { directory, agreements } = machine.node.bridge!;
+    const isKnown = [...directory.entries.values()].some(({ record }) => record.genesis.cluster === other);
+    const isFull = agreements.held.size >= machine.node.config.parameters.maxPeerings;
+    // Others may use up the time that a bridge has for signatures.
+    if (!isKnown || isFull || world.adversaries.length > 0) return;
+    const held = heldWith(machine, other);
+    const isTaken =
+      held !== undefined &&
+      (held.peering.version > version ||
+        (held.peering.version === version && (revocation === null || held.revocation !== null)));
+    if (!isTaken)
+      this.violate(
+        world,
+        `${machine.spec.name} was told of ${revocation === null ? 'a' : 'the end of its'} peering with ${other}, and does not go by it`,
+      );
+  }
+
+  private judgeExports(world: World, machine: Machine, from: number, { models, version }: Exports): void {
+    const { sessions } = machine.node.bridge!.sessions;
+    const session = sessions.find(({ peer, lastHeardUs }) => peer === from && lastHeardUs > 0);
+    const held = session === undefined ? undefined : heldWith(machine, session.cluster);
+    if (session === undefined || held === undefined) return;
+    const allowed = sideOf(held, session.cluster).exports;
+    const due = models.filter((model) => allowed.includes('*') || allowed.includes(model));
+    const isTaken =
+      due.length === session.models.length && due.every((model) => session.models.includes(model));
+    if (isTaken && session.exportsVersion === version) return;
+    const { name } = world.machines[from].spec;
+    this.violate(world, `${machine.spec.name} does not take over what ${name} exports`);
+  }
+
+  private judgeTold(world: World, machine: Machine, to: number, exported: Exports): void {
+    const { version, models } = exported;
+    const key = `${machine.index} ${machine.lives} ${to}`;
+    const before = this.told.get(key);
+    this.told.set(key, exported);
+    if (before?.version === version && before.models.join() !== models.join())
+      this.violate(
+        world,
+        `${machine.spec.name} tells ${world.machines[to].spec.name} of other exports under the number of the last`,
+      );
+    const { sessions, ownModels } = machine.node.bridge!.sessions;
+    const session = sessions.find(({ peer }) => peer === to);
+    const held = session === undefined ? undefined : heldWith(machine, session.cluster);
+    if (held === undefined) return;
+    this.checked++;
+    const allowed = sideOf(held, machine.spec.cluster).exports;
+    const due = ownModels.filter((model) => allowed.includes('*') || allowed.includes(model));
+    const isTrue = due.length === models.length && due.every((model) => models.includes(model));
+    if (isTrue) return;
+    const { name } = world.machines[to].spec;
+    this.violate(world, `${machine.spec.name} tells ${name} of other models than those that it exports`);
+  }
+}
+
+/** With whom a peering is that a bridge is told of. */
+function otherOf({ spec }: Machine, { peering: { left, right } }: Pick<PeeringNews, 'peering'>): string {
+  return left.cluster === spec.cluster ? right.cluster : left.cluster;
+}
+
+function heldWith({ node }: Machine, cluster: string): Agreement | undefined {
+  for (const held of node.bridge!.agreements.held.values())
+    if (held.peering.left.cluster === cluster || held.peering.right.cluster === cluster) return held;
+  return undefined;
+}
+
+function sideOf({ peering: { left, right } }: Agreement, cluster: string) {
+  return left.cluster === cluster ? left : right;
+}

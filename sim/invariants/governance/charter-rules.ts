@@ -1,0 +1,93 @@
+import type { ChangeName } from '../../../core/governance/rules/changes.ts';
+import type { Track } from '../../../core/governance/rules/tracks.ts';
+import type { World } from '../../world/world.ts';
+import { decidingNodes, NEVER_US, type Holding } from './decision-logs.ts';
+import { Invariant } from '../invariant.ts';
+
+/** What is in force from a time to a time, as it was voted: by their numbers on the wire. */
+const NAMES = new Map<number, ChangeName>([
+  [0, 'admit-operator'],
+  [1, 'remove-operator'],
+  [2, 'threshold'],
+  [3, 'parameter'],
+  [4, 'track'],
+  [5, 'export'],
+  [6, 'peering'],
+  [7, 'model'],
+  [9, 'join'],
+  [10, 'limit'],
+  [11, 'node'],
+  [15, 'election'],
+  [22, 'tariff'],
+]);
+
+/** R8.2-2, R8.2-6, R8.2-7: most runs are over before a wrong date has come, or a wrong voter has voted. */
+export class RulesFollowed extends Invariant {
+  readonly name = 'rules-followed';
+  override readonly subject = 'decisions';
+  readonly promise =
+    'who votes and who counts next, by which rules, and from when until when each decision holds, is what follows from the charter and the entries';
+  readonly watches = { ticks: true } as const;
+  /** What has been judged: a chain is replaced with each entry, and made anew at each start. */
+  private readonly judged = new WeakSet<object>();
+
+  override onTick(world: World): void {
+    for (const holding of decidingNodes(world)) {
+      const { chain } = holding.held.archive;
+      if (this.judged.has(chain)) continue;
+      this.judged.add(chain);
+      this.checked++;
+      const fault = findVoter(world, holding) ?? findTrack(world, holding) ?? findDate(world, holding);
+      if (fault !== null)
+        this.violate(
+          world,
+          `${holding.machine.spec.name}, after decision ${chain.height} of ${holding.scope.name}, ${fault}`,
+        );
+    }
+  }
+}
+
+function findVoter({ settlements }: World, { machine, scope, held }: Holding): string | null {
+  const { electorate, height } = held.archive.chain;
+  const { pure } = machine.node;
+  const voters = settlements.votersOn(machine, scope, height + 1);
+  const isRight = electorate.every(({ operator, teller, place }) =>
+    voters.some(
+      (one) => one.whom === pure.idOf(operator) && one.teller === pure.idOf(teller) && one.place === place,
+    ),
+  );
+  return isRight && electorate.length === voters.length
+    ? null
+    : `lets ${electorate.length} vote or count, and not just the ${voters.length} who may`;
+}
+
+function findTrack({ settlements }: World, { machine, scope, held }: Holding): string | null {
+  const { rules, height } = held.archive.chain;
+  for (const track of rules.tracks) {
+    const right = settlements.trackOn(machine, scope, track.name, height + 1)!;
+    const field = (Object.keys(track) as (keyof Track)[]).find(
+      (one) => one !== 'decides' && track[one] !== right[one],
+    );
+    if (field !== undefined) return `goes by another ${field} of the track ${track.name} than is in force`;
+  }
+  return null;
+}
+
+function findDate({ settlements }: World, { machine, scope, held }: Holding): string | null {
+  const right = settlements.effectsOf(machine, scope).filter(({ what }) => NAMES.has(what));
+  const own = held.archive.chain.effects.filter(({ change }) => NAMES.has(change.what));
+  for (const [i, one] of right.entries()) {
+    const name = NAMES.get(one.what)!;
+    // A tariff holds until the next one does.
+    const untilWallUs = name === 'tariff' ? NEVER_US : Math.min(NEVER_US, one.untilWallUs);
+    const effect = own.at(i);
+    const isSame =
+      effect?.height === one.height &&
+      effect.change.what === one.what &&
+      effect.change.value === one.value &&
+      effect.fromWallUs === one.fromWallUs &&
+      Math.min(NEVER_US, effect.untilWallUs) === untilWallUs;
+    if (!isSame) return `has the ${name} of decision ${one.height} in force at other times than it is`;
+  }
+  return own.length > right.length ? 'has something in force that was not decided, or has been undone' : null;
+}

@@ -1,0 +1,154 @@
+import type { Change } from '../../../core/governance/rules/changes.ts';
+import type { Entry } from '../../../core/governance/documents/documents.ts';
+import type { Effect } from '../../../core/governance/rules/rules.ts';
+import type { World } from '../../world/world.ts';
+import { decidingNodes, ELECTED, NEVER_US, PASSED, SEATED, UNSEATED, type Holding } from './decision-logs.ts';
+import { Invariant } from '../invariant.ts';
+
+const SEATS = 3;
+/** That seats are filled in another way. */
+const RULED = 15;
+
+/** R8.2-9 */
+export class SeatsFilled extends Invariant {
+  readonly name = 'seats-filled';
+  override readonly subject = 'decisions';
+  readonly promise =
+    'a region has all its seats in the council as long as anybody stands for them, each for its term, and whoever most want has one';
+  readonly watches = { ticks: true } as const;
+  /** How many entries of each chain have been looked at. */
+  private readonly heights = new Map<string, number>();
+
+  override onTick(world: World): void {
+    for (const holding of decidingNodes(world)) {
+      const { scope, held } = holding;
+      const { decisions } = held.archive;
+      const from = this.heights.get(scope.name) ?? 0;
+      if (!scope.name.startsWith('region ') || decisions.length <= from) continue;
+      this.heights.set(scope.name, decisions.length);
+      const { entry } = decisions[decisions.length - 1];
+      const { proposal, count } = entry;
+      const isAbout = proposal?.changes.some(({ what }) => what === ELECTED || what === UNSEATED) === true;
+      if (isAbout && count?.outcome === PASSED) this.judge(world, holding, entry);
+    }
+  }
+
+  private judge(world: World, { machine, scope, held }: Holding, decided: Entry): void {
+    const { decisions, chain } = held.archive;
+    const passed = decisions.filter(({ entry }) => entry.count?.outcome === PASSED);
+    const election = passed.findLast(({ entry }) => entry.proposal?.changes[0].what === ELECTED)?.entry;
+    if (election === undefined) return;
+    this.checked++;
+    const track = world.settlements.trackOn(machine, scope, decided.proposal!.track, chain.height);
+    const atWallUs = chain.wallUs + (track?.timelockUs ?? 0);
+    const before = sittingAt(
+      chain.effects.filter(({ height }) => height < decided.height),
+      atWallUs,
+    );
+    // Whoever was to be recalled had gone when its time was over: the next election fills that seat.
+    const isOver = ({ what, name }: Change): boolean =>
+      what === UNSEATED && before.every((one) => placeOf(one) !== name);
+    if (decided.proposal!.changes.some(isOver)) return;
+    const sitting = sittingAt(chain.effects, atWallUs);
+    const recalled = before.filter((one) =>
+      decided.proposal!.changes.some(({ what, name }) => what === UNSEATED && name === placeOf(one)),
+    );
+    if (recalled.some(({ subject }) => sitting.some((one) => one.subject === subject)))
+      this.violate(world, `${scope.name} has whom it has recalled in the council again`);
+    const seated = chain.effects.filter(
+      ({ height, change }) => height === decided.height && change.what === SEATED,
+    );
+    const isElection = decided === election;
+    const endsWallUs = seated.map(({ change }, order) => {
+      // Seats that are filled together end a third of the time apart; whoever follows somebody who is recalled has the rest of its time.
+      const lastsUs = track?.lastsUs ?? NEVER_US;
+      if (isElection)
+        return lastsUs === NEVER_US ? NEVER_US : atWallUs + Math.floor((lastsUs * (SEATS - order)) / SEATS);
+      const isEnded = (one: Effect): boolean =>
+        recalled.includes(one.change) && placeOf(one.change) === placeOf(change);
+      return chain.effects.find(isEnded)?.untilWallUs;
+    });
+    if (
+      seated.some(
+        ({ fromWallUs, untilWallUs }, i) =>
+          fromWallUs !== atWallUs || untilWallUs !== (endsWallUs[i] ?? untilWallUs),
+      )
+    )
+      this.violate(world, `${scope.name} gives somebody a seat for another time than its term`);
+    if (seated.some(({ change }) => standing(election).every(({ subject }) => subject !== change.subject)))
+      this.violate(world, `${scope.name} gives a seat to somebody who has not agreed to stand`);
+    if (new Set(sitting.map(({ subject }) => subject)).size < sitting.length)
+      this.violate(world, `${scope.name} gives two seats to the same`);
+    if (before.some((one) => !recalled.includes(one) && !sitting.includes(one)))
+      this.violate(world, `${scope.name} takes the seat of somebody whose term is not over`);
+    const isGone = ({ subject }: Change): boolean =>
+      chain.effects.some(
+        ({ change, height }) =>
+          change.what === UNSEATED &&
+          height > election.height &&
+          wasSeated(chain.effects, change, height, subject),
+      );
+    const able = standing(election).filter((one) => !isGone(one));
+    const left = able.filter(({ subject }) => sitting.every((one) => one.subject !== subject));
+    if (sitting.length < SEATS && left.length > 0)
+      this.violate(world, `${scope.name} has ${sitting.length} seats taken, and ${left.length} more stand`);
+    const isPlain = passed.every(
+      ({ entry }) => entry.proposal?.changes.every(({ what }) => what !== RULED) !== false,
+    );
+    const isNew = chain.effects.filter(({ height }) => height === election.height).length === SEATS;
+    if (election.height !== chain.height || !isPlain || !isNew || election.delegations.length > 0) return;
+    const missed = wantedMost(election).find(({ subject }) =>
+      sitting.every((one) => one.subject !== subject),
+    );
+    if (missed !== undefined)
+      this.violate(world, `${scope.name} has not elected whom more than a quarter want first`);
+  }
+}
+
+function placeOf({ name }: Change): string {
+  return name.split('@')[0];
+}
+
+/** Who has the seats of a region at some time. */
+function sittingAt(effects: readonly Effect[], wallUs: number): Change[] {
+  const seats = new Map<string, Change>();
+  for (const { change, fromWallUs, untilWallUs } of effects) {
+    if (wallUs < fromWallUs || wallUs >= untilWallUs) continue;
+    const place = placeOf(change);
+    if (change.what === SEATED) seats.set(place, change);
+    if (change.what === UNSEATED) seats.delete(place);
+  }
+  return [...seats.values()];
+}
+
+/** Whether somebody had the seat that a decision has taken back. */
+function wasSeated(
+  effects: readonly Effect[],
+  unseated: Change,
+  height: number,
+  subject: number | null,
+): boolean {
+  const place = placeOf(unseated);
+  const before = effects.filter((one) => one.height < height && one.change.what === SEATED);
+  return before.findLast(({ change }) => placeOf(change) === place)?.change.subject === subject;
+}
+
+/** Whom so many put first that no three others can have as many. */
+function wantedMost(election: Entry): Change[] {
+  const { proposal, ballots } = election;
+  const able = standing(election);
+  const firsts = ballots.flatMap(({ operator, choice }) => {
+    const isTorn = ballots.some((one) => one.operator === operator && one.choice.join() !== choice.join());
+    return isTorn
+      ? []
+      : (choice.map((place) => proposal!.changes[place]).find((one) => able.includes(one)) ?? []);
+  });
+  return able.filter((one) => (SEATS + 1) * firsts.filter((first) => first === one).length > firsts.length);
+}
+
+/** Candidates who are on their own ballots. */
+function standing({ proposal, ballots }: Entry): Change[] {
+  return proposal!.changes.filter(({ subject }, place) =>
+    ballots.some(({ operator, choice }) => operator === subject && choice.includes(place)),
+  );
+}

@@ -1,0 +1,269 @@
+import type { GovernanceDocument } from '../../../core/governance/documents/documents.ts';
+import type { Governance, Scopes } from '../../../core/governance/state.ts';
+import type { Told } from '../../../core/governance/documents/gossip.ts';
+import type { Envelope } from '../../../core/kernel/envelope.ts';
+import type { Peer } from '../../../core/kernel/peers.ts';
+import type { Scope } from '../../people/scopes.ts';
+import type { Machine } from '../../world/machine.ts';
+import type { World } from '../../world/world.ts';
+import { listensTo, READY } from '../support/node-conditions.ts';
+import {
+  APPROVED,
+  BROUGHT,
+  CHANGED_PARAMETER,
+  decidingNodes,
+  EXPORTED,
+  EXTENDED,
+  isFollowedBy,
+  LIMITED,
+  PEERED,
+  TOLD,
+  type Holding,
+} from './decision-logs.ts';
+import { hadFullDisk, Invariant, mayForget } from '../invariant.ts';
+
+/** Of one operator: proposals that are open at once, and two that contradict one another of all else. */
+const MOST_PROPOSALS = 8;
+const MOST_SAID = 2;
+
+type Named = ReadonlyMap<string, GovernanceDocument>;
+
+/** What a node had when it was last looked at. */
+interface Shelf {
+  readonly boot: number;
+  readonly losses: number;
+  readonly head: string;
+  readonly open: Named;
+}
+
+/** Something that a node was told while it held this. */
+interface Hearing {
+  readonly machine: Machine;
+  readonly boot: number;
+  readonly held: Governance;
+  readonly head: string;
+  readonly document: GovernanceDocument;
+}
+
+/** R8.2-2, R8.2-5: what is not heard cannot be counted. */
+export class DocumentsKept extends Invariant {
+  readonly name = 'documents-kept';
+  override readonly subject = 'decisions';
+  readonly promise =
+    'a node that hears what an operator has said of an open question keeps it until that is decided, and then the decision, also over a restart';
+  readonly watches = { handled: [TOLD, BROUGHT], ticks: true } as const;
+  /** By node and scope. */
+  private readonly shelves = new Map<string, Shelf>();
+  private hearings: Hearing[] = [];
+  /** What nodes had of chains that they followed at the last tick. */
+  private followed: ReadonlySet<Governance> = new Set();
+
+  override onHandled(world: World, { from, to, body }: Envelope): void {
+    const machine = world.machines[to];
+    // In runs that check a node has numbers of its own for others.
+    if (machine.adversary !== null || machine.wire !== null || machine.node.phase !== READY) return;
+    const isOfNode = from < world.machines.length;
+    // An adversary's documents may be forged.
+    if (isOfNode && world.machines[from].adversary !== null) return;
+    // Whom other clusters listen to is up to their sessions.
+    if (isOfNode && (world.machines[from].cluster !== machine.cluster || !listensTo(world, machine, from)))
+      return;
+    const { scopes } = (machine.node.features['governance'] as Scopes | null) ?? {};
+    if (scopes === undefined) return;
+    for (const document of (body as Told).documents) {
+      const { ballot, delegation } = document;
+      if (ballot === null && delegation === null) continue;
+      for (const held of scopes.values()) {
+        const { chain, open } = held.archive;
+        if (delegation === null ? open.has(ballot!.proposal) : delegation.chain === chain.id)
+          this.hearings.push({ machine, boot: machine.bootCount, held, head: chain.head, document });
+      }
+    }
+  }
+
+  override onTick(world: World): void {
+    const holdings = decidingNodes(world);
+    for (const holding of holdings) this.compare(world, holding);
+    const scopes = new Map(holdings.map(({ held, scope }) => [held, scope]));
+    const sorted = new Map<Named, Sorted>();
+    const before = this.followed;
+    this.followed = new Set(
+      holdings.flatMap(({ machine, scope, held }) => (isFollowedBy(world, machine, scope) ? [held] : [])),
+    );
+    const hearings = this.hearings;
+    this.hearings = [];
+    for (const { machine, boot, held, head, document } of hearings) {
+      const { chain, open } = held.archive;
+      const scope = scopes.get(held);
+      if (scope === undefined || machine.bootCount !== boot || chain.head !== head) continue;
+      // It may have heard since that it follows this, and has done so for a while.
+      if (!before.has(held) || !this.followed.has(held)) continue;
+      const { operator } = (document.ballot ?? document.delegation)!;
+      if (!chain.electorate.some((seat) => seat.operator === operator)) continue;
+      this.checked++;
+      const there = sorted.get(open) ?? new Sorted(open);
+      sorted.set(open, there);
+      if (!there.has(document)) this.miss(world, machine, document, 'was told');
+    }
+  }
+
+  private compare(world: World, { machine, scope, held }: Holding): void {
+    const { bootCount, diskLosses, platter } = machine;
+    const { chain, open } = held.archive;
+    const key = `${machine.index} ${scope.name}`;
+    const before = this.shelves.get(key);
+    this.shelves.set(key, { boot: bootCount, losses: diskLosses, head: chain.head, open: new Map(open) });
+    if (before?.losses !== diskLosses) return;
+    const isOfHead = before.head === chain.head;
+    if (isOfHead) this.lookForDecision(world, machine, scope, chain.height);
+    else if (chain.names.includes(before.head)) this.lookForStale(world, machine, held);
+    else return;
+    const isSame = before.boot === bootCount;
+    if (!isSame && mayForget(world, machine.spec.name)) return;
+    const there = new Sorted(open);
+    for (const [name, document] of before.open) {
+      if (open.has(name) || !(isOfHead || outlastsEntries(held, name, document))) continue;
+      // What had not come to the disk yet others say again.
+      const isKept = isSame || platter.records.has(`governance/${scope.key}/open/${name}`);
+      this.checked++;
+      if (!isKept || there.has(document)) continue;
+      // An author with too many proposals loses the latest, with their ballots; entries since may have made room again.
+      const proposal = document.proposal ?? open.get(document.ballot?.proposal ?? '')?.proposal ?? null;
+      const entries = chain.height - chain.names.indexOf(before.head);
+      if (proposal !== null && entries > 0 && there.countBy(proposal.author) + entries >= MOST_PROPOSALS)
+        continue;
+      // An entry may have counted it, and been taken back since the last tick.
+      if (document.proposal === null || !isContested(open)) this.miss(world, machine, document, 'had');
+    }
+  }
+
+  /** What is over takes the room of what is not. */
+  private lookForStale(world: World, { spec, platter }: Machine, { archive }: Governance): void {
+    const { chain, open } = archive;
+    if (mayForget(world, spec.name) || hadFullDisk(world, spec.name) || platter.writes.length > 0) return;
+    for (const [name, { proposal, ballot, poll, offer, vote }] of open) {
+      const outcome = chain.outcomes.get(proposal === null ? ((ballot ?? poll)?.proposal ?? '') : name);
+      const isCounted = outcome !== undefined && (outcome !== EXTENDED || poll?.isEarly === true);
+      if (isCounted || ((offer ?? vote)?.height ?? Infinity) <= chain.height)
+        this.violate(world, `${spec.name} keeps a document open that has been decided on`);
+    }
+  }
+
+  /** The last one; a disk may still be at work on it. */
+  private lookForDecision(world: World, machine: Machine, { key, name: of }: Scope, height: number): void {
+    const { spec, node, platter } = machine;
+    if (height === 0 || node.features.writes !== null || mayForget(world, spec.name)) return;
+    this.checked++;
+    if (!platter.records.has(`governance/${key}/decision/${String(height).padStart(6, '0')}`))
+      this.violate(
+        world,
+        `${spec.name} goes by decision ${height} of ${of}, and does not have it on its disk`,
+      );
+  }
+
+  private miss(world: World, { spec, node }: Machine, document: GovernanceDocument, how: string): void {
+    const { what, by } = kindOf(document)!;
+    const name = world.identities.names[world.identities.peerOf(node.pure.idOf(by))];
+    this.violate(world, `${spec.name} ${how} a ${what} of ${name}, and does not have it`);
+  }
+}
+
+/** Whether two entries have come after one. */
+function isContested(open: Named): boolean {
+  return [...open.values()].some(({ decision, resolution }) => (decision ?? resolution) !== null);
+}
+
+/** Changes that no other decision makes impossible. */
+const ALWAYS_POSSIBLE: readonly number[] = [CHANGED_PARAMETER, EXPORTED, PEERED, APPROVED, LIMITED];
+
+/** Whether a document means what it did, after entries that have not counted it for good. */
+function outlastsEntries({ archive }: Governance, name: string, document: GovernanceDocument): boolean {
+  const { chain, decisions } = archive;
+  const { proposal, ballot, delegation } = document;
+  // Whoever is removed for a while has lost what it had proposed, with the ballots on it.
+  const wasAway = decisions.some(({ entry }) =>
+    entry.proposal?.changes.some(({ subject }) => subject !== null),
+  );
+  if (proposal === null) return (ballot !== null && !wasAway) || delegation !== null;
+  const hasAuthor = chain.rules.seats.some(({ operator }) => operator === proposal.author);
+  const isOpen = (chain.outcomes.get(name) ?? EXTENDED) === EXTENDED;
+  return (
+    isOpen && hasAuthor && !wasAway && proposal.changes.every(({ what }) => ALWAYS_POSSIBLE.includes(what))
+  );
+}
+
+/** What operators and their tellers say that is to be kept; of the same there need not be more than two, or than of a later version. */
+interface Kind {
+  readonly what: string;
+  readonly by: Peer;
+  readonly about: string;
+  readonly version: number;
+  readonly words: string;
+}
+
+function kindOf({ proposal, ballot, delegation, appointment, poll }: GovernanceDocument): Kind | null {
+  if (proposal !== null)
+    return { what: 'proposal', by: proposal.author, about: '', version: 0, words: proposal.signature };
+  if (ballot !== null)
+    return {
+      what: 'ballot',
+      by: ballot.operator,
+      about: ballot.proposal,
+      version: 0,
+      words: ballot.choice.join(),
+    };
+  if (poll !== null) {
+    const what = poll.isEarly ? 'early list' : 'list';
+    return { what, by: poll.operator, about: poll.proposal, version: 0, words: poll.signature };
+  }
+  const one = delegation ?? appointment;
+  if (one === null) return null;
+  const what = delegation === null ? 'choice of a node' : 'delegation';
+  return { what, by: one.operator, about: '', version: one.version, words: one.signature };
+}
+
+/** What a node has now, sorted when it is first asked for. */
+class Sorted {
+  private readonly open: Named;
+  private kinds: Map<string, Kind[]> | null = null;
+
+  constructor(open: Named) {
+    this.open = open;
+  }
+
+  /** Whether a document is there, or what makes it needless. */
+  has(document: GovernanceDocument): boolean {
+    const own = kindOf(document);
+    if (own === null || (own.about !== '' && !this.open.has(own.about))) return true;
+    const others = this.like(own);
+    if (others.some(({ version, words }) => version > own.version || words === own.words)) return true;
+    const rivals = others.filter(({ version }) => version === own.version);
+    return rivals.length >= (own.what === 'proposal' ? MOST_PROPOSALS : MOST_SAID);
+  }
+
+  countBy(author: Peer): number {
+    return [...this.open.values()].filter(({ proposal }) => proposal?.author === author).length;
+  }
+
+  private like(own: Kind): readonly Kind[] {
+    this.kinds ??= sortByKind(this.open);
+    return this.kinds.get(keyOf(own)) ?? [];
+  }
+}
+
+function sortByKind(open: Named): Map<string, Kind[]> {
+  const kinds = new Map<string, Kind[]>();
+  for (const document of open.values()) {
+    const kind = kindOf(document);
+    if (kind === null) continue;
+    const key = keyOf(kind);
+    const known = kinds.get(key);
+    if (known === undefined) kinds.set(key, [kind]);
+    else known.push(kind);
+  }
+  return kinds;
+}
+
+function keyOf({ what, by, about }: Kind): string {
+  return `${what} ${by} ${about}`;
+}

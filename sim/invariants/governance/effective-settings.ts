@@ -1,0 +1,194 @@
+import type { Settings } from '../../../core/settings/settings.ts';
+import type { ParameterName } from '../../../core/schema/parameters.ts';
+import type { Effect, Settled } from '../../people/settled.ts';
+import type { Machine } from '../../world/machine.ts';
+import type { World } from '../../world/world.ts';
+import { easeUs } from '../support/node-conditions.ts';
+import {
+  APPROVED,
+  CHANGED_PARAMETER,
+  decidingNodes,
+  EXPORTED,
+  LIMITED,
+  PEERED,
+  RELEASED,
+} from './decision-logs.ts';
+import { Invariant } from '../invariant.ts';
+
+/** A node that has just heard of a decision, or whose time has just come, acts on it with its next step. */
+const GRACE_US = 2_000_000;
+
+/** What decisions can settle for a node. */
+const ACTING: readonly number[] = [CHANGED_PARAMETER, EXPORTED, PEERED, APPROVED];
+
+/** R8.2-3, R8.2-4, R8.2-6, R8.2-7. */
+export class DecisionsAct extends Invariant {
+  readonly name = 'decisions-act';
+  override readonly subject = 'decisions';
+  readonly promise =
+    'a node goes by what its cluster has decided, for the rest by what its council has, from their time to their end, and else by what its operator has told it';
+  readonly watches = { steps: true, ticks: true } as const;
+  /** Since when each node has held its last entries and been up, and the latest that its wall clock has shown since, by index. */
+  private readonly since = new Map<number, Since>();
+
+  /** A clock that is ahead may pass the end of a decision and be put right, all between two ticks. */
+  override onStep(world: World, machine: Machine): void {
+    const since = this.since.get(machine.index);
+    if (since?.bootCount === machine.bootCount)
+      since.recentWallUs = Math.max(since.recentWallUs, world.stepper.clockOf(machine).wallUs);
+  }
+
+  override onTick(world: World): void {
+    for (const { machine, scope } of decidingNodes(world)) {
+      if (scope.cluster === null) continue;
+      const { wallUs } = world.stepper.clockOf(machine);
+      const settled = world.settlements.heardBy(machine, wallUs);
+      const before = this.since.get(machine.index);
+      const isSame = before?.settled.own === settled.own && before.settled.council === settled.council;
+      const isOfBoot = before?.bootCount === machine.bootCount;
+      if (!isSame || !isOfBoot) {
+        // It may have heard of them just before its clock was set back.
+        const latestWallUs = Math.max(wallUs, isOfBoot ? before.recentWallUs : 0);
+        this.since.set(machine.index, {
+          bootCount: machine.bootCount,
+          settled,
+          atUs: world.nowUs,
+          wallUs: latestWallUs,
+          recentWallUs: wallUs,
+        });
+        continue;
+      }
+      // A clock that is set back takes nothing out of force, and brings nothing back that has ended.
+      before.wallUs = Math.max(before.wallUs, before.recentWallUs, wallUs);
+      before.recentWallUs = wallUs;
+      const isAtEase = easeUs(world, machine) > GRACE_US;
+      if (!isAtEase || world.nowUs - before.atUs <= GRACE_US) continue;
+      this.judge(world, machine, before.settled, [wallUs, before.wallUs]);
+      this.judgeTold(world, machine, before.settled);
+      const times = [wallUs - GRACE_US, wallUs, wallUs + GRACE_US, before.wallUs];
+      this.judgeTerm(world, machine, times);
+    }
+  }
+
+  /** R8.2-3: who admits nodes. */
+  private judgeTerm(world: World, machine: Machine, times: readonly number[]): void {
+    const { pure, config } = machine.node;
+    const describe = (operators: readonly string[], threshold: number): string =>
+      `${threshold} of ${[...operators].sort((left, right) => (left < right ? -1 : 1)).join()}`;
+    const expected = times.flatMap((at) => {
+      const term = world.settlements.termAt(machine, at);
+      return term === null ? [] : [describe(term.operators, term.threshold)];
+    });
+    if (expected.length === 0) return;
+    this.checked++;
+    const { operators, threshold } = config.genesis;
+    const actual = describe(
+      operators.map((one) => pure.idOf(one)),
+      threshold,
+    );
+    if (!expected.includes(actual))
+      this.violate(
+        world,
+        `${machine.spec.name} lets ${threshold} of ${operators.length} operators admit nodes, and others may by now`,
+      );
+  }
+
+  /** R8.2-3: what an operator has told its own node holds where nobody decides on it. */
+  private judgeTold(world: World, machine: Machine, { own, council }: Settled): void {
+    const { features, config } = machine.node;
+    const told = features['settings'] as Settings | null;
+    if (told === null) return;
+    const decided = new Set([...own, ...council].map(thingOf));
+    for (const { name, value } of told.changed) {
+      if (decided.has(`${CHANGED_PARAMETER} ${name}`) || isOfProtocol(machine, name)) continue;
+      this.checked++;
+      const actual = config.parameters[name as ParameterName];
+      if (actual !== value)
+        this.violate(
+          world,
+          `${machine.spec.name} goes by ${name} ${actual}, and its operator has told it ${value}`,
+        );
+    }
+  }
+
+  private judge(world: World, machine: Machine, settled: Settled, times: readonly number[]): void {
+    const all = [...settled.own, ...settled.council];
+    const isChanging = (one: Effect): boolean =>
+      times.some((at) => isOn(one, at) !== isOn(one, at - GRACE_US));
+    for (const thing of new Set(all.flatMap((one) => thingOf(one) ?? []))) {
+      const [what, name] = thing.split(' ');
+      const about = all.filter((one) => thingOf(one) === thing);
+      if (about.some(isChanging) || isOfProtocol(machine, name)) continue;
+      const expected = times.map((at) => expect(Number(what), name, settled, at, machine));
+      // Where nothing is decided a node goes by what its operator tells it.
+      const isDecided = (at: number): boolean =>
+        (settled.own.findLast((one) => thingOf(one) === thing && isOn(one, at))?.value ?? null) !== null;
+      if (Number(what) === CHANGED_PARAMETER && !times.every(isDecided) && wasOrdered(world, name)) continue;
+      this.checked++;
+      const actual = actualOf(machine, Number(what), name);
+      if (!expected.includes(actual))
+        this.violate(
+          world,
+          `${machine.spec.name} goes by ${name} ${actual}, where ${expected[0]} is in force`,
+        );
+    }
+  }
+}
+
+/** What the protocol can do since may have changed what is usual. */
+function isOfProtocol({ node }: Machine, name: string): boolean {
+  return name === 'leaveAfterUs' && node.config.decided?.capabilities.includes('overflow') === true;
+}
+
+interface Since {
+  readonly bootCount: number;
+  readonly settled: Settled;
+  readonly atUs: number;
+  wallUs: number;
+  /** The latest that this clock has shown, from the last tick on. */
+  recentWallUs: number;
+}
+
+function isOn({ fromWallUs, untilWallUs }: Effect, wallUs: number): boolean {
+  return wallUs >= fromWallUs && wallUs < untilWallUs;
+}
+
+/** What an effect is about: a limit is about its parameter, and a trial about the version. Null: not about what a node does. */
+function thingOf({ what, name }: Effect): string | null {
+  if (what === LIMITED) return `${CHANGED_PARAMETER} ${name.split('.')[0]}`;
+  if (what === RELEASED) return `${APPROVED} ${name}`;
+  return ACTING.includes(what) ? `${what} ${name}` : null;
+}
+
+/** What a node is to go by; null: nothing is in force. */
+function expect(
+  what: number,
+  name: string,
+  { own, council }: Settled,
+  wallUs: number,
+  { node }: Machine,
+): number | null {
+  const lastOf = (effects: readonly Effect[], of: number, called = name): number | null =>
+    effects.findLast((one) => one.what === of && one.name === called && isOn(one, wallUs))?.value ?? null;
+  const decided = lastOf(own, what);
+  if (decided !== null) return decided;
+  if (what === APPROVED) return lastOf(council, RELEASED) ?? lastOf(council, what);
+  // Models are exported, and peerings in force, as long as nobody says otherwise.
+  if (what !== CHANGED_PARAMETER) return lastOf(council, what) ?? 1;
+  const least = lastOf(council, LIMITED, `${name}.least`) ?? -Infinity;
+  const most = lastOf(council, LIMITED, `${name}.most`) ?? Infinity;
+  return Math.min(most, Math.max(least, node.given.parameters[name as ParameterName]));
+}
+
+function actualOf({ node }: Machine, what: number, name: string): number | null {
+  const { parameters, decided } = node.config;
+  if (what === CHANGED_PARAMETER) return parameters[name as ParameterName];
+  if (what === APPROVED) return decided?.versions.has(name) ? Number(decided.versions.get(name)) : null;
+  const off = what === EXPORTED ? decided?.withheldModels : decided?.suspendedClusters;
+  return off?.includes(name) ? 0 : 1;
+}
+
+/** Whether operators have told nodes that number themselves: where nothing is decided, it holds. */
+function wasOrdered({ scenario }: World, name: string): boolean {
+  return (scenario.orders ?? []).some((order) => order.kind === 'set' && name in order.parameters);
+}

@@ -1,0 +1,186 @@
+import type { Change } from '../../../core/governance/rules/changes.ts';
+import type { Rfc } from '../../../core/governance/councils/rfcs.ts';
+import type { World } from '../../world/world.ts';
+import { easeUs } from '../support/node-conditions.ts';
+import {
+  ASKED_CLUSTER,
+  CHANGED_PROTOCOL,
+  decidingNodes,
+  IMPLEMENTED,
+  IS_READY,
+  NEVER_US,
+  OBJECTED,
+  PASSED,
+  type Holding,
+} from './decision-logs.ts';
+import { Invariant } from '../invariant.ts';
+
+/** A node that has just heard of the last entry acts on it with its next step. */
+const GRACE_US = 2_000_000;
+
+/** Of a change of the protocol: since when it is in force, by wall clocks; Infinity: it is not; null: it is to end, and may have. */
+type Agreed = Map<string, number | null>;
+
+interface Since {
+  readonly head: string;
+  readonly atUs: number;
+  readonly agreed: Agreed;
+}
+
+/** R8.2-1 */
+export class ProtocolAgreed extends Invariant {
+  readonly name = 'protocol-agreed';
+  override readonly subject = 'decisions';
+  readonly promise =
+    'nodes do what is new in the protocol once a council has voted for it, nobody objects any more, two programs can do it and most clusters are ready';
+  readonly watches = { ticks: true } as const;
+  /** What each node has held last, and since when, by index. */
+  private readonly since = new Map<number, Since>();
+
+  override onTick(world: World): void {
+    for (const holding of decidingNodes(world)) {
+      const { machine, scope, held } = holding;
+      // What a cluster follows it may have begun to follow, or do no more, a moment ago.
+      const isFollowed = [0, GRACE_US].every((us) =>
+        world.settlements.isFollowed(machine, scope, world.nowUs - us),
+      );
+      if (scope.name !== 'council' || !isFollowed) continue;
+      const head = `${machine.bootCount} ${held.archive.chain.head}`;
+      const before = this.since.get(machine.index);
+      if (before?.head !== head) {
+        const { agreed, fault } = readEntries(world, holding);
+        this.since.set(machine.index, { head, atUs: world.nowUs, agreed });
+        if (fault !== null) this.violate(world, fault);
+      } else if (world.nowUs > before.atUs + GRACE_US && easeUs(world, machine) > GRACE_US)
+        this.judge(world, holding, before.agreed);
+    }
+  }
+
+  private judge(world: World, { machine }: Holding, agreed: Agreed): void {
+    const doing = machine.node.config.decided?.capabilities ?? [];
+    const { wallUs } = world.stepper.clockOf(machine);
+    for (const [name, fromWallUs] of agreed) {
+      // Its clock may be behind those of the tellers that have dated the entry.
+      const isChanging = fromWallUs !== Infinity && wallUs < fromWallUs! + GRACE_US;
+      if (fromWallUs === null || isChanging) continue;
+      this.checked++;
+      const isInForce = fromWallUs !== Infinity;
+      if (doing.includes(name) !== isInForce)
+        this.violate(world, `${machine.spec.name} ${isInForce ? 'does not do' : 'does'} ${name}`);
+    }
+  }
+}
+
+/** What has been said of one change. */
+interface Known {
+  /** When the final comment is over, and how long it takes. */
+  endsWallUs: number;
+  readonly commentUs: number;
+  readonly objectors: Set<number>;
+  /** Who has ever objected: each can once. */
+  readonly spent: Set<number>;
+  /** With who has named each. */
+  readonly programs: Map<string, number>;
+  readonly ready: Set<string>;
+}
+
+/** Read from the entries by hand; `fault`: what is counted, or made of it, that may not be, or null. */
+function readEntries(
+  { settlements }: World,
+  { machine, held, scope }: Holding,
+): { readonly agreed: Agreed; readonly fault: string | null } {
+  const agreed: Agreed = new Map();
+  let fault: string | null = null;
+  const known = new Map<string, Known>();
+  // Until when each must be ready: a decision may last for a while only.
+  const asked = new Map<string, { readonly isAsked: boolean; readonly untilWallUs: number }[]>();
+  for (const { entry } of held.archive.decisions) {
+    const { proposal, count, wallUs } = entry;
+    if (proposal === null) continue;
+    const [first] = proposal.changes;
+    const isVoid = isOutOfOrder(known.get(first.name.split(' ')[0]), first, proposal.author, wallUs);
+    if (isVoid === (count?.outcome === PASSED))
+      fault = `“${proposal.title}” is ${isVoid ? 'counted, and comes too late or a second time' : 'rejected, and nothing is wrong with it'}`;
+    if (count?.outcome !== PASSED) continue;
+    for (const { what, name, value } of proposal.changes) {
+      const [protocol, who] = name.split(' ');
+      const one = known.get(protocol);
+      if (what === ASKED_CLUSTER) {
+        const { timelockUs, lastsUs } = settlements.trackOn(machine, scope, proposal.track, entry.height)!;
+        const said = { isAsked: value === 1, untilWallUs: wallUs + timelockUs + lastsUs };
+        asked.set(name, [...(asked.get(name) ?? []), said]);
+      }
+      if (what === CHANGED_PROTOCOL && value === 0) {
+        agreed.set(name, null);
+        known.delete(name);
+      }
+      if (what === CHANGED_PROTOCOL && value === 1) {
+        if (typeof agreed.get(name) !== 'number') agreed.set(name, Infinity);
+        const { programs = new Map<string, number>(), spent = new Set<number>() } = one ?? {};
+        const commentUs = settlements.trackOn(machine, scope, proposal.track, entry.height)!.timelockUs;
+        known.set(name, {
+          endsWallUs: wallUs + commentUs,
+          commentUs,
+          objectors: new Set(),
+          ready: new Set(),
+          programs,
+          spent,
+        });
+      }
+      if (one === undefined) continue;
+      if (what === IMPLEMENTED) one.programs.set(who, proposal.author);
+      if (what === IS_READY) {
+        setIn(one.ready, who, value);
+        if (one.objectors.size > 0 || wallUs < one.endsWallUs)
+          fault = `a cluster is counted as ready for ${protocol}, to which others may still object`;
+      }
+      if (what !== OBJECTED) continue;
+      setIn(one.objectors, proposal.author, value);
+      one.spent.add(proposal.author);
+      one.endsWallUs = wallUs + one.commentUs;
+    }
+    const clusters = [...asked.keys()].filter(
+      (name) => asked.get(name)!.findLast(({ untilWallUs }) => wallUs < untilWallUs)?.isAsked === true,
+    );
+    for (const [name, { endsWallUs, objectors, programs, ready }] of known) {
+      const isHeard = objectors.size === 0 && wallUs >= endsWallUs && programs.size >= 2;
+      const count = clusters.filter((cluster) => ready.has(cluster)).length;
+      const isReady = count > 0 && 5 * count >= 4 * clusters.length;
+      if (isHeard && isReady && agreed.get(name) === Infinity) agreed.set(name, wallUs);
+    }
+  }
+  for (const [name, one] of known)
+    if (!isAlike(held.archive.chain.rfcs.get(name), one))
+      fault ??= `${machine.spec.name} waits for something else than what has been said of ${name} leaves to wait for`;
+  return { agreed, fault };
+}
+
+/** Whether an objection or an implementation is not to be counted at that date; null: it is neither. */
+function isOutOfOrder(
+  one: Known | undefined,
+  { what, name, value }: Change,
+  author: number,
+  wallUs: number,
+): boolean | null {
+  if (what !== OBJECTED && what !== IMPLEMENTED) return null;
+  if (one === undefined) return true;
+  const { programs, objectors, spent, endsWallUs } = one;
+  if (what === IMPLEMENTED)
+    return programs.has(name.split(' ')[1]) || [...programs.values()].includes(author);
+  return value === 0
+    ? !objectors.has(author)
+    : spent.has(author) || (objectors.size === 0 && wallUs >= endsWallUs);
+}
+
+function isAlike(rfc: Rfc | undefined, { endsWallUs, objectors, programs, ready }: Known): boolean {
+  return (
+    rfc?.commentEndsWallUs === (objectors.size > 0 ? NEVER_US : endsWallUs) &&
+    rfc.implementations.length === programs.size &&
+    rfc.ready.length === ready.size
+  );
+}
+
+function setIn<T>(all: Set<T>, one: T, value: number | null): void {
+  if (value === 1) all.add(one);
+  else all.delete(one);
+}

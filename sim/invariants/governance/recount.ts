@@ -1,0 +1,166 @@
+import type { Ballot, Count, Entry, Poll } from '../../../core/governance/documents/documents.ts';
+import type { Track } from '../../../core/governance/rules/tracks.ts';
+import type { Peer } from '../../../core/kernel/peers.ts';
+import { EXTENDED, NO, NO_QUORUM, PASSED, REJECTED, YES } from './decision-logs.ts';
+
+const MILLION = 1_000_000;
+
+/** Who can vote on an entry, and how it is decided. */
+export interface Question {
+  readonly voters: readonly Peer[];
+  readonly track: Track;
+  /** Nobody looks for a late swing any more. */
+  readonly wasExtended: boolean;
+  /** The seats of each region that can stop it. */
+  readonly vetoing: readonly (readonly Peer[])[];
+}
+
+/** More than half of up to three, and more than two thirds of more. */
+export function isQuorum(some: number, of: number): boolean {
+  return of <= 3 ? 2 * some > of : 3 * some > 2 * of;
+}
+
+/** Ballots, and to whom operators delegate, each as text: an operator, and what it has said. */
+interface Heard {
+  readonly ballots: ReadonlySet<string>;
+  readonly delegations: ReadonlySet<string>;
+}
+
+/** What somebody has said, as a text to compare. */
+export const wordsOf = ({ operator, choice }: Pick<Ballot, 'operator' | 'choice'>): string =>
+  `${operator} ${choice.join()}`;
+export const turnOf = (one: {
+  readonly operator: Peer;
+  readonly to: Peer | null;
+  readonly version: number;
+}): string => `${one.operator} ${one.version} ${one.to}`;
+
+/** What more than a third of the voters' tellers have on their lists; of up to three, any of them. */
+function heardIn(polls: readonly Poll[], voters: readonly Peer[]): Heard {
+  const find = (listOf: (poll: Poll) => readonly string[]): Set<string> => {
+    const tellers = new Map<string, Set<Peer>>();
+    for (const poll of polls)
+      for (const said of listOf(poll)) {
+        const own = tellers.get(said) ?? new Set();
+        tellers.set(said, own.add(poll.operator));
+      }
+    const isEnough = ({ size }: Set<Peer>): boolean => voters.length <= 3 || 3 * size > voters.length;
+    return new Set([...tellers].flatMap(([said, by]) => (isEnough(by) ? [said] : [])));
+  };
+  return {
+    ballots: find(({ ballots }) => ballots.map(wordsOf)),
+    delegations: find(({ delegations }) => delegations.map(turnOf)),
+  };
+}
+
+/** Whose ballots more than a third of the tellers name, and nothing in the entry shows that they are theirs. */
+export function findUnsigned({ polls, ballots }: Entry, voters: readonly Peer[]): Peer[] {
+  const signed = new Set(ballots.map(wordsOf));
+  const named = [...heardIn(polls, voters).ballots].filter((said) => !signed.has(said));
+  const operators = named.map((said) => Number(said.split(' ')[0])).filter((one) => voters.includes(one));
+  // Of who has signed more than that, two others prove it.
+  return operators.filter((one) => ballots.filter(({ operator }) => operator === one).length < 2);
+}
+
+/** For how many operators each choice counts. */
+function weigh(voters: readonly Peer[], { ballots, delegations }: Heard): Map<string, number> {
+  const choices = new Map<Peer, string[]>(voters.map((voter) => [voter, []]));
+  for (const said of ballots) {
+    const [operator, choice] = said.split(' ');
+    choices.get(Number(operator))?.push(choice);
+  }
+  const turns = [...delegations].map((one) => one.split(' '));
+  const delegateOf = (operator: Peer): Peer | null => {
+    const own = turns.filter(([by]) => Number(by) === operator);
+    const latest = Math.max(...own.map(([, version]) => Number(version)));
+    const last = own.filter(([, version]) => Number(version) === latest);
+    const [[, , to] = []] = last;
+    return last.length === 1 && to !== 'null' && choices.has(Number(to)) ? Number(to) : null;
+  };
+  const followers = new Map<Peer, number>();
+  for (const voter of voters) {
+    const passed = new Set<Peer>();
+    let at: Peer | null = voter;
+    while (at !== null && choices.get(at)!.length === 0 && !passed.has(at)) {
+      passed.add(at);
+      at = delegateOf(at);
+    }
+    if (at !== null && at !== voter) followers.set(at, (followers.get(at) ?? 0) + 1);
+  }
+  const most = Math.max(1, Math.floor(voters.length / 10));
+  const votes = new Map<string, number>();
+  for (const [voter, [choice, ...others]] of choices)
+    if (choice !== undefined && others.length === 0)
+      votes.set(choice, (votes.get(choice) ?? 0) + 1 + Math.min(most, followers.get(voter) ?? 0));
+  return votes;
+}
+
+function count(voters: readonly Peer[], heard: Heard, isElection: boolean): Omit<Count, 'outcome'> {
+  const votes = weigh(voters, heard);
+  const all = [...votes.values()].reduce((sum, one) => sum + one, 0);
+  const [yes, no] = isElection
+    ? [all - (votes.get('') ?? 0), 0]
+    : [votes.get(String(YES)) ?? 0, votes.get(String(NO)) ?? 0];
+  return { yes, no, abstained: all - yes - no, electorate: voters.length };
+}
+
+/** Whether the yes of one count suffice at the turnout of another. */
+function isCarried(track: Track, { yes, no }: Omit<Count, 'outcome'>, at: Omit<Count, 'outcome'>): boolean {
+  const turnout = at.yes + at.no + at.abstained;
+  const needed = track.passPpm * turnout + track.passUnheardPpm * (at.electorate - turnout);
+  return yes > 0 && yes * at.electorate * MILLION >= (yes + no) * needed;
+}
+
+/** What a count comes to by the rules of its track. */
+export function outcomeOf(track: Track, of: Omit<Count, 'outcome'>): number {
+  const { yes, no, abstained, electorate } = of;
+  if ((yes + no + abstained) * MILLION < track.quorumPpm * electorate) return NO_QUORUM;
+  return yes * MILLION >= track.yesPpm * electorate && isCarried(track, of, of) ? PASSED : REJECTED;
+}
+
+/** Somebody must be elected, and nobody is who is not on its own ballot. */
+function outcomeOfElection(
+  { proposal }: Entry,
+  { quorumPpm }: Track,
+  { yes, abstained, electorate }: Omit<Count, 'outcome'>,
+  { ballots }: Heard,
+): number {
+  if ((yes + abstained) * MILLION < quorumPpm * electorate) return NO_QUORUM;
+  const said = [...ballots].map((one) => one.split(' '));
+  const stands = proposal!.changes.some(({ subject }, place) =>
+    said.some(([by, choice]) => Number(by) === subject && choice.split(',').includes(String(place))),
+  );
+  return yes > 0 && stands ? PASSED : REJECTED;
+}
+
+/** Counts an entry again, by what stands in it. */
+export function recount(entry: Entry, question: Question, isElection: boolean): Count {
+  const { voters, track, wasExtended, vetoing } = question;
+  const named = heardIn(entry.polls, voters);
+  // What somebody has signed besides takes its voice away.
+  const more = {
+    ballots: entry.ballots.map(wordsOf).filter((said) => !named.ballots.has(said)),
+    delegations: entry.delegations.flatMap((one) =>
+      named.delegations.has(turnOf(one)) ? [] : [turnOf({ ...one, to: null })],
+    ),
+  };
+  const heardBy = (polls: readonly Poll[]): Heard => {
+    const { ballots, delegations } = heardIn(polls, voters);
+    return {
+      ballots: new Set([...ballots, ...more.ballots]),
+      delegations: new Set([...delegations, ...more.delegations]),
+    };
+  };
+  const all = heardBy(entry.polls);
+  const now = count(voters, all, isElection);
+  const outcome = isElection ? outcomeOfElection(entry, track, now, all) : outcomeOf(track, now);
+  const isStopped = vetoing.some((seats) => 2 * count(seats, all, false).no > seats.length);
+  const isWatched = track.swingUs > 0 && !wasExtended && !isElection;
+  const before = isWatched
+    ? count(voters, heardBy(entry.polls.filter(({ isEarly }) => isEarly)), false)
+    : now;
+  const haveLeaders = now.yes + now.no > 0 && before.yes + before.no > 0;
+  if (haveLeaders && isCarried(track, now, now) !== isCarried(track, before, now))
+    return { ...now, outcome: EXTENDED };
+  return { ...now, outcome: outcome === PASSED && isStopped ? REJECTED : outcome };
+}

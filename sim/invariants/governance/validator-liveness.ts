@@ -1,0 +1,103 @@
+import type { Appointment, Proposal } from '../../../core/governance/documents/documents.ts';
+import type { World } from '../../world/world.ts';
+import { easeUs, SECOND_US } from '../support/node-conditions.ts';
+import { decidingNodes, EXTENDED, isAppointed, isFollowedBy, type Holding } from './decision-logs.ts';
+import { Invariant } from '../invariant.ts';
+import { Lives, Spells } from '../support/per-boot.ts';
+import { isQuorum, turnOf, wordsOf } from './recount.ts';
+import { findList, findStep, overOf, UNVOTED, type Duty } from './validator-duties.ts';
+import { flatMap } from '../support/lists.ts';
+
+/** It has its disk keep a vote, and KEYS sign it; and waits for two seconds for what somebody else may offer. */
+const PROMPT_US = 2 * SECOND_US;
+const OFFER_US = 2 * SECOND_US;
+
+/** R8.2-5: what is decided late has harmed somebody by then. */
+export class TellersPrompt extends Invariant {
+  readonly name = 'tellers-prompt';
+  override readonly subject = 'decisions';
+  readonly promise =
+    'a node that counts for an operator lists ballots when it is time, votes within seconds once it has all that the next decision takes, and goes from step to step and from round to round until that is made';
+  readonly watches = { ticks: true } as const;
+  private readonly spells = new Lives(() => new Spells());
+
+  override onTick(world: World): void {
+    for (const holding of decidingNodes(world)) {
+      const { machine, scope, held } = holding;
+      const { chain, open } = held.archive;
+      const seat = chain.electorate.find(({ teller }) => teller === machine.node.self);
+      if (seat === undefined) continue;
+      const documents = [...open.values()];
+      const isAble =
+        open.size > 0 &&
+        easeUs(world, machine) > 0 &&
+        isFollowedBy(world, machine, scope) &&
+        // Of two entries after one operators have to choose.
+        documents.every(({ decision }) => decision?.entry.before !== chain.head);
+      // Who waits for a date does not see at once that its clock is set.
+      const isOff = world.scenario.faults.some(
+        (fault) => fault.kind === 'clock' && fault.nodes.includes(machine.spec.name),
+      );
+      this.judge(world, holding, 'list', isAble && !isOff ? findList(world, holding, seat.operator) : null);
+      const what = isAble && machine.node.features.writes === null ? findDue(world, holding) : null;
+      const hasVoted = documents.some(({ vote }) => vote?.operator === seat.operator);
+      // Who has followed others to a later round waits longer there, which is judged as a step.
+      const isLater = held.closing?.height === chain.height + 1 && held.closing.round > 0;
+      const first =
+        what === null || hasVoted || isLater ? null : { what: `vote on ${what}`, waitUs: OFFER_US };
+      this.judge(world, holding, 'first', first);
+      this.judge(world, holding, 'step', what === null ? null : findStep(holding, seat.operator));
+    }
+  }
+
+  private judge(world: World, { machine, scope, held }: Holding, sort: string, duty: Duty | null): void {
+    const how = duty === null ? '' : `${held.archive.chain.head} ${duty.what}`;
+    const lastUs = this.spells.of(machine).lastUs(world, `${scope.name} ${sort}`, how);
+    if (duty === null) return;
+    this.checked++;
+    if (lastUs >= duty.waitUs + PROMPT_US)
+      this.violate(world, `${machine.spec.name}, for ${scope.name}, does not ${duty.what}`);
+  }
+}
+
+/** What is to be decided next, or null. */
+function findDue(world: World, holding: Holding): string | null {
+  const { chain, open } = holding.held.archive;
+  const documents = [...open.values()];
+  const isDue = (one: Appointment | null): boolean => one !== null && isAppointed(chain, one);
+  if (documents.some(({ appointment }) => isDue(appointment))) return 'the choice of a node that is to count';
+  for (const [name, { proposal }] of open)
+    if (proposal !== null && isListed(world, holding, name, proposal))
+      return `the count of “${proposal.title}”`;
+  return null;
+}
+
+/** Whether a quorum has listed the ballots on a proposal at its end, and all that they name is there. */
+function isListed(
+  world: World,
+  { machine, scope, held }: Holding,
+  name: string,
+  proposal: Proposal,
+): boolean {
+  const { author, changes, track: kind } = proposal;
+  const { chain, open } = held.archive;
+  const track = world.settlements.trackOn(machine, scope, kind, chain.height + 1);
+  const isUnvoted = scope.name === 'council' && changes.some(({ what }) => UNVOTED.includes(what));
+  if (track === undefined || isUnvoted || !chain.rules.seats.some(({ operator }) => operator === author))
+    return false;
+  const overWallUs = overOf(proposal, track, chain.outcomes.get(name) === EXTENDED);
+  const polls = flatMap([...open.values()], ({ poll }) => (poll?.proposal === name ? [poll] : []));
+  const last = polls.filter((poll) => !poll.isEarly && poll.wallUs >= overWallUs);
+  const listed = chain.electorate.filter((seat) => last.some(({ operator }) => operator === seat.operator));
+  if (!isQuorum(listed.length, chain.electorate.length)) return false;
+  const said = new Set(
+    flatMap([...open.values()], ({ ballot, delegation }) => {
+      if (delegation !== null) return [turnOf(delegation)];
+      return ballot?.proposal === name ? [wordsOf(ballot)] : [];
+    }),
+  );
+  return polls.every(
+    ({ ballots, delegations }) =>
+      ballots.every((one) => said.has(wordsOf(one))) && delegations.every((one) => said.has(turnOf(one))),
+  );
+}

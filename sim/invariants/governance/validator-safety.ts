@@ -1,0 +1,299 @@
+import type {
+  GovernanceDocument,
+  Poll,
+  Position,
+  Vote,
+} from '../../../core/governance/documents/documents.ts';
+import type { Governance, Scopes } from '../../../core/governance/state.ts';
+import type { Told } from '../../../core/governance/documents/gossip.ts';
+import type { Envelope } from '../../../core/kernel/envelope.ts';
+import type { Peer } from '../../../core/kernel/peers.ts';
+import { SIGN, STORE, type Store } from '../../../core/node/kinds.ts';
+import type { Scope } from '../../people/scopes.ts';
+import type { Machine } from '../../world/machine.ts';
+import type { World } from '../../world/world.ts';
+import { DECLARED, decidingNodes, EXTENDED, isBeyondBound, NONE, TOLD } from './decision-logs.ts';
+import { Invariant } from '../invariant.ts';
+import { isQuorum } from './recount.ts';
+
+/** What a node has is looked at once a second. */
+const LOOK_US = 1_500_000;
+/** Others hear of a proposal so late at most, where ballots last for long. */
+const NEWS_US = 30_000_000;
+
+/** What a node that counts on a chain has signed and heard, as far as anybody could see. */
+interface Teller {
+  boot: number;
+  /** When it was last looked at, and in which boot it was. */
+  seenUs: number;
+  seenBoot: number;
+  /** How often, and when, its disk had lost something when it was last looked at. */
+  losses: number;
+  lostUs: number;
+  /** Since which boot it has lost nothing. */
+  soundBoot: number;
+  /** It may have forgotten what it has signed, until enough others have said where they are. */
+  isUnsure: boolean;
+  readonly answers: Set<Peer>;
+  height: number;
+  sinceUs: number;
+  /** At this height; and what it has signed before its disk has lost something. */
+  votes: Vote[];
+  forgotten: Vote[];
+  /** When it was first seen to have each proposal. */
+  readonly heard: Map<string, number>;
+}
+
+/** R8.2-5: what each teller keeps to by itself, and all of them together decide once by it. */
+export class TellersTrue extends Invariant {
+  readonly name = 'tellers-true';
+  override readonly subject = 'decisions';
+  readonly promise =
+    'a node that counts for an operator lists all ballots that it has, once they are over, with the date that it is then; and it votes for one entry, as long as a lock holds, and as its disk remembers';
+  readonly watches = { sent: [SIGN, STORE], handled: [TOLD], ticks: true } as const;
+  private readonly tellers = new Map<string, Teller>();
+  /** What tellers have had their disks keep, by how it is written there. */
+  private readonly written = new Map<string, NonNullable<Governance['closing']>>();
+  /** In which boot each first had its disk keep a vote: it may sign the same again in later ones, whatever it has forgotten. */
+  private readonly writtenIn = new Map<string, number>();
+
+  override onHandled(world: World, { to, body }: Envelope): void {
+    for (const { position } of (body as Told).documents)
+      if (position !== null && !position.isQuestion) this.noteAnswer(world, world.machines[to], position);
+  }
+
+  private noteAnswer(world: World, machine: Machine, { chain: of, operator, heard }: Position): void {
+    const { scopes } = (machine.node.features['governance'] as Scopes | null) ?? {};
+    const held = [...(scopes?.values() ?? [])].find(({ archive }) => archive.chain.id === of);
+    if (held !== undefined && heard.some(({ boot }) => boot === machine.bootCount))
+      this.look(world, machine, held).answers.add(operator);
+  }
+
+  override onTick(world: World): void {
+    for (const { machine, held } of decidingNodes(world)) {
+      // Any of them may count some day. What a node has when it starts it had before.
+      const teller = this.look(world, machine, held);
+      const heardUs = teller.seenBoot === machine.bootCount ? world.nowUs : teller.seenUs;
+      Object.assign(teller, { seenUs: world.nowUs, seenBoot: machine.bootCount });
+      for (const [name, { proposal }] of held.archive.open)
+        if (proposal !== null && !teller.heard.has(ballotOf(held, name)))
+          teller.heard.set(ballotOf(held, name), heardUs);
+    }
+  }
+
+  private look(
+    { nowUs }: World,
+    { peer, bootCount, lives, diskLosses, diskLostUs, anchorUs }: Machine,
+    held: Governance,
+  ): Teller {
+    const { id, electorate, height } = held.archive.chain;
+    const key = `${peer} ${id}`;
+    let teller = this.tellers.get(key);
+    if (teller === undefined) {
+      const nothing = {
+        isUnsure: false,
+        answers: new Set<Peer>(),
+        votes: [],
+        forgotten: [],
+        heard: new Map(),
+      };
+      teller = {
+        boot: 0,
+        // It may have heard of proposals in a life that was over before anybody looked at it.
+        seenUs: lives > 1 ? 0 : nowUs,
+        seenBoot: lives > 1 ? 0 : bootCount,
+        losses: 0,
+        lostUs: -1,
+        soundBoot: 0,
+        height: 0,
+        sinceUs: 0,
+        ...nothing,
+      };
+      this.tellers.set(key, teller);
+    }
+    if (teller.height !== height + 1)
+      Object.assign(teller, { height: height + 1, sinceUs: nowUs, votes: [], forgotten: [] });
+    if (teller.boot !== bootCount) {
+      const isUnsure = electorate.length > 3 || diskLosses > teller.losses || teller.isUnsure;
+      Object.assign(teller, { boot: bootCount, losses: diskLosses, isUnsure });
+      teller.answers.clear();
+    }
+    if (teller.lostUs !== diskLostUs) {
+      teller.lostUs = diskLostUs;
+      // A disk may be lost in the course of a boot, too.
+      teller.soundBoot = diskLostUs <= anchorUs ? bootCount : bootCount + 1;
+      teller.forgotten.push(...teller.votes.splice(0));
+    }
+    const { size } = teller.answers;
+    // In the boot in which it was chosen it has never counted before. One of few goes by a disk that is as old as that.
+    const sinceBoot =
+      electorate.length <= 3 && teller.soundBoot > 0 ? Math.min(teller.soundBoot, bootCount) : bootCount;
+    const isNew = electorate.some(
+      ({ teller: one, boot }) => one === peer && boot >= sinceBoot && boot <= bootCount,
+    );
+    const isAnswered =
+      electorate.length <= 3 ? size >= electorate.length - 1 : isQuorum(size + 1, electorate.length);
+    // Tellers may have become few since it started.
+    const isTrusted = electorate.length <= 3 && diskLosses === 0;
+    teller.isUnsure &&= !isAnswered && !isNew && !isTrusted;
+    return teller;
+  }
+
+  override onSent(world: World, { kind, from, n, body }: Envelope): void {
+    const machine = world.machines[from];
+    if (kind === STORE) {
+      this.noteWritten(world, machine, body as Store);
+      return;
+    }
+    // In runs that check a node has numbers of its own for others.
+    if (machine.adversary !== null || machine.wire !== null) return;
+    const { scopes } = (machine.node.features['governance'] as Scopes | null) ?? {};
+    for (const [place, held] of scopes ?? []) {
+      const document = held.signing.get(n);
+      const scope = world.scopes.find(
+        ({ key, cluster }) => key === place && (cluster ?? machine.spec.cluster) === machine.spec.cluster,
+      );
+      if (document !== undefined && scope !== undefined) this.judge(world, machine, held, scope, document);
+    }
+  }
+
+  private noteWritten(world: World, machine: Machine, { writes }: Store): void {
+    const { node, peer, bootCount } = machine;
+    for (const { key, record } of writes) {
+      if (!record?.feature || !key.endsWith('/closing')) continue;
+      const { scopes } = (node.features['governance'] as Scopes | null) ?? {};
+      const held = scopes?.get(key.split('/')[1]);
+      if (!held?.closing) continue;
+      const { closing } = held;
+      // The seat to which it was appointed may be gone before the next tick.
+      this.look(world, machine, held);
+      this.written.set(record.feature.document, closing);
+      for (const vote of closing.votes) {
+        const name = nameOfVote(peer, vote);
+        if (!this.writtenIn.has(name)) this.writtenIn.set(name, bootCount);
+      }
+    }
+  }
+
+  private judge(
+    world: World,
+    machine: Machine,
+    held: Governance,
+    scope: Scope,
+    { vote, poll }: GovernanceDocument,
+  ): void {
+    if (vote === null && poll === null) return;
+    this.checked++;
+    const fault =
+      vote === null
+        ? (this.findHiding(world, machine, held, scope, poll!) ?? findMisdate(world, machine, poll!))
+        : this.findFalseVote(world, machine, held, scope, vote);
+    if (fault !== null) this.violate(world, `${machine.spec.name}, for ${scope.name}, ${fault}`);
+  }
+
+  private findFalseVote(
+    world: World,
+    machine: Machine,
+    held: Governance,
+    scope: Scope,
+    vote: Vote,
+  ): string | null {
+    if (!this.isOnDisk(machine, scope, vote)) return 'signs a vote that its disk does not have';
+    const teller = this.look(world, machine, held);
+    // An entry has just been decided.
+    if (vote.entry === NONE || vote.height !== teller.height) return null;
+    if (this.writtenIn.get(nameOfVote(machine.peer, vote))! < machine.bootCount) return null;
+    if (teller.isUnsure) return 'votes for an entry, and may have forgotten what it has signed';
+    const { votes, forgotten, sinceUs } = teller;
+    const isSmall = held.archive.chain.electorate.length <= 3;
+    const known = isSmall || isBeyondBound(world, scope, sinceUs) ? votes : [...forgotten, ...votes];
+    const isOther = (one: Vote): boolean => isOfStep(one, vote) && one.entry !== vote.entry;
+    const fault = known.some(isOther) ? 'votes for two entries at once' : findUnlocked(vote, votes, held);
+    votes.push(vote);
+    return fault;
+  }
+
+  private isOnDisk({ platter }: Machine, { key }: Scope, vote: Vote): boolean {
+    const text = platter.records.get(`governance/${key}/closing`)?.feature?.document;
+    const closing = text === undefined ? undefined : this.written.get(text);
+    return (
+      closing?.height === vote.height &&
+      closing.votes.some((one) => isOfStep(one, vote) && one.entry === vote.entry)
+    );
+  }
+
+  /** What is wrong with a list of ballots, or null. */
+  private findHiding(
+    world: World,
+    machine: Machine,
+    held: Governance,
+    scope: Scope,
+    { proposal: name, isEarly, wallUs, ballots, delegations }: Poll,
+  ): string | null {
+    const { open, chain } = held.archive;
+    const proposal = open.get(name)?.proposal;
+    const isUnvoted = scope.name === 'council' && DECLARED.includes(proposal?.changes[0].what ?? -1);
+    if (!proposal || isUnvoted) return null;
+    const track = world.settlements.trackOn(machine, scope, proposal.track, chain.height + 1);
+    const has = [...open.values()];
+    const own = has.filter(({ ballot }) => ballot?.proposal === name);
+    if (own.length !== ballots.length) return `lists ${ballots.length} ballots, and has ${own.length}`;
+    if (has.filter(({ delegation }) => delegation !== null).length !== delegations.length)
+      return 'does not list who votes for others';
+    if (track === undefined) return null;
+    const { discussionUs, ballotUs, extensionUs, swingUs } = track;
+    const wholeUs = discussionUs + ballotUs;
+    const wasExtended = chain.outcomes.get(name) === EXTENDED;
+    const overUs = proposal.wallUs + wholeUs + (wasExtended ? extensionUs : 0);
+    if (isEarly) return wallUs < overUs - swingUs ? 'says too early who leads' : null;
+    if (track.endsEarly) return null;
+    if (wallUs < overUs) return 'lists ballots that are not over';
+    const { heard, seenBoot } = this.look(world, machine, held);
+    // It has just started, and had the proposal on its disk.
+    if (!heard.has(ballotOf(held, name)) && seenBoot !== machine.bootCount) return null;
+    const heardUs = heard.get(ballotOf(held, name)) ?? world.nowUs;
+    const isOff = world.scenario.faults.some(
+      (fault) => fault.kind === 'clock' && fault.nodes.includes(machine.spec.name),
+    );
+    const openUs = wasExtended ? extensionUs : wholeUs;
+    const owedUs = Math.max(openUs / 2, openUs - NEWS_US) - LOOK_US;
+    return isOff || world.nowUs >= heardUs + owedUs ? null : 'ends a ballot of which it has just heard';
+  }
+}
+
+/** An extension is another ballot, of which tellers hear anew. */
+function ballotOf({ archive }: Governance, proposal: string): string {
+  return archive.chain.outcomes.get(proposal) === EXTENDED ? `${proposal} extended` : proposal;
+}
+
+/** Decisions have the dates of such lists. */
+function findMisdate({ stepper }: World, machine: Machine, { wallUs }: Poll): string | null {
+  return wallUs === stepper.clockOf(machine).wallUs ? null : 'dates a list otherwise than its clock shows';
+}
+
+function nameOfVote(peer: Peer, { chain, height, round, isPrecommit, entry }: VoteTerms): string {
+  return `${peer} ${chain} ${height} ${round} ${isPrecommit} ${entry}`;
+}
+
+type VoteTerms = NonNullable<Governance['closing']>['votes'][number];
+type Step = Pick<Vote, 'round' | 'isPrecommit'>;
+
+function isOfStep(one: Step, other: Step): boolean {
+  return one.round === other.round && one.isPrecommit === other.isPrecommit;
+}
+
+/** Why a vote for an entry breaks a rule of Tendermint, or null. */
+function findUnlocked(vote: Vote, before: readonly Vote[], { archive }: Governance): string | null {
+  const { round, entry, isPrecommit } = vote;
+  const hasQuorum = (at: number): boolean => {
+    const by = new Set<Peer>();
+    for (const { vote: one } of archive.open.values())
+      if (one?.round === at && !one.isPrecommit && one.entry === entry) by.add(one.operator);
+    return isQuorum(by.size, archive.chain.electorate.length);
+  };
+  if (isPrecommit) return hasQuorum(round) ? null : 'precommits an entry for which no quorum has voted';
+  const locked = before.findLast((one) => one.isPrecommit && one.round < round);
+  if (locked === undefined || locked.entry === entry) return null;
+  for (let at = locked.round; at < round; at++) if (hasQuorum(at)) return null;
+  return 'votes for another entry than it has locked';
+}

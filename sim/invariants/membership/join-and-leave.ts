@@ -1,0 +1,151 @@
+import type { Envelope } from '../../../core/kernel/envelope.ts';
+import type { Joining } from '../../../core/membership/affiliation.ts';
+import type { Join, Joined } from '../../../core/membership/affiliation-bodies.ts';
+import { DIAL, JOIN, JOINED, LEAVE, LEFT, PENDING, REFUSED, type Refused } from '../../../core/node/kinds.ts';
+import type { Certificate } from '../../../core/schema/admission-documents.ts';
+import type { Machine } from '../../world/machine.ts';
+import type { World } from '../../world/world.ts';
+import { easeUs, GONE, holdsAt, isHonest, LATE_US } from '../support/node-conditions.ts';
+import { Invariant } from '../invariant.ts';
+import { Owed } from '../support/pending-replies.ts';
+
+/** So often in a row an applicant asks a sponsor that says nothing, where it knows another. */
+const MOST_IN_VAIN = 4;
+/** CLUSTER_UNREACHABLE and NOT_READY, on the wire. */
+const UNREACHABLE = 5;
+const NOT_READY = 10;
+
+/** What a node has done to be let in, since it was told to. */
+interface Application {
+  readonly joining: Joining;
+  /** How often it has asked anybody, or dialled. */
+  asked: number;
+  /** Whom it asked last, and how often since that one has said something. */
+  sponsor: number;
+  inVain: number;
+}
+
+/** R5.1-2, R5.1-3. */
+export class OrdersFollowed extends Invariant {
+  readonly name = 'orders-followed';
+  readonly promise =
+    'a node joins and leaves as it was told last, applies to one after the other until somebody answers, and is a member whenever its admission holds and it has not left';
+  readonly watches = {
+    handled: [JOIN, LEAVE, JOINED, PENDING, REFUSED],
+    sent: [JOIN, DIAL, LEFT, REFUSED],
+    steps: true,
+    ticks: true,
+  } as const;
+  private readonly owed = new Owed();
+  /** What the step under way is about: an order, or the admission that it was waiting for. */
+  private heard: { readonly kind: number; readonly from: number; readonly shown: Certificate | null } | null =
+    null;
+  private readonly applications = new Map<number, Application>();
+
+  override onHandled(world: World, { kind, from, to, originBoot, n, body }: Envelope): void {
+    const machine = world.machines[to];
+    if (machine === undefined || !isHonest(machine)) return;
+    if (kind === JOIN || kind === LEAVE) {
+      if (from >= world.machines.length)
+        this.heard = { kind, from, shown: kind === JOIN ? (body as Join).certificate : null };
+      return;
+    }
+    const application = this.applications.get(to);
+    if (application?.sponsor !== from) return;
+    application.inVain = 0;
+    const isAwaited = machine.node.affiliation?.joining?.n === n && originBoot === machine.bootCount;
+    if (kind === JOINED && isAwaited && world.machines[from].adversary === null)
+      this.heard = { kind, from, shown: (body as Joined).certificate };
+  }
+
+  override onStep(world: World, machine: Machine): void {
+    if (this.heard !== null) this.judgeStep(world, machine, this.heard);
+  }
+
+  private judgeStep(world: World, machine: Machine, heard: NonNullable<typeof this.heard>): void {
+    this.heard = null;
+    this.checked++;
+    const { kind, from, shown } = heard;
+    const { node, spec } = machine;
+    const { joining = null, leaving = null } = node.affiliation ?? {};
+    if (kind === LEAVE) {
+      if (joining !== null || (leaving === null && admissionOf(machine) !== null))
+        this.violate(world, `${spec.name} is told to leave, and ${joining === null ? 'stays' : 'applies'}`);
+      else if (leaving === null || leaving.stage === GONE)
+        this.owed.add(world, machine, LEFT, from, 'is gone, and does not say so to');
+      return;
+    }
+    if (shown === null || !holdsAt(world, machine, shown) || (kind === JOIN && joining !== null)) return;
+    const isMember = leaving === null && (node.membership !== null || node.config.detector === 'heartbeat');
+    const untilWallUs = node.membership?.table.untilWallUsAt(0) ?? Infinity;
+    if (!isMember || Math.min(untilWallUs, admissionOf(machine)?.untilWallUs ?? 0) < shown.untilWallUs)
+      this.violate(world, `${spec.name} is given an admission that holds, and is no member by it`);
+  }
+
+  override onSent(world: World, envelope: Envelope): void {
+    this.owed.onSent(world, envelope);
+    const { kind, from, to, origin, originBoot, n, body } = envelope;
+    const machine = world.machines[from];
+    if (machine === undefined || machine.adversary !== null || kind === LEFT) return;
+    const joining = machine.node.affiliation?.joining ?? null;
+    let application = this.applications.get(from);
+    if (kind === REFUSED) {
+      if (application === undefined || application.joining === joining) return;
+      const { order } = application.joining;
+      if (order.n === n && order.origin === origin && order.originBoot === originBoot)
+        this.judgeEnd(world, machine, application, body as Refused);
+      return;
+    }
+    if (joining?.n !== n) return;
+    if (application?.joining !== joining)
+      this.applications.set(from, (application = { joining, asked: 0, sponsor: to, inVain: 0 }));
+    this.checked++;
+    application.asked++;
+    application.inVain = application.sponsor === to ? application.inVain + 1 : 1;
+    application.sponsor = to;
+    const rounds = joining.contacts.length > 1 ? 0 : machine.node.config.parameters.joinRounds;
+    if (kind === JOIN && application.inVain > MOST_IN_VAIN + rounds)
+      this.violate(
+        world,
+        `${machine.spec.name} goes on asking ${world.machines[to].spec.name}, which is silent`,
+      );
+  }
+
+  /** That one cannot let it in now says nothing of the others. */
+  private judgeEnd(world: World, machine: Machine, { joining, asked }: Application, { code }: Refused): void {
+    this.applications.delete(machine.index);
+    this.checked++;
+    const due = joining.contacts.length * machine.node.config.parameters.joinRounds;
+    if ((code === UNREACHABLE || code === NOT_READY) && asked < due)
+      this.violate(world, `${machine.spec.name} gives up joining after ${asked} of ${due} tries`);
+  }
+
+  override onTick(world: World): void {
+    const unsaid = this.owed.takeUnsaid(world);
+    if (unsaid !== null) this.violate(world, unsaid);
+    for (const machine of world.machines) {
+      const { membership, affiliation, config } = machine.node;
+      const isGone = affiliation?.leaving?.stage === GONE;
+      if (isGone !== (membership === null) && config.detector !== 'heartbeat' && isHonest(machine))
+        this.judgeStanding(world, machine, isGone);
+    }
+  }
+
+  private judgeStanding(world: World, machine: Machine, isGone: boolean): void {
+    this.checked++;
+    const admission = admissionOf(machine);
+    if (isGone) this.violate(world, `${machine.spec.name} has left, and acts as a member`);
+    else if (
+      admission !== null &&
+      easeUs(world, machine) > LATE_US &&
+      holdsAt(world, machine, admission, LATE_US)
+    )
+      this.violate(world, `${machine.spec.name} has an admission that holds, and is no member`);
+  }
+}
+
+/** The last that a node has. */
+function admissionOf({ node }: Machine): Certificate | null {
+  const [given, kept] = [node.config.certificate, node.affiliation?.certificate ?? null];
+  return kept === null || (given !== null && given.untilWallUs > kept.untilWallUs) ? given : kept;
+}

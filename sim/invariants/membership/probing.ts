@@ -1,0 +1,306 @@
+import type { PingReq } from '../../../core/membership/member-messages.ts';
+import type { Membership } from '../../../core/membership/membership-state.ts';
+import type { Envelope } from '../../../core/kernel/envelope.ts';
+import {
+  ACK,
+  NACK,
+  NOTE_DEAD,
+  NOTE_EXPIRED,
+  NOTE_LEFT,
+  NOTE_REFUTED,
+  PING,
+  PING_REQ,
+  type Noted,
+} from '../../../core/node/kinds.ts';
+import { MAX_DRIFT_PPM } from '../../base/clocks.ts';
+import type { Machine } from '../../world/machine.ts';
+import type { World } from '../../world/world.ts';
+import { ALIVE, easeUs, LATE_US, ownPeerOf, worldPeerOf } from '../support/node-conditions.ts';
+import { Invariant } from '../invariant.ts';
+
+/** Clocks differ: so much of a period is surely not over. */
+const PROMPT = 0.99;
+/** Whom a node asks to probe for it is drawn by chance: now and then it misses somebody. */
+const MOST_MISSED = 8;
+const MOST_MISSED_SHARE = 0.1;
+
+/** How a node probes the others, as long as it is a member. */
+interface Round {
+  readonly membership: Membership;
+  /** Whom it probes, under which number, since when, and how long it waits until the next. */
+  target: number;
+  n: number;
+  sentUs: number;
+  lastsUs: number;
+  /** When it last had nobody to probe, or was told of. */
+  idleUs: number;
+  isAnswered: boolean;
+  /** How many it has asked to probe the same, and how many of them have heard nothing either. */
+  relays: number;
+  nacks: number;
+  /** How many members it took to be alive when it asked them, or else when the probe began. */
+  live: number;
+  /** How unwell it must think itself; and the event of an answer by which it is better, once all that came with it has been heard. */
+  score: number;
+  answerEvent: number;
+  /** How many probes it has begun, and at which of them each member was probed last. */
+  turn: number;
+  readonly lastTurns: Map<number, number>;
+}
+
+/** What a step is to say before the next event comes, as the member that the node was. */
+interface Due {
+  readonly event: number;
+  readonly node: number;
+  readonly membership: Membership;
+  readonly kind: number;
+  readonly to: number;
+  readonly n: number;
+}
+
+/** R5.2-2: SWIM with Lifeguard, judged by what members say. */
+export class ProbesKept extends Invariant {
+  readonly name = 'probes-kept';
+  readonly promise =
+    'members probe one another in turn, answer at once, ask others about one that is silent, and suspect whom nobody hears';
+  readonly watches = {
+    handled: [PING, ACK, NACK, PING_REQ],
+    sent: [PING, ACK, NACK, PING_REQ],
+    notes: [NOTE_REFUTED, NOTE_DEAD, NOTE_LEFT, NOTE_EXPIRED],
+    ticks: true,
+  } as const;
+  private readonly rounds: (Round | undefined)[] = [];
+  private due: Due | null = null;
+  /** Probes on behalf of others of which nothing has been said yet, and since when. */
+  private readonly onBehalf = new Map<
+    string,
+    { readonly node: number; readonly membership: Membership; atUs: number }
+  >();
+  /** How often others were asked about somebody, and how often fewer than there were. */
+  private asked = 0;
+  private missed = 0;
+
+  override onHandled(world: World, envelope: Envelope): void {
+    this.settle(world);
+    const { kind, from, to, origin, n } = envelope;
+    const machine = world.machines[to];
+    const { membership, bootCount } = machine.node;
+    const { probeUs } = machine.node.config.parameters;
+    if (machine.adversary !== null || membership === null || from >= world.machines.length) return;
+    const { events: event } = world;
+    if (kind === PING) this.due = { event, node: to, membership, kind: ACK, to: from, n };
+    else if (kind === PING_REQ) {
+      const { target } = envelope.body as PingReq;
+      if (origin !== from) return;
+      this.onBehalf.set(keyOf(to, origin, n), { node: to, membership, atUs: world.nowUs });
+      if (isMember(world, machine, membership, target))
+        this.due = { event, node: to, membership, kind: PING, to: target, n };
+    } else if (origin !== to) {
+      const asked = this.onBehalf.get(keyOf(to, origin, n));
+      // Whoever wanted to know has given up by then, and so has who asks for it.
+      const isAwaited = asked?.membership === membership && world.nowUs - asked.atUs < PROMPT * probeUs;
+      // Whoever answers may have left since it was probed: then nobody hears it.
+      if (kind === ACK && isAwaited && isMember(world, machine, membership, from))
+        this.due = { event, node: to, membership, kind: ACK, to: origin, n };
+    } else {
+      const round = this.rounds[to];
+      if (round?.membership !== membership || round.n !== n || envelope.originBoot !== bootCount) return;
+      if (kind === NACK) round.nacks = Math.min(round.relays, round.nacks + 1);
+      else if (
+        !round.isAnswered &&
+        isMember(world, machine, membership, from) &&
+        isMember(world, machine, membership, round.target)
+      ) {
+        round.isAnswered = true;
+        round.answerEvent = world.events;
+      }
+    }
+  }
+
+  override onSent(world: World, { kind, from, to, origin, n }: Envelope): void {
+    const { due } = this;
+    if (due?.kind === kind && due.node === from && due.to === to && due.n === n) this.due = null;
+    if (kind === ACK || kind === NACK) {
+      if (origin !== from) this.onBehalf.delete(keyOf(from, origin, n));
+      return;
+    }
+    const machine = world.machines[from];
+    const { membership } = machine.node;
+    if (origin !== from || machine.adversary !== null || membership === null) return;
+    const round = this.rounds[from];
+    const isOfRound = round?.membership === membership && round.n === n;
+    if (kind === PING_REQ) {
+      if (!isOfRound) return;
+      round.relays++;
+      round.live = membership.table.liveCount;
+    } else if (membership.probe.n === n && !isOfRound) this.begin(world, machine, membership, to);
+  }
+
+  override onNoted(world: World, { from, body }: Envelope): void {
+    const round = this.rounds[from];
+    if (round === undefined || round.membership !== world.machines[from].node.membership) return;
+    const { note, chosen } = body as Noted;
+    // Whoever comes back is new to it.
+    if (note === NOTE_EXPIRED) round.lastTurns.delete(chosen);
+    if (note !== NOTE_REFUTED) {
+      // Alone for a moment, just when its next probe was due, it has to wait for the one after that.
+      if (round.membership.table.liveCount < 2) round.idleUs = world.nowUs;
+      return;
+    }
+    // Whoever has to deny something thinks itself less well.
+    if (round.answerEvent < world.events) recover(round);
+    round.score = Math.min(world.machines[from].node.config.parameters.healthMax, round.score + 1);
+  }
+
+  override onTick(world: World): void {
+    this.settle(world);
+    for (const [key, { node, membership, atUs }] of this.onBehalf) {
+      const { nacks, probeUs } = world.machines[node].node.config.parameters;
+      if (world.nowUs - atUs < probeUs + LATE_US) continue;
+      this.onBehalf.delete(key);
+      const machine = world.machines[node];
+      if (machine.node.membership === membership && nacks > 0 && easeUs(world, machine) > LATE_US)
+        this.violate(world, `${machine.spec.name} has not said how its probe for another went`);
+    }
+    for (const machine of world.machines) {
+      const round = this.rounds[machine.index];
+      if (round === undefined || round.membership !== machine.node.membership) continue;
+      const { membership, sentUs, idleUs, lastsUs } = round;
+      const isAlone = membership.isLeaving || membership.table.liveCount < 2;
+      if (isAlone) round.idleUs = world.nowUs;
+      // Whoever was alone waits as long as it thinks itself unwell by now.
+      const waitsUs = Math.max(lastsUs, machine.node.config.parameters.probeUs * (membership.score + 1));
+      const isLate = world.nowUs > Math.max(sentUs, idleUs) + waitsUs + LATE_US;
+      if (isAlone || !isLate || easeUs(world, machine) <= LATE_US) continue;
+      round.idleUs = world.nowUs;
+      this.violate(world, `${machine.spec.name} has stopped probing`);
+    }
+  }
+
+  /** What the last step was to say at once, it has said by now. */
+  private settle(world: World): void {
+    const { due } = this;
+    if (due === null || due.event === world.events) return;
+    this.due = null;
+    this.checked++;
+    const { node, spec } = world.machines[due.node];
+    // Its own admission ran out with that step; by now it may have been let in again.
+    if (node.membership !== due.membership) return;
+    const what = due.kind === PING ? 'does not probe' : 'does not answer';
+    this.violate(world, `${spec.name} ${what} ${world.machines[due.to].spec.name} when it is asked to`);
+  }
+
+  /** A probe begins: the one before it has come to something, and this one is due. */
+  private begin(world: World, machine: Machine, membership: Membership, target: number): void {
+    let round = this.rounds[machine.index];
+    if (round?.membership === membership) this.end(world, machine, round);
+    else {
+      round = {
+        membership,
+        target,
+        n: 0,
+        sentUs: 0,
+        lastsUs: 0,
+        idleUs: 0,
+        isAnswered: true,
+        relays: 0,
+        nacks: 0,
+        live: 0,
+        score: membership.score,
+        answerEvent: -1,
+        turn: 0,
+        lastTurns: new Map(),
+      };
+      this.rounds[machine.index] = round;
+    }
+    round.target = target;
+    round.n = membership.probe.n;
+    round.sentUs = world.nowUs;
+    round.lastsUs = machine.node.config.parameters.probeUs * (round.score + 1);
+    round.isAnswered = false;
+    round.relays = 0;
+    round.nacks = 0;
+    round.live = membership.table.liveCount;
+    this.judgeTurn(world, machine, round);
+  }
+
+  private end(world: World, machine: Machine, round: Round): void {
+    recover(round);
+    const { membership, target, isAnswered, relays, nacks, sentUs, lastsUs } = round;
+    const { healthMax, indirectProbes, nacks: areNacks } = machine.node.config.parameters;
+    const tookUs = world.nowUs - sentUs;
+    // A node that was frozen, or knew nobody to probe, has not gone on at once.
+    const isPrompt = tookUs < lastsUs + lastsUs / 10;
+    const { name } = machine.spec;
+    const isThere = isMember(world, machine, membership, target);
+    if (!isAnswered && isThere) {
+      const change = areNacks > 0 && relays > 0 ? Math.max(0, relays - nacks) : 1;
+      round.score = Math.min(healthMax, round.score + change);
+      const others = Math.min(round.live, membership.table.liveCount) - 2;
+      if (isPrompt && others > 0) this.noteAsking(world, name, relays < Math.min(indirectProbes, others));
+    }
+    this.checked++;
+    if (!isPrompt) {
+      round.score = membership.score;
+      return;
+    }
+    const { table } = membership;
+    const row = table.find(ownPeerOf(world, machine, target));
+    if (tookUs < lastsUs - 2 - (lastsUs * MAX_DRIFT_PPM) / 1_000_000)
+      this.violate(world, `${name} probes the next member after ${tookUs} µs, not ${lastsUs} µs`);
+    else if (!isAnswered && isThere && table.stateAt(row) === ALIVE)
+      this.violate(
+        world,
+        `${name} does not suspect ${world.machines[target].spec.name}, which has not answered`,
+      );
+    else if (round.score !== membership.score)
+      this.violate(world, `${name} thinks itself ${membership.score} unwell, and is ${round.score}`);
+    round.score = membership.score;
+  }
+
+  private noteAsking(world: World, name: string, isMissing: boolean): void {
+    this.asked++;
+    if (isMissing) this.missed++;
+    if (this.missed <= MOST_MISSED || this.missed < this.asked * MOST_MISSED_SHARE) return;
+    this.violate(world, `${name}, as others before, asks too few about a member that is silent`);
+    this.asked = 0;
+    this.missed = 0;
+  }
+
+  /** Looks at one member with each probe: it was probed in one of the last rounds, or has not been there for so long. */
+  private judgeTurn(world: World, machine: Machine, round: Round): void {
+    const { membership, lastTurns, target } = round;
+    const { table } = membership;
+    const turn = ++round.turn;
+    lastTurns.set(target, turn);
+    const others = table.count - 1;
+    // Who was forgotten and comes back begins anew.
+    if (lastTurns.size > others)
+      for (const peer of lastTurns.keys())
+        if (table.find(ownPeerOf(world, machine, peer)) < 0) lastTurns.delete(peer);
+    const row = 1 + (turn % others);
+    const peer = worldPeerOf(world, machine, table.peerAt(row));
+    const last = lastTurns.get(peer);
+    if (last === undefined || !table.isLiveAt(row)) lastTurns.set(peer, turn);
+    else if (turn - last > 5 * (others + 1)) {
+      this.violate(world, `${machine.spec.name} leaves ${world.machines[peer].spec.name} out when it probes`);
+      lastTurns.set(peer, turn);
+    }
+  }
+}
+
+function recover(round: Round): void {
+  if (round.answerEvent >= 0) round.score = Math.max(0, round.score - 1);
+  round.answerEvent = -1;
+}
+
+function isMember(world: World, machine: Machine, { table }: Membership, peer: number): boolean {
+  const row = table.find(ownPeerOf(world, machine, peer));
+  // Whose admission has run out is taken out of the table before the node does anything else.
+  return row >= 0 && world.stepper.clockOf(machine).wallUs < table.untilWallUsAt(row);
+}
+
+/** Names a probe that one node makes for another. */
+function keyOf(node: number, origin: number, n: number): string {
+  return `${node} ${origin} ${n}`;
+}

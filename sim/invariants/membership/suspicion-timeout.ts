@@ -1,0 +1,164 @@
+import type { GossipUpdates } from '../../../core/membership/member-messages.ts';
+import type { Envelope } from '../../../core/kernel/envelope.ts';
+import {
+  ACK,
+  GOSSIP,
+  MEMBERS,
+  NOTE_DEAD,
+  NOTE_SUSPECTED,
+  PING,
+  type Noted,
+} from '../../../core/node/kinds.ts';
+import type { Parameters } from '../../../core/schema/parameters.ts';
+import { MAX_DRIFT_PPM } from '../../base/clocks.ts';
+import type { World } from '../../world/world.ts';
+import { ALIVE, isHonest, rangesOf } from '../support/node-conditions.ts';
+import { Invariant } from '../invariant.ts';
+
+/** Logarithms are cut to a thousandth, and times to a millisecond. */
+const ROUNDING_US = 30_000;
+
+interface Suspicion {
+  readonly sinceUs: number;
+  /** How many members there were; in a step that brought news, between so many. */
+  readonly fewest: number;
+  readonly most: number;
+  /** When the suspect was first told; Infinity: not yet. */
+  toldUs: number;
+}
+
+/** R5.2-2: how long a suspicion lasts is a formula of the members there are and of those who share it. */
+export class SuspicionsTimed extends Invariant {
+  readonly name = 'suspicions-timed';
+  readonly promise =
+    'nobody is declared dead before the time of the suspicion is over, nor later, nor without having been told of it';
+  readonly watches = {
+    handled: [PING, ACK, GOSSIP, MEMBERS],
+    sent: [PING],
+    notes: [NOTE_SUSPECTED, NOTE_DEAD],
+    ticks: true,
+  } as const;
+  /** By accuser and suspect. */
+  private readonly suspicions = new Map<number, Suspicion>();
+  /** Who has ever accused whom, by the same key: nobody else's word counts for it. */
+  private readonly accusations = new Set<number>();
+  /** The event in which a node hears news, and how many members it had known before. */
+  private newsEvent = -1;
+  private membersBefore = 0;
+  /** Whether it is a whole table: of these rows some may bring members back, and later ones take others away. */
+  private isTable = false;
+
+  override onHandled(world: World, { kind, to }: Envelope): void {
+    this.isTable = kind === MEMBERS;
+    this.newsEvent = world.events;
+    this.membersBefore = membersOf(world, to);
+  }
+
+  override onSent(world: World, { from, to, body }: Envelope): void {
+    const [first] = (body as GossipUpdates).items;
+    if (first === undefined || first.peer !== to || first.state === ALIVE) return;
+    const suspicion = this.suspicions.get(from * world.machines.length + to);
+    if (suspicion !== undefined) suspicion.toldUs = Math.min(suspicion.toldUs, world.nowUs);
+  }
+
+  /** What has come late leaves the suspect the time of a probe to deny it. */
+  override onTick(world: World): void {
+    for (const machine of world.machines) {
+      const { membership, config } = machine.node;
+      if (membership === null || membership.suspicions.length === 0 || machine.wire !== null) continue;
+      const { monoUs } = world.stepper.clockOf(machine);
+      for (const { peer, startUs, dueUs, accusers } of membership.suspicions) {
+        const known = this.suspicions.get(machine.index * world.machines.length + peer);
+        if (known === undefined || !isHonest(machine)) continue;
+        this.checked++;
+        let mostUs = 0;
+        for (let count = known.fewest - 1; count <= known.most + 1; count++)
+          mostUs = Math.max(mostUs, lastsUs(config.parameters, count, accusers.length - 1));
+        if (dueUs > Math.max(startUs + mostUs, monoUs + config.parameters.probeTimeoutUs) + ROUNDING_US)
+          this.violate(
+            world,
+            `${machine.spec.name} is to suspect ${world.machines[peer].spec.name} for ${dueUs - startUs} µs, not ${Math.floor(mostUs)} µs`,
+          );
+      }
+    }
+  }
+
+  override onNoted(world: World, { from, body }: Envelope): void {
+    const { note, chosen, struck } = body as Noted;
+    const { adversary, spec } = world.machines[from];
+    const key = from * world.machines.length + chosen;
+    this.accusations.add(key);
+    if (note === NOTE_SUSPECTED) {
+      const members = membersOf(world, from);
+      const before = this.newsEvent === world.events ? this.membersBefore : members;
+      const isInTable = this.newsEvent === world.events && this.isTable;
+      const rows = isInTable ? (world.machines[from].node.membership?.table.count ?? 0) : 0;
+      const [fewest, most] = [Math.min(members, before), Math.max(members, before, rows)];
+      this.suspicions.set(key, { sinceUs: world.nowUs, fewest, most, toldUs: Infinity });
+      return;
+    }
+    const suspicion = this.suspicions.get(key);
+    this.suspicions.delete(key);
+    if (adversary !== null) return;
+    this.checked++;
+    const accused = `${spec.name} declares ${world.machines[chosen].spec.name} dead`;
+    if (suspicion === undefined) {
+      this.violate(world, `${accused}, and has not suspected it`);
+      return;
+    }
+    const accusers = new Set(struck.map(({ peer }) => peer));
+    const silent = [...accusers].find(
+      (accuser) => !this.accusations.has(accuser * world.machines.length + chosen),
+    );
+    // Who lies may say anything in the name of others.
+    if (silent !== undefined && world.machines.every((machine) => machine.adversary === null))
+      this.violate(
+        world,
+        `${accused} on the word of ${world.machines[silent].spec.name}, which has said nothing`,
+      );
+    const [{ buddy, probeTimeoutUs }] = rangesOf(world);
+    const { sinceUs, fewest, most, toldUs } = suspicion;
+    const passedUs = world.nowUs - sinceUs;
+    const driftUs = ROUNDING_US + (passedUs * MAX_DRIFT_PPM) / 1_000_000;
+    // In the same step another may have come or gone.
+    let leastUs = Infinity;
+    for (let count = fewest - 1; count <= most + 1; count++)
+      leastUs = Math.min(leastUs, lastsUs(rangesOf(world)[0], count, accusers.size - 1));
+    if (passedUs < leastUs - driftUs)
+      this.violate(world, `${accused} after ${passedUs} µs, and was to wait ${Math.floor(leastUs)} µs`);
+    else if (buddy > 0 && world.nowUs - toldUs < probeTimeoutUs - driftUs)
+      this.violate(world, `${accused}, and has not left it time to deny that`);
+  }
+}
+
+function membersOf({ machines }: World, node: number): number {
+  return machines[node]?.node.membership?.table.liveCount ?? 0;
+}
+
+/** The published formula: from the longest to the shortest time, by the logarithm of those who say the same. */
+function lastsUs(parameters: Parameters, members: number, confirmations: number): number {
+  const { suspicionMult, suspicionMaxMult, probeUs } = parameters;
+  const leastUs = suspicionMult * Math.max(1, lnOf(Math.max(1, members)) / lnOf(10)) * probeUs;
+  const needed = members - 2 < suspicionMult - 2 ? 0 : suspicionMult - 2;
+  if (needed < 1 || confirmations >= needed) return leastUs;
+  const rangeUs = leastUs * Math.max(0, suspicionMaxMult - 1);
+  const share = lnOf(Math.max(0, confirmations) + 1) / lnOf(needed + 1);
+  return leastUs + rangeUs * (1 - share);
+}
+
+const LN_2 = 0.6931471805599453;
+
+/** The natural logarithm of a number from 1: by halves down to 2, and then by a series, which is the same on every engine. */
+function lnOf(n: number): number {
+  let halves = 0;
+  let rest = n;
+  for (; rest > 2; halves++) rest /= 2;
+  const ratio = (rest - 1) / (rest + 1);
+  let sum = 0;
+  let power = ratio;
+  for (let i = 1; i < 40; i += 2) {
+    sum += power / i;
+    power *= ratio * ratio;
+  }
+  return halves * LN_2 + 2 * sum;
+}

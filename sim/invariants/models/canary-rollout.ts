@@ -1,0 +1,310 @@
+import type { Envelope } from '../../../core/kernel/envelope.ts';
+import {
+  CANARY,
+  FIND_CANARY,
+  FIND_HOLDERS,
+  HOLDER,
+  INFER,
+  INFERRED,
+  MODEL,
+  MODEL_LOADED,
+  SIGN,
+  STORE,
+  type Infer,
+  type Inferred,
+  type Store,
+} from '../../../core/node/kinds.ts';
+import type {
+  Canary,
+  FindCanary,
+  FindHolders,
+  Holder,
+  ModelLoaded,
+  ModelOrder,
+} from '../../../core/schema/model-bodies.ts';
+import type { CurrentRecord } from '../../../core/schema/model-record.ts';
+import type { Machine } from '../../world/machine.ts';
+import type { World } from '../../world/world.ts';
+import { easeUs, rangesOf, SECOND_US } from '../support/node-conditions.ts';
+import { Invariant, isCovered } from '../invariant.ts';
+import {
+  fellowsOf,
+  findDue,
+  isGoodAt,
+  isLoadedAt,
+  isProvenAt,
+  isWholeAt,
+  isWithdrawnAt,
+  labelOfVersion,
+  LOOKED_US,
+  mayRun,
+  memoryFor,
+  modelsOf,
+  UPDATE,
+} from './expected-versions.ts';
+import { Lives, Spells } from '../support/per-boot.ts';
+import { hasRoomFor } from './disk-space.ts';
+import { Trials } from './canary-trials.ts';
+
+/** Who waits for another asks again within so long, and waits so long for answers. */
+const AGAIN_US = 40 * SECOND_US;
+const ANSWERS_US = 1.9 * SECOND_US;
+
+/** A node has asked who else would try a version, before it does. */
+interface Poll {
+  /** When it has asked first and last: it asks again while it waits. */
+  readonly atUs: number;
+  readonly lastUs: number;
+  /** Who has answered the last time, and goes before it. */
+  readonly ahead: Set<number>;
+}
+
+/** What a node has done about versions since it was started. */
+class Trying {
+  /** By the version that is to be tried. */
+  readonly polls = new Map<string, Poll>();
+  /** By version: until when others count on its copy. */
+  readonly promised = new Map<string, number>();
+  /** Models that it was told to update: it tries them itself. */
+  readonly ordered = new Set<string>();
+  /** Versions for which it has looked for holders. */
+  readonly sought = new Set<string>();
+  /** By model: what runs, as was last seen. */
+  readonly currents = new Map<string, Omit<CurrentRecord, 'name'>>();
+  /** By version: what it has found, and is to make known. */
+  readonly verdicts = new Map<string, boolean>();
+  readonly trials = new Trials();
+  readonly spells = new Spells();
+}
+
+/** R7.2-1, R7.2-2, by what nodes have told one another and what they have their disks keep. */
+export class VersionsTried extends Invariant {
+  readonly name = 'versions-tried';
+  override readonly subject = 'releases';
+  readonly promise =
+    'of those that run a model one tries what is new first, and soon makes known how it fared; nobody takes up what is not due, or gives up what is good, and a copy that others count on stays';
+  readonly watches = {
+    handled: [CANARY, INFERRED, MODEL, MODEL_LOADED],
+    sent: [CANARY, FIND_CANARY, FIND_HOLDERS, HOLDER, INFER, SIGN, STORE],
+    ticks: true,
+  } as const;
+  private readonly trying = new Lives(() => new Trying());
+
+  override onHandled(world: World, { kind, from, to, originBoot, n, body }: Envelope): void {
+    const machine = world.machines[to];
+    if (modelsOf(machine) === null) return;
+    const { trials, ordered, polls } = this.trying.of(machine);
+    if (kind === MODEL) {
+      const { order, model } = body as ModelOrder;
+      if (order === UPDATE) ordered.add(model);
+    } else if (kind === CANARY) {
+      const { id, isWilling } = body as Canary;
+      if (isWilling && world.identities.rank(from) < world.identities.rank(to))
+        polls.get(id)?.ahead.add(from);
+    } else if (from < 0 && originBoot === machine.node.bootCount) {
+      // Devices are below zero: of others nobody would believe it, nor what an earlier life has asked for.
+      const { id, error, isUnread } = body as ModelLoaded;
+      if (kind === INFERRED) trials.countJob(machine, n, body as Inferred);
+      else if (error !== '' && !isUnread) trials.unloadable.add(id);
+    }
+  }
+
+  override onSent(world: World, { kind, from, n, body }: Envelope): void {
+    const machine = world.machines[from];
+    const models = modelsOf(machine);
+    if (models === null) return;
+    const trying = this.trying.of(machine);
+    const { nowUs } = world;
+    if (kind === STORE) this.judgeStore(world, machine, trying, body as Store);
+    else if (kind === INFER) this.judgeRun(world, machine, trying, body as Infer);
+    else if (kind === SIGN) {
+      if (models.signing?.n === n) this.judgeVerdict(world, machine, trying, models.signing.terms);
+    } else if (kind === HOLDER) {
+      const { id, keeps } = body as Holder;
+      if (keeps) trying.promised.set(id, nowUs + machine.node.config.parameters.keepCopyUs * 0.99);
+    } else if (kind === CANARY) this.judgeWill(world, machine, body as Canary);
+    else if (kind === FIND_HOLDERS) {
+      const { id, isToPass } = body as FindHolders;
+      if (isToPass) trying.sought.add(id);
+    } else {
+      const { id } = body as FindCanary;
+      const before = trying.polls.get(id);
+      if (before?.lastUs === nowUs) return;
+      const isAgain = before !== undefined && nowUs - before.lastUs < AGAIN_US;
+      trying.polls.set(id, { atUs: isAgain ? before.atUs : nowUs, lastUs: nowUs, ahead: new Set() });
+    }
+  }
+
+  /** Others wait in vain for one that will never try a version, and try it beside one that denies it will. */
+  private judgeWill(world: World, machine: Machine, { model, id, isWilling }: Canary): void {
+    const { currents, registry, signing } = machine.node.models!;
+    const { id: running = '', isTrial = false } = currents.get(model) ?? {};
+    const entry = registry.entries.get(id);
+    const isJudged = isGoodAt(machine, id) !== undefined || signing?.terms.id === id;
+    const isUnfit =
+      entry !== undefined &&
+      (entry.requiredMemoryBytes > memoryFor(world, machine) ||
+        !isCovered(machine.spec.region, entry.regions));
+    const willNever = running === '' || (!isJudged && (running === id ? !isTrial : isUnfit));
+    const isFalse = isWilling ? willNever : !willNever && (entry === undefined || hasRoomFor(machine, id));
+    this.checked++;
+    if (isFalse)
+      this.violate(
+        world,
+        `${machine.spec.name} says falsely that it would ${isWilling ? '' : 'not '}try ${labelOfVersion(world, id)}`,
+      );
+  }
+
+  /** While a version is on its way into memory the one before serves. */
+  private judgeRun(world: World, machine: Machine, { currents }: Trying, { model, version }: Infer): void {
+    const current = currents.get(model);
+    if (version === '' || current === undefined) return;
+    this.checked++;
+    if (version !== current.id && (version !== current.previous || isLoadedAt(machine, current.id)))
+      this.violate(
+        world,
+        `${machine.spec.name} answers with ${labelOfVersion(world, version)}, which it has given up`,
+      );
+  }
+
+  private judgeVerdict(
+    world: World,
+    machine: Machine,
+    { currents, trials, verdicts }: Trying,
+    { id, isGood }: { readonly id: string; readonly isGood: boolean },
+  ): void {
+    this.checked++;
+    verdicts.set(id, isGood);
+    const current = currents.get(world.library!.find(id)!.model);
+    const flaw = current?.id === id ? trials.findFlaw(world.nowUs, machine, current, isGood) : null;
+    if (flaw !== null)
+      this.violate(
+        world,
+        `${machine.spec.name} finds ${labelOfVersion(world, id)} ${isGood ? 'good' : 'bad'}, ${flaw}`,
+      );
+  }
+
+  private judgeStore(world: World, machine: Machine, trying: Trying, { writes }: Store): void {
+    for (const { record } of writes) {
+      const { verdict = null, current = null } = record?.model ?? {};
+      if (verdict !== null && verdict.isGood && isKnownBad(machine, verdict.id))
+        this.violate(world, `${machine.spec.name} takes a version for good that was found bad`);
+      if (current === null) continue;
+      const before = trying.currents.get(current.name);
+      trying.currents.set(current.name, current);
+      this.checked++;
+      if (before === undefined) continue;
+      const isForward =
+        current.id !== '' && current.id !== before.id && (current.previous !== '' || before.id === '');
+      if (isForward) trying.trials.begin(world.nowUs, current.id);
+      const fault = isForward
+        ? findUndue(world, machine, trying, before.previous, current)
+        : findGivenUp(world, machine, trying, before, current);
+      if (fault !== null) this.violate(world, `${machine.spec.name} ${fault}`);
+    }
+  }
+
+  override onTick(world: World): void {
+    if (world.library === null) return;
+    for (const machine of world.machines) {
+      const models = modelsOf(machine);
+      if (models === null) continue;
+      const trying = this.trying.of(machine);
+      // A node that knows no others has nobody to ask: its pull counts as a search.
+      if (models.pull !== null && fellowsOf(world, machine, 'compute').length === 0)
+        trying.sought.add(models.pull.id);
+      const isAtEase = easeUs(world, machine) > 0;
+      for (const [name, { id, previous, isTrial, isWanted }] of models.currents) {
+        trying.currents.set(name, { id, previous, isTrial, isWanted });
+        const fault = isAtEase ? findDelay(world, machine, trying, name) : '';
+        if (trying.spells.lastUs(world, name, fault) >= LOOKED_US)
+          this.violate(world, `${machine.spec.name} ${fault}`);
+      }
+      for (const [id, isGood] of models.signing === null ? trying.verdicts : []) {
+        const known = isGoodAt(machine, id);
+        if (known === undefined || (known && !isGood))
+          this.violate(
+            world,
+            `${machine.spec.name} has tried ${labelOfVersion(world, id)}, and forgets how it fared`,
+          );
+        trying.verdicts.delete(id);
+      }
+    }
+  }
+}
+
+function isKnownBad({ platter }: Machine, id: string): boolean {
+  const key = `model/verdict/${id}`;
+  return !platter.isRotten(key) && platter.records.get(key)?.model?.verdict?.isGood === false;
+}
+
+/** Why a node may not take up a version, or not in that way; or null. `kept` is what it had beside the one that ran. */
+function findUndue(
+  world: World,
+  machine: Machine,
+  { polls, ordered, sought }: Trying,
+  kept: string,
+  { name, id, previous, isTrial }: CurrentRecord,
+): string | null {
+  const label = labelOfVersion(world, id);
+  const due = findDue(world, machine, name, previous);
+  const isAlone = fellowsOf(world, machine, 'compute').length === 0;
+  // Who runs nothing, and finds nobody that has the version before, has no better choice.
+  const isLastResort =
+    previous === '' &&
+    (isAlone || sought.has(due)) &&
+    id === machine.node.models!.registry.channels.get(name)?.id;
+  if (!mayRun(world, machine, id) || (id !== due && !isLastResort))
+    return `takes up ${label}, which is not due`;
+  const isProven = previous === '' || isProvenAt(machine, name, id);
+  if (isTrial && isProven) return `tries ${label}, which needs no trial`;
+  if (!isTrial) return isProven || id === kept ? null : `takes up ${label} for good, and nobody has tried it`;
+  if (isAlone || ordered.has(name)) return null;
+  const poll = polls.get(id);
+  if (poll === undefined || world.nowUs - poll.atUs < ANSWERS_US)
+    return `tries ${label}, and has not asked who goes first`;
+  const isEarly = world.nowUs - poll.atUs < poll.ahead.size * rangesOf(world)[0].canaryWaitUs;
+  return isEarly ? `tries ${label}, and another was to do so first` : null;
+}
+
+/** Why a node may not give up a version, or end its trial; or null. */
+function findGivenUp(
+  world: World,
+  machine: Machine,
+  { promised, verdicts }: Trying,
+  before: Omit<CurrentRecord, 'name'>,
+  { name, id, isTrial, isWanted }: CurrentRecord,
+): string | null {
+  if (before.id === '') return null;
+  if (!isWanted)
+    return world.nowUs < (promised.get(before.id) ?? 0)
+      ? `removes a copy of ${name} on which another counts`
+      : null;
+  const label = labelOfVersion(world, before.id);
+  if (id === before.id)
+    return before.isTrial && !isTrial && verdicts.get(id) !== true
+      ? `ends the trial of ${label} without a verdict`
+      : null;
+  const isBad = verdicts.get(before.id) === false || isGoodAt(machine, before.id) === false;
+  if (!isBad && !isWithdrawnAt(world, machine, before.id))
+    return machine.platter.hasRotten ? null : `gives up ${label}, which is neither bad nor withdrawn`;
+  if (id !== '')
+    return mayRun(world, machine, id) ? null : `goes back to ${labelOfVersion(world, id)}, which may not run`;
+  const hasWayBack = isWholeAt(machine, before.previous) && mayRun(world, machine, before.previous);
+  return hasWayBack ? `gives up ${label}, and does not go back to the one before` : null;
+}
+
+/** What a node waits for in vain, or ''. */
+function findDelay(world: World, machine: Machine, { trials, polls, spells }: Trying, name: string): string {
+  const current = machine.node.models!.currents.get(name)!;
+  const { id, isTrial, isOvertaken, pollFor } = current;
+  const isRunning = isTrial && isLoadedAt(machine, id);
+  const triedUs = spells.lastUs(world, `${name} tried`, isRunning ? id : '');
+  if (isRunning && (triedUs > machine.node.config.parameters.trialUs || trials.isClear(machine, current)))
+    return `does not say how ${labelOfVersion(world, id)} has fared`;
+  const isWaiting =
+    !isTrial && isOvertaken && pollFor !== id && pollFor === findDue(world, machine, name, id);
+  return isWaiting && polls.get(pollFor)?.ahead.size === 0
+    ? `waits for another to try ${name}, and none goes before it`
+    : '';
+}

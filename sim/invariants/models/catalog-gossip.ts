@@ -1,0 +1,169 @@
+import type { Envelope } from '../../../core/kernel/envelope.ts';
+import type { Registry } from '../../../core/models/model-state.ts';
+import { MODEL_NEWS, MODEL_ROUND } from '../../../core/node/kinds.ts';
+import type { ModelNews, ModelRound } from '../../../core/schema/model-bodies.ts';
+import type { Machine } from '../../world/machine.ts';
+import type { World } from '../../world/world.ts';
+import { easeUs, LATE_US, listensTo, ownPeerOf, rangesOf } from '../support/node-conditions.ts';
+import { Invariant } from '../invariant.ts';
+import { bordersOf, isExportedBy } from '../federation/session-terms.ts';
+import { fellowsOf, modelsOf } from './expected-versions.ts';
+import { Lives } from '../support/per-boot.ts';
+
+const KEEPERS = ['compute', 'bridge', 'gateway'];
+/** Whoever is told. */
+const ANYBODY = -1;
+
+/** Documents that a node is to tell in the step under way, by their signatures. */
+interface Owed {
+  readonly machine: Machine;
+  readonly life: number;
+  readonly to: number;
+  readonly why: string;
+  signatures: readonly string[];
+}
+
+/** R7.1-1, R7.2-2: a withdrawal that does not get to a node stops nothing there. */
+export class ModelsTold extends Invariant {
+  readonly name = 'models-told';
+  override readonly subject = 'releases';
+  readonly promise =
+    'nodes pass on what they hear of models, compare what they know in rounds, and tell one another all that either lacks; bridges tell other clusters what is exported, and nothing else';
+  readonly watches = {
+    handled: [MODEL_ROUND, MODEL_NEWS],
+    sent: [MODEL_ROUND, MODEL_NEWS],
+    ticks: true,
+  } as const;
+  /** What whoever has said a sum knew then. */
+  private readonly sums = new Map<string, string>();
+  /** When each last compared, or had nobody to compare with. */
+  private readonly rounds = new Lives(() => ({ atUs: Infinity }));
+  private owed: Owed[] = [];
+  /** Who has begun a round in the step under way. */
+  private comparing: { readonly machine: Machine; readonly event: number } | null = null;
+
+  override onHandled(world: World, { kind, from, to, body }: Envelope): void {
+    this.settle(world);
+    const machine = world.machines[to];
+    const models = modelsOf(machine);
+    if (models === null || (world.machines[from]?.adversary ?? null) !== null) return;
+    if (machine.node.membership === null) return;
+    const own = signaturesOf(models.registry);
+    const owe = (whom: number, why: string, signatures: readonly string[]): void =>
+      void this.owed.push({ machine, life: machine.lives, to: whom, why, signatures });
+    if (kind === MODEL_ROUND) {
+      const isOther = this.sums.get((body as ModelRound).sum) !== own.join();
+      if (isOther && listensTo(world, machine, from)) owe(from, 'one that knows something else', own);
+      return;
+    }
+    const told = signaturesIn(body as ModelNews);
+    const isAsked = (body as ModelNews).asks && listensTo(world, machine, from);
+    if (isAsked) owe(from, 'one that has asked for it', without(own, told));
+    if (hasFellows(world, machine)) owe(ANYBODY, 'anybody, though it is news', without(told, own));
+  }
+
+  override onSent(world: World, { kind, from, to, body }: Envelope): void {
+    const machine = world.machines[from];
+    const models = modelsOf(machine);
+    if (models === null) return;
+    if (kind === MODEL_ROUND) {
+      this.judgeSum(world, machine, models.registry, (body as ModelRound).sum);
+      return;
+    }
+    const news = body as ModelNews;
+    const told = signaturesIn(news);
+    const isAbroad = world.machines[to] !== undefined && world.machines[to].cluster !== machine.cluster;
+    if (isAbroad) this.judgeBorder(world, machine, to, news);
+    for (const owed of this.owed) {
+      if (owed.machine !== machine || (owed.to === ANYBODY ? isAbroad : owed.to !== to)) continue;
+      owed.signatures = without(owed.signatures, told);
+    }
+    if (isAbroad) this.comparing = null;
+  }
+
+  private judgeSum(world: World, machine: Machine, registry: Registry, sum: string): void {
+    this.settle(world);
+    this.checked++;
+    this.rounds.of(machine).atUs = world.nowUs;
+    const known = signaturesOf(registry).join();
+    if ((this.sums.get(sum) ?? known) !== known)
+      this.violate(world, `${machine.spec.name} sums up what it knows of models as one that knew otherwise`);
+    this.sums.set(sum, known);
+    // A bridge tells one of those that it hears: it has something to say if each of them is to know something.
+    const heard = bordersOf(world, machine).filter(({ isHeard }) => isHeard);
+    const names = [...registry.channels.keys()];
+    const isDue = heard.every(
+      ({ own }) => registry.withdrawals.size > 0 || names.some((one) => isExportedBy(own, one)),
+    );
+    if (heard.length > 0 && isDue) this.comparing = { machine, event: world.events };
+  }
+
+  /** R5.2-4: verdicts are a cluster's own. */
+  private judgeBorder(world: World, machine: Machine, to: number, news: ModelNews): void {
+    const peer = ownPeerOf(world, machine, to);
+    const border = bordersOf(world, machine).find(({ session }) => session.peer === peer);
+    if (border === undefined) return;
+    this.checked++;
+    const isExported = ({ name }: { readonly name: string }): boolean => isExportedBy(border.own, name);
+    const { name } = machine.spec;
+    if (news.verdicts.length > 0 || !news.entries.every(isExported) || !news.channels.every(isExported))
+      this.violate(world, `${name} tells ${border.other.cluster} of models what is not for others`);
+    if (this.comparing?.event !== world.events) return;
+    const { entries, channels, withdrawals } = machine.node.models!.registry;
+    const due = [...entries.values(), ...channels.values()].filter(isExported).length + withdrawals.size;
+    if (signaturesIn(news).length < due)
+      this.violate(world, `${name} does not tell ${border.other.cluster} all of the models that it exports`);
+  }
+
+  /** The steps in which something was owed are over. */
+  private settle(world: World): void {
+    if (this.comparing !== null && this.comparing.event !== world.events) {
+      this.violate(world, `${this.comparing.machine.spec.name} tells no other cluster of what it exports`);
+      this.comparing = null;
+    }
+    if (this.owed.length === 0) return;
+    for (const { machine, life, to, why, signatures } of this.owed) {
+      // Its admission may have run out in that very step, or those of all others.
+      if (to === ANYBODY && signatures.length > 0 && !hasFellows(world, machine)) continue;
+      const isThere = machine.lives === life && machine.node.membership !== null;
+      const models = isThere && signatures.length > 0 ? modelsOf(machine) : null;
+      this.checked++;
+      // What it has not taken, or has had to give up for something else, is no news.
+      if (models !== null && signaturesOf(models.registry).some((one) => signatures.includes(one)))
+        this.violate(world, `${machine.spec.name} does not tell what it knows of models to ${why}`);
+    }
+    this.owed = [];
+  }
+
+  override onTick(world: World): void {
+    if (world.library === null) return;
+    this.settle(world);
+    const mostUs = rangesOf(world)[1].modelRoundUs + LATE_US;
+    for (const machine of world.machines) {
+      if (modelsOf(machine) === null) continue;
+      const round = this.rounds.of(machine);
+      const isAble = easeUs(world, machine) > 0 && hasFellows(world, machine);
+      if (!isAble || round.atUs > world.nowUs) round.atUs = world.nowUs;
+      if (world.nowUs - round.atUs > 2 * mostUs)
+        this.violate(world, `${machine.spec.name} compares what it knows of models with nobody`);
+    }
+  }
+}
+
+function hasFellows(world: World, machine: Machine): boolean {
+  return KEEPERS.some((type) => fellowsOf(world, machine, type).length > 0);
+}
+
+function without(all: readonly string[], others: readonly string[]): string[] {
+  return all.filter((one) => !others.includes(one));
+}
+
+function signaturesIn({ entries, channels, withdrawals, verdicts }: ModelNews): string[] {
+  return [...entries, ...channels, ...withdrawals, ...verdicts].map(({ signature }) => signature);
+}
+
+function signaturesOf({ entries, channels, withdrawals, verdicts }: Registry): string[] {
+  return [...entries.values(), ...channels.values(), ...withdrawals.values(), ...verdicts.values()]
+    .map(({ signature }) => signature)
+    .sort((left, right) => (left < right ? -1 : 1));
+}

@@ -1,0 +1,145 @@
+import type { Envelope } from '../../../core/kernel/envelope.ts';
+import { MODEL_NEWS } from '../../../core/node/kinds.ts';
+import type { ModelNews } from '../../../core/schema/model-bodies.ts';
+import type { ModelRecord } from '../../../core/schema/model-record.ts';
+import type { Machine } from '../../world/machine.ts';
+import type { World } from '../../world/world.ts';
+import { DEAD, easeUs, ownPeerOf, READY } from '../support/node-conditions.ts';
+import { hadFullDisk, Invariant, mayForget } from '../invariant.ts';
+
+/** Where the chunks of a version lie on a disk. */
+const HELD = /^model\/held\/([^/]+)\//;
+/** A node knows so many versions at most. */
+const MOST_TOLD = 64;
+/** So many seconds lie between two looks at a node. */
+const ROUND = 4;
+/** By then a disk that nothing harms has what it was asked to keep. */
+const KEPT_US = 5_000_000;
+
+/** R7.2-1, R7.2-2: after a crash a node goes on with the version that it ran, and knows which are good, and which is to run. */
+export class ModelsRemembered extends Invariant {
+  readonly name = 'models-remembered';
+  override readonly subject = 'releases';
+  readonly promise =
+    'what a node is told of versions of models it knows, and that, and which of them runs, is on its disk';
+  readonly watches = { handled: [MODEL_NEWS], steps: true, ticks: true } as const;
+  private turn = 0;
+  /** Of whom it has been told: what is not on the disk stays away from it. */
+  private readonly told = new Set<Machine>();
+  /** What the step under way is to take in. */
+  private news: ModelNews | null = null;
+
+  override onHandled(world: World, { from, to, body }: Envelope): void {
+    const [sender, machine] = [world.machines[from], world.machines[to]];
+    if (machine === undefined || (sender?.adversary ?? null) !== null) return;
+    const { models, phase } = machine.node;
+    if (models === null || phase !== READY || models.registry.entries.size >= MOST_TOLD) return;
+    const { entries, channels, withdrawals, verdicts } = body as ModelNews;
+    const { registry } = models;
+    const heard = verdicts.map((verdict) => ({
+      ...verdict,
+      judge: ownPeerOf(world, machine, verdict.judge),
+    }));
+    // What it has known is not to give way to anything less.
+    this.news = {
+      entries,
+      channels: [...channels, ...registry.channels.values()],
+      withdrawals: [...withdrawals, ...registry.withdrawals.values()],
+      verdicts: [...heard, ...registry.verdicts.values()],
+      asks: false,
+    };
+  }
+
+  override onStep(world: World, machine: Machine): void {
+    const { news } = this;
+    if (news === null) return;
+    this.news = null;
+    this.checked++;
+    const missed = findMissed(machine, news);
+    if (missed !== null)
+      this.violate(world, `${machine.spec.name} is told ${missed}, and goes by something else`);
+  }
+
+  /** Whoever tries a version can go back to the one before. */
+  private judgeWayBack(world: World, { node, spec }: Machine): void {
+    const { currents, held } = node.models!;
+    for (const [name, { isTrial, previous }] of currents)
+      if (isTrial && previous !== '' && held.get(previous)?.isWhole !== true)
+        this.violate(world, `${spec.name} tries a version of ${name}, and has erased the one before`);
+  }
+
+  override onTick(world: World): void {
+    this.turn++;
+    for (const machine of world.machines) {
+      const { index, node, platter, diskLosses, spec } = machine;
+      if (node.models === null || (index + this.turn) % ROUND !== 0 || platter.writes.length > 0) continue;
+      if (diskLosses > 0 || easeUs(world, machine) < KEPT_US || mayForget(world, spec.name)) continue;
+      // What found no room is not written again.
+      if (hadFullDisk(world, spec.name)) continue;
+      this.checked++;
+      this.judgeWayBack(world, machine);
+      const lost = findLost(machine);
+      if (lost === null || this.told.has(machine)) continue;
+      this.told.add(machine);
+      this.violate(world, `${spec.name} goes by ${lost}, and its disk has something else`);
+    }
+  }
+}
+
+/** What a node has just been told, and does not know, or null. The newest pointer counts, the earliest withdrawal, and whatever is bad. */
+function findMissed(machine: Machine, news: ModelNews): string | null {
+  const { registry } = machine.node.models!;
+  const known = new Set([...registry.entries.values()].map(({ signature }) => signature));
+  if (news.entries.some(({ signature }) => !known.has(signature))) return 'of a version';
+  for (const { name, sequence } of news.channels)
+    if ((registry.channels.get(name)?.sequence ?? -1) < sequence) return `which version of ${name} is to run`;
+  for (const { id, untilWallUs } of news.withdrawals)
+    if ((registry.withdrawals.get(id)?.untilWallUs ?? Infinity) > untilWallUs)
+      return 'that a version is withdrawn';
+  const table = machine.node.membership?.table;
+  for (const { id, judge, isGood } of news.verdicts) {
+    const row = table?.find(judge) ?? -1;
+    // Only members judge for a cluster.
+    if (row < 0 || table!.stateAt(row) >= DEAD) continue;
+    const known = registry.verdicts.get(id);
+    if (known === undefined || (known.isGood && !isGood))
+      return `that a version is ${isGood ? 'good' : 'bad'}`;
+  }
+  return null;
+}
+
+/** What a node knows, and would not after a crash, or null. */
+function findLost({ node, platter }: Machine): string | null {
+  const recordOf = (key: string): ModelRecord | null => platter.records.get(`model/${key}`)?.model ?? null;
+  const { currents, registry, held } = node.models!;
+  for (const key of platter.records.keys()) {
+    const [, id] = HELD.exec(key) ?? [];
+    if (id !== undefined && registry.entries.has(id) && !held.has(id)) return 'a version that it has erased';
+  }
+  for (const [name, { id, previous, isTrial, isWanted }] of currents) {
+    const kept = recordOf(`current/${name}`)?.current ?? {
+      id: '',
+      previous: '',
+      isTrial: false,
+      isWanted: true,
+    };
+    if (
+      kept.id !== id ||
+      kept.isTrial !== isTrial ||
+      kept.isWanted !== isWanted ||
+      (isTrial && kept.previous !== previous)
+    )
+      return `the version of ${name} that it runs`;
+  }
+  for (const [id, { isGood }] of registry.verdicts)
+    if (recordOf(`verdict/${id}`)?.verdict?.isGood !== isGood)
+      return 'what it has heard of how a version did';
+  for (const id of registry.entries.keys()) if (recordOf(`entry/${id}`) === null) return 'a version';
+  for (const [id, { untilWallUs }] of registry.withdrawals)
+    if (recordOf(`withdrawal/${id}`)?.withdrawal?.untilWallUs !== untilWallUs)
+      return 'when a version is withdrawn';
+  for (const [name, { sequence }] of registry.channels)
+    if (recordOf(`channel/${name}`)?.channel?.sequence !== sequence)
+      return `which version of ${name} is to run`;
+  return null;
+}

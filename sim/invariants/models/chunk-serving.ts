@@ -1,0 +1,161 @@
+import type { Envelope } from '../../../core/kernel/envelope.ts';
+import { CHUNK, FIND_HOLDERS, HOLDER } from '../../../core/node/kinds.ts';
+import type { FindHolders, Holder } from '../../../core/schema/model-bodies.ts';
+import type { Machine } from '../../world/machine.ts';
+import type { World } from '../../world/world.ts';
+import { easeUs, listensTo, ownPeerOf, rangesOf } from '../support/node-conditions.ts';
+import { Invariant, isCovered } from '../invariant.ts';
+import { bordersOf, isExportedBy, type Border } from '../federation/session-terms.ts';
+import { isWholeAt, labelOfVersion, LOOKED_US, mayHold, maySeed, modelsOf } from './expected-versions.ts';
+import { Lives, Spells } from '../support/per-boot.ts';
+import { hasRoomFor } from './disk-space.ts';
+
+/** That a bridge was asked to fetch a version: when last, when last by its own cluster, and who of that waits to hear that it is there. */
+interface Wish {
+  atUs: number;
+  ownUs: number;
+  readonly waiting: Set<number>;
+}
+
+/** R7.2-1, R5.2-4 */
+export class CopiesHanded extends Invariant {
+  readonly name = 'copies-handed';
+  override readonly subject = 'releases';
+  readonly promise =
+    'whoever has a version hands it to all who may have it, and to nobody else; a bridge fetches what it is asked for, over a border for its own cluster only, and keeps it for a while';
+  readonly watches = { handled: [FIND_HOLDERS], sent: [FIND_HOLDERS, HOLDER, CHUNK], ticks: true } as const;
+  private readonly wishes = new Lives(() => new Map<string, Wish>());
+  /** Versions that its own cluster has ever asked each bridge for. */
+  private readonly wanted = new Lives(() => new Set<string>());
+  private readonly spells = new Lives(() => new Spells());
+  /** A bridge that looks for holders in this event, and has yet to ask over a border. */
+  private homebound: { readonly machine: Machine; readonly id: string } | null = null;
+  private searchedIn = -1;
+  /** In which event a bridge was last asked for what it is to fetch, if it listens to who has asked. */
+  private askedIn = -1;
+
+  override onHandled(world: World, { from, to, body }: Envelope): void {
+    const machine = world.machines[to];
+    const { id, isToPass } = body as FindHolders;
+    const models = isToPass ? modelsOf(machine) : null;
+    if (models === null || machine.node.bridge === null) return;
+    const isOwn = world.machines[from]?.cluster === machine.cluster;
+    if (isOwn) this.wanted.of(machine).add(id);
+    if (!models.registry.entries.has(id) || !maySeed(world, machine)) return;
+    // What it has for itself it has for as long as it needs it.
+    if (isWholeAt(machine, id) && !models.passing.has(id)) return;
+    if (isOwn || mayCross(world, machine, from, id)) this.askedIn = world.events;
+  }
+
+  private noteWish(world: World, machine: Machine, id: string, { peer, cluster }: Machine): void {
+    const isOwn = cluster === machine.cluster;
+    const wishes = this.wishes.of(machine);
+    const wish = wishes.get(id) ?? { atUs: 0, ownUs: -Infinity, waiting: new Set() };
+    wishes.set(id, wish);
+    wish.atUs = world.nowUs;
+    if (isOwn) wish.ownUs = world.nowUs;
+    if (isOwn && !isWholeAt(machine, id)) wish.waiting.add(peer);
+  }
+
+  override onSent(world: World, { kind, from, to, body }: Envelope): void {
+    const [machine, other] = [world.machines[from], world.machines[to]];
+    if (modelsOf(machine) === null || other === undefined) return;
+    const { id, isWhole } = body as Holder;
+    const isOwn = other.cluster === machine.cluster;
+    if (kind === FIND_HOLDERS) {
+      if (machine.node.bridge !== null) this.judgeSearch(world, machine, id, isOwn);
+      return;
+    }
+    this.checked++;
+    if (this.askedIn === world.events) this.noteWish(world, machine, id, other);
+    const isAllowed = isOwn || mayCross(world, machine, to, id);
+    const say = (what: string): void =>
+      this.violate(world, `${machine.spec.name} ${what} ${labelOfVersion(world, id)} to ${other.spec.name}`);
+    if (kind === CHUNK || isWhole) {
+      this.wishes.of(machine).get(id)?.waiting.delete(to);
+      if (!isAllowed) say('may not, and offers');
+    } else if (isAllowed && isWholeAt(machine, id) && maySeed(world, machine)) say('has, and denies');
+  }
+
+  private judgeSearch(world: World, machine: Machine, id: string, isAtHome: boolean): void {
+    const { pull, currents } = machine.node.models!;
+    if (pull?.id !== id) return;
+    const { entry } = world.library!.find(id)!;
+    if (this.searchedIn !== world.events) {
+      this.settle(world);
+      this.searchedIn = world.events;
+      const { liars } = machine.node.models!;
+      const hasIt = ({ session, other, isHeard, isOpen }: Border): boolean =>
+        isHeard &&
+        isOpen &&
+        isExportedBy(other, entry.name) &&
+        isCovered(session.region, entry.regions) &&
+        !liars.includes(session.peer);
+      const sinceUs = world.nowUs - (this.wishes.of(machine).get(id)?.ownUs ?? -Infinity);
+      const isWanted =
+        currents.get(entry.name)?.isWanted === true || sinceUs < rangesOf(world)[0].passModelUs - LOOKED_US;
+      if (isWanted && bordersOf(world, machine).some(hasIt)) this.homebound = { machine, id };
+    }
+    if (isAtHome) return;
+    this.homebound = null;
+    if (!this.wanted.of(machine).has(id) && !currents.has(entry.name))
+      this.violate(
+        world,
+        `${machine.spec.name} looks abroad for ${labelOfVersion(world, id)}, which nobody of its cluster wants`,
+      );
+  }
+
+  private settle(world: World): void {
+    if (this.homebound === null) return;
+    const { machine, id } = this.homebound;
+    this.homebound = null;
+    this.violate(
+      world,
+      `${machine.spec.name} does not look abroad for ${labelOfVersion(world, id)}, which its cluster wants`,
+    );
+  }
+
+  override onTick(world: World): void {
+    if (world.library === null) return;
+    this.settle(world);
+    for (const machine of world.machines) {
+      if (machine.node.bridge === null || modelsOf(machine) === null) continue;
+      const spells = this.spells.of(machine);
+      const fault = easeUs(world, machine) > 0 ? this.findFault(world, machine) : '';
+      this.checked++;
+      if (spells.lastUs(world, 'passing', fault) >= LOOKED_US)
+        this.violate(world, `${machine.spec.name} ${fault}`);
+    }
+  }
+
+  /** '' if a bridge has, or fetches, what it was asked for of late, and nothing else. */
+  private findFault(world: World, machine: Machine): string {
+    const { pull, held, passing } = machine.node.models!;
+    const [least] = rangesOf(world);
+    const wishes = this.wishes.of(machine);
+    for (const [id, { atUs, waiting }] of wishes) {
+      const label = labelOfVersion(world, id);
+      for (const peer of waiting) if (!listensTo(world, machine, peer)) waiting.delete(peer);
+      if (world.nowUs - atUs > least.passModelUs - LOOKED_US) wishes.delete(id);
+      else if (!passing.has(id)) return `has forgotten that it was asked for ${label}`;
+      else if (isWholeAt(machine, id)) {
+        if (waiting.size > 0) return `has fetched ${label}, and does not tell who has asked for it`;
+      } else if (pull === null && mayHold(world, machine, id) && hasRoomFor(machine, id))
+        return `does not fetch ${label}, for which it was asked`;
+    }
+    if (machine.node.compute !== null) return '';
+    if (pull !== null && !(passing.has(pull.id) && mayHold(world, machine, pull.id)))
+      return `fetches ${labelOfVersion(world, pull.id)}, and is not to`;
+    const left = [...held.keys()].find((id) => !passing.has(id));
+    return left === undefined ? '' : `keeps ${labelOfVersion(world, left)} for nobody`;
+  }
+}
+
+/** Whether a bridge may hand a version to one of another cluster. */
+function mayCross(world: World, machine: Machine, to: number, id: string): boolean {
+  const peer = ownPeerOf(world, machine, to);
+  const border = bordersOf(world, machine).find(({ session }) => session.peer === peer);
+  const entry = world.library!.find(id)?.entry;
+  if (border === undefined || entry === undefined || !border.isOpen) return false;
+  return isExportedBy(border.own, entry.name) && isCovered(border.session.region, entry.regions);
+}

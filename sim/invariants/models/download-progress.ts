@@ -1,0 +1,188 @@
+import type { Envelope } from '../../../core/kernel/envelope.ts';
+import type { Pull } from '../../../core/models/model-state.ts';
+import {
+  CHUNK,
+  CHUNK_WANTED,
+  FIND_HOLDERS,
+  HOLDER,
+  MODEL_PAGE,
+  PAGE_WANTED,
+} from '../../../core/node/kinds.ts';
+import type { ChunkWanted, FindHolders, Holder } from '../../../core/schema/model-bodies.ts';
+import type { Machine } from '../../world/machine.ts';
+import type { World } from '../../world/world.ts';
+import { easeUs, LATE_US, ownPeerOf, rangesOf, SECOND_US } from '../support/node-conditions.ts';
+import { hadFullDisk, Invariant, isCovered, mayForget } from '../invariant.ts';
+import { fellowsOf, labelOfVersion, modelsOf } from './expected-versions.ts';
+import { Lives } from '../support/per-boot.ts';
+
+/** What a node has done to get copies since it was started. */
+class Fetching {
+  /** By version: who has answered since it was last asked for a part, and may be asked again. */
+  readonly offered = new Map<string, Set<number>>();
+  /** Versions of which it has asked for a part. */
+  readonly begun = new Set<string>();
+  /** The last search for holders: in which event, for which pull, whether one before it was in vain, and whether a bridge was left out. */
+  search: {
+    readonly event: number;
+    readonly pull: Pull;
+    readonly isAgain: boolean;
+    isNarrow: boolean;
+  } | null = null;
+  /** Somebody has said that it has what nobody else is asked for: in which event. */
+  offeredIn = -1;
+}
+
+/** R7.2-1 */
+export class PullsProceed extends Invariant {
+  readonly name = 'pulls-proceed';
+  override readonly subject = 'releases';
+  readonly promise =
+    'whoever pulls a version asks those who have it for what its disk lacks, a few chunks at a time, looks for others when they fall silent, and counts as fetched what its disk has kept';
+  readonly watches = {
+    handled: [HOLDER, CHUNK, MODEL_PAGE],
+    sent: [FIND_HOLDERS, CHUNK_WANTED, PAGE_WANTED],
+    ticks: true,
+  } as const;
+  private readonly fetching = new Lives(() => new Fetching());
+
+  override onHandled(world: World, { kind, from, to, body }: Envelope): void {
+    const machine = world.machines[to];
+    const models = modelsOf(machine);
+    if (models === null) return;
+    const fetching = this.fetching.of(machine);
+    const { id, isWhole, region } = body as Holder;
+    let offered = fetching.offered.get(id);
+    if (offered === undefined) fetching.offered.set(id, (offered = new Set()));
+    if (kind !== HOLDER) {
+      offered.add(from);
+      this.settle(world, machine, fetching);
+      fetching.search = null;
+      return;
+    }
+    if (!isWhole) offered.delete(from);
+    if (!isWhole || !isCovered(region, world.library!.find(id)?.entry.regions ?? [])) return;
+    offered.add(from);
+    const { pull, liars } = models;
+    if (pull?.id !== id || pull.wanted.length > 0 || liars.includes(ownPeerOf(world, machine, from))) return;
+    const isFellow = (type: string): boolean =>
+      fellowsOf(world, machine, type).includes(world.machines[from]);
+    if (isFellow('compute') || isFellow('bridge')) fetching.offeredIn = world.events;
+  }
+
+  override onSent(world: World, { kind, from, to, body }: Envelope): void {
+    const machine = world.machines[from];
+    const pull = modelsOf(machine)?.pull ?? null;
+    if (pull === null) return;
+    const fetching = this.fetching.of(machine);
+    if (kind !== FIND_HOLDERS) this.judgeAsking(world, machine, fetching, to, body as ChunkWanted);
+    else if ((body as FindHolders).id === pull.id)
+      this.noteSearch(world, machine, fetching, to, body as FindHolders);
+  }
+
+  private judgeAsking(
+    world: World,
+    machine: Machine,
+    fetching: Fetching,
+    to: number,
+    asked: ChunkWanted,
+  ): void {
+    const { spec, node, platter } = machine;
+    const { id, page, place } = asked;
+    const say = (what: string): void =>
+      this.violate(world, `${spec.name} pulls ${labelOfVersion(world, id)}, and ${what}`);
+    this.checked++;
+    if (fetching.offeredIn === world.events) fetching.offeredIn = -1;
+    if (fetching.offered.get(id)?.delete(to) !== true)
+      say(`asks ${world.identities.names[to]}, which is silent, or has not said that it has it where it may`);
+    if (node.models!.pull!.wanted.length > rangesOf(world)[1].pullInFlight)
+      say('has more on its way than a crash may cost');
+    if (fetching.begun.has(id)) return;
+    fetching.begun.add(id);
+    const kept = platter.records.get(`model/held/${id}/${page}`)?.model?.held;
+    if (!kept || platter.writes.length > 0 || mayForget(world, spec.name) || hadFullDisk(world, spec.name))
+      return;
+    // Who asks for a list names no place.
+    if (place === undefined || kept.chunks.some(({ hash }) => hash === kept.hashes.hashes[place]))
+      say('asks for what was on its disk when it started');
+  }
+
+  /** Bridges can fetch from other clusters: who has searched in vain asks them, too. */
+  private noteSearch(
+    world: World,
+    machine: Machine,
+    fetching: Fetching,
+    to: number,
+    body: FindHolders,
+  ): void {
+    const { pull, liars } = machine.node.models!;
+    if (fetching.search?.event !== world.events) {
+      if (body.isToKeep) return;
+      this.settle(world, machine, fetching);
+      const isAgain = fetching.search?.pull === pull;
+      const isNarrow = fellowsOf(world, machine, 'bridge').some(
+        ({ peer }) => !liars.includes(ownPeerOf(world, machine, peer)),
+      );
+      fetching.search = { event: world.events, pull: pull!, isAgain, isNarrow };
+    }
+    const { spec, cluster } = world.machines[to];
+    const isHeeded = body.isToPass || machine.node.bridge !== null;
+    if (spec.types.includes('bridge') && cluster === machine.cluster && isHeeded)
+      fetching.search.isNarrow = false;
+  }
+
+  private settle(world: World, { spec }: Machine, { search }: Fetching): void {
+    if (search === null || !search.isAgain || !search.isNarrow) return;
+    search.isNarrow = false;
+    const label = labelOfVersion(world, search.pull.id);
+    this.violate(world, `${spec.name} finds no holder of ${label}, and has no bridge fetch it`);
+  }
+
+  override onTick(world: World): void {
+    if (world.library === null) return;
+    for (const machine of world.machines) {
+      const models = modelsOf(machine);
+      if (models === null) continue;
+      const fetching = this.fetching.of(machine);
+      this.settle(world, machine, fetching);
+      if (fetching.offeredIn >= 0)
+        this.violate(world, `${machine.spec.name} hears who has what it pulls, and asks for nothing`);
+      fetching.offeredIn = -1;
+      if (models.pull === null) continue;
+      this.checked++;
+      const fault = findUnkept(machine, models.pull) ?? findStandstill(world, machine, models.pull);
+      if (fault !== null)
+        this.violate(
+          world,
+          `${machine.spec.name} pulls ${labelOfVersion(world, models.pull.id)}, and ${fault}`,
+        );
+    }
+  }
+}
+
+/** What it counts as fetched it does not ask for again. */
+function findUnkept({ node, platter }: Machine, { id, wanted }: Pull): string | null {
+  const { held, stocking } = node.models!;
+  if (stocking.some((one) => one.id === id)) return null;
+  for (const [page, list] of (held.get(id)?.pages ?? []).entries()) {
+    if (list === null) continue;
+    const storing = wanted.filter((one) => one.page === page && one.storing !== 0);
+    const isKept = (hash: string, place: number): boolean =>
+      !list.have[place] || platter.holds(hash) || storing.some((one) => one.place === place);
+    if (!list.hashes.hashes.every(isKept)) return 'counts a chunk that its disk has not kept';
+    if (list.count !== list.have.filter(Boolean).length) return 'has lost count of its chunks';
+  }
+  return null;
+}
+
+/** It waits for its disk, for a chunk, or to look for holders again, and for none of these for ever. */
+function findStandstill(world: World, machine: Machine, { wanted, nextAskUs }: Pull): string | null {
+  const { platter } = machine;
+  if (easeUs(world, machine) <= LATE_US || platter.writes.length > 0) return null;
+  if (wanted.some(({ storing }) => storing !== 0)) return null;
+  const [, { chunkUs, pullWaitMostUs }] = rangesOf(world);
+  const inUs =
+    Math.min(nextAskUs, ...wanted.map(({ dueUs }) => dueUs)) - world.stepper.clockOf(machine).monoUs;
+  if (inUs < -LATE_US) return 'is late to ask somebody else';
+  return inUs > (wanted.length > 0 ? chunkUs : pullWaitMostUs) + SECOND_US ? 'waits for nothing' : null;
+}

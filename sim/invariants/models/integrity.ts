@@ -1,0 +1,163 @@
+import type { Envelope } from '../../../core/kernel/envelope.ts';
+import {
+  CHUNK,
+  CHUNK_WANTED,
+  HOLDER,
+  INFER,
+  LOAD_MODEL,
+  MODEL,
+  MODEL_STATE,
+  PAGE_WANTED,
+  type Infer,
+} from '../../../core/node/kinds.ts';
+import type {
+  ChunkBrought,
+  Holder,
+  LoadModel,
+  ModelOrder,
+  ModelState,
+} from '../../../core/schema/model-bodies.ts';
+import type { Machine } from '../../world/machine.ts';
+import type { World } from '../../world/world.ts';
+import { ownPeerOf } from '../support/node-conditions.ts';
+import { Invariant } from '../invariant.ts';
+import { CHECK, REMOVE, UPDATE } from './expected-versions.ts';
+
+/** R7.2-1: half a model is shown to nobody. What is true of a version the world knows, which made it. */
+export class ModelsWhole extends Invariant {
+  readonly name = 'models-whole';
+  override readonly subject = 'releases';
+  readonly promise =
+    'what is loaded, or offered to others, lies on the disk with every chunk that its publisher has signed, nothing else is kept or runs, and who hands out something else is asked no more';
+  readonly watches = {
+    handled: [CHUNK, MODEL],
+    sent: [CHUNK, CHUNK_WANTED, HOLDER, INFER, LOAD_MODEL, MODEL_STATE, PAGE_WANTED],
+    steps: true,
+  } as const;
+  /** What the step under way was brought, and is none of the chunks that are signed. */
+  private false: ChunkBrought | null = null;
+  /** Versions that were whole when they were loaded, by node, life and id. */
+  private readonly loaded = new Set<string>();
+  /** Who has handed out what is not true, by node, life and liar. */
+  private readonly liars = new Set<string>();
+  /** What nodes have been told to do with a model, by node, life and request. */
+  private readonly orders = new Map<string, number>();
+
+  override onHandled(world: World, { kind, from, to, origin, n, body }: Envelope): void {
+    const machine = world.machines[to];
+    if (kind === MODEL) {
+      this.orders.set(keyOf(machine, `${origin}/${n}`), (body as ModelOrder).order);
+      return;
+    }
+    const brought = body as ChunkBrought;
+    if (!isFalse(world, brought)) return;
+    const wanted = machine.node.models?.pull?.wanted ?? [];
+    const holder = ownPeerOf(world, machine, from);
+    if (wanted.some((one) => one.n === n && one.holder === holder && one.storing === 0))
+      this.liars.add(keyOf(machine, `${from}`));
+    // Another may have brought the true one by then.
+    if (!hasChunk(machine, brought)) this.false = brought;
+  }
+
+  override onStep(world: World, machine: Machine): void {
+    if (this.false === null) return;
+    const isKept = hasChunk(machine, this.false);
+    this.false = null;
+    this.checked++;
+    if (isKept) this.violate(world, `${machine.spec.name} keeps a chunk that its publisher has not signed`);
+  }
+
+  override onSent(world: World, { kind, from, to, origin, n, body }: Envelope): void {
+    const machine = world.machines[from];
+    const { name } = machine.spec;
+    if (kind === LOAD_MODEL) this.judgeLoad(world, machine, body as LoadModel);
+    else if (kind === INFER) this.judgeRun(world, machine, body as Infer);
+    else if (machine.adversary !== null) return;
+    else if (kind === HOLDER) {
+      if ((body as Holder).isWhole) this.judgeWord(world, machine, (body as Holder).id);
+    } else if (kind === MODEL_STATE) {
+      const order = this.orders.get(keyOf(machine, `${origin}/${n}`));
+      this.judgeState(world, machine, order ?? CHECK, body as ModelState);
+    } else if (kind === CHUNK) {
+      this.checked++;
+      if (isFalse(world, body as ChunkBrought))
+        this.violate(world, `${name} hands out another chunk than it is asked for`);
+    } else if (this.liars.has(keyOf(machine, `${to}`)))
+      this.violate(
+        world,
+        `${name} asks ${world.machines[to].spec.name} for a model, which has handed out what is not true`,
+      );
+  }
+
+  /** Others count on what a node says that it has, and whoever runs it. */
+  private judgeWord(world: World, machine: Machine, id: string): void {
+    const published = world.library?.find(id);
+    if (published === undefined) return;
+    this.checked++;
+    const hasAll = published.pages.every(({ hashes }) => hashes.every((hash) => machine.platter.holds(hash)));
+    if (!hasAll)
+      this.violate(
+        world,
+        `${machine.spec.name} says that it has ${published.model}, and not all of it is on its disk`,
+      );
+  }
+
+  /** Whoever orders something is told when it has been done, and not before. */
+  private judgeState(
+    world: World,
+    machine: Machine,
+    order: number,
+    { model, installed, latest }: ModelState,
+  ): void {
+    this.checked++;
+    if (installed !== null) this.judgeWord(world, machine, installed.id);
+    const isDone =
+      order === CHECK ||
+      ((order === REMOVE ? installed === null : installed !== null) &&
+        (order !== UPDATE || installed?.id === latest?.id));
+    if (!isDone)
+      this.violate(world, `${machine.spec.name} says that it has done what it was told with ${model}`);
+  }
+
+  private judgeLoad(world: World, machine: Machine, { id, chunks }: LoadModel): void {
+    this.checked++;
+    const { name } = machine.spec;
+    const published = world.library?.find(id);
+    if (published === undefined) {
+      this.violate(world, `${name} loads a version that nobody has published`);
+      return;
+    }
+    const label = `${published.model} in version ${published.version}`;
+    const wanted = published.pages.flatMap(({ hashes }) => hashes);
+    const missing = wanted.filter((hash) => !machine.platter.holds(hash)).length;
+    if (missing > 0)
+      this.violate(world, `${name} loads ${label}, of which ${missing} chunks are not on its disk`);
+    const isTrue = chunks.length === wanted.length && wanted.every((hash, i) => chunks[i].hash === hash);
+    if (!isTrue) this.violate(world, `${name} loads ${label} from chunks that are not its own`);
+    if (missing === 0 && isTrue) this.loaded.add(keyOf(machine, id));
+  }
+
+  private judgeRun(world: World, machine: Machine, { model, version }: Infer): void {
+    if (version === '') return;
+    this.checked++;
+    if (!this.loaded.has(keyOf(machine, version)))
+      this.violate(
+        world,
+        `${machine.spec.name} runs ${model} in a version that it has not loaded as a whole`,
+      );
+  }
+}
+
+/** Whether it is none of the chunks that its publisher has signed, or not the one of that place. */
+function isFalse({ library }: World, { id, page, place, chunk }: ChunkBrought): boolean {
+  const hashes = library?.find(id)?.pages[page]?.hashes;
+  return hashes !== undefined && hashes[place] !== chunk.hash;
+}
+
+function hasChunk({ node }: Machine, { id, page, place }: ChunkBrought): boolean {
+  return node.models?.held.get(id)?.pages[page]?.have[place] === true;
+}
+
+function keyOf({ index, lives }: Machine, id: string): string {
+  return `${index}/${lives}/${id}`;
+}

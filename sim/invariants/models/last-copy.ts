@@ -1,0 +1,66 @@
+import type { ModelCatalogue } from '../../base/model-catalogue.ts';
+import type { Machine } from '../../world/machine.ts';
+import type { World } from '../../world/world.ts';
+import { Invariant, isCovered, mayForget } from '../invariant.ts';
+
+/** R7.2-1: where a region is promised a copy, the last one is not removed. Disks that are wiped or rot are nobody's doing. */
+export class LastCopyKept extends Invariant {
+  readonly name = 'last-copy-kept';
+  override readonly subject = 'releases';
+  readonly promise = 'a region that is promised a copy of a model, and has one on a disk, keeps one';
+  readonly watches = { ticks: true } as const;
+  /** Who had a whole copy when it was last looked, by model and region, and how often its disk had been lost by then. */
+  private readonly holders = new Map<string, ReadonlyMap<number, number>>();
+
+  override onTick(world: World): void {
+    const { library, scenario } = world;
+    if (library === null) return;
+    for (const { name, moves } of scenario.models)
+      for (const region of moves?.keptIn ?? [])
+        this.judge(world, library, name, region, moves!.versions.length);
+  }
+
+  private judge(
+    world: World,
+    library: ModelCatalogue,
+    model: string,
+    region: string,
+    versions: number,
+  ): void {
+    const key = `${model} ${region}`;
+    const before = this.holders.get(key) ?? new Map<number, number>();
+    const now = new Map<number, number>();
+    let isThere = false;
+    for (const machine of world.own) {
+      if (!isCovered(machine.spec.region, [region])) continue;
+      for (let version = 1; version <= versions; version++) {
+        const published = library.versionOf(model, version);
+        if (world.rollouts.withdrawn.has(published.id) || !isWholeOn(machine, published)) continue;
+        isThere = true;
+        // What a bridge has only to hand it on goes after a while, whatever has become of the others.
+        if (machine.node.models?.passing.has(published.id) !== true)
+          now.set(machine.index, machine.diskLosses);
+      }
+    }
+    this.holders.set(key, now);
+    const removed = [...before].filter(([index, losses]) => world.machines[index].diskLosses === losses);
+    if (before.size > 0) this.checked++;
+    if (isThere || removed.length === 0) return;
+    const isWithdrawn = [...world.rollouts.withdrawn.keys()].some((id) => library.find(id)?.model === model);
+    const isRotten = removed.some(([index]) => mayForget(world, world.machines[index].spec.name));
+    // Who says that it lies elsewhere keeps nothing for the region.
+    const isLiar = removed.some(
+      ([index]) => world.machines[index].node.config.manifest.region !== world.machines[index].spec.region,
+    );
+    if (isWithdrawn || isRotten || isLiar) return;
+    const names = removed.map(([index]) => world.machines[index].spec.name).join(', ');
+    this.violate(world, `${region} is promised a copy of ${model}, and the last is gone from ${names}`);
+  }
+}
+
+function isWholeOn({ platter }: Machine, { id, pages }: { id: string; pages: readonly unknown[] }): boolean {
+  return pages.every((_, page) => {
+    const held = platter.records.get(`model/held/${id}/${page}`)?.model?.held;
+    return held !== undefined && held !== null && held.chunks.length === held.hashes.hashes.length;
+  });
+}

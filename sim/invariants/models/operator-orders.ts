@@ -1,0 +1,243 @@
+import type { Envelope } from '../../../core/kernel/envelope.ts';
+import { FIND_HOLDERS, HOLDER, MODEL, MODEL_STATE, REFUSED } from '../../../core/node/kinds.ts';
+import type { FindHolders, Holder, ModelOrder, ModelState } from '../../../core/schema/model-bodies.ts';
+import type { Machine } from '../../world/machine.ts';
+import type { World } from '../../world/world.ts';
+import { easeUs, SECOND_US } from '../support/node-conditions.ts';
+import { Invariant, isCovered } from '../invariant.ts';
+import {
+  CHECK,
+  fellowsOf,
+  findDue,
+  isWholeAt,
+  LOOKED_US,
+  mayRun,
+  maySeed,
+  memoryFor,
+  modelsOf,
+  PULL,
+  REMOVE,
+  UPDATE,
+} from './expected-versions.ts';
+import { Lives, Spells } from '../support/per-boot.ts';
+import { hasRoomFor } from './disk-space.ts';
+
+/** So long a node waits for others to say that they keep a copy. */
+const REMOVAL_US = 3 * SECOND_US;
+/** So many orders can wait at a node. */
+const MOST_WAITING = 16;
+
+/** An order that has not been answered. */
+interface Open extends ModelOrder {
+  readonly key: string;
+  readonly atUs: number;
+  readonly event: number;
+  /** What ran then, and the number of the pointer. */
+  readonly id: string;
+  readonly sequence: number;
+  /** Of a removal: regions that are promised a copy where nobody has said since that it keeps one, and who has yet to be asked. */
+  unsure: readonly string[];
+  unasked: readonly number[];
+}
+
+class Ordered {
+  open: Open[] = [];
+  readonly spells = new Spells();
+  /** By version: until when the node has promised to keep it. */
+  readonly promised = new Map<string, number>();
+  /** By model: whether it is to be there, by the last order that was carried out. */
+  readonly wanted = new Map<string, boolean>();
+}
+
+/** R7.2-1 */
+export class ModelOrdersKept extends Invariant {
+  readonly name = 'model-orders-kept';
+  override readonly subject = 'releases';
+  readonly promise =
+    'a node does with a model what its operator orders, says so when it is done, and refuses for a cause only; it removes a copy when another node of each region that is promised one keeps its own';
+  readonly watches = {
+    handled: [MODEL, HOLDER, FIND_HOLDERS],
+    sent: [MODEL_STATE, REFUSED, HOLDER, FIND_HOLDERS],
+    ticks: true,
+  } as const;
+  private readonly ordered = new Lives(() => new Ordered());
+  /** In which event a node was last asked to keep a copy. */
+  private askedIn = -1;
+
+  override onHandled(world: World, { kind, to, origin, originBoot, n, body }: Envelope): void {
+    const machine = world.machines[to];
+    const models = modelsOf(machine);
+    if (models === null) return;
+    const { open } = this.ordered.of(machine);
+    if (kind === FIND_HOLDERS) {
+      if ((body as FindHolders).isToKeep) this.askedIn = world.events;
+    } else if (kind === HOLDER) {
+      const { id, keeps, region } = body as Holder;
+      for (const one of keeps && originBoot === machine.node.bootCount ? open : [])
+        if (one.id === id) one.unsure = one.unsure.filter((promised) => !isCovered(region, [promised]));
+    } else {
+      const { order, model } = body as ModelOrder;
+      const current = models.currents.get(model);
+      // A node that runs no version may still store one for its region, and a removal is then about that one.
+      const id = current?.id || (order === REMOVE ? (current?.previous ?? '') : '');
+      const sequence = models.registry.channels.get(model)?.sequence ?? 0;
+      const keptIn = order === REMOVE ? (world.library!.find(id)?.entry.keptIn ?? []) : [];
+      const unsure = keptIn.filter((one) => isCovered(machine.node.config.manifest.region, [one]));
+      const unasked = unsure.length === 0 ? [] : fellowsOf(world, machine, 'compute').map(({ peer }) => peer);
+      const when = { key: `${origin} ${n}`, atUs: world.nowUs, event: world.events };
+      open.push({ order, model, ...when, id, sequence, unsure, unasked });
+    }
+  }
+
+  override onSent(world: World, { kind, from, to, origin, n, body }: Envelope): void {
+    if (world.library === null) return;
+    const machine = world.machines[from];
+    if (modelsOf(machine) === null) return;
+    const ordered = this.ordered.of(machine);
+    if (kind === HOLDER) {
+      this.judgePromise(world, machine, ordered, body as Holder);
+      return;
+    }
+    if (ordered.open.length === 0) return;
+    if (kind === FIND_HOLDERS) {
+      for (const one of (body as FindHolders).isToKeep ? ordered.open : [])
+        one.unasked = one.unasked.filter((peer) => peer !== to);
+      return;
+    }
+    // Of an order that came twice the second may be refused while the first waits.
+    const same = ordered.open.filter(({ key }) => key === `${origin} ${n}`);
+    const order = same.find(({ event }) => event === world.events) ?? same.at(0);
+    if (order === undefined) return;
+    ordered.open = ordered.open.filter((one) => one !== order);
+    this.checked++;
+    const fault =
+      kind === REFUSED
+        ? findNeedless(world, machine, ordered, order)
+        : findUntrue(machine, order, body as ModelState);
+    if (fault !== null) this.violate(world, `${machine.spec.name} ${fault}`);
+    if (kind === MODEL_STATE && order.order !== CHECK)
+      ordered.wanted.set(order.model, order.order !== REMOVE);
+    // A model that could not be had in the end is still wanted.
+    else if (kind === REFUSED && order.event !== world.events) ordered.wanted.delete(order.model);
+  }
+
+  /** Of two that are about to remove their copies neither may count on the other. */
+  private judgePromise(
+    world: World,
+    machine: Machine,
+    ordered: Ordered,
+    { id, keeps, isWhole }: Holder,
+  ): void {
+    if (this.askedIn !== world.events) return;
+    this.checked++;
+    const isRemoving = ordered.open.some((one) => one.order === REMOVE && one.id === id);
+    const { name } = machine.spec;
+    if (keeps) ordered.promised.set(id, world.nowUs + machine.node.config.parameters.keepCopyUs * 1.01);
+    if (keeps && (isRemoving || !isWhole))
+      this.violate(world, `${name} promises to keep a copy that it is about to remove, or does not have`);
+    if (!keeps && !isRemoving && isWholeAt(machine, id) && maySeed(world, machine))
+      this.violate(world, `${name} has a copy, and does not let another count on it`);
+  }
+
+  override onTick(world: World): void {
+    if (world.library === null) return;
+    for (const machine of world.machines) {
+      const models = modelsOf(machine);
+      if (models === null) continue;
+      const { open, spells, wanted } = this.ordered.of(machine);
+      const { name } = machine.spec;
+      for (const one of open) {
+        const fault = easeUs(world, machine) > 0 ? findUnanswered(world, machine, one) : '';
+        if (spells.lastUs(world, one.key, fault) >= LOOKED_US) this.violate(world, `${name} ${fault}`);
+      }
+      for (const [model, isWanted] of wanted) {
+        const isChanging = open.some((one) => one.model === model);
+        if (isChanging) wanted.delete(model);
+        else if ((models.currents.get(model)?.isWanted ?? false) !== isWanted)
+          this.violate(world, `${name} has forgotten what it was told to do with ${model}`);
+      }
+    }
+  }
+}
+
+function findUntrue(machine: Machine, order: Open, { installed, latest }: ModelState): string | null {
+  const { currents, registry, passing, held } = machine.node.models!;
+  const { model, unsure, id } = order;
+  const current = currents.get(model);
+  const pointed = registry.channels.get(model)?.id ?? '';
+  if (
+    (installed?.id ?? '') !== (current?.id ?? '') ||
+    (latest?.id ?? '') !== (registry.entries.has(pointed) ? pointed : '')
+  )
+    return `does not say which version of ${model} it runs, and which is the latest`;
+  if (order.order === UPDATE && current?.isTrial === true)
+    return `says that it has updated ${model}, and still tries it`;
+  if (order.order !== REMOVE) return null;
+  if (unsure.length > 0)
+    return `removes ${model}, and nobody in ${unsure.join(', ')} has said that it keeps a copy`;
+  return held.has(id) && !passing.has(id) ? `says that it has removed ${model}, and keeps a copy` : null;
+}
+
+/** Why an order was not to be refused, or null. */
+function findNeedless(world: World, machine: Machine, ordered: Ordered, order: Open): string | null {
+  const { node } = machine;
+  const { model, id, unsure, unasked } = order;
+  const isAtOnce = order.event === world.events;
+  if (order.order === REMOVE) {
+    const isBusy =
+      ordered.open.some((one) => one.order === REMOVE) || world.nowUs < (ordered.promised.get(id) ?? 0);
+    const hasWaited =
+      unsure.length > 0 && unasked.length === 0 && world.nowUs - order.atUs >= REMOVAL_US * 0.99;
+    const isOvertaken = ordered.open.some((one) => one.model === model && one.event === world.events);
+    return (isAtOnce ? isBusy : hasWaited || isOvertaken)
+      ? null
+      : `refuses to remove ${model}, and has no cause`;
+  }
+  const { currents, registry } = node.models!;
+  const current = currents.get(model);
+  const entry = registry.entries.get(registry.channels.get(model)?.id ?? '');
+  const isAble =
+    order.order === CHECK ||
+    (node.compute !== null &&
+      entry !== undefined &&
+      isCovered(node.config.manifest.region, entry.regions) &&
+      entry.requiredMemoryBytes <= memoryFor(world, machine) &&
+      entry.sizeBytes <= node.config.modelDiskBytes &&
+      ordered.open.length < MOST_WAITING &&
+      (isAtOnce || current?.isWanted === true) &&
+      !isHopeless(world, machine, order) &&
+      (isAtOnce || hasRoomFor(machine, findDue(world, machine, model, current?.id ?? ''))));
+  return isAble ? `refuses an order about ${model}, and has no cause` : null;
+}
+
+/** Whether there is no version that would do. */
+function isHopeless(world: World, machine: Machine, { order, model }: Open): boolean {
+  const { currents, registry } = machine.node.models!;
+  if (order === UPDATE && !mayRun(world, machine, registry.channels.get(model)?.id ?? '')) return true;
+  return findDue(world, machine, model, currents.get(model)?.id ?? '') === '';
+}
+
+/** Why an order is to be answered now, or ''. */
+function findUnanswered(world: World, machine: Machine, open: Open): string {
+  const { order, model, atUs } = open;
+  const { currents, registry } = machine.node.models!;
+  const {
+    id = '',
+    isTrial = false,
+    isWanted = false,
+    isOvertaken = false,
+    pollFor = '',
+  } = currents.get(model) ?? {};
+  const pointed = registry.channels.get(model)?.id;
+  const isDone =
+    order === REMOVE
+      ? world.nowUs - atUs > REMOVAL_US
+      : order === CHECK || !isWanted || (id !== '' && (order === PULL || (id === pointed && !isTrial)));
+  if (isDone || (order !== REMOVE && isHopeless(world, machine, open)))
+    return `does not answer an order about ${model}`;
+  const isWaiting =
+    isOvertaken && pollFor === pointed && open.sequence === registry.channels.get(model)?.sequence;
+  return order === UPDATE && isWaiting && !isTrial
+    ? `is told to update ${model}, and waits for another to try it`
+    : '';
+}

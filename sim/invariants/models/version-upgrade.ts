@@ -1,0 +1,206 @@
+import type { Envelope } from '../../../core/kernel/envelope.ts';
+import type { Current } from '../../../core/models/model-state.ts';
+import { BEAT, MODEL_LOADED, type Beat } from '../../../core/node/kinds.ts';
+import type { ModelLoaded } from '../../../core/schema/model-bodies.ts';
+import type { Machine } from '../../world/machine.ts';
+import type { World } from '../../world/world.ts';
+import { easeUs, rangesOf, SECOND_US } from '../support/node-conditions.ts';
+import { Invariant } from '../invariant.ts';
+import {
+  countAhead,
+  fellowsOf,
+  findDue,
+  isAtWorkAt,
+  isGoodAt,
+  isLoadedAt,
+  isProvenAt,
+  isWholeAt,
+  isWithdrawnAt,
+  labelOfVersion,
+  LOOKED_US,
+  memoryFor,
+  modelsOf,
+} from './expected-versions.ts';
+import { Lives, Spells } from '../support/per-boot.ts';
+import { bytesOf, hasRoomFor } from './disk-space.ts';
+
+/** So long it waits for those that it has asked who goes first, and after so long it asks them again. */
+const POLL_US = 2 * SECOND_US;
+const POLL_AGAIN_US = 30 * SECOND_US;
+/** After a load that has failed it waits for so long, and twice as long each time. */
+const REST_US = 2 * SECOND_US;
+
+/** What a judge knows of a node. */
+class Following {
+  readonly spells = new Spells();
+  /** By version: how often in a row its accelerator has not loaded it, and until when it need not be asked again. */
+  readonly setbacks = new Map<string, { readonly times: number; readonly untilUs: number }>();
+  /** Versions of which it had something at the last tick, and those of them that it ran. */
+  held: readonly string[] | null = null;
+  ran: readonly string[] = [];
+  /** By model: the last heartbeat that said otherwise of it than was so after that step. */
+  readonly outdated = new Map<string, number>();
+}
+
+/** R7.2-1, R7.2-2: by what a node knows, so that it holds in a split, too. */
+export class VersionsFollowed extends Invariant {
+  readonly name = 'versions-followed';
+  override readonly subject = 'releases';
+  readonly promise =
+    'a node fetches, loads, offers and runs the version that it knows to be due, as soon as it is its turn and there is room, and gives up what is bad, withdrawn or replaced';
+  readonly watches = { handled: [MODEL_LOADED], sent: [BEAT], ticks: true } as const;
+  private readonly following = new Lives(() => new Following());
+
+  override onHandled(world: World, { from, to, body }: Envelope): void {
+    if (from >= 0) return;
+    const { id, error } = body as ModelLoaded;
+    const { setbacks } = this.following.of(world.machines[to]);
+    const times = setbacks.get(id)?.times ?? 0;
+    if (error === '') setbacks.delete(id);
+    else setbacks.set(id, { times: times + 1, untilUs: world.nowUs + REST_US * 2 ** times + SECOND_US });
+  }
+
+  private isResting({ nowUs }: World, machine: Machine, id: string): boolean {
+    const untilUs = this.following.of(machine).setbacks.get(id)?.untilUs ?? 0;
+    return nowUs < untilUs;
+  }
+
+  override onSent(world: World, { from, n, body }: Envelope): void {
+    if (world.library === null) return;
+    const machine = world.machines[from];
+    const models = modelsOf(machine);
+    if (models === null) return;
+    const { name, installedModels } = machine.spec;
+    const { load } = body as Beat;
+    for (const [model, { id }] of models.currents) {
+      if (installedModels.includes(model)) continue;
+      const isOffered = load.installedModels.includes(model);
+      const fits =
+        id !== '' && world.library.find(id)!.entry.requiredMemoryBytes <= memoryFor(world, machine);
+      if (isOffered === fits) continue;
+      if (!isOffered && (isWithdrawnAt(world, machine, id) || this.isResting(world, machine, id))) continue;
+      // In one step it may beat, and then take a version up or give one up: the next heartbeat tells.
+      const { outdated } = this.following.of(machine);
+      const isAgain = outdated.get(model) === n - 1;
+      outdated.set(model, n);
+      if (!isAgain) continue;
+      if (isOffered)
+        this.violate(
+          world,
+          `${name} offers ${model}, and runs no version of it${id === '' ? '' : ' that fits'}`,
+        );
+      else this.violate(world, `${name} runs ${labelOfVersion(world, id)}, and does not offer it`);
+    }
+  }
+
+  override onTick(world: World): void {
+    if (world.library === null) return;
+    for (const machine of world.machines) {
+      const models = modelsOf(machine);
+      if (models === null || machine.node.compute === null) continue;
+      const { name, wantedModels = [] } = machine.spec;
+      const following = this.following.of(machine);
+      this.judgeDisk(world, machine, following);
+      const missed = wantedModels.find((model) => !models.currents.has(model));
+      if (missed !== undefined) this.violate(world, `${name} is to have ${missed}, and does not know it`);
+      const isAtEase = easeUs(world, machine) > 0;
+      for (const [model, current] of models.currents) {
+        this.checked++;
+        const fault = isAtEase ? this.findFault(world, machine, model, current) : '';
+        if (following.spells.lastUs(world, model, fault) >= LOOKED_US)
+          this.violate(world, `${name} ${fault}`);
+        this.judgeTurn(world, machine, model, current, isAtEase);
+      }
+    }
+  }
+
+  private judgeDisk(world: World, machine: Machine, following: Following): void {
+    const { spec, node } = machine;
+    const models = node.models!;
+    const held = [...models.held.keys()];
+    const before = following.held ?? held;
+    if (held.some((id) => !before.includes(id)) && bytesOf(models, held) > node.config.modelDiskBytes)
+      this.violate(world, `${spec.name} fetches a version for which its disk has no room`);
+    const runs = [...models.currents.values()].map(({ id }) => id);
+    const isKept = (id: string): boolean =>
+      isGoodAt(machine, id) === false && isWholeAt(machine, id) && node.bridge === null;
+    const isBeside = (id: string): boolean =>
+      [...models.currents.values()].some((one) => one.previous === id);
+    const kept = following.ran.find((id) => !runs.includes(id) && !isBeside(id) && isKept(id));
+    if (kept !== undefined)
+      this.violate(world, `${spec.name} has given up ${labelOfVersion(world, kept)} as bad, and keeps it`);
+    [following.held, following.ran] = [held, runs];
+  }
+
+  /** What is not to last for seconds, or ''. */
+  private findFault(world: World, machine: Machine, model: string, current: Current): string {
+    const { id, previous, isWanted, isTrial } = current;
+    const { pull, passing, loads } = machine.node.models!;
+    const label = labelOfVersion(world, id);
+    if (!isWanted) {
+      const isPulled =
+        pull !== null && world.library!.find(pull.id)!.model === model && !passing.has(pull.id);
+      return id !== '' || isPulled ? `runs or fetches ${model}, which it was to remove` : '';
+    }
+    if (id === '') return '';
+    if (isWithdrawnAt(world, machine, id) || isGoodAt(machine, id) === false)
+      return `stays with ${label}, which is bad or withdrawn`;
+    if (!isWholeAt(machine, id)) return `is to run ${label}, and does not have it`;
+    if (!isTrial && findDue(world, machine, model, id) !== id) return '';
+    if (loads.every((load) => load.id !== id))
+      return this.isResting(world, machine, id) || !hasMemoryFor(world, machine, current)
+        ? ''
+        : `does not load ${label}`;
+    const isOver = !isTrial && previous !== '' && isLoadedAt(machine, id) && !isAtWorkAt(machine, previous);
+    return isOver ? `runs ${label}, and keeps the one before` : '';
+  }
+
+  /** Who is passed over, or goes first, fetches what is due, and takes it up when it has it. */
+  private judgeTurn(
+    world: World,
+    machine: Machine,
+    model: string,
+    current: Current,
+    isAtEase: boolean,
+  ): void {
+    const { id, previous, isWanted, isTrial, isOvertaken, pollUntilUs } = current;
+    const { spells, setbacks } = this.following.of(machine);
+    const { pull, registry } = machine.node.models!;
+    const due = isAtEase && isWanted && !isTrial ? findDue(world, machine, model, id) : id;
+    // Who was alone asks those who come who goes first.
+    const isAlone = due !== id && fellowsOf(world, machine, 'compute').length === 0;
+    // So does one whose own trial has ended at once, since the version could not be loaded.
+    const tries = setbacks.get(due)?.times ?? 0;
+    const wish =
+      due === id ? '' : `${id} ${due} ${registry.channels.get(model)!.sequence} ${isAlone} ${tries}`;
+    const waitedUs = spells.lastUs(world, `${model} due`, wish);
+    const isFree = id === '' || due === previous || isProvenAt(machine, model, due);
+    const { monoUs } = world.stepper.clockOf(machine);
+    const isPolling = monoUs < pollUntilUs;
+    const waits = Math.min(countAhead(world, machine), Math.max(1, current.ahead.length));
+    // That it does not stop waiting too soon is judged by `versions-tried`.
+    const hasWaited = current.pollFor === due && monoUs >= current.waitUntilUs;
+    const isPassedOver = hasWaited || waitedUs > waits * rangesOf(world)[1].canaryWaitUs + 2 * POLL_US;
+    const isTurn = wish !== '' && (isFree || isPassedOver || !(isOvertaken || isPolling));
+    const isIdle = isTurn && (isWholeAt(machine, due) || (pull === null && hasRoomFor(machine, due)));
+    const { name } = machine.spec;
+    if (spells.lastUs(world, `${model} idle`, isIdle ? wish : '') >= LOOKED_US)
+      this.violate(world, `${name} is to run ${labelOfVersion(world, due)}, and does nothing for it`);
+    const poll = wish === '' || isTurn || isAlone || pull?.id === due ? '' : `${wish} ${pollUntilUs}`;
+    if (spells.lastUs(world, `${model} poll`, poll) > POLL_AGAIN_US + POLL_US + LOOKED_US)
+      this.violate(
+        world,
+        `${name} waits for another to try ${model}, and does not ask whether that is there`,
+      );
+  }
+}
+
+/** Whether a version fits beside what is at work, and what other models have loaded. */
+function hasMemoryFor(world: World, machine: Machine, { id, previous, isTrial }: Current): boolean {
+  // What is to be tried goes first.
+  if (!isTrial && [...machine.node.models!.currents.values()].some((other) => other.isTrial)) return false;
+  let bytes = world.library!.find(id)!.entry.requiredMemoryBytes;
+  for (const load of machine.node.models!.loads)
+    if (load.id !== previous || isAtWorkAt(machine, previous)) bytes += load.memoryBytes;
+  return bytes <= memoryFor(world, machine);
+}

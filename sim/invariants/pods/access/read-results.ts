@@ -1,0 +1,153 @@
+import type { Envelope } from '../../../../core/kernel/envelope.ts';
+import { POD_CONSENTED, POD_FOUND } from '../../../../core/node/kinds.ts';
+import type { PodConsented, PodFound, PodMetadata } from '../../../../core/schema/pod-records.ts';
+import type { Dot, Version } from '../../../../core/schema/pod-version.ts';
+import type { OwnedPod } from '../../../people/owned-pod.ts';
+import type { Machine } from '../../../world/machine.ts';
+import type { World } from '../../../world/world.ts';
+import { isWithinNode } from './consent.ts';
+import { Invariant, mayRegress } from '../../invariant.ts';
+import {
+  copyOn,
+  findLostFromPolicies,
+  isSameDot,
+  isSeenBy,
+  policiesOn,
+} from '../replication/record-order.ts';
+import { nameOf } from '../policy/data-residency.ts';
+
+/** R6.1-6, R6.2-1: what people are shown of a pod is held against the disk of the host that shows it. */
+export class PodsTold extends Invariant {
+  readonly name = 'pods-told';
+  override readonly subject = 'pods';
+  readonly promise =
+    'who reads a pod is given what its host has of it, all of it where it is the owner, with the keys to it, and shown it as it was written; an owner is told every use, and all that was said of consent, that its host knows, and others their part of it';
+  readonly watches = { sent: [POD_FOUND, POD_CONSENTED] } as const;
+
+  override onSent(world: World, envelope: Envelope): void {
+    const { kind, from, to, body } = envelope;
+    const machine = world.machines[from];
+    // A gateway passes on to people, or to models on its own machine, what any host has said.
+    if (machine === undefined) return;
+    if (to >= world.machines.length || isWithinNode(envelope)) {
+      if (kind === POD_FOUND) this.judgeShown(world, machine, body as PodFound);
+      return;
+    }
+    if (machine.adversary !== null || machine.wire !== null || mayRegress(world, machine.spec.name)) return;
+    const pod =
+      kind === POD_FOUND
+        ? world.podOwners.findPod((body as PodFound).policy.terms)
+        : world.podOwners.podOf((body as PodConsented).pod);
+    // While its disk writes that may be ahead of what the host goes by.
+    if (pod === undefined || machine.node.pods?.entries.get(pod.id)?.storing !== 0) return;
+    // A deletion holds from when it is heard of, also where the disk has no room for it: nothing is left to tell of consent.
+    const isDeleted =
+      pod.deletedUs < Infinity && machine.node.pods.entries.get(pod.id)!.law.deletion !== null;
+    if (kind === POD_CONSENTED && isDeleted) return;
+    if (kind === POD_FOUND) this.judgeFound(world, machine, pod, envelope);
+    else if (envelope.origin === pod.owner) this.judgeConsented(world, machine, pod, body as PodConsented);
+    else this.judgePart(world, machine, pod, envelope.origin, body as PodConsented);
+  }
+
+  /** What a gateway shows is what was written, as it was written. */
+  private judgeShown(world: World, { spec, adversary }: Machine, { copy, keys }: PodFound): void {
+    if (adversary !== null) return;
+    this.checked++;
+    const isAsWritten = copy.versions.every(
+      ({ content, writer: origin, writerBoot: originBoot, n }) =>
+        world.podOwners.requestOf({ origin, originBoot, n })?.content?.hash === content.hash,
+    );
+    if (!isAsWritten || keys.length > 0)
+      this.violate(world, `${spec.name} shows a pod otherwise than it was written, or with its keys`);
+  }
+
+  /** Proposers and delegates act on what they find of their own business. */
+  private judgePart(
+    world: World,
+    machine: Machine,
+    pod: OwnedPod,
+    asker: number,
+    { book }: PodConsented,
+  ): void {
+    const known = policiesOn(machine, pod.id);
+    if (known === null || known.deletion !== null) return;
+    this.checked++;
+    const patterns = known.book.patterns.filter(
+      ({ terms }) => terms.delegate === asker || terms.proposer === asker,
+    );
+    const { wallUs } = world.stepper.clockOf(machine);
+    const matters = known.book.matters.filter(
+      ({ proposal: { terms } }) =>
+        terms.proposer === asker ||
+        patterns.some(
+          ({ terms: of }) =>
+            of.untilWallUs > wallUs &&
+            of.delegate === asker &&
+            of.use === terms.use &&
+            of.purpose === terms.purpose,
+        ),
+    );
+    const own = { ...known, book: { ...known.book, patterns, matters, withdrawals: [] } };
+    const lost = findLostFromPolicies(own, { ...known, book } as PodMetadata, wallUs);
+    if (lost !== null)
+      this.violate(
+        world,
+        `${nameOf(pod)}: ${machine.spec.name} does not tell somebody who has a part in it ${lost}`,
+      );
+  }
+
+  private judgeFound(
+    world: World,
+    machine: Machine,
+    pod: OwnedPod,
+    { origin, originBoot, n, body }: Envelope,
+  ): void {
+    const { copy, keys } = body as PodFound;
+    const held = copyOn(machine, pod.id);
+    const isGiven = ({ dot, content }: Version): boolean =>
+      copy.versions.some((one) => isSameDot(one.dot, dot) && one.content.hash === content.hash);
+    const complain = (what: string): void =>
+      this.violate(world, `${nameOf(pod)}: ${machine.spec.name} gives it out ${what}`);
+    this.checked++;
+    const last = lastOf(held?.versions ?? []);
+    if (!copy.versions.every((version) => last.some(({ dot }) => isSameDot(dot, version.dot))))
+      complain('with what is not on its disk, or was written over');
+    // Others are given what their receipt names, as far as nothing was written after it.
+    const receipt = held?.receipts.find(
+      ({ dot, asker, askerBoot, n: of }) =>
+        dot.host === machine.peer && asker === origin && askerBoot === originBoot && of === n,
+    );
+    const isNamed = ({ dot }: Version): boolean =>
+      origin === pod.owner || receipt?.versions.some((named) => isSameDot(named, dot)) === true;
+    if (!last.filter(isNamed).every(isGiven)) complain('without all that it has');
+    if (
+      copy.versions.some(({ content: { keyId } }) => keyId !== 0 && !keys.some((key) => key.keyId === keyId))
+    )
+      complain('sealed, and without the key');
+  }
+
+  private judgeConsented(
+    world: World,
+    machine: Machine,
+    pod: OwnedPod,
+    { receipts, taken, book }: PodConsented,
+  ): void {
+    const known = policiesOn(machine, pod.id);
+    if (known === null || known.deletion !== null) return;
+    this.checked++;
+    const { name } = machine.spec;
+    const held = copyOn(machine, pod.id);
+    const isTold = (dot: Dot): boolean => receipts.some((receipt) => isSameDot(receipt.dot, dot));
+    const isTaken = (held?.taken ?? []).every((dot) => taken.some((one) => isSameDot(one, dot)));
+    if (!isTaken || !(held?.receipts ?? []).every(({ dot }) => isTold(dot)))
+      this.violate(world, `${nameOf(pod)}: ${name} does not tell its owner of every use that it knows`);
+    const { wallUs } = world.stepper.clockOf(machine);
+    const lost = findLostFromPolicies(known, { ...known, book } as PodMetadata, wallUs);
+    if (lost !== null) this.violate(world, `${nameOf(pod)}: ${name} does not tell its owner ${lost}`);
+  }
+}
+
+/** The versions that no other comes after. */
+function lastOf(versions: readonly Version[]): Version[] {
+  return versions.filter(({ dot }) => !versions.some(({ context }) => isSeenBy(context, dot)));
+}

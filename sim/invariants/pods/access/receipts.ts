@@ -1,0 +1,346 @@
+import type { Peer } from '../../../../core/kernel/peers.ts';
+import type { Envelope } from '../../../../core/kernel/envelope.ts';
+import {
+  NOTE_SUSPECTED,
+  POD_FOUND,
+  POD_OFFER,
+  POD_READ,
+  REFUSED,
+  type Noted,
+  type Refused,
+} from '../../../../core/node/kinds.ts';
+import type { PodFound, PodOffer, PodRead, Receipt } from '../../../../core/schema/pod-records.ts';
+import type { Dot } from '../../../../core/schema/pod-version.ts';
+import type { Machine } from '../../../world/machine.ts';
+import type { OwnedPod } from '../../../people/owned-pod.ts';
+import type { World } from '../../../world/world.ts';
+import { isWithinNode, keyOf } from './consent.ts';
+import { isAlive, ownPeerOf } from '../../support/node-conditions.ts';
+import { DiskLosses } from '../../support/disk-losses.ts';
+import { hasLied, Invariant } from '../../invariant.ts';
+import { findAble } from '../replication/replica-counts.ts';
+import { copyOn, isHarmedLately, isSeenBy } from '../replication/record-order.ts';
+import { nameOf, allows, standing } from '../policy/data-residency.ts';
+import { mayBeOver } from '../policy/retention-period.ts';
+
+/** On the wire. */
+const OVERLOADED = 3;
+const [EXPLICIT, EMERGENCY] = [0, 3];
+/** A reader can leave so many receipts. Where fewer lie a host that has no room lacks something else. */
+const MOST_OF_ONE = 128;
+/** Whoever was told of a copy is told again after so long. */
+const TOLD_US = 1_000_000;
+/** A host that has written a receipt gives the data out, or says that it does not, within so long. */
+const GIVING_US = 15_000_000;
+/** No request lives for so long, late ones and wrong clocks included: what was asked is forgotten. */
+const FORGOTTEN_US = 600_000_000;
+
+interface Asked {
+  readonly read: PodRead;
+  lastUs: number;
+  /** By host that was asked. */
+  readonly hosts: Map<number, AskedHost>;
+}
+interface AskedHost {
+  /** In which life it was asked. */
+  readonly life: number;
+  isRefused: boolean;
+}
+
+/** A receipt that nothing was given out for yet. */
+interface Pending {
+  readonly asked: Asked;
+  readonly host: Machine;
+  readonly pod: OwnedPod;
+  readonly life: number;
+  readonly sinceUs: number;
+}
+
+/** What was given out. */
+interface Use {
+  readonly pod: OwnedPod;
+  readonly host: Machine;
+  /** Whether its receipt lay on two disks then: if not, that of its host is the only one that was promised. */
+  readonly isDouble: boolean;
+}
+
+/** R6.2-1, R6.2-4: the lists of receipts are held against what was truly given out. */
+export class ReceiptsTrue extends Invariant {
+  readonly name = 'receipts-true';
+  override readonly subject = 'pods';
+  readonly promise =
+    'every use of a pod by others has its receipt on two disks, or on that of the only holder, until its owner has it; no receipt tells of one that was not asked for, and those of one reader shut out no other';
+  readonly watches = {
+    sent: [POD_READ, POD_FOUND, REFUSED, POD_OFFER],
+    notes: [NOTE_SUSPECTED],
+    ticks: true,
+  } as const;
+  private readonly losses = new DiskLosses();
+  /** By request, in the order in which they were last asked: see keyOf. */
+  private readonly asked = new Map<string, Asked>();
+  /** By host and request: what was given out, and lately; what was not, after all, with its receipt. */
+  private readonly given = new Map<string, Use>();
+  private readonly fresh = new Set<string>();
+  private readonly settled = new Set<string>();
+  /** On how many disks there is a receipt, and those that nothing was given out for yet. */
+  private readonly counts = new Map<string, number>();
+  private readonly pending = new Map<string, Pending>();
+  /** What was last seen on each disk of each pod; receipts never change, only lists of them do. */
+  private readonly seen = new Map<string, readonly Receipt[]>();
+  /** By host and pod: when it last told each other host what it holds. */
+  private readonly offered = new Map<string, Map<Peer, number>>();
+  /** Of whom anybody has ever doubted that it runs. */
+  private readonly doubted = new Set<number>();
+
+  override onNoted(_: World, { body }: Envelope): void {
+    this.doubted.add((body as Noted).chosen);
+  }
+
+  override onSent(world: World, envelope: Envelope): void {
+    if (isWithinNode(envelope)) return;
+    const { kind, from, to, body } = envelope;
+    if (kind === POD_OFFER) {
+      const key = `${from} ${(body as PodOffer).pod}`;
+      if (!this.offered.has(key)) this.offered.set(key, new Map());
+      this.offered.get(key)!.set(to, world.nowUs);
+      return;
+    }
+    const request = keyOf(envelope);
+    if (kind === POD_READ) {
+      const asked = this.asked.get(request) ?? { read: body as PodRead, lastUs: 0, hosts: new Map() };
+      asked.lastUs = world.nowUs;
+      // Whoever was asked last comes last.
+      this.asked.delete(request);
+      this.asked.set(request, asked);
+      if (to < world.machines.length && !asked.hosts.has(to))
+        asked.hosts.set(to, { life: world.machines[to].lives, isRefused: false });
+      return;
+    }
+    const asked = this.asked.get(request);
+    if (asked === undefined || from >= world.machines.length || to >= world.machines.length) return;
+    const host = world.machines[from];
+    if (!host.spec.types.includes('pod-host')) return;
+    if (kind === POD_FOUND) this.judge(world, host, envelope, asked.read);
+    else {
+      if (asked.hosts.has(from)) asked.hosts.get(from)!.isRefused = true;
+      this.judgeRefusal(world, host, envelope, asked.read);
+    }
+  }
+
+  /** Who has left no receipt at a host is not to suffer from how many others have left there. */
+  private judgeRefusal(world: World, host: Machine, { body }: Envelope, { permission }: PodRead): void {
+    if ((body as Refused).code !== OVERLOADED || permission === null || host.adversary !== null) return;
+    const { pods, proposer } = permission.proposal.terms;
+    const pod = world.podOwners.podOf(pods[0]);
+    if (pod === undefined) return;
+    const receipts = receiptsOn(host, pod);
+    if (receipts.some(({ reader }) => reader === proposer)) return;
+    this.checked++;
+    if (receipts.length < MOST_OF_ONE) return;
+    this.violate(
+      world,
+      `${nameOf(pod)}: ${host.spec.name} has no room for a reader who has left nothing there`,
+    );
+  }
+
+  private judge(world: World, host: Machine, envelope: Envelope, { owner, permission }: PodRead): void {
+    if (envelope.origin === owner || permission === null || host.adversary !== null) return;
+    const { terms } = permission.proposal;
+    const pod = world.podOwners.podOf(terms.pods[0]);
+    if (pod === undefined) return;
+    this.checked++;
+    const request = keyOf(envelope);
+    const hasIt = (machine: Machine): Receipt | undefined =>
+      receiptsOn(machine, pod).find((one) => requestOf(one) === request && one.dot.host === host.peer);
+    const isDouble = hostsOf(world, host).some((other) => other !== host && hasIt(other) !== undefined);
+    const key = `${host.index} ${request}`;
+    this.given.set(key, { pod, host, isDouble });
+    this.fresh.add(key);
+    const receipt = hasIt(host);
+    // Its owner may have taken it over just before.
+    if (receipt === undefined && pod.log.some((one) => keyIn(one) === key)) return;
+    if (receipt === undefined) {
+      this.violate(world, `${nameOf(pod)}: ${host.spec.name} gives it out without a receipt on its disk`);
+      return;
+    }
+    if (!isDouble && (this.hadAnother(world, host, pod) || this.awaitsAnother(world, host, pod, receipt)))
+      this.violate(world, `${nameOf(pod)}: ${host.spec.name} gives it out with its receipt on one disk only`);
+    const { versions } = (envelope.body as PodFound).copy;
+    const { pattern } = permission;
+    const authorisation = pattern?.terms.authorisation ?? EXPLICIT;
+    const isTrue =
+      receipt.authorisation === authorisation &&
+      (receipt.pattern === '') === (pattern === null) &&
+      (receipt.permission !== null) === (authorisation === EMERGENCY) &&
+      receipt.reader === terms.proposer &&
+      receipt.use === terms.use &&
+      receipt.purpose === terms.purpose &&
+      versions.every(({ dot }) => receipt.versions.some((named) => isSameDot(named, dot)));
+    if (!isTrue) this.violate(world, `${nameOf(pod)}: the receipt on ${host.spec.name} says something else`);
+  }
+
+  /** Whether it is sure that there was another holder: all hosts were there all the time, and the pod has never had to move. */
+  private hadAnother(world: World, host: Machine, pod: OwnedPod): boolean {
+    const hosts = hostsOf(world, host);
+    const isCalm = hosts.every(
+      (one) =>
+        one.isUp &&
+        one.pauses === 0 &&
+        one.adversary === null &&
+        !this.doubted.has(one.index) &&
+        !isComing(one.spec) &&
+        (one.node.affiliation?.leaving ?? null) === null &&
+        !world.settlements.wasRemoved(one, world.nowUs),
+    );
+    if (!isCalm || pod.policies.length > 1) return false;
+    return hosts.some(({ index, platter }) => {
+      const copy = platter.records.under('pod', pod.id)?.pod?.copy;
+      return index !== host.index && (copy?.versions.length ?? 0) > 0;
+    });
+  }
+
+  /**
+   * Whether a host takes another to be there that may have a copy, or that it has just told of what it holds: that one is to have the receipt
+   * first. Who leaves promises nothing any more.
+   */
+  private awaitsAnother(world: World, host: Machine, pod: OwnedPod, { dot }: Receipt): boolean {
+    const hosts = hostsOf(world, host);
+    // Its owner may have seen it already.
+    if (hosts.some((other) => isSeenBy(copyOn(other, pod.id)?.taken ?? [], dot))) return false;
+    if (standing(world, pod).length > 1 || isHarmedLately(world, hosts)) return false;
+    const told = this.offered.get(`${host.index} ${pod.id}`);
+    const isTold = ({ peer, adversary }: Machine): boolean =>
+      world.nowUs - (told?.get(peer) ?? -Infinity) < TOLD_US &&
+      adversary === null &&
+      host.node.pods?.peerHosts.get(ownPeerOf(world, host, peer))?.isLeaving !== true &&
+      host.node.pods?.peerHosts.get(ownPeerOf(world, host, peer))?.isQuarantined !== true;
+    const others = hosts.filter((other) => other !== host);
+    const awaited = [...others.filter(isTold), ...findAble(world, host, pod, others)];
+    // Back from a split, one may speak of pods before it has renewed a lease, by which it counts as a holder again.
+    const sinceUs = world.stepper.clockOf(host).monoUs - host.node.config.parameters.podRepairAfterUs;
+    const isHeard = (peer: number): boolean =>
+      (host.node.pods?.peerHosts.get(ownPeerOf(world, host, peer))?.heardUs ?? 0) > sinceUs;
+    return awaited.some(({ peer }) => isAlive(world, host, peer) && isHeard(peer));
+  }
+
+  override onTick(world: World): void {
+    if (this.asked.size === 0 && this.given.size === 0) return;
+    this.losses.onTick(world);
+    for (const [key, { lastUs }] of this.asked) {
+      if (world.nowUs - lastUs < FORGOTTEN_US) break;
+      this.asked.delete(key);
+    }
+    if (hasLied(world)) return;
+    const lost = new Set(this.fresh);
+    this.fresh.clear();
+    for (const machine of world.machines)
+      if (machine.spec.types.includes('pod-host'))
+        for (const pod of world.podOwners.pods) this.compare(world, machine, pod, lost);
+    for (const key of lost) if (!this.counts.has(key)) this.judgeLoss(world, key);
+    for (const [key, known] of this.pending) this.judgePending(world, key, known);
+  }
+
+  /** What has come to a disk since it was last looked at, and what is gone from it. */
+  private compare(world: World, machine: Machine, pod: OwnedPod, lost: Set<string>): void {
+    const place = `${machine.index} ${pod.index}`;
+    const before = this.seen.get(place) ?? NONE;
+    const receipts = receiptsOn(machine, pod);
+    if (receipts === before) return;
+    this.seen.set(place, receipts);
+    for (const receipt of receipts) {
+      const key = keyIn(receipt);
+      const count = this.counts.get(key) ?? 0;
+      this.counts.set(key, count + 1);
+      if (receipt.dot.host === machine.peer && !before.some((one) => keyIn(one) === key))
+        this.judgeReceipt(world, machine, pod, key, receipt);
+    }
+    for (const receipt of before) {
+      const key = keyIn(receipt);
+      const count = this.counts.get(key)! - 1;
+      if (count > 0) this.counts.set(key, count);
+      else {
+        this.counts.delete(key);
+        lost.add(key);
+      }
+    }
+  }
+
+  private judgeLoss(world: World, key: string): void {
+    const use = this.given.get(key);
+    if (use === undefined) return;
+    const { pod, host, isDouble } = use;
+    // Of a pod that is no more nothing was promised, nor of the only disk if it was lost.
+    if (pod.deletedUs < Infinity || mayBeOver(world, pod)) {
+      this.given.delete(key);
+      this.pending.delete(key);
+      return;
+    }
+    if (isDouble ? this.losses.isBeyondOne(world) : host.diskLostUs >= 0) return;
+    // Who leaves, or may not keep it any more, hands over to those who may have it, and that may be one other, whose disk is lost then.
+    const able = world.machines.filter(
+      ({ cluster, spec }) =>
+        cluster === host.cluster &&
+        spec.podStorage !== null &&
+        standing(world, pod).every((policy) => allows(policy, spec.region)),
+    );
+    const staying = able.filter((machine) => !this.losses.hasLeftLately(machine));
+    if (staying.length === 1 && staying[0].diskLostUs >= 0) return;
+    this.checked++;
+    if (pod.log.some((receipt) => keyIn(receipt) === key)) return;
+    this.violate(world, `${nameOf(pod)}: the receipt of a use is on no disk any more`);
+  }
+
+  private judgeReceipt(world: World, host: Machine, pod: OwnedPod, key: string, receipt: Receipt): void {
+    // What an adversary does with the data nobody else can see.
+    if (host.adversary !== null || this.given.has(key) || this.settled.has(key)) return;
+    const asked = this.asked.get(requestOf(receipt));
+    if (asked === undefined) {
+      this.violate(world, `${nameOf(pod)}: ${host.spec.name} has a receipt of what nobody has asked for`);
+      this.settled.add(key);
+      return;
+    }
+    const life = asked.hosts.get(host.index)?.life ?? -1;
+    if (!this.pending.has(key)) this.pending.set(key, { asked, host, pod, life, sinceUs: world.nowUs });
+  }
+
+  private judgePending(world: World, key: string, { asked, host, pod, life, sinceUs }: Pending): void {
+    const isRefused = asked.hosts.get(host.index)?.isRefused === true;
+    // Whoever stopped in between may not have come to giving it out.
+    const isStopped = life !== host.lives || !host.isUp || host.pauses > 0;
+    const isSettled = this.given.has(key) || isRefused || isStopped;
+    if (!isSettled && world.nowUs < sinceUs + GIVING_US) return;
+    this.pending.delete(key);
+    if (this.given.has(key)) return;
+    this.settled.add(key);
+    if (!isSettled)
+      this.violate(world, `${nameOf(pod)}: ${host.spec.name} has a receipt of a use that was not`);
+  }
+}
+
+const NONE: readonly Receipt[] = [];
+
+/** The pod hosts of a cluster. */
+function hostsOf({ machines }: World, { cluster }: Machine): Machine[] {
+  return machines.filter((one) => one.cluster === cluster && one.spec.types.includes('pod-host'));
+}
+
+/** Whether a node comes to its cluster later than others, or leaves it. */
+function isComing({ joinsUs, leavesUs }: Machine['spec']): boolean {
+  return joinsUs !== undefined || leavesUs !== undefined;
+}
+
+function receiptsOn({ platter }: Machine, { id }: OwnedPod): readonly Receipt[] {
+  return platter.records.under('pod', id)?.pod?.copy.receipts ?? NONE;
+}
+
+function keyIn(receipt: Receipt): string {
+  return `${receipt.dot.host} ${requestOf(receipt)}`;
+}
+
+function requestOf({ asker, askerBoot, n }: Receipt): string {
+  return keyOf({ origin: asker, originBoot: askerBoot, n });
+}
+
+function isSameDot(left: Dot, right: Dot): boolean {
+  return left.host === right.host && left.epoch === right.epoch && left.n === right.n;
+}

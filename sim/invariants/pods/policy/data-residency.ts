@@ -1,0 +1,174 @@
+import type { Envelope } from '../../../../core/kernel/envelope.ts';
+import {
+  NOTE_POD_ASTRAY,
+  type Noted,
+  POD_COPY,
+  POD_FOUND,
+  POD_KEY_COPY,
+  POD_KEY_GIVEN,
+  POD_WRITE,
+} from '../../../../core/node/kinds.ts';
+import type { OwnedPod, OwnedPolicy } from '../../../people/owned-pod.ts';
+import type { Machine } from '../../../world/machine.ts';
+import type { World } from '../../../world/world.ts';
+import { refsIn } from '../../../base/contents.ts';
+import { easeUs, isHonest, LATE_US, rangesOf } from '../../support/node-conditions.ts';
+import { Invariant, isCovered } from '../../invariant.ts';
+import { isHarmedLately, podHostsOf, policiesOn } from '../replication/record-order.ts';
+
+/** The outcome of which nobody knows, on the wire: what was asked for may still be done, until it is surely too late. */
+const UNKNOWN = 11;
+/** A read that has met silence may still be on its way, too. */
+const TOO_LATE = 4;
+const SKEW_US = 31_000_000;
+/** Copies that a new policy allows no more go within so long, by nodes that run (R6.1-6). */
+const MOVE_US = 600_000_000;
+
+/** R6.1-1 … R6.1-3. By where nodes truly lie, whatever they say. */
+export class PodsAtHome extends Invariant {
+  readonly name = 'pods-at-home';
+  override readonly subject = 'pods';
+  readonly promise =
+    'nothing of a pod is sent to, or lies, where the policy in force forbids it; a host reports a copy that it cannot move in time';
+  readonly watches = {
+    sent: [POD_COPY, POD_FOUND, POD_WRITE, POD_KEY_COPY, POD_KEY_GIVEN],
+    notes: [NOTE_POD_ASTRAY],
+    ticks: true,
+  } as const;
+  /** Disks in forbidden places, and since when they can be reached: by machine and content. */
+  private readonly stays = new Map<string, number>();
+  /** By host, life, pod and policy: since when it knows that its copy is to go. */
+  private readonly astraySinceUs = new Map<string, number>();
+  /** By host, life and pod. */
+  private readonly reported = new Set<string>();
+
+  override onNoted({ machines }: World, { from, body }: Envelope): void {
+    this.reported.add(`${from} ${machines[from].lives} ${(body as Noted).model}`);
+  }
+
+  override onSent(world: World, envelope: Envelope): void {
+    const { from, to, kind, body } = envelope;
+    if (from >= world.machines.length || to >= world.machines.length || from === to) return;
+    const { region } = world.machines[to].spec;
+    for (const { hash } of refsIn(kind, body)) {
+      const pod = this.lineage.podOf(hash);
+      if (pod === undefined) continue;
+      this.checked++;
+      if (isAllowedByAll(pod, region) || standing(world, pod).some((policy) => allows(policy, region)))
+        continue;
+      const sender = world.machines[from];
+      const isExcused = isOwnRead(envelope, pod) || isPolicyLost(world, sender, pod);
+      const known = policyKnownTo(sender, pod);
+      if (isExcused && known !== undefined && allows(known, region)) continue;
+      this.violate(
+        world,
+        `${nameOf(pod)}: ${sender.spec.name} sends ${hash} to ${world.machines[to].spec.name} in ${region}, which its policy forbids`,
+      );
+    }
+  }
+
+  override onTick(world: World): void {
+    if (world.podOwners.pods.length === 0) return;
+    for (const { spec, platter, isUp, index } of world.machines) {
+      for (const hash of platter.contents.keys()) {
+        const pod = this.lineage.podOf(hash);
+        if (pod === undefined) continue;
+        this.checked++;
+        // Policies are only added, so what all of them allow has never been noted.
+        if (isAllowedByAll(pod, spec.region)) continue;
+        this.judgeReport(world, world.machines[index], pod);
+        const key = `${index} ${hash}`;
+        const hasBeenAllowed = pod.policies.some((policy) => allows(policy, spec.region));
+        const isAllowed = standing(world, pod).some((policy) => allows(policy, spec.region));
+        if (!hasBeenAllowed && world.machines[index].adversary === null)
+          this.violate(
+            world,
+            `${nameOf(pod)}: ${hash} lies on ${spec.name} in ${spec.region}, where it never might`,
+          );
+        if (isAllowed || !isUp) {
+          this.stays.delete(key);
+          continue;
+        }
+        const sinceUs = this.stays.get(key) ?? world.nowUs;
+        this.stays.set(key, sinceUs);
+        if (world.nowUs - sinceUs <= MOVE_US) continue;
+        this.stays.set(key, world.nowUs);
+        this.violate(world, `${nameOf(pod)}: ${hash} still lies on ${spec.name} in ${spec.region}`);
+      }
+    }
+  }
+
+  /** R6.1-6: whoever runs the host is to hear of it, since nothing else may ever move the copy. */
+  private judgeReport(world: World, machine: Machine, pod: OwnedPod): void {
+    const { index, lives, node, spec } = machine;
+    const known = isHonest(machine) ? policyKnownTo(machine, pod) : undefined;
+    if (known === undefined || allows(known, spec.region)) return;
+    if (node.pods!.entries.get(pod.id)!.copy === null) return;
+    const { version } = known.document.terms;
+    const held = `${index} ${lives} ${pod.id}`;
+    const sinceUs = this.astraySinceUs.get(`${held} ${version}`) ?? world.nowUs;
+    this.astraySinceUs.set(`${held} ${version}`, sinceUs);
+    // A host looks only in rounds of repair: it may notice one round late, and report one round late.
+    const [, { podMoveUs, podRepairUs }] = rangesOf(world);
+    const dueUs = podMoveUs + 2 * podRepairUs + LATE_US;
+    if (Math.min(world.nowUs - sinceUs, easeUs(world, machine)) <= dueUs || this.reported.has(held)) return;
+    this.reported.add(held);
+    this.violate(world, `${nameOf(pod)}: ${spec.name} may not keep it, cannot move it, and does not say so`);
+  }
+}
+
+/**
+ * The policies that may be acted on: the last that the owner was told is in force, those asked for since, and those under
+ * which something was asked of which nobody knows what has become. A write that was taken to another gateway, as the third try is, may
+ * still be under way at the first, which takes it up for as long as clocks may differ.
+ */
+export function standing({ nowUs }: World, { policies, requests }: OwnedPod): OwnedPolicy[] {
+  if (policies.length === 1) return policies;
+  const inForce = policies.filter(({ inForceUs }) => inForceUs <= nowUs).length - 1;
+  const doubtful = new Set(
+    requests
+      .filter(
+        ({ act, code, dueUs, attempt }) =>
+          ((code === UNKNOWN || code < 0 || (act === 'read' && code === TOO_LATE)) &&
+            nowUs < dueUs + SKEW_US) ||
+          (act === 'write' && attempt > 2 && nowUs < dueUs + SKEW_US),
+      )
+      .map(({ policyVersion }) => policyVersion),
+  );
+  return policies.filter((_, i) => i >= inForce || doubtful.has(i + 1));
+}
+
+/** An owner reads on both sides of a split: through the gateway that it has gone to, by the last policy that the host has heard of. */
+function isOwnRead({ kind, origin }: Envelope, pod: OwnedPod): boolean {
+  return kind === POD_FOUND && origin === pod.owner;
+}
+
+/** Whether a disk that was lost has left the policy in force on so few hosts that the others can make a majority without it. */
+function isPolicyLost(world: World, { cluster }: Machine, pod: OwnedPod): boolean {
+  const hosts = podHostsOf(world, cluster);
+  const sound = hosts.filter((host) => !isHarmedLately(world, [host]));
+  const inForce = pod.policies.filter(({ inForceUs }) => inForceUs <= world.nowUs).length;
+  const knowing = sound.filter((host) => (policiesOn(host, pod.id)?.policy?.terms.version ?? 0) >= inForce);
+  return sound.length < hosts.length && 2 * knowing.length <= hosts.length;
+}
+
+function policyKnownTo({ node }: Machine, { id, policies }: OwnedPod): OwnedPolicy | undefined {
+  const version = node.pods?.entries.get(id)?.law.policy?.terms.version;
+  return policies.find(({ document }) => document.terms.version === version);
+}
+
+function isAllowedByAll({ policies }: OwnedPod, region: string): boolean {
+  for (const policy of policies) if (!allows(policy, region)) return false;
+  return true;
+}
+
+/** R6.1-1, written anew: whoever judges does not ask the judged. */
+export function allows({ document }: OwnedPolicy, region: string): boolean {
+  const { homeRegion, policy } = document.terms;
+  if (policy.crossBorderAllowed) return isCovered(region, policy.allowedRegions);
+  return isCovered(region, [policy.requiredRegion ?? homeRegion]);
+}
+
+export function nameOf({ name }: OwnedPod): string {
+  return `pod ${name}`;
+}

@@ -1,0 +1,155 @@
+import type { Envelope } from '../../../../core/kernel/envelope.ts';
+import {
+  LEASED,
+  POD_DELETE,
+  POD_DELETED,
+  POD_LAW_KEPT,
+  STORE,
+  type Store,
+} from '../../../../core/node/kinds.ts';
+import type { Leased, PodDelete, PodDeleted, PodMetadataKept } from '../../../../core/schema/pod-records.ts';
+import type { Machine } from '../../../world/machine.ts';
+import type { World } from '../../../world/world.ts';
+import { isAlive, ownPeerOf, listensTo } from '../../support/node-conditions.ts';
+import { Invariant } from '../../invariant.ts';
+import { podHostsOf } from '../replication/record-order.ts';
+import { nameOf } from './data-residency.ts';
+
+/** Where a node keeps which pod hosts it has known. */
+const KNOWN_HOSTS = 'pods';
+
+/** What a pod host has heard in one of its lives. */
+interface Heard {
+  readonly life: number;
+  /** By other host: its boot, and when that became known here, by the wall clock of this one. */
+  readonly boots: Map<number, { readonly boot: number; readonly wallUs: number; readonly event: number }>;
+  /** By pod: who has been named for its deletion, and in which event each has last confirmed it. */
+  readonly deletions: Map<string, { readonly named: Set<number>; readonly confirmedIn: Map<number, number> }>;
+}
+
+/** R6.2-2. That a certificate is false only shows where a disk has something left: here it is held against the words that it rests on. */
+export class DeletionsConfirmed extends Invariant {
+  readonly name = 'deletions-confirmed';
+  override readonly subject = 'pods';
+  readonly promise =
+    'no node forgets a pod host, gateways name them all with a deletion, and it is certified when each has confirmed it since its last known start: until then the owner is told who has not';
+  readonly watches = {
+    handled: [LEASED, POD_DELETE, POD_LAW_KEPT],
+    sent: [POD_DELETE, POD_DELETED, STORE],
+  } as const;
+  private readonly heard = new Map<number, Heard>();
+  /** The event in which a gateway was last asked by an owner: it names whom it knows then, however often it asks hosts later. */
+  private askedIn = -1;
+
+  override onHandled(world: World, envelope: Envelope): void {
+    const { kind, from, to, originBoot, n, body } = envelope;
+    const host = world.machines[to];
+    const { pods, bootCount } = host.node;
+    if (from >= world.machines.length) this.askedIn = world.events;
+    if (pods === null || from >= world.machines.length) return;
+    const heard = this.heardBy(host);
+    if (kind === LEASED) {
+      const { boot } = body as Leased;
+      if (heard.boots.get(from)?.boot === boot) return;
+      // Only the answer to its last question counts.
+      const isAwaited =
+        originBoot === bootCount && pods.peerHosts.get(ownPeerOf(world, host, from))?.askedN === n;
+      if (isAwaited && listensTo(world, host, from))
+        heard.boots.set(from, { boot, wallUs: world.stepper.clockOf(host).wallUs, event: world.events });
+    } else if (kind === POD_LAW_KEPT) {
+      const { pod, isDeleted } = body as PodMetadataKept;
+      if (isDeleted) deletionOf(heard, pod).confirmedIn.set(from, world.events);
+    } else if (world.stepper.clockOf(host).monoUs >= pods.readyUs && listensTo(world, host, from))
+      this.noteNamed(world, host, envelope);
+  }
+
+  override onSent(world: World, { kind, from, to, body }: Envelope): void {
+    const machine = world.machines[from];
+    if (machine === undefined || machine.adversary !== null) return;
+    if (kind === STORE) this.judgeList(world, machine, body as Store);
+    else if (kind === POD_DELETE) this.judgeNamed(world, machine, body as PodDelete);
+    else if (to < world.machines.length) this.judgeCertificate(world, machine, body as PodDeleted);
+  }
+
+  /** Of a request that a host takes up: not of one that it has already, or has to refuse. */
+  private noteNamed(world: World, host: Machine, { origin, originBoot, n, body }: Envelope): void {
+    const { deletion, circle } = body as PodDelete;
+    const { works, entries } = host.node.pods!;
+    const id = world.podOwners.findPod(deletion)?.id ?? '';
+    const isHeld = entries.get(id)?.law.policy?.terms.policy.retention.legalHold === true;
+    const isFull = works.size >= host.node.config.parameters.maxPodRequests;
+    if (isHeld || isFull || works.holds(ownPeerOf(world, host, origin), originBoot, n)) return;
+    for (const peer of circle) deletionOf(this.heardBy(host), id).named.add(peer);
+  }
+
+  private heardBy({ index, lives: life }: Machine): Heard {
+    let heard = this.heard.get(index);
+    if (heard?.life !== life)
+      this.heard.set(index, (heard = { life, boots: new Map(), deletions: new Map() }));
+    return heard;
+  }
+
+  private judgeList(world: World, machine: Machine, { writes }: Store): void {
+    if (writes.length !== 1 || writes[0].key !== KNOWN_HOSTS) return;
+    this.checked++;
+    const lost = listOn(machine).find((peer) => writes[0].record?.circle?.hosts.includes(peer) !== true);
+    if (lost !== undefined)
+      this.violate(world, `${machine.spec.name} forgets that ${world.identities.names[lost]} was a pod host`);
+  }
+
+  private judgeNamed(world: World, gateway: Machine, { circle }: PodDelete): void {
+    if (this.askedIn !== world.events) return;
+    this.checked++;
+    // One that is a pod host, too, takes in others with its next round of leases.
+    const there =
+      gateway.node.pods === null && gateway.spec.types.includes('gateway')
+        ? podHostsOf(world, gateway.cluster).filter(
+            ({ peer, adversary }) => adversary === null && isAlive(world, gateway, peer),
+          )
+        : [];
+    const unnamed = [...listOn(gateway), ...there.map(({ peer }) => peer)].find(
+      (peer) => !circle.includes(peer),
+    );
+    if (unnamed !== undefined)
+      this.violate(
+        world,
+        `${gateway.spec.name} does not name ${world.identities.names[unnamed]} with a deletion`,
+      );
+  }
+
+  private judgeCertificate(
+    world: World,
+    host: Machine,
+    { pod: id, by, isCertified, missing, atWallUs }: PodDeleted,
+  ): void {
+    const pod = world.podOwners.podOf(id);
+    if (pod === undefined || by !== host.peer) return;
+    this.checked++;
+    const heard = this.heardBy(host);
+    const { named, confirmedIn } = deletionOf(heard, id);
+    const unheard = [...listOn(host), ...named].find((peer) => {
+      if (peer === host.peer || missing.includes(peer)) return false;
+      const started = heard.boots.get(peer);
+      // What it has learned while the certificate was being signed is too late for that.
+      const sinceEvent =
+        started === undefined || (isCertified && started.wallUs >= atWallUs) ? 0 : started.event;
+      return (confirmedIn.get(peer) ?? -1) < sinceEvent;
+    });
+    if (unheard === undefined) return;
+    const does = isCertified ? 'certifies its deletion without' : 'does not say that its deletion waits for';
+    this.violate(
+      world,
+      `${nameOf(pod)}: ${host.spec.name} ${does} the word of ${world.identities.names[unheard]}`,
+    );
+  }
+}
+
+function deletionOf({ deletions }: Heard, pod: string) {
+  let deletion = deletions.get(pod);
+  if (deletion === undefined) deletions.set(pod, (deletion = { named: new Set(), confirmedIn: new Map() }));
+  return deletion;
+}
+
+function listOn({ platter }: Machine): readonly number[] {
+  return platter.isRotten(KNOWN_HOSTS) ? [] : (platter.records.get(KNOWN_HOSTS)?.circle?.hosts ?? []);
+}

@@ -1,0 +1,162 @@
+import type { Envelope } from '../../../../core/kernel/envelope.ts';
+import {
+  LEASED,
+  POD_COPY,
+  POD_FOUND,
+  POD_KEY_COPY,
+  POD_KEY_GIVEN,
+  POD_OVERRIDE,
+  POD_WRITTEN,
+  STORE,
+} from '../../../../core/node/kinds.ts';
+import type { DiskWrite } from '../../../../core/schema/disk-records.ts';
+import type { Leased, PodOverride } from '../../../../core/schema/pod-records.ts';
+import { WALL_EPOCH_US } from '../../../base/clocks.ts';
+import type { Machine } from '../../../world/machine.ts';
+import type { World } from '../../../world/world.ts';
+import { easeUs, isHonest, rangesOf, READY, SECOND_US } from '../../support/node-conditions.ts';
+import { Invariant, mayForget, mayRegress } from '../../invariant.ts';
+import { copyOn, podHostsOf, policiesOn } from '../replication/record-order.ts';
+import { endOf } from './retention-period.ts';
+
+/** A host that hears from all others leaves its quarantine within this time. */
+const RECONCILED_US = 20 * SECOND_US;
+
+interface Watch {
+  /** When the host was first seen ready. */
+  readonly firstUs: number;
+  /** The host's boot, and its clock, when it was last seen ready. */
+  lives: number;
+  wallUs: number;
+  /** The hosts that it must hear from before it may serve again. */
+  awaited: number[];
+  /** When each other host last sent it all its metadata. */
+  readonly heardUs: Map<number, number>;
+  /** When it was last seen outside quarantine, or with a reason to stay in it. */
+  excusedUs: number;
+  isClockConfirmed: boolean;
+}
+
+/** R6.2-2: long absences and clock jumps. The check measures absences itself, and does not rely on the host's own record of them. */
+export class PodsQuarantined extends Invariant {
+  readonly name = 'pods-quarantined';
+  override readonly subject = 'pods';
+  readonly promise =
+    'after a long absence a pod host neither serves nor erases its replicas until it has heard from the others, and then it resumes; a clock jump on one host erases nothing';
+  readonly watches = {
+    handled: [LEASED, POD_OVERRIDE],
+    sent: [POD_FOUND, POD_WRITTEN, POD_COPY, POD_KEY_COPY, POD_KEY_GIVEN, STORE],
+    ticks: true,
+  } as const;
+  private readonly hosts = new Map<Machine, Watch>();
+
+  override onHandled(world: World, { kind, from, to, body }: Envelope): void {
+    const watch = this.watch(world, world.machines[to]);
+    if (watch === null) return;
+    if (kind === POD_OVERRIDE) {
+      if ((body as PodOverride).release) watch.awaited = [];
+      if ((body as PodOverride).confirmClock) watch.isClockConfirmed = true;
+      return;
+    }
+    watch.awaited = watch.awaited.filter((peer) => peer !== from);
+    if ((body as Leased).isComplete) watch.heardUs.set(from, world.nowUs);
+  }
+
+  override onSent(world: World, { kind, from, to, body }: Envelope): void {
+    const machine = world.machines[from];
+    const watch = this.watch(world, machine);
+    if (watch === null) return;
+    if (kind === STORE) {
+      for (const { key, record } of (body as { writes: DiskWrite[] }).writes)
+        if (record === null && key.startsWith('pod/')) this.judgeErasure(world, machine, watch, key.slice(4));
+      return;
+    }
+    // A host that is also a gateway or a compute node relays the answers of other hosts.
+    if (to >= world.machines.length || to === from) return;
+    this.checked++;
+    if (watch.awaited.length > 0)
+      this.violate(world, `${machine.spec.name} serves a pod after a long absence, ${unheard(world, watch)}`);
+  }
+
+  override onTick(world: World): void {
+    for (const machine of world.machines) {
+      const watch = this.watch(world, machine);
+      if (watch === null) continue;
+      const { isQuarantined, readyUs, unheard: seeds, peerHosts } = machine.node.pods!;
+      const isHeard = ({ peer }: Machine): boolean =>
+        peer === machine.peer || world.nowUs - (watch.heardUs.get(peer) ?? -Infinity) < RECONCILED_US / 4;
+      const isDue =
+        isQuarantined &&
+        seeds.length === 0 &&
+        world.stepper.clockOf(machine).monoUs >= readyUs &&
+        // Late answers and metadata without room are not merged, and grant no lease.
+        [...peerHosts.values()].every(({ grantedUs }) => grantedUs >= 0) &&
+        podHostsOf(world, machine.cluster).every(isHeard);
+      if (!isDue) watch.excusedUs = world.nowUs;
+      if (Math.min(world.nowUs - watch.excusedUs, easeUs(world, machine)) < RECONCILED_US) continue;
+      watch.excusedUs = world.nowUs;
+      this.violate(world, `${machine.spec.name} stays in quarantine although it hears from every pod host`);
+    }
+  }
+
+  private judgeErasure(world: World, machine: Machine, watch: Watch, pod: string): void {
+    const policy = machine.node.pods!.entries.get(pod)?.law.policy ?? null;
+    if (policy === null || copyOn(machine, pod) === null || policiesOn(machine, pod) === null) return;
+    if (machine.platter.isRotten(`pod/${pod}`)) return;
+    this.checked++;
+    const { name } = machine.spec;
+    if (watch.awaited.length > 0)
+      this.violate(world, `${name} erases a pod after a long absence, ${unheard(world, watch)}`);
+    const [, { podAwayUs, podRenewUs }] = rangesOf(world);
+    const isEarly = WALL_EPOCH_US + world.nowUs + podAwayUs + podRenewUs < endOf(policy);
+    const isExpired = world.stepper.clockOf(machine).wallUs >= endOf(policy);
+    if (isEarly && isExpired && !watch.isClockConfirmed && hasJumpedAlone(world, machine, watch))
+      this.violate(world, `${name} erases a pod that has expired only by its own clock, which has jumped`);
+  }
+
+  /** Returns the updated record of a ready, honest pod host, and null for any other machine. */
+  private watch(world: World, machine: Machine | undefined): Watch | null {
+    if (machine === undefined || machine.node.pods === null) return null;
+    if (!machine.isUp || machine.node.phase !== READY || !isHonest(machine)) return null;
+    const { lives, platter, peer, spec } = machine;
+    const { wallUs } = world.stepper.clockOf(machine);
+    let watch = this.hosts.get(machine);
+    if (watch === undefined) {
+      watch = {
+        firstUs: world.nowUs,
+        lives,
+        wallUs,
+        awaited: [],
+        heardUs: new Map(),
+        excusedUs: 0,
+        isClockConfirmed: false,
+      };
+      this.hosts.set(machine, watch);
+    }
+    if (watch.lives !== lives) {
+      const circle = platter.records.get('pods')?.circle ?? null;
+      // A host may have run unobserved for up to one tick.
+      const isLong = wallUs - watch.wallUs > rangesOf(world)[1].podAwayUs + 2 * SECOND_US;
+      // A host whose disk has lost the recorded time cannot know how long it was away.
+      if (circle === null || mayRegress(world, spec.name) || mayForget(world, spec.name)) watch.awaited = [];
+      else if (isLong && circle.seenWallUs > 0) watch.awaited = circle.hosts.filter((host) => host !== peer);
+    }
+    watch.lives = lives;
+    watch.wallUs = wallUs;
+    return watch;
+  }
+}
+
+function unheard({ machines }: World, { awaited }: Watch): string {
+  return `before it has heard from ${awaited.map((peer) => machines[peer].spec.name).join(', ')}`;
+}
+
+/** Whether the host's clock jumped while it ran, and no other pod host has a clock fault that could confirm the wrong time. */
+function hasJumpedAlone(world: World, machine: Machine, { firstUs }: Watch): boolean {
+  const others = podHostsOf(world, machine.cluster).filter((host) => host !== machine);
+  const faults = world.scenario.faults.flatMap((fault) => (fault.kind === 'clock' ? [fault] : []));
+  const isHarmless = ({ nodes, atUs }: (typeof faults)[number]): boolean =>
+    !others.some(({ spec }) => nodes.includes(spec.name)) &&
+    (!nodes.includes(machine.spec.name) || atUs > firstUs + 10 * SECOND_US);
+  return machine.lives === 1 && faults.every(isHarmless);
+}

@@ -1,0 +1,121 @@
+import type { Envelope } from '../../../../core/kernel/envelope.ts';
+import { POD_FOUND } from '../../../../core/node/kinds.ts';
+import type { PodPolicy } from '../../../../core/schema/pod-terms.ts';
+import type { PodFound } from '../../../../core/schema/pod-records.ts';
+import type { Version } from '../../../../core/schema/pod-version.ts';
+import type { OwnedPod } from '../../../people/owned-pod.ts';
+import type { Machine } from '../../../world/machine.ts';
+import type { World } from '../../../world/world.ts';
+import { isWithinNode } from '../access/consent.ts';
+import { easeUs } from '../../support/node-conditions.ts';
+import { Invariant } from '../../invariant.ts';
+import { copyOn, isSeenBy, OLD_REQUESTS_US, policiesOn } from '../replication/record-order.ts';
+import { nameOf } from './data-residency.ts';
+import { endOf } from './retention-period.ts';
+
+/** A host that has nothing else to do erases what is over within so long. */
+const ERASED_US = 60_000_000;
+
+/** R6.1-5, by the clock of each host. */
+export class RetentionKept extends Invariant {
+  readonly name = 'retention-kept';
+  override readonly subject = 'pods';
+  readonly promise =
+    'what was entrusted for so many days is given to nobody after them, and erased, and so is what was written over, unless a legal hold keeps it';
+  readonly watches = { sent: [POD_FOUND], ticks: true } as const;
+
+  /** By host and pod: since when it has what was written over, and no hold that it knows of keeps it. */
+  private readonly oldSinceUs = new Map<string, number>();
+  /** When each host was last seen with an expired pod and without a lease. */
+  private readonly unleasedUs = new Map<Machine, number>();
+
+  /** When each host was last seen in quarantine, or with an unconfirmed clock jump. */
+  private readonly waitedUs = new Map<Machine, number>();
+
+  override onSent(world: World, envelope: Envelope): void {
+    const { from, to, body } = envelope;
+    const machine = world.machines[from];
+    const { policy } = body as PodFound;
+    // Who only passes it on decides nothing, and has another clock.
+    if (to >= world.machines.length || isWithinNode(envelope)) return;
+    if (machine === undefined || machine.spec.podStorage === null || machine.adversary !== null) return;
+    const endUs = endOf(policy);
+    if (endUs === Infinity) return;
+    this.checked++;
+    if (overSinceUs(world, machine, endUs) >= 0) this.say(world, machine, policy, 'gives it out');
+  }
+
+  override onTick(world: World): void {
+    for (const machine of world.machines) {
+      const { pods } = machine.node;
+      if (pods !== null && (pods.isQuarantined || (pods.unconfirmedUs ?? 0) > 0))
+        this.waitedUs.set(machine, world.nowUs);
+    }
+    for (const pod of world.podOwners.pods) {
+      if (pod.policies.some(({ document }) => document.terms.policy.retention.legalHold))
+        for (const machine of world.machines) this.judgeOld(world, machine, pod);
+      if (pod.policies.every(({ document }) => endOf(document) === Infinity)) continue;
+      for (const machine of world.machines) {
+        const policy = policiesOn(machine, pod.id)?.policy ?? null;
+        if (policy === null || copyOn(machine, pod.id) === null) continue;
+        this.checked++;
+        const sinceUs = Math.min(overSinceUs(world, machine, endOf(policy)), this.freeUs(world, machine));
+        if (sinceUs >= 0 && mayLackLease(world, machine)) this.unleasedUs.set(machine, world.nowUs);
+        if (sinceUs >= ERASED_US && !this.mayWait(world, machine, sinceUs))
+          this.say(world, machine, policy, 'still has it');
+      }
+    }
+  }
+
+  /** How long the host has been free to erase. After a long absence or a clock jump it must wait (R6.2-2). */
+  private freeUs(world: World, machine: Machine): number {
+    return Math.min(easeUs(world, machine), world.nowUs - (this.waitedUs.get(machine) ?? -Infinity));
+  }
+
+  /** A host without a lease waits to hear of a later policy. */
+  private mayWait({ nowUs }: World, machine: Machine, overUs: number): boolean {
+    const { podMoveUs } = machine.node.config.parameters;
+    const isUnleased = nowUs - (this.unleasedUs.get(machine) ?? -Infinity) < ERASED_US;
+    return isUnleased && overUs < podMoveUs + OLD_REQUESTS_US + ERASED_US;
+  }
+
+  private judgeOld(world: World, machine: Machine, pod: OwnedPod): void {
+    const key = `${machine.index} ${pod.index}`;
+    const versions = copyOn(machine, pod.id)?.versions ?? [];
+    const policy = policiesOn(machine, pod.id)?.policy ?? null;
+    const isOld = ({ dot }: Version): boolean => versions.some(({ context }) => isSeenBy(context, dot));
+    if (policy === null || policy.terms.policy.retention.legalHold || !versions.some(isOld)) {
+      this.oldSinceUs.delete(key);
+      return;
+    }
+    this.checked++;
+    const sinceUs = this.oldSinceUs.get(key) ?? world.nowUs;
+    this.oldSinceUs.set(key, sinceUs);
+    if (Math.min(world.nowUs - sinceUs, this.freeUs(world, machine)) < ERASED_US) return;
+    this.oldSinceUs.set(key, world.nowUs);
+    this.violate(
+      world,
+      `${nameOf(pod)}: ${machine.spec.name} still has what was written over, and no hold keeps it`,
+    );
+  }
+
+  private say(world: World, { spec }: Machine, { terms }: PodPolicy, what: string): void {
+    const pod = world.podOwners.findPod(terms);
+    const name = pod === undefined ? 'a pod' : nameOf(pod);
+    this.violate(world, `${name}: ${spec.name} ${what} when the time is over for which it was entrusted`);
+  }
+}
+
+/** For how long it has been over by the clock of a host; below 0: it is not. */
+function overSinceUs(world: World, machine: Machine, endUs: number): number {
+  return world.stepper.clockOf(machine).wallUs - endUs;
+}
+
+/** Whether no more than half of the pod hosts have lately told this one all policies. */
+function mayLackLease({ stepper }: World, machine: Machine): boolean {
+  const { pods, config } = machine.node;
+  if (pods === null) return false;
+  const sinceUs = Math.max(0, stepper.clockOf(machine).monoUs - config.parameters.podLeaseUs);
+  const granters = [...pods.peerHosts.values()].filter(({ grantedUs }) => grantedUs > sinceUs);
+  return 2 * (granters.length + 1) <= pods.circle.length;
+}

@@ -1,0 +1,190 @@
+import { POD_CONSENT, POD_DELETE, POD_READ, POD_RULE, POD_WRITE } from '../../../../core/node/kinds.ts';
+import type { PodConsent, PodRead } from '../../../../core/schema/pod-records.ts';
+import type { OwnedPod, OwnedPolicy } from '../../../people/owned-pod.ts';
+import type { Machine } from '../../../world/machine.ts';
+import type { World } from '../../../world/world.ts';
+import { WALL_EPOCH_US } from '../../../base/clocks.ts';
+import { trustOf } from '../../trust/attested-trust.ts';
+import { CLOCKS_APART_US, rangesOf } from '../../support/node-conditions.ts';
+import { OK } from '../../invariant.ts';
+import { bytesOf, isDurable, isKnown, isTight, mayLead } from './replica-counts.ts';
+import { copyOn, isSeenBy, policiesOn } from './record-order.ts';
+import { allows, standing } from '../policy/data-residency.ts';
+import { mayBeOver } from '../policy/retention-period.ts';
+import type { SteadyHosts } from './stable-hosts.ts';
+
+/** What people may count on of a pod where nothing is amiss: by policies, consent and disks, as the world knows them. */
+
+const COMMUNITY = 3;
+const AGENT_USE = 1;
+/** With fewer than these a host has room for one more: concurrent versions, all versions, and receipts. */
+const [MOST_SIBLINGS, MOST_VERSIONS, MOST_RECEIPTS] = [7, 250, 100];
+/** And for what is said of consent: proposals of all, of one proposer, and withdrawals. */
+const [MOST_MATTERS, MOST_OF_ONE, MOST_WITHDRAWALS] = [15, 3, 30];
+/** What has run out takes room for so long. */
+const KEPT_US = 2 * CLOCKS_APART_US + 30_000_000;
+
+/** What a gateway, or a node that runs a model, has taken on. */
+export interface Errand {
+  readonly gateway: Machine;
+  readonly pod: OwnedPod;
+  readonly kind: number;
+  readonly origin: number;
+  readonly body: unknown;
+  readonly atUs: number;
+}
+
+/** Whether nothing but a fault of the hosts could keep it from being done. */
+export function isDue(world: World, errand: Errand, steady: SteadyHosts): boolean {
+  const { pod, kind, atUs } = errand;
+  const { policies } = pod;
+  if (kind === POD_DELETE) return steady.isWhole && !policies.some(isHold);
+  const policy = policies[policies.length - 1];
+  if (pod.deletedUs < Infinity || mayBeOver(world, pod)) return false;
+  // What lies open is sealed by its owner, step by step, and until then goes nowhere.
+  if (policies.some((one) => isSealed(one) !== isSealed(policy))) return false;
+  if (!steady.up.every((host) => isKnown(world, host))) return false;
+  const able = steady.up.filter((host) => mayCount(world, policy, host));
+  if (kind === POD_RULE) return able.length > 0;
+  if (policy.inForceUs > atUs || standing(world, pod).length > 1) return false;
+  if (kind === POD_WRITE)
+    return hasRoom(world, pod, steady.up) && isWriteDue(errand, policy, steady.up, able);
+  const isWritten = pod.requests.some(
+    ({ act, code, endedUs }) => act === 'write' && code === OK && endedUs < atUs,
+  );
+  // What a lost disk had alone is there again only with the next write.
+  const mayBeNew = steady.up.some(({ diskLostUs }) => diskLostUs >= 0) && isWrittenSince(pod, atUs);
+  if (!isWritten || mayBeNew || !steady.up.some((host) => canGive(host, pod))) return false;
+  if (kind === POD_CONSENT) return isWordDue(world, errand, steady.up);
+  return kind === POD_READ && isReadDue(world, errand, policy, steady.up);
+}
+
+function isWrittenSince({ requests }: OwnedPod, sinceUs: number): boolean {
+  return requests.some(({ act, code, endedUs }) => act === 'write' && (code < 0 || endedUs >= sinceUs));
+}
+
+function isSealed({ document }: OwnedPolicy): boolean {
+  return document.terms.policy.encryptionRequired;
+}
+
+function isHold({ document }: OwnedPolicy): boolean {
+  return document.terms.policy.retention.legalHold;
+}
+
+/** Whether a copy there counts before a write is acknowledged. */
+function mayCount(world: World, policy: OwnedPolicy, host: Machine): boolean {
+  const isFit = host.spec.podStorage!.encryption || !isSealed(policy);
+  return isFit && isDurable(policy, host) && trustOf(world, host.peer) >= COMMUNITY;
+}
+
+/** Whether a host has a copy, the policy to it, and the keys to all of it. */
+function canGive(host: Machine, { id }: OwnedPod): boolean {
+  const copy = copyOn(host, id);
+  if (copy === null || policiesOn(host, id) === null || host.platter.hasRotten) return false;
+  return copy.versions.every(({ content: { keyId } }) => keyId === 0 || host.platter.keys.has(keyId));
+}
+
+/** Whether each host can take all that there is of a pod, and one write or receipt more. */
+function hasRoom(world: World, pod: OwnedPod, hosts: readonly Machine[]): boolean {
+  const bytes = bytesOf(world, pod) + 2 * world.scenario.pods![pod.group].sizeBytes;
+  const isHeld = pod.policies.some(isHold);
+  return hosts.every((host) => {
+    const { versions = [], receipts = [] } = copyOn(host, pod.id) ?? {};
+    const last = isHeld
+      ? versions.filter(({ dot }) => !versions.some(({ context }) => isSeenBy(context, dot)))
+      : versions;
+    const isFew =
+      last.length < MOST_SIBLINGS && versions.length < MOST_VERSIONS && receipts.length < MOST_RECEIPTS;
+    return isFew && !isTight(world, host) && bytes <= host.spec.podStorage!.maxPodBytes;
+  });
+}
+
+function isWriteDue(
+  { gateway }: Errand,
+  policy: OwnedPolicy,
+  up: readonly Machine[],
+  able: readonly Machine[],
+): boolean {
+  const { crossBorderAllowed, requiredRegion } = policy.document.terms.policy;
+  if (isSealed(policy) && !allows(policy, gateway.spec.region)) return false;
+  const least = crossBorderAllowed && requiredRegion !== null ? 2 : 1;
+  return able.length >= least && up.some((host) => mayLead(policy, host));
+}
+
+function isReadDue(world: World, errand: Errand, policy: OwnedPolicy, up: readonly Machine[]): boolean {
+  const { gateway, pod, origin, body, atUs } = errand;
+  const { permission, use, isResultEncrypted } = body as PodRead;
+  const isExposed = use === AGENT_USE && isResultEncrypted !== true;
+  if (!allows(policy, gateway.spec.region)) return false;
+  if (origin === pod.owner) return true;
+  if (permission === null || (isExposed && isSealed(policy)) || !hasRoom(world, pod, up)) return false;
+  // What a receipt names may have been written over by the time that it is safe.
+  if (isWrittenSince(pod, atUs)) return false;
+  const { proposal, pattern, decided } = permission;
+  const isAfter =
+    pattern === null
+      ? (decided?.version ?? 0) > pod.revokedTo
+      : pod.revokedTo === 0 || pattern.terms.number === pod.revokedTo;
+  const flow = world.consentFlows.flowOf(proposal.signature);
+  if (flow === undefined)
+    return (
+      isAfter &&
+      pod.requests.some(
+        (one) =>
+          one.isConsented && (one.body as PodRead).permission?.proposal.signature === proposal.signature,
+      )
+    );
+  const endsWallUs = Math.min(
+    proposal.terms.untilWallUs,
+    pattern?.terms.untilWallUs ?? Infinity,
+    decided?.untilWallUs ?? Infinity,
+  );
+  const isTakenBack = flow.withdrawAskedUs < Infinity || flow.rounds.some(({ veto }) => veto !== null);
+  if (!isAfter || isTakenBack || WALL_EPOCH_US + world.nowUs + CLOCKS_APART_US / 2 >= endsWallUs)
+    return false;
+  return proposal.terms.uses === 0 || isFirstUse(world, pod, proposal.terms.proposer, up);
+}
+
+/** Uses that are counted are shared among the hosts that have a pod when all are there: then the first use finds one. */
+function isFirstUse(world: World, pod: OwnedPod, reader: number, up: readonly Machine[]): boolean {
+  const hosts = world.machines.filter(
+    ({ cluster, spec }) => cluster === up[0].cluster && spec.podStorage !== null,
+  );
+  if (pod.policies.length > 1 || up.length < hosts.length) return false;
+  if (
+    world.faults.counts.some(({ fired }) => fired > 0) ||
+    (world.scenario.orders ?? []).some(({ kind }) => kind === 'leave')
+  )
+    return false;
+  const receipts = [...pod.log, ...hosts.flatMap((host) => copyOn(host, pod.id)?.receipts ?? [])];
+  return receipts.every((receipt) => receipt.reader !== reader);
+}
+
+/** Who only asks may be a stranger, and who speaks in the place of an owner may be none yet to a host. */
+function isWordDue(world: World, { pod, origin, body }: Errand, up: readonly Machine[]): boolean {
+  const { matters } = (body as PodConsent).told;
+  const isProposing =
+    matters.length > 0 && matters.every(({ proposal }) => proposal.terms.proposer === origin);
+  if (origin !== pod.owner && !isProposing) return false;
+  const flows = world.consentFlows.all.filter((flow) => flow.pod === pod);
+  const open = flows.filter(({ wanted }) => wanted.untilWallUs + KEPT_US > WALL_EPOCH_US + world.nowUs);
+  const isMany = matters.some(
+    ({ proposal }) =>
+      open.filter(({ proposer }) => proposer === proposal.terms.proposer).length > MOST_OF_ONE,
+  );
+  const isKnownToAll = up.every((host) => policiesOn(host, pod.id) !== null);
+  return isKnownToAll && !isMany && open.length <= MOST_MATTERS && flows.length <= MOST_WITHDRAWALS;
+}
+
+/** Whether what an owner says may have to wait for leases to run out: of hosts that are down, or of models that were given the pod. */
+export function mayWaitForLeases(
+  world: World,
+  { pod, kind, atUs }: Errand,
+  { isWhole, up }: SteadyHosts,
+): boolean {
+  if (kind === POD_WRITE || kind === POD_READ) return false;
+  // A host that has restarted does not know what it gave out before.
+  const [, { podLeaseUs }] = rangesOf(world);
+  if (up.some(({ lives, anchorUs }) => lives > 1 && atUs < anchorUs + podLeaseUs)) return true;
+  return !isWhole || world.consentFlows.all.some((flow) => flow.pod === pod && flow.wanted.use !== 0);
+}

@@ -1,0 +1,80 @@
+import type { Envelope } from '../../../../core/kernel/envelope.ts';
+import { POD_WRITE, REFUSED, type Refused } from '../../../../core/node/kinds.ts';
+import type { PodWrite } from '../../../../core/schema/pod-records.ts';
+import type { OwnedPod, PodRequest } from '../../../people/owned-pod.ts';
+import type { Machine } from '../../../world/machine.ts';
+import type { World } from '../../../world/world.ts';
+import { isAlive, ownPeerOf } from '../../support/node-conditions.ts';
+import { Invariant } from '../../invariant.ts';
+import { isKnown, mayLead } from './replica-counts.ts';
+import { podHostsOf } from './record-order.ts';
+import { nameOf, standing } from '../policy/data-residency.ts';
+
+/** On the wire. */
+const NO_CAPABLE_NODE = 1;
+
+/** The others to which a host may have referred: those that it takes to be there, and that may be the first. */
+type Referral = readonly Machine[];
+
+/**
+ * R3-1: somebody stands in for whoever is down. Hosts have one order for each pod, and each refers to one before it. So of some that refer to
+ * nobody but one another, the first has referred to nobody who may come before it.
+ */
+export class PrimariesFound extends Invariant {
+  readonly name = 'primaries-found';
+  override readonly subject = 'pods';
+  readonly promise =
+    'of the pod hosts that are there one takes what an owner writes: they do not refer to one another in a circle, nor to one that is down';
+  readonly watches = { sent: [POD_WRITE, REFUSED] } as const;
+  private readonly referrals = new WeakMap<PodRequest, Map<Machine, Referral>>();
+  /** Writes that come sealed: a host may refuse them for want of the key. */
+  private readonly sealed = new WeakSet<PodRequest>();
+
+  override onSent(world: World, envelope: Envelope): void {
+    const { kind, from, to, body } = envelope;
+    const host = world.machines[from];
+    if (host === undefined || to >= world.machines.length || host.adversary !== null) return;
+    const request = world.podOwners.requestOf(envelope);
+    if (request?.act !== 'write') return;
+    if (kind === POD_WRITE) {
+      if ((body as PodWrite).content.keyId !== 0) this.sealed.add(request);
+      return;
+    }
+    if ((body as Refused).code !== NO_CAPABLE_NODE || this.sealed.has(request)) return;
+    const { pod } = request;
+    const [policy, ...doubtful] = standing(world, pod);
+    const { membership, affiliation } = host.node;
+    const isStaying = membership !== null && (affiliation?.leaving ?? null) === null;
+    if (doubtful.length > 0 || !isStaying || !isKnown(world, host) || !mayLead(policy, host)) return;
+    const there = podHostsOf(world, host.cluster).filter(
+      (other) =>
+        other !== host &&
+        isAlive(world, host, other.peer) &&
+        (mayLead(policy, other) || !isKnown(world, other)),
+    );
+    // Where two copies are to be in one region, a host that takes itself to be alone there takes nothing.
+    const isCounted = ({ peer }: Machine): boolean => {
+      const heard = host.node.pods?.peerHosts.get(ownPeerOf(world, host, peer));
+      return heard !== undefined && heard.region !== '' && !heard.isLeaving && heard.isQuarantined !== true;
+    };
+    if (policy.document.terms.policy.requiredRegion !== null && !there.some(isCounted)) return;
+    this.checked++;
+    let referrals = this.referrals.get(request);
+    if (referrals === undefined) this.referrals.set(request, (referrals = new Map()));
+    referrals.set(host, there);
+    this.judge(world, pod, referrals);
+  }
+
+  private judge(world: World, pod: OwnedPod, referrals: Map<Machine, Referral>): void {
+    const circle = new Set(referrals.keys());
+    for (let size = -1; size !== circle.size;) {
+      size = circle.size;
+      for (const host of circle)
+        if (referrals.get(host)!.some((other) => !circle.has(other))) circle.delete(host);
+    }
+    if (circle.size === 0) return;
+    referrals.clear();
+    const names = [...circle].map(({ spec }) => spec.name).join(', ');
+    this.violate(world, `${nameOf(pod)}: nobody else is there, and none of these takes a write: ${names}`);
+  }
+}

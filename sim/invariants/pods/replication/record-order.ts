@@ -1,0 +1,141 @@
+import type { ConsentLog, Word } from '../../../../core/schema/consent-documents.ts';
+import type { PodCopy, PodMetadata } from '../../../../core/schema/pod-records.ts';
+import type { Dot, Vector, Version } from '../../../../core/schema/pod-version.ts';
+import type { Machine } from '../../../world/machine.ts';
+import type { World } from '../../../world/world.ts';
+
+/** What a record of a pod knows of another one. Written anew: whoever judges does not ask the judged. */
+
+type Copy = Pick<PodCopy, 'versions' | 'receipts' | 'taken' | 'spent'>;
+
+export function isSameDot(left: Dot, right: Dot): boolean {
+  return left.host === right.host && left.epoch === right.epoch && left.n === right.n;
+}
+
+export function isSeenBy(vector: Vector, { host, epoch, n }: Dot): boolean {
+  return vector.some((seen) => seen.host === host && seen.epoch === epoch && seen.n >= n);
+}
+
+/** Whether a copy has a write, or one whose writer had seen it. */
+export function knowsWrite({ versions }: Pick<PodCopy, 'versions'>, dot: Dot): boolean {
+  return versions.some((version) => isSameDot(version.dot, dot) || isSeenBy(version.context, dot));
+}
+
+/** What one copy has that another does not know of, in words; null: nothing. */
+export function findLostFromCopy(before: Copy, after: Copy): string | null {
+  const write = before.versions.find(({ dot }) => !knowsWrite(after, dot));
+  if (write !== undefined) return `the write ${write.content.hash}`;
+  const receipt = before.receipts.find(
+    ({ dot }) => !isSeenBy(after.taken, dot) && !after.receipts.some((one) => isSameDot(one.dot, dot)),
+  );
+  if (receipt !== undefined) return 'a receipt that its owner has not taken over';
+  if (before.taken.some((dot) => !isSeenBy(after.taken, dot))) return 'up to where receipts are taken over';
+  const isCounted = before.spent.every(({ under, host, epoch, uses }) =>
+    after.spent.some(
+      (one) => one.under === under && one.host === host && one.epoch === epoch && one.uses >= uses,
+    ),
+  );
+  return isCounted ? null : 'a count of uses';
+}
+
+/** The same of what owners have said of a pod. What has run out by then is no loss. */
+export function findLostFromPolicies(before: PodMetadata, after: PodMetadata, wallUs: number): string | null {
+  if (after.deletion !== null) return null;
+  if (before.deletion !== null) return 'that its owner has deleted it';
+  if ((before.policy?.terms.version ?? 0) > (after.policy?.terms.version ?? 0)) return 'its newest policy';
+  return findLostConsent(before.book, after.book, after.policy?.terms.owner ?? -1, wallUs);
+}
+
+function findLostConsent(
+  before: ConsentLog,
+  after: ConsentLog,
+  owner: number,
+  wallUs: number,
+): string | null {
+  if (before.all !== null && (after.all?.wallUs ?? 0) < before.all.wallUs) return 'a withdrawal of all';
+  if (before.withdrawals.some(({ target }) => !after.withdrawals.some((one) => one.target === target)))
+    return 'a withdrawal';
+  const isPatternKept = before.patterns.every(
+    ({ terms, authorised }) =>
+      terms.untilWallUs <= wallUs || after.patterns.some((one) => one.authorised === authorised),
+  );
+  if (!isPatternKept) return 'what was allowed beforehand';
+  for (const { proposal, understood, decided } of before.matters) {
+    const { proposer, number, round, untilWallUs } = proposal.terms;
+    if (untilWallUs <= wallUs) continue;
+    const kept = after.matters.find(
+      ({ proposal: { terms } }) => terms.proposer === proposer && terms.number === number,
+    );
+    if (kept === undefined || kept.proposal.terms.round < round) return 'a proposal';
+    if (kept.proposal.signature !== proposal.signature) continue;
+    if (isWordLost(owner, understood, kept.understood) || isWordLost(owner, decided, kept.decided))
+      return 'what was said at a lock';
+  }
+  return null;
+}
+
+/** Nobody speaks after the owner but the owner. */
+function isWordLost(owner: number, before: Word | null, after: Word | null): boolean {
+  if (before === null) return false;
+  if (after === null) return true;
+  return after.by === before.by ? after.version < before.version : before.by === owner;
+}
+
+export function copyOn({ platter }: Machine, pod: string): PodCopy | null {
+  return platter.records.under('pod', pod)?.pod?.copy ?? null;
+}
+
+export function policiesOn({ platter }: Machine, pod: string): PodMetadata | null {
+  return platter.records.under('pod-law', pod)?.podLaw ?? null;
+}
+
+/** The pod hosts of a cluster that have ever run. */
+export function podHostsOf({ machines }: World, cluster: number): Machine[] {
+  return machines.filter(
+    (machine) => machine.cluster === cluster && machine.lives > 0 && machine.spec.types.includes('pod-host'),
+  );
+}
+
+/** Whether a machine has a write on its disk, or one that came after it, with the key to what it is sealed with. */
+export function holdsWrite(machine: Machine, pod: string, { dot, content }: Version): boolean {
+  const copy = copyOn(machine, pod);
+  if (copy === null || !knowsWrite(copy, dot)) return false;
+  const isThere = copy.versions.some((version) => isSameDot(version.dot, dot));
+  return !isThere || content.keyId === 0 || machine.platter.keys.has(content.keyId);
+}
+
+const HARM_TO_DISKS: readonly string[] = ['wipe', 'restore', 'bitRot', 'tornWrite', 'lostWrite'];
+/** So long after a disk was harmed others may still count on what it had. */
+const NOTICED_US = 60_000_000;
+
+/** Whether what lay on a disk of these may be gone without anybody's doing: just now, or lately. */
+export function isHarmedLately({ faults, nowUs }: World, machines: readonly Machine[]): boolean {
+  return faults.counts.some(({ kind, fault, fired, isActing, endedUs }) => {
+    if (fired === 0 || !HARM_TO_DISKS.includes(kind) || !('nodes' in fault)) return false;
+    const isLately = isActing || kind === 'lostWrite' || nowUs < endedUs + NOTICED_US;
+    return isLately && machines.some(({ spec }) => fault.nodes.includes(spec.name));
+  });
+}
+
+/** What was asked for before a disk was lost is refused everywhere after so long. */
+export const OLD_REQUESTS_US = 91_000_000;
+
+/**
+ * Whether pod hosts of a cluster may still wait for one that is not there to tell them the policies: who has lost its disk takes nothing in
+ * and assures nobody of anything until then.
+ */
+export function mayLackPolicies(world: World, cluster: number, there: readonly Machine[]): boolean {
+  const hosts = podHostsOf(world, cluster);
+  return (
+    hosts.some((host) => !there.includes(host)) &&
+    hosts.some(({ diskLostUs }) => diskLostUs >= 0 && world.nowUs < diskLostUs + OLD_REQUESTS_US)
+  );
+}
+
+/** A host that does not hear most others has no lease, and asks nobody about copies. */
+export function isInMinority({ stepper }: World, machine: Machine): boolean {
+  const { pods, config } = machine.node;
+  const sinceUs = stepper.clockOf(machine).monoUs - config.parameters.podLeaseUs;
+  const heard = [...pods!.peerHosts.values()].filter(({ heardUs }) => heardUs > sinceUs);
+  return 2 * (heard.length + 1) <= pods!.peerHosts.size + 1;
+}

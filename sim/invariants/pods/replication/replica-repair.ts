@@ -1,0 +1,210 @@
+import type { Envelope } from '../../../../core/kernel/envelope.ts';
+import { POD_COPY, POD_KEPT, POD_OFFER } from '../../../../core/node/kinds.ts';
+import type { PodCopied, PodKept, PodOffer } from '../../../../core/schema/pod-records.ts';
+import type { Machine } from '../../../world/machine.ts';
+import type { OwnedPod, OwnedPolicy } from '../../../people/owned-pod.ts';
+import type { World } from '../../../world/world.ts';
+import { trustOf } from '../../trust/attested-trust.ts';
+import { ALIVE, easeUs, ownPeerOf, READY } from '../../support/node-conditions.ts';
+import { Invariant } from '../../invariant.ts';
+import { copyOn, OLD_REQUESTS_US, podHostsOf, policiesOn } from './record-order.ts';
+import { allows, nameOf, standing } from '../policy/data-residency.ts';
+import { mayBeOver } from '../policy/retention-period.ts';
+
+/** What a host is worth that may hold what is sealed, and what lies open (R8.1-2). */
+const [PEER, COMMUNITY] = [2, 3];
+/** That a host has a copy on its disk, on the wire. */
+const KEPT = 0;
+/** An owner may wait for so long for a write, and meanwhile others are told of that alone. */
+const WAITING_US = 12_000_000;
+/** Keys are handed over again after so long. */
+const HANDED_US = 1_000_000;
+
+/** How a host stands with another, as far as it can know itself. */
+interface Heard {
+  readonly other: Machine;
+  /** For how long it has heard the other, and not heard it, by turns. */
+  readonly thereUs: number;
+  readonly silentUs: number;
+}
+
+/** R6.1-6: whoever has a pod sees to it that it lies on as many disks as it is to, whoever is gone. */
+export class CopiesSought extends Invariant {
+  readonly name = 'copies-sought';
+  override readonly subject = 'pods';
+  readonly promise =
+    'a host that has a pod brings it to as many others as are to have it, of those that it hears, and none that is gone or takes nothing keeps a place';
+  readonly watches = { sent: [POD_OFFER, POD_COPY], handled: [POD_KEPT], ticks: true } as const;
+  /** By host, pod and other host: when that one was last told of it, or has answered. */
+  private readonly toldUs = new Map<string, number>();
+  /** The same: since when that one has taken nothing of what it was told, and in which of its lives. */
+  private readonly untaken = new Map<string, { readonly life: number; readonly sinceUs: number }>();
+  /** By host and other host: since when it hears it without a break. */
+  private readonly heardSinceUs = new Map<number, number>();
+  /** By host and pod: since when nothing has changed of what is to be done with it. */
+  private readonly sameSince = new Map<string, { readonly state: string; readonly sinceUs: number }>();
+  /** The event in which a host last heard what another keeps. */
+  private answeredIn = -1;
+
+  override onSent(world: World, { kind, from, to, body }: Envelope): void {
+    const id =
+      kind === POD_OFFER
+        ? (body as PodOffer).pod
+        : world.podOwners.findPod((body as PodCopied).policy.terms)?.id;
+    if (id === undefined) return;
+    // Keys go along only with a copy that is pushed for a pending write, not with one that answers another host.
+    if (kind === POD_COPY && (body as PodCopied).byWallUs > 0 && world.events !== this.answeredIn)
+      this.judgeKeys(world, world.machines[from], id, world.machines[to]);
+    const key = `${from} ${id} ${to}`;
+    // It counts anew with a start of either, and with one that was left out of a round: that one was not to hold the pod meanwhile.
+    const life = world.machines[from].lives + world.machines[to].lives;
+    const { podRepairUs } = world.machines[from].node.config.parameters;
+    const isAgain = world.nowUs - (this.toldUs.get(key) ?? -Infinity) < 1.5 * podRepairUs;
+    if (this.untaken.get(key)?.life !== life || !isAgain)
+      this.untaken.set(key, { life, sinceUs: world.nowUs });
+    this.toldUs.set(key, world.nowUs);
+  }
+
+  /** Hosts that were apart may each have made a key: whoever is brought the pod is handed those that it has not said that it has. */
+  private judgeKeys(world: World, machine: Machine, id: string, holder: Machine): void {
+    const { pods } = machine.node;
+    const peer = ownPeerOf(world, machine, holder.peer);
+    const entry = pods?.entries.get(id);
+    const other = entry?.others.get(peer);
+    if (entry === undefined || other === undefined || other.keys.length === 0) return;
+    const trust = Math.min(trustOf(world, holder.peer), pods!.peerHosts.get(peer)?.trust ?? 0);
+    if (trust < COMMUNITY || entry.destroying !== 0 || machine.adversary !== null) return;
+    if (entry.keys.every((keyId) => other.keys.includes(keyId))) return;
+    this.checked++;
+    if (world.stepper.clockOf(machine).monoUs - other.keyToldUs > HANDED_US)
+      this.violate(
+        world,
+        `${machine.spec.name} brings ${holder.spec.name} a pod, and not a key that it lacks`,
+      );
+  }
+
+  /** An answer may have taken long, and counts from when it comes. */
+  override onHandled({ nowUs, events }: World, { from, to, body }: Envelope): void {
+    const { pod, keeping, revision } = body as PodKept;
+    const key = `${to} ${pod} ${from}`;
+    this.toldUs.set(key, nowUs);
+    this.answeredIn = events;
+    // Revision 0 confirms a key, not the copy.
+    if (keeping === KEPT && revision > 0) this.untaken.delete(key);
+  }
+
+  override onTick(world: World): void {
+    const { pods } = world.podOwners;
+    if (pods.length === 0) return;
+    for (const machine of world.machines) {
+      if (machine.spec.podStorage === null || machine.node.pods === null) continue;
+      const peerHosts = podHostsOf(world, machine.cluster)
+        .filter((other) => other !== machine)
+        .map((other) => this.hear(world, machine, other));
+      const roundsUs = roundsOf(machine);
+      const isAtEase = machine.node.phase === READY && easeUs(world, machine) >= roundsUs;
+      for (const pod of pods) {
+        const sinceUs = this.sinceWhen(world, machine, pod);
+        if (isAtEase && world.nowUs - sinceUs >= roundsUs) this.judge(world, machine, pod, peerHosts);
+      }
+    }
+  }
+
+  private hear(world: World, machine: Machine, other: Machine): Heard {
+    const { pods, membership, config } = machine.node;
+    const key = machine.index * world.machines.length + other.index;
+    const peer = ownPeerOf(world, machine, other.peer);
+    const { heardUs = 0, isLeaving = false, isQuarantined = null } = pods!.peerHosts.get(peer) ?? {};
+    const silentUs = world.stepper.clockOf(machine).monoUs - heardUs;
+    const row = membership?.table.find(peer) ?? -1;
+    const isThere =
+      row >= 0 &&
+      membership!.table.stateAt(row) === ALIVE &&
+      !isLeaving &&
+      // A host in quarantine neither sends nor takes copies (R6.2-2).
+      isQuarantined !== true &&
+      !pods!.isQuarantined &&
+      silentUs < 3 * config.parameters.podRenewUs;
+    if (!isThere) this.heardSinceUs.delete(key);
+    else if (!this.heardSinceUs.has(key)) this.heardSinceUs.set(key, world.nowUs);
+    return { other, thereUs: isThere ? world.nowUs - this.heardSinceUs.get(key)! : 0, silentUs };
+  }
+
+  private sinceWhen(world: World, machine: Machine, pod: OwnedPod): number {
+    const key = `${machine.index} ${pod.index}`;
+    const copy = copyOn(machine, pod.id);
+    // It may have heard of the last policy long after its owner said it.
+    const version = policiesOn(machine, pod.id)?.policy?.terms.version;
+    const isHeld = copy !== null && pod.deletedUs === Infinity && version === pod.policies.length;
+    // More hosts may have it once nothing in it is sealed.
+    const state = isHeld ? `${version} ${copy.versions.some(({ content }) => content.keyId !== 0)}` : '';
+    const known = this.sameSince.get(key);
+    if (isHeld && known?.state === state) return known.sinceUs;
+    this.sameSince.set(key, { state, sinceUs: world.nowUs });
+    return world.nowUs;
+  }
+
+  private judge(world: World, machine: Machine, pod: OwnedPod, peerHosts: readonly Heard[]): void {
+    const { podCopies, podRepairAfterUs } = machine.node.config.parameters;
+    const [policy, ...doubtful] = standing(world, pod);
+    if (doubtful.length > 0 || mayBeOver(world, pod)) return;
+    // A policy that cannot be read any more is not known.
+    if (
+      machine.node.pods!.entries.get(pod.id)?.law.policy === null &&
+      machine.platter.isRotten(`pod-law/${pod.id}`)
+    )
+      return;
+    const roundsUs = roundsOf(machine);
+    const hasSealed = copyOn(machine, pod.id)!.versions.some(({ content }) => content.keyId !== 0);
+    const able = peerHosts.filter(
+      ({ other }) => mayHold(policy, other) && (!hasSealed || other.spec.podStorage!.encryption),
+    );
+    const there = able.filter(({ thereUs }) => thereUs >= roundsUs);
+    // Who has been silent for a while only may come back and keeps its place.
+    const isSettled = able.every((one) => there.includes(one) || one.silentUs >= podRepairAfterUs + roundsUs);
+    // Who has lost its disk assures nobody of anything before all others, or enough time, have told it the policies.
+    const sure = peerHosts.filter(
+      ({ other, thereUs }) =>
+        thereUs >= roundsUs && (other.diskLostUs < 0 || world.nowUs >= other.diskLostUs + OLD_REQUESTS_US),
+    );
+    const isSure = 2 * (1 + sure.length) > peerHosts.length + 1;
+    if (!isSettled || !isSure) return;
+    this.checked++;
+    const sinceUs = world.nowUs - podRepairAfterUs - roundsUs;
+    // What is to be sealed and lies open nobody can take.
+    const isStuck =
+      policy.document.terms.policy.encryptionRequired &&
+      copyOn(machine, pod.id)!.versions.some(({ content }) => content.keyId === 0);
+    const keyOf = ({ other }: Heard): string => `${machine.peer} ${pod.id} ${other.peer}`;
+    const isTold = (one: Heard): boolean => (this.toldUs.get(keyOf(one)) ?? -1) >= sinceUs;
+    // One that takes nothing is asked on, and counts for nothing meanwhile. One that was away is waited for anew, and so is one whose
+    // place that one has taken for a while.
+    const lastCameUs = world.nowUs - Math.min(...there.map(({ thereUs }) => thereUs));
+    const idleUs = (one: Heard): number =>
+      Math.max(this.untaken.get(keyOf(one))?.sinceUs ?? Infinity, lastCameUs);
+    const isIdle = (one: Heard): boolean => !isStuck && isTold(one) && idleUs(one) < sinceUs;
+    const taking = there.filter((one) => !isIdle(one));
+    const told = taking.filter(isTold);
+    // Adversaries may be found out and count for nothing by now, or have lied themselves into a place.
+    const honest = taking.filter(({ other }) => other.adversary === null);
+    const liars = peerHosts.filter(({ other }) => other.adversary !== null).length;
+    const least = Math.min(podCopies - 1 - liars, honest.length);
+    if (told.length < least)
+      this.violate(
+        world,
+        `${nameOf(pod)}: ${machine.spec.name} has told ${told.length} others of its copy, of ${least} that are there and are to have one`,
+      );
+  }
+}
+
+/** Within so long a host has looked twice whether its pods lie on enough disks, and done what was missing. */
+function roundsOf({ node }: Machine): number {
+  return 2 * node.config.parameters.podRepairUs + WAITING_US;
+}
+
+function mayHold(policy: OwnedPolicy, { spec }: Machine): boolean {
+  const isSealed = policy.document.terms.policy.encryptionRequired;
+  const trust = Math.min(spec.claimedTrust, spec.attestedTrust);
+  const isFit = isSealed ? spec.podStorage?.encryption === true && trust >= PEER : trust >= COMMUNITY;
+  return isFit && allows(policy, spec.region);
+}

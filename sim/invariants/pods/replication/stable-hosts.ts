@@ -1,0 +1,72 @@
+import type { Machine } from '../../../world/machine.ts';
+import type { World } from '../../../world/world.ts';
+import { easeUs, isAlive, ownPeerOf, READY } from '../../support/node-conditions.ts';
+
+/** Faults that keep nobody who runs from serving a pod. */
+const HARMLESS: readonly string[] = [
+  'outOfMemory',
+  'slowAccelerator',
+  'failingAccelerator',
+  'wrongAccelerator',
+];
+
+/** The pod hosts of a cluster that run, while nothing else is amiss there. */
+export interface SteadyHosts {
+  readonly up: readonly Machine[];
+  /** Whether no node of the cluster is down, or has left it. */
+  readonly isWhole: boolean;
+  readonly sinceUs: number;
+}
+
+/**
+ * Null unless most pod hosts of a cluster run, unharmed, with leases from one another, and hosts and gateways agree on which these are.
+ * To be asked at each tick.
+ * @param before what it came to at the last
+ */
+export function findSteadyHosts(
+  world: World,
+  cluster: number,
+  before: SteadyHosts | null,
+): SteadyHosts | null {
+  let sinceUs = before?.sinceUs ?? world.nowUs;
+  for (const { kind, fault, isActing, beganUs, endedUs } of world.faults.counts) {
+    if (HARMLESS.includes(kind)) continue;
+    const isDown = kind === 'crash' && !('flap' in fault) && !('point' in fault);
+    if (isActing && !isDown) return null;
+    // The last write to a slow disk takes its time when the fault is over.
+    const lagUs = fault.kind === 'stalledDisk' && beganUs >= 0 ? (fault.byUs ?? 0) : 0;
+    sinceUs = Math.max(sinceUs, beganUs, endedUs + lagUs);
+  }
+  const own = world.machines.filter((machine) => machine.cluster === cluster);
+  const hosts = own.filter(({ spec }) => spec.podStorage !== null);
+  const up = hosts.filter(({ isUp }) => isUp);
+  if (2 * up.length <= hosts.length) return null;
+  for (const machine of own) {
+    if (machine.adversary !== null) return null;
+    const { podStorage, types } = machine.spec;
+    const hasPart = podStorage !== null || types.includes('gateway') || types.includes('compute');
+    if (machine.isUp && hasPart && !isInTouch(world, machine, hosts)) return null;
+  }
+  const isSame = before?.up.length === up.length && up.every((host) => before.up.includes(host));
+  return { up, isWhole: own.every(isThere), sinceUs: isSame ? sinceUs : world.nowUs };
+}
+
+function isThere({ isUp, node }: Machine): boolean {
+  return isUp && (node.affiliation?.leaving ?? null) === null;
+}
+
+function isInTouch(world: World, machine: Machine, hosts: readonly Machine[]): boolean {
+  const { phase, affiliation, pods, config } = machine.node;
+  if (phase !== READY || (affiliation?.leaving ?? null) !== null || easeUs(world, machine) === 0)
+    return false;
+  const { monoUs } = world.stepper.clockOf(machine);
+  if (pods !== null && (monoUs < pods.readyUs || pods.isQuarantined)) return false;
+  return hosts.every((host) => {
+    if (host === machine) return true;
+    if (isAlive(world, machine, host.peer) !== host.isUp) return false;
+    if (!host.isUp) return true;
+    if (!isAlive(world, host, machine.peer)) return false;
+    const grantedUs = pods?.peerHosts.get(ownPeerOf(world, machine, host.peer))?.grantedUs ?? -1;
+    return pods === null || (grantedUs >= 0 && monoUs < grantedUs + 2 * config.parameters.podRenewUs);
+  });
+}

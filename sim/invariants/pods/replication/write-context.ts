@@ -1,0 +1,71 @@
+import type { Envelope } from '../../../../core/kernel/envelope.ts';
+import { POD_WRITTEN, STORE, type Store } from '../../../../core/node/kinds.ts';
+import type { PodWritten } from '../../../../core/schema/pod-records.ts';
+import type { Dot, Vector, Version } from '../../../../core/schema/pod-version.ts';
+import type { Machine } from '../../../world/machine.ts';
+import type { World } from '../../../world/world.ts';
+import { keyOf } from '../access/consent.ts';
+import { Invariant } from '../../invariant.ts';
+import { copyOn } from './record-order.ts';
+import { nameOf } from '../policy/data-residency.ts';
+
+/** R6.1-6: what a writer has seen its next write replaces. */
+export class WritesSeen extends Invariant {
+  readonly name = 'writes-seen';
+  override readonly subject = 'pods';
+  readonly promise = 'who has written is told to have seen that write, and nothing else that it had not';
+  readonly watches = { sent: [POD_WRITTEN, STORE] } as const;
+  /** Writes that a host has numbered after others that their writers had not seen. */
+  private readonly beside = new Set<string>();
+
+  override onSent(world: World, envelope: Envelope): void {
+    const machine = world.machines[envelope.from];
+    if (envelope.kind === STORE) {
+      if (machine !== undefined) this.noteBeside(machine, envelope.body as Store);
+      return;
+    }
+    const request = world.podOwners.requestOf(envelope);
+    if (machine === undefined || machine.adversary !== null || request?.act !== 'write') return;
+    this.checked++;
+    const { context } = request.body as { readonly context: Vector };
+    const { vector, primary } = envelope.body as PodWritten;
+    const added = vector.filter((dot) => dot.n > countIn(context, dot));
+    // A vector has no gaps: the write is named where it is the next of its host.
+    const isOwnWrite =
+      added.length === 0 || (added.length === 1 && added[0].n === countIn(context, added[0]) + 1);
+    if (!isOwnWrite)
+      this.violate(
+        world,
+        `${nameOf(request.pod)}: ${machine.spec.name} tells a writer to have seen what it has not`,
+      );
+    const isNext = primary === machine.peer && !this.beside.has(keyOf(envelope));
+    if (added.length === 0 && isNext && isOnDisk(machine, request.pod.id, envelope))
+      this.violate(
+        world,
+        `${nameOf(request.pod)}: ${machine.spec.name} does not tell a writer to have seen its own write`,
+      );
+  }
+
+  private noteBeside({ peer }: Machine, { writes }: Store): void {
+    for (const { record } of writes)
+      for (const version of (record?.pod?.copy.versions ?? []) as readonly Version[])
+        if (version.dot.host === peer && version.dot.n > countIn(version.context, version.dot) + 1)
+          this.beside.add(requestOf(version));
+  }
+}
+
+function requestOf({ writer: origin, writerBoot: originBoot, n }: Version): string {
+  return keyOf({ origin, originBoot, n });
+}
+
+/** Whether a host has what a request wrote, and nothing newer is on its way to its disk. */
+function isOnDisk(machine: Machine, pod: string, envelope: Envelope): boolean {
+  const versions = (copyOn(machine, pod)?.versions ?? []) as readonly Version[];
+  const isWritten = versions.some((version) => requestOf(version) === keyOf(envelope));
+  return isWritten && machine.node.pods?.entries.get(pod)?.storing === 0;
+}
+
+/** How many writes of a host somebody has seen. */
+function countIn(vector: Vector, { host, epoch }: Dot): number {
+  return vector.find((dot) => dot.host === host && dot.epoch === epoch)?.n ?? 0;
+}

@@ -1,0 +1,51 @@
+import type { Envelope } from '../../../core/kernel/envelope.ts';
+import { CANCEL } from '../../../core/node/kinds.ts';
+import type { UserRequest } from '../../people/users.ts';
+import type { World } from '../../world/world.ts';
+import { easeUs, lastHarmUs, SECOND_US, worldPeerOf } from '../support/node-conditions.ts';
+import { Invariant, labelOf } from '../invariant.ts';
+
+/** After a fault, a job that an earlier try has left behind is found by its next keep-alive, hop by hop. */
+const AFTER_FAULT_US = 10 * SECOND_US;
+
+/** R5.3-6. It is checked only while the network loses nothing and no node is faulty or behind with its work. */
+export class CancelsObeyed extends Invariant {
+  readonly name = 'cancels-obeyed';
+  readonly promise =
+    'a second after a gateway has received a cancellation, the request has no job at any compute node';
+  readonly watches = { handled: [CANCEL], ticks: true } as const;
+  override readonly subject = 'streams';
+  /** When a gateway received the cancellation of each request that has yet to be checked. */
+  private readonly cancelled = new Map<UserRequest, number>();
+
+  override onHandled(world: World, envelope: Envelope): void {
+    const request = world.users.requestOf(envelope);
+    if (request?.user === envelope.from && !this.cancelled.has(request))
+      this.cancelled.set(request, world.nowUs);
+  }
+
+  override onTick(world: World): void {
+    const { machines, nowUs, scenario } = world;
+    const quietUs = machines.reduce(
+      (least, machine) => Math.min(least, easeUs(world, machine)),
+      nowUs - lastHarmUs(world),
+    );
+    for (const [request, atUs] of this.cancelled) {
+      if (nowUs < atUs + SECOND_US) continue;
+      this.cancelled.delete(request);
+      if (scenario.network.lossPpm > 0 || quietUs < nowUs - request.askedUs + AFTER_FAULT_US) continue;
+      this.checked++;
+      const busy = machines.find((machine) =>
+        machine.node.compute?.jobs.some(
+          ({ origin, n }) => n === request.n && worldPeerOf(world, machine, origin) === request.user,
+        ),
+      );
+      if (busy !== undefined)
+        this.violate(
+          world,
+          `${labelOf(request)}: ${busy.spec.name} still has its job ${nowUs - atUs} µs after the cancellation`,
+          request,
+        );
+    }
+  }
+}

@@ -1,0 +1,140 @@
+import type { Envelope } from '../../../core/kernel/envelope.ts';
+import {
+  ANSWER,
+  INFER,
+  INFERRED,
+  POD_FOUND,
+  type Answer,
+  type Infer,
+  type Inferred,
+} from '../../../core/node/kinds.ts';
+import type { PodFound } from '../../../core/schema/pod-records.ts';
+import type { Machine } from '../../world/machine.ts';
+import type { World } from '../../world/world.ts';
+import { isWithinNode } from '../pods/access/consent.ts';
+import { isHonest, worldPeerOf } from '../support/node-conditions.ts';
+import { Invariant } from '../invariant.ts';
+
+type Job = NonNullable<Machine['node']['compute']>['jobs'][number];
+
+/** What the accelerator of a node is at work on in one of its lives. */
+interface Work {
+  readonly life: number;
+  /** By the number of the job. */
+  readonly begun: Map<number, Infer>;
+  /** What its jobs have been given of pods, by the number under which they have asked. */
+  readonly found: Map<number, PodFound>;
+}
+
+/** R3-4, R6.2-4: by what accelerators are asked, and answer. */
+export class JobsRun extends Invariant {
+  readonly name = 'jobs-run';
+  readonly promise =
+    'a node runs as many jobs at once as it has slots, equals in their order, each as it was asked for and with the pods that it names; and an answer says what was made, and where';
+  readonly watches = { sent: [INFER, ANSWER], handled: [INFERRED, POD_FOUND], ticks: true } as const;
+  private readonly works: (Work | undefined)[] = [];
+  /** What an accelerator has made in this event. */
+  private made: { readonly event: number; readonly infer: Infer; readonly inferred: Inferred } | null = null;
+
+  override onHandled(world: World, envelope: Envelope): void {
+    const { kind, from, to, originBoot, n, body } = envelope;
+    const machine = world.machines[to];
+    if (machine === undefined || originBoot !== machine.node.bootCount) return;
+    if (kind === POD_FOUND) {
+      if (isWithinNode(envelope) && !this.workOf(machine).found.has(n))
+        this.workOf(machine).found.set(n, body as PodFound);
+      return;
+    }
+    const { begun } = this.workOf(machine);
+    const infer = begun.get(n);
+    if (infer === undefined || from >= 0) return;
+    begun.delete(n);
+    this.made = { event: world.events, infer, inferred: body as Inferred };
+  }
+
+  override onSent(world: World, { kind, from, n, body }: Envelope): void {
+    const machine = world.machines[from];
+    if (machine === undefined || machine.adversary !== null) return;
+    if (kind === INFER) this.judgeBeginning(world, machine, n, body as Infer);
+    else if (this.made?.event === world.events) this.judgeAnswer(world, machine, body as Answer);
+  }
+
+  /** What waits for a pod, or for a model to be loaded, leaves its slot to others. */
+  override onTick(world: World): void {
+    for (const machine of world.machines) {
+      const { compute, models } = machine.node;
+      if (compute === null || compute.jobs.length === 0 || models !== null || !isHonest(machine)) continue;
+      this.checked++;
+      if (this.workOf(machine).begun.size < machine.spec.slots && compute.jobs.some(isReady))
+        this.violate(world, `${machine.spec.name} lets a job wait, and has a slot for it`);
+    }
+  }
+
+  private workOf({ index, lives: life }: Machine): Work {
+    let work = this.works[index];
+    if (work?.life !== life) this.works[index] = work = { life, begun: new Map(), found: new Map() };
+    return work;
+  }
+
+  private judgeBeginning(world: World, machine: Machine, number: number, infer: Infer): void {
+    const { node, spec } = machine;
+    const { begun, found } = this.workOf(machine);
+    const say = (what: string): void => this.violate(world, `${spec.name} ${what}`);
+    this.checked++;
+    if (begun.set(number, infer).size > spec.slots)
+      say(`runs ${begun.size} jobs at once, and has ${spec.slots} slots`);
+    const { jobs } = node.compute!;
+    const job = jobs.find((one) => one.number === number);
+    if (job === undefined) return;
+    const { want, fetches, priority } = job;
+    if (
+      jobs.some(
+        (one) =>
+          one.number < number && isReady(one) && one.want.model === want.model && one.priority === priority,
+      )
+    )
+      say('begins a job before one that has come earlier');
+    if (
+      infer.model !== want.model ||
+      infer.prompt.hash !== want.prompt.hash ||
+      infer.contextTokens !== want.contextTokens ||
+      infer.maxTokens !== want.maxTokens
+    )
+      say('runs a job otherwise than it was asked for');
+    if (want.pods.length + infer.contexts.length === 0) return;
+    const given = want.pods.map(({ owner, number: of }, i) => {
+      const { policy, copy } = found.get(fetches[i]?.n) ?? {};
+      const isIt = policy?.terms.owner === worldPeerOf(world, machine, owner) && policy.terms.number === of;
+      if (!isIt) return ['nothing'];
+      // R5.3-2: two hosts may have taken one write.
+      const writes = copy!.versions.map(
+        ({ writer, writerBoot, n, content: { hash } }) =>
+          [`${writer} ${writerBoot} ${n} ${hash}`, hash] as const,
+      );
+      return [...new Map(writes).values()];
+    });
+    if (
+      given.flat().join() !== infer.contexts.map(({ hash }) => hash).join() ||
+      infer.contexts.some(({ keyId }) => keyId !== 0)
+    )
+      say('gives a model something else than what the pods of its job hold');
+  }
+
+  private judgeAnswer(world: World, { spec }: Machine, answer: Answer): void {
+    const { infer, inferred } = this.made!;
+    this.checked++;
+    const isTrue =
+      answer.contextTokens === infer.contextTokens &&
+      answer.generatedTokens === inferred.generatedTokens &&
+      answer.computedUs === inferred.computedUs &&
+      answer.region === spec.region &&
+      answer.cluster === spec.cluster;
+    if (!isTrue)
+      this.violate(world, `${spec.name} tells something else of an answer than how and where it was made`);
+  }
+}
+
+/** Whether a job waits for nothing but a slot. */
+function isReady({ isStarted, want }: Job): boolean {
+  return !isStarted && want.pods.length === 0;
+}

@@ -1,0 +1,60 @@
+import type { Envelope } from '../../../core/kernel/envelope.ts';
+import { ANSWER, INFER, INFERRED, type Answer } from '../../../core/node/kinds.ts';
+import type { Machine } from '../../world/machine.ts';
+import type { World } from '../../world/world.ts';
+import { Invariant } from '../invariant.ts';
+
+/** How long jobs have taken in one life of a node. */
+interface Served {
+  readonly life: number;
+  /** By the number of the job: when it was begun. */
+  readonly begunUs: Map<number, number>;
+  leastUs: number;
+  mostUs: number;
+}
+
+/** R3-4: others choose by how long a job takes there. */
+export class ServicesTimed extends Invariant {
+  readonly name = 'services-timed';
+  readonly promise =
+    'how long a node says that a job takes is no less than the shortest has taken, and no more than the longest';
+  readonly watches = { sent: [INFER, ANSWER], handled: [INFERRED] } as const;
+  private readonly served: (Served | undefined)[] = [];
+
+  override onSent(world: World, { kind, from, n, body }: Envelope): void {
+    const machine = world.machines[from];
+    if (machine === undefined || machine.adversary !== null) return;
+    if (kind === INFER) this.servedBy(machine).begunUs.set(n, world.stepper.clockOf(machine).monoUs);
+    else if ((body as Answer).servedBy === from) this.judge(world, machine);
+  }
+
+  override onHandled(world: World, { to, n }: Envelope): void {
+    const machine = world.machines[to];
+    const served = this.servedBy(machine);
+    const begunUs = served.begunUs.get(n);
+    if (begunUs === undefined) return;
+    served.begunUs.delete(n);
+    const tookUs = world.stepper.clockOf(machine).monoUs - begunUs;
+    served.leastUs = Math.min(served.leastUs, tookUs);
+    served.mostUs = Math.max(served.mostUs, tookUs);
+  }
+
+  private servedBy({ index, lives: life }: Machine): Served {
+    let served = this.served[index];
+    if (served?.life !== life)
+      this.served[index] = served = { life, begunUs: new Map(), leastUs: Infinity, mostUs: 0 };
+    return served;
+  }
+
+  private judge(world: World, machine: Machine): void {
+    const { leastUs, mostUs } = this.servedBy(machine);
+    const serviceUs = machine.node.compute?.serviceUs ?? 0;
+    if (mostUs === 0 || serviceUs === 0) return;
+    this.checked++;
+    if (serviceUs < leastUs || serviceUs > mostUs)
+      this.violate(
+        world,
+        `${machine.spec.name} says that a job takes ${serviceUs} µs, and they have taken ${leastUs} to ${mostUs} µs`,
+      );
+  }
+}

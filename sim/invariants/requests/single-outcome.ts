@@ -1,0 +1,116 @@
+import type { Envelope } from '../../../core/kernel/envelope.ts';
+import {
+  ANSWER,
+  NOTE_OPENED,
+  NOTE_OUTCOME,
+  REFUSED,
+  type Answer,
+  type Noted,
+  type Refused,
+} from '../../../core/node/kinds.ts';
+import { MAX_DRIFT_PPM } from '../../base/clocks.ts';
+import type { UserRequest } from '../../people/users.ts';
+import type { World } from '../../world/world.ts';
+import { Invariant, labelOf, OK } from '../invariant.ts';
+
+/** Not yet ready, not admitted: nobody has taken the request up, and it may still be asked elsewhere. On the wire. */
+const NOT_TAKEN_UP: readonly number[] = [9, 10];
+/** As many requests as may come to one node in two minutes in any scenario that is shipped. */
+export const LEAST_REMEMBERED = 10_000;
+
+/** R5.3-2. */
+export class OneOutcome extends Invariant {
+  readonly name = 'one-outcome';
+  readonly promise =
+    'each request has one terminal outcome, at most one answer is released, and none is worked on once it is refused';
+  readonly watches = { sent: [ANSWER, REFUSED], notes: [NOTE_OPENED, NOTE_OUTCOME] };
+  /** By request: who released its answer. */
+  private readonly released = new Map<number, Speaker>();
+  /** By request and gateway: what it told the user. */
+  private readonly told = new Map<number, Told>();
+
+  override onNoted(world: World, envelope: Envelope): void {
+    const request = world.users.requestOf(envelope);
+    if (request === null) return;
+    const { from: node } = envelope;
+    const { note, code } = envelope.body as Noted;
+    if (note === NOTE_OPENED) {
+      this.judgeOpened(world, request, node);
+      return;
+    }
+    this.checked++;
+    if (code !== OK) return;
+    const speaker = { node, life: world.machines[node].lives };
+    const before = this.released.get(request.index);
+    if (before === undefined) this.released.set(request.index, speaker);
+    else if (!isAskedTwice(world, request, before, speaker))
+      this.violate(
+        world,
+        `${labelOf(request)}: a second answer released by ${nameOf(world, speaker)}, after one by ${nameOf(world, before)}`,
+        request,
+      );
+  }
+
+  override onSent(world: World, envelope: Envelope): void {
+    if (envelope.to < world.machines.length) return;
+    const request = world.users.requestOf(envelope);
+    if (request === null || envelope.to !== request.user) return;
+    const { from: node, kind, body } = envelope;
+    const outcome = kind === ANSWER ? (body as Answer).answer.hash : (body as Refused).code;
+    if (typeof outcome === 'number' && NOT_TAKEN_UP.includes(outcome)) return;
+    this.checked++;
+    const said = { node, life: world.machines[node].lives, outcome, atUs: world.nowUs };
+    const key = request.index * world.machines.length + node;
+    const before = this.told.get(key);
+    if (before === undefined || before.life !== said.life) this.told.set(key, said);
+    else if (before.outcome !== outcome)
+      this.violate(
+        world,
+        `${labelOf(request)}: ${nameOf(world, said)} said ${describeOutcome(before)}, and then ${describeOutcome(said)}`,
+        request,
+      );
+  }
+
+  /** A duplicate of what was refused is told the same, as long as outcomes are remembered. */
+  private judgeOpened(world: World, request: UserRequest, node: number): void {
+    const told = this.told.get(request.index * world.machines.length + node);
+    const { lives, node: own } = world.machines[node];
+    const { rememberUs, maxRemembered } = own.config.parameters;
+    if (told === undefined || told.life !== lives || maxRemembered < LEAST_REMEMBERED) return;
+    if (world.nowUs - told.atUs >= rememberUs - 2 - (rememberUs * MAX_DRIFT_PPM) / 1_000_000) return;
+    this.violate(
+      world,
+      `${labelOf(request)}: ${nameOf(world, told)} said ${describeOutcome(told)}, and begins anew with it`,
+      request,
+    );
+  }
+}
+
+/**
+ * Whether a request that is said twice may have come to two gateways, or to two lives of one. The first time nobody listened at the one, so
+ * the user went to the other, and the second time the one was there again; or the one has started anew since the first time.
+ */
+function isAskedTwice({ scenario }: World, { gateway }: UserRequest, one: Speaker, other: Speaker): boolean {
+  if (scenario.network.duplicatePpm === 0) return false;
+  return one.node === other.node ? one.life !== other.life : gateway > 0;
+}
+
+/** A gateway, in one of its lives. */
+interface Speaker {
+  readonly node: number;
+  readonly life: number;
+}
+
+interface Told extends Speaker {
+  /** What the answer hashes to, or the code of a refusal. */
+  readonly outcome: string | number;
+  readonly atUs: number;
+}
+
+function describeOutcome({ outcome }: Told): string {
+  return typeof outcome === 'string' ? `answer ${outcome}` : `refusal ${outcome}`;
+}
+
+function nameOf({ machines }: World, { node, life }: Speaker): string {
+  return `${machines[node].spec.name}, life ${life}`;
+}

@@ -1,0 +1,95 @@
+import type { Envelope } from '../../../core/kernel/envelope.ts';
+import {
+  ANSWER,
+  CROSS,
+  PIECE,
+  REFUSED,
+  RUN,
+  type Answer,
+  type Cross,
+  type Piece,
+  type Refused,
+} from '../../../core/node/kinds.ts';
+import type { UserRequest } from '../../people/users.ts';
+import type { World } from '../../world/world.ts';
+import { Invariant, labelOf } from '../invariant.ts';
+import { RECEIPT } from '../economy/usage/accounts.ts';
+
+/** What one gateway, since its last start, has sent a user of one stream. */
+interface Sent {
+  pieces: number;
+  sizeBytes: number;
+  /** The hash of the whole answer that the pieces are part of. */
+  readonly whole: string;
+  end: 'open' | 'answered' | 'refused';
+}
+
+/** NOT_ADMITTED and NOT_READY, which a node that has left its cluster sends for a duplicate of any request. */
+const NOT_TAKEN_UP: readonly number[] = [9, 10];
+
+/** R5.3-5, R5.3-6. */
+export class StreamsWhole extends Invariant {
+  readonly name = 'streams-whole';
+  readonly promise =
+    'a user is sent the pieces of one answer in order, each once; a stream that has begun is not retried, is cut short only by an error or a cancellation, and is not billed after an error';
+  readonly watches = { sent: [PIECE, ANSWER, REFUSED, RECEIPT, RUN, CROSS] };
+  override readonly subject = 'streams';
+  private readonly streams = new Map<string, Sent>();
+
+  override onSent(world: World, envelope: Envelope): void {
+    const { kind, from, to, body } = envelope;
+    const request = world.users.requestOf(envelope);
+    const machine = world.machines[from];
+    if (request === null || machine === undefined || machine.adversary !== null) return;
+    const key = `${request.index} ${from} ${machine.lives}`;
+    const fault =
+      to === request.user ? this.findFault(key, request, kind, body) : this.findRetry(key, kind, body);
+    if (fault !== null) this.violate(world, `${labelOf(request)}: ${machine.spec.name} ${fault}`, request);
+  }
+
+  private findRetry(key: string, kind: number, body: unknown): string | null {
+    // A gateway that is also a bridge may handle a late copy of its own earlier CROSS.
+    const isOfGateway = kind === RUN || (kind === CROSS && (body as Cross).path.length === 0);
+    return isOfGateway && this.streams.get(key)?.end === 'open' ? 'retries it after the first piece' : null;
+  }
+
+  private findFault(key: string, request: UserRequest, kind: number, body: unknown): string | null {
+    if (kind === PIECE) return this.findPieceFault(key, body as Piece);
+    const sent = this.streams.get(key);
+    if (kind === RECEIPT) return sent?.end === 'refused' ? 'bills a stream that ended with an error' : null;
+    if (kind === REFUSED) {
+      if (sent?.end === 'open' && !NOT_TAKEN_UP.includes((body as Refused).code)) sent.end = 'refused';
+      return null;
+    }
+    if (sent !== undefined || request.isCancelled) this.checked++;
+    const { answer } = body as Answer;
+    if (wholeOf(answer.hash) !== answer.hash && !request.isCancelled)
+      return 'sends a partial answer that nobody cancelled';
+    if (sent === undefined) return null;
+    const isContinued =
+      sent.end !== 'refused' && sent.whole === wholeOf(answer.hash) && sent.sizeBytes <= answer.sizeBytes;
+    sent.end = 'answered';
+    return isContinued ? null : 'sends an answer that does not continue its pieces';
+  }
+
+  private findPieceFault(key: string, { index, content }: Piece): string | null {
+    this.checked++;
+    const sent = this.streams.get(key) ?? {
+      pieces: 0,
+      sizeBytes: 0,
+      whole: wholeOf(content.hash),
+      end: 'open',
+    };
+    this.streams.set(key, sent);
+    const expected = sent.pieces++;
+    sent.sizeBytes += content.sizeBytes;
+    if (sent.end !== 'open') return 'sends a piece after the end of the stream';
+    if (index !== expected) return `sends piece ${index} where ${expected} is due`;
+    return wholeOf(content.hash) === sent.whole ? null : 'sends a piece of another answer';
+  }
+}
+
+/** The simulated accelerator names a piece or a partial answer after the whole answer. */
+function wholeOf(hash: string): string {
+  return hash.replace(/-(first|from)-.*/, '');
+}

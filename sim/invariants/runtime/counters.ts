@@ -1,0 +1,306 @@
+import type { Directory } from '../../../core/directory/directory.ts';
+import type { Envelope } from '../../../core/kernel/envelope.ts';
+import type { Ledger } from '../../../core/economy/ledger/state.ts';
+import { BEAT, CROSS, REFUSED, RUN, type Beat, type Refused } from '../../../core/node/kinds.ts';
+import type { ModelHost } from '../../../core/models/model-state.ts';
+import type { Searcher } from '../../../core/requests/search-state.ts';
+import type { Machine } from '../../world/machine.ts';
+import type { World } from '../../world/world.ts';
+import { easeUs, LATE_US, LEFT, searchersOf } from '../support/node-conditions.ts';
+import { Invariant } from '../invariant.ts';
+
+/** So many seconds lie between two looks at the directory of an index node. */
+const ROUND = 4;
+/** Sums of names start anew from there. */
+const SUMS_BELOW = 2 ** 52;
+/** The bit of index nodes among the types of a member, on the wire. */
+const INDEX = 1 << 3;
+/** Requests that may end in one step. */
+const MOST_ENDED = 5;
+/** Of requests that are paid for, on the wire; and of all where nobody pays. */
+const PAID = 1;
+/** DEADLINE_EXCEEDED, on the wire. */
+const TOO_LATE = 4;
+
+/** A heartbeat that does not say what its node holds after the step. */
+interface Doubt {
+  readonly from: number;
+  readonly nowUs: number;
+  readonly events: number;
+  readonly what: string;
+}
+
+/** What a node counts is what it holds: choices, budgets and reports rest on it. */
+export class CountsTrue extends Invariant {
+  readonly name = 'counts-true';
+  readonly promise =
+    'what a node counts, and tells of its load, is what it holds, it gives no request up before that is due, and its jobs start in their order as soon as there is room';
+  readonly watches = { sent: [BEAT, RUN, CROSS, REFUSED], ticks: true } as const;
+  private turn = 0;
+  private doubt: Doubt | null = null;
+  /** By node: its ledger when that was judged last. Names are replaced, and never changed. */
+  private readonly ledgers: ({ readonly names: Ledger['names']; readonly size: number } | undefined)[] = [];
+  /** How many requests have been under way since the last tick, at most. */
+  private readonly underWay = new WeakMap<Searcher, number>();
+
+  override onTick(world: World): void {
+    this.settle();
+    this.turn++;
+    for (const machine of world.machines) {
+      const { gateway, bridge, compute, membership } = machine.node;
+      if (!machine.isUp) continue;
+      if (gateway !== null) this.judgeSearcher(world, machine, gateway.searcher);
+      if (bridge !== null) this.judgeSearcher(world, machine, bridge.outward);
+      if (bridge !== null) this.judgeSearcher(world, machine, bridge.inward);
+      if (compute !== null && compute.jobs.length > 0) this.judgeJobs(world, machine);
+      // Tables are long where members are many: each is looked through in its turn.
+      const isTurn = membership !== null && (machine.index + this.turn) % membership.table.count === 0;
+      if (isTurn) this.judgeMembers(world, machine);
+      if (machine.node.index !== null && (machine.index + this.turn) % ROUND === 0)
+        this.judgeDirectory(world, machine, machine.node.index.directory);
+      if (machine.node.models !== null && (machine.index + this.turn) % ROUND === 0)
+        this.judgeModels(world, machine, machine.node.models);
+      const ledger = machine.node.features['ledger'] as Ledger | null;
+      if (ledger !== null && (machine.index + this.turn) % ROUND === 0)
+        this.judgeLedger(world, machine, ledger);
+    }
+  }
+
+  override onSent(world: World, envelope: Envelope): void {
+    const { kind, from, body } = envelope;
+    if (this.doubt !== null && this.doubt.events !== world.events) this.settle();
+    if (kind === REFUSED) {
+      // What has waited for too long is dropped after the heartbeat, in the same step.
+      if (this.doubt?.from === from && (body as Refused).code === TOO_LATE) this.doubt = null;
+      return;
+    }
+    if (kind !== BEAT) {
+      this.judgeBudget(world, envelope);
+      return;
+    }
+    const { load } = body as Beat;
+    const { node, spec, adversary } = world.machines[from];
+    const isLeaving = (node.affiliation?.leaving ?? null) !== null;
+    if (adversary === null && load.draining !== isLeaving)
+      this.violate(
+        world,
+        `${spec.name} says that it ${isLeaving ? 'stays, and leaves' : 'leaves, and stays'}`,
+      );
+    // With models that move, or agents, jobs may begin or be dropped in this very step.
+    const isStill = node.models === null && node.agents === null;
+    if (node.compute === null || !isStill || adversary !== null) return;
+    this.checked++;
+    const { jobs } = node.compute;
+    const running = countStarted(jobs);
+    const room = Math.max(0, spec.slots + spec.queueLimit - jobs.length);
+    const isTrue =
+      load.running === running &&
+      load.queued === jobs.length - running &&
+      load.room === room &&
+      load.slots === spec.slots &&
+      load.serviceUs === node.compute.serviceUs;
+    if (isTrue) return;
+    const { nowUs, events } = world;
+    const what = `${spec.name} says that it runs ${load.running}, holds ${load.queued} more and has room for ${load.room}: it is ${running}, ${jobs.length - running} and ${room}`;
+    this.doubt = { from, nowUs, events, what };
+  }
+
+  /** Nothing more is sent in the step of a doubtful heartbeat. */
+  private settle(): void {
+    if (this.doubt !== null) this.violate(this.doubt, this.doubt.what);
+    this.doubt = null;
+  }
+
+  private judgeSearcher(world: World, machine: Machine, searcher: Searcher): void {
+    const { spec } = machine;
+    const { searches, inFlight, retriesInFlight } = searcher;
+    if (searches.size === 0 && inFlight.size === 0 && retriesInFlight === 0) return;
+    this.checked++;
+    this.underWay.set(searcher, searches.size);
+    const waiting = searches.entries().filter(({ asked, isFinding }) => asked >= 0 && !isFinding);
+    const retrying = waiting.filter(({ isRetrying }) => isRetrying).length;
+    let counted = 0;
+    for (const count of inFlight.values()) counted += count;
+    if (counted !== waiting.length)
+      this.violate(world, `${spec.name} counts ${counted} requests under way, and has ${waiting.length}`);
+    if (retriesInFlight !== retrying)
+      this.violate(world, `${spec.name} counts ${retriesInFlight} retries under way, and has ${retrying}`);
+    if (searches.size > 0) this.judgePatience(world, machine, searcher);
+  }
+
+  /** What is looked at before it is due is given up. That nothing is looked at too late alarms-kept sees. */
+  private judgePatience(world: World, machine: Machine, { searches }: Searcher): void {
+    let firstUs = Infinity;
+    for (const { held, silentAtUs, deadlineUs } of searches.entries())
+      firstUs = Math.min(firstUs, held === null ? Math.min(silentAtUs, deadlineUs) : deadlineUs);
+    const earlyUs = firstUs - searches.deadlines.nextUs;
+    if (earlyUs > 0 && firstUs > world.stepper.clockOf(machine).monoUs)
+      this.violate(world, `${machine.spec.name} is to give up a request ${earlyUs} µs before that is due`);
+  }
+
+  /** R5.3-3: of the requests under way only a share may be second tries. */
+  private judgeBudget(world: World, { from, to, origin, originBoot, n }: Envelope): void {
+    const machine = world.machines[from];
+    if (machine === undefined || machine.wire !== null || machine.adversary !== null) return;
+    for (const searcher of searchersOf(machine.node)) {
+      const search = searcher.searches.get(origin, originBoot, n);
+      if (search?.asked !== to) continue;
+      const underWay = Math.max(searcher.searches.size, this.underWay.get(searcher) ?? 0);
+      this.underWay.set(searcher, underWay);
+      if (!search.isRetrying) continue;
+      const { retryBudgetLeast, retryBudgetPpm } = machine.node.config.parameters;
+      // Others may have ended in the same step: few, or all at once where a node has slept.
+      const most = Math.max(
+        retryBudgetLeast,
+        Math.floor(((underWay + MOST_ENDED) * retryBudgetPpm) / 1_000_000),
+      );
+      this.checked++;
+      if (searcher!.retriesInFlight > most)
+        this.violate(
+          world,
+          `${machine.spec.name} tries ${searcher!.retriesInFlight} requests anew at once, at most ${most} are allowed`,
+        );
+      return;
+    }
+  }
+
+  private judgeJobs(world: World, { node, spec }: Machine): void {
+    this.checked++;
+    const { jobs, running } = node.compute!;
+    const started = countStarted(jobs);
+    if (started !== running)
+      this.violate(world, `${spec.name} counts ${running} jobs at work, and has ${started}`);
+    if (started > spec.slots)
+      this.violate(world, `${spec.name} has ${started} jobs at work in ${spec.slots} slots`);
+    // Others may wait for data, or for a model that is to be loaded.
+    const ready = jobs.filter(
+      ({ want }) => want.pods.length === 0 && spec.installedModels.includes(want.model),
+    );
+    const isInOrder = ready.every((job, i) => i === 0 || isBefore(ready[i - 1], job));
+    if (!isInOrder) this.violate(world, `${spec.name} does not serve first who came first`);
+    if (started < spec.slots && countStarted(ready) < ready.length)
+      this.violate(world, `${spec.name} lets jobs wait, and has room`);
+  }
+
+  /** What is missing of a model is asked for by what is counted. */
+  private judgeModels(world: World, { spec }: Machine, { held }: ModelHost): void {
+    for (const { pages } of held.values())
+      for (const page of pages) {
+        if (page === null) continue;
+        this.checked++;
+        const there = page.have.reduce((sum, isHere) => sum + Number(isHere), 0);
+        if (page.count !== there)
+          this.violate(world, `${spec.name} counts ${page.count} chunks of a model, and has ${there}`);
+      }
+  }
+
+  /** Who is listed is found there, and once, under all that it is, and as long as it is heard. */
+  private judgeDirectory(world: World, machine: Machine, directory: Directory): void {
+    this.checked++;
+    const { spec, node } = machine;
+    const slots = directory.slots();
+    const stray = slots.find((slot) => directory.slotOf(directory.peerAt(slot)) !== slot);
+    if (stray !== undefined)
+      this.violate(world, `${spec.name} lists a node that it does not find in its own directory`);
+    if (slots.length !== directory.size)
+      this.violate(
+        world,
+        `${spec.name} counts ${directory.size} nodes in its directory, and has ${slots.length}`,
+      );
+    const counts = countOffers(directory, slots);
+    const misplaced = [...counts].find(([model, count]) => directory.offeringOf(model).size !== count);
+    if (misplaced !== undefined || directory.modelsOffered().length !== counts.size)
+      this.violate(world, `${spec.name} has listed others under a model than those who offer it`);
+    const bridges = slots.filter(
+      (slot) => directory.at(slot).manifest.types.includes('bridge') && !directory.isQuarantinedAt(slot),
+    );
+    if (bridges.length !== directory.bridgeSlots().size)
+      this.violate(world, `${spec.name} has listed others as bridges than those who are`);
+    const { silentAfterUs, sweepUs } = node.config.parameters;
+    const { monoUs } = world.stepper.clockOf(machine);
+    const silent = slots.find((slot) => monoUs > directory.heardAt(slot) + silentAfterUs + sweepUs + LATE_US);
+    if (silent !== undefined && easeUs(world, machine) > LATE_US)
+      this.violate(world, `${spec.name} lists a node of which it has not heard for too long`);
+  }
+
+  /** Members compare what operators have signed by sums, first of all, then of parts: who lacks something is found by both. */
+  private judgeLedger(world: World, { spec, index }: Machine, { names, documents }: Ledger): void {
+    const judged = this.ledgers[index];
+    if (names === null || (judged?.names === names && judged.size === documents.size)) return;
+    this.ledgers[index] = { names, size: documents.size };
+    this.checked++;
+    const sum = names.sums.reduce((all, one) => (all + one) % SUMS_BELOW, 0);
+    const count = names.parts.reduce((all, part) => all + part.length, 0);
+    if (sum !== names.sum || count !== documents.size)
+      this.violate(world, `${spec.name} does not compare all that it has of what operators have signed`);
+  }
+
+  private judgeMembers(world: World, { node, spec }: Machine): void {
+    this.checked++;
+    const { table, departed, suspicions, indexNodes } = node.membership!;
+    const counts = [0, 0, 0, 0];
+    let indexes = 0;
+    let firstEndWallUs = Infinity;
+    for (let row = 0; row < table.count; row++) {
+      counts[table.stateAt(row)]++;
+      firstEndWallUs = Math.min(firstEndWallUs, table.certificateAt(row)?.untilWallUs ?? -1);
+      // A node that leaves is an index node until it has gone.
+      if ((row > 0 && !table.isLiveAt(row)) || (table.typesAt(row) & INDEX) === 0) continue;
+      indexes++;
+      if (!indexNodes.includes(table.peerAt(row)))
+        this.violate(world, `${spec.name} knows an index node that is there, and does not count on it`);
+    }
+    if (firstEndWallUs !== table.nextExpiryWallUs)
+      this.violate(world, `${spec.name} does not know when the first admission of a member runs out`);
+    const [alive, suspect, dead, left] = counts;
+    const isLeft = table.stateAt(0) === LEFT;
+    for (let row = 0; row < table.count; row++) {
+      const subject = table.certificateAt(row)?.subject ?? table.peerAt(row);
+      if (subject === table.peerAt(row) && table.find(subject) === row) continue;
+      this.violate(
+        world,
+        `${spec.name} takes the admission, or the place, of one member for that of another`,
+      );
+      return;
+    }
+    const areTrue =
+      table.liveCount === alive + suspect &&
+      suspicions.length === suspect &&
+      departed.length === dead + left - (isLeft ? 1 : 0) &&
+      indexNodes.length === indexes;
+    if (!areTrue)
+      this.violate(
+        world,
+        `${spec.name} knows ${alive} members alive, ${suspect} suspects and ${dead + left} departed, and counts otherwise`,
+      );
+  }
+}
+
+type Job = NonNullable<Machine['node']['compute']>['jobs'][number];
+
+/** How many compute nodes offer each model, but for those that are offered to nobody. */
+function countOffers(directory: Directory, slots: readonly number[]): Map<string, number> {
+  const counts = new Map<string, number>();
+  for (const slot of slots) {
+    const { types, compute } = directory.at(slot).manifest;
+    if (compute === null || !types.includes('compute') || directory.isQuarantinedAt(slot)) continue;
+    for (const model of directory.loadAt(slot)?.installedModels ?? [])
+      counts.set(model, (counts.get(model) ?? 0) + 1);
+  }
+  return counts;
+}
+
+function countStarted(jobs: readonly Job[]): number {
+  let started = 0;
+  for (let i = 0; i < jobs.length; i++) if (jobs[i].isStarted) started++;
+  return started;
+}
+
+/** R2-5: what is better protected starts first, and of what is protected alike what came first. */
+function isBefore(one: Job, next: Job): boolean {
+  const [rank, nextRank] = [one.priority ?? PAID, next.priority ?? PAID];
+  // A job goes before one that waits for pods, and so before those behind that one which had begun before it came.
+  if (rank !== nextRank)
+    return one.isStarted || (next.isStarted ? next.number < one.number : rank < nextRank);
+  return one.number < next.number && (one.isStarted || !next.isStarted);
+}

@@ -1,0 +1,80 @@
+import type { Envelope } from '../../../core/kernel/envelope.ts';
+import { REFUSED, RUN, WORKING, type Refused } from '../../../core/node/kinds.ts';
+import type { RequestSpec } from '../../../core/schema/request-spec.ts';
+import type { World } from '../../world/world.ts';
+import { isPlain, trustOf } from '../trust/attested-trust.ts';
+import { Invariant } from '../invariant.ts';
+
+/** The level that serves the public at a limited rate, and the least trust that makes a request public. */
+export const PEER = 2;
+const OVERLOADED = 3;
+/** Clocks run a little fast or slow. */
+const SLACK_US = 20_000;
+
+/** What a peer has taken on in one of its lives: which requests, and until when that is spread out evenly. */
+interface Served {
+  readonly life: number;
+  readonly taken: Set<string>;
+  evenUs: number;
+}
+
+/** R8.1-2. */
+export class RatesKept extends Invariant {
+  readonly name = 'rates-kept';
+  readonly promise = 'a peer serves the public at the rate that is allowed, and refuses nobody below it';
+  readonly watches = { handled: [RUN], sent: [WORKING, REFUSED] } as const;
+  private readonly served = new Map<number, Served>();
+  /** `hasTurn`: another of the public has made way for it, and will not be served. */
+  private asked: { readonly event: number; readonly key: string; hasTurn: boolean } | null = null;
+
+  override onHandled(world: World, envelope: Envelope): void {
+    const { from, to, body } = envelope;
+    const machine = world.machines[to];
+    if (
+      !isPublic(body as RequestSpec) ||
+      machine.adversary !== null ||
+      !isPlain(world, to) ||
+      trustOf(world, to) !== PEER
+    )
+      return;
+    this.asked = { event: world.events, key: keyOf(from, envelope), hasTurn: false };
+  }
+
+  override onSent(world: World, envelope: Envelope): void {
+    const { asked } = this;
+    if (asked?.event !== world.events) return;
+    const { kind, from, to, body } = envelope;
+    const key = keyOf(to, envelope);
+    if (key !== asked.key) {
+      asked.hasTurn ||= kind === REFUSED && this.served.get(from)?.taken.delete(key) === true;
+      return;
+    }
+    const { spec, lives, node } = world.machines[from];
+    this.asked = null;
+    let served = this.served.get(from);
+    if (served?.life !== lives)
+      this.served.set(from, (served = { life: lives, taken: new Set(), evenUs: 0 }));
+    if (served.taken.has(asked.key)) return;
+    const { publicEveryUs, publicBurst } = node.config.parameters;
+    const aheadUs = Math.max(0, served.evenUs - world.nowUs) - publicEveryUs * (Math.max(1, publicBurst) - 1);
+    this.checked++;
+    if (kind === WORKING) {
+      served.taken.add(asked.key);
+      if (asked.hasTurn) return;
+      served.evenUs = Math.max(served.evenUs, world.nowUs) + publicEveryUs;
+      if (aheadUs > SLACK_US)
+        this.violate(world, `${spec.name} serves the public ${aheadUs} µs before it may do so again`);
+    } else if ((body as Refused).code === OVERLOADED && aheadUs < -SLACK_US) {
+      const isFull = node.compute!.jobs.length >= spec.slots + spec.queueLimit;
+      if (!isFull) this.violate(world, `${spec.name} refuses to serve the public, and may`);
+    }
+  }
+}
+
+export function isPublic({ minTrust, pods }: RequestSpec): boolean {
+  return minTrust === PEER && pods.length === 0;
+}
+
+function keyOf(asker: number, { origin, originBoot, n, attempt }: Envelope): string {
+  return `${asker} ${origin} ${originBoot} ${n} ${attempt}`;
+}

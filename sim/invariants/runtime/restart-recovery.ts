@@ -1,0 +1,244 @@
+import type { Peer } from '../../../core/kernel/peers.ts';
+import type { DiskRecord } from '../../../core/schema/disk-records.ts';
+import type { Envelope } from '../../../core/kernel/envelope.ts';
+import { JOINED, LOADED, NOTE_READY, STORE, type Loaded, type Store } from '../../../core/node/kinds.ts';
+import type { Joined } from '../../../core/membership/affiliation-bodies.ts';
+import type { Node } from '../../../core/node/node-state.ts';
+import { readClock } from '../../base/clocks.ts';
+import type { Machine } from '../../world/machine.ts';
+import type { World } from '../../world/world.ts';
+import { easeUs, GONE } from '../support/node-conditions.ts';
+import { Invariant, mayForget } from '../invariant.ts';
+
+/** A disk that works has taken by then what it was asked to. */
+const LATE_US = 5_000_000;
+
+/**
+ * By then a disk that was stalled has said that it refuses something (10 s), has been asked again (5 s), and has done it. Ease is
+ * counted from the last tick of the harm, up to a second before its end.
+ */
+const AGAIN_US = 17_000_000;
+
+/** A time that never comes, as the core writes it. */
+const NEVER_US = Number.MAX_SAFE_INTEGER;
+/** Keys of records. */
+const AFFILIATION = 'affiliation';
+const CONDUCT = 'conduct/0';
+
+/** What a feature has last asked a disk to keep under a key, and when; null: nothing more. */
+interface Kept {
+  readonly document: string | null;
+  readonly askedUs: number;
+}
+
+/** What a disk has brought since a node last began to read it. */
+interface Reading {
+  readonly life: number;
+  records: DiskRecord[];
+  isOver: boolean;
+}
+
+/** R5.1-1, R4-3, R8.1-3: of members, admissions, evidence and conduct; pods, models and agents have promises of their own. */
+export class RestartsRemembered extends Invariant {
+  readonly name = 'restarts-remembered';
+  readonly promise =
+    'a node that starts knows what its disk has kept of its cluster, and has a number that it never had; what would be wrong to forget is on its disk';
+  readonly watches = { handled: [LOADED], sent: [STORE, JOINED], notes: [NOTE_READY], ticks: true } as const;
+  private readonly readings = new Map<Peer, Reading>();
+  /** The highest number that a boot of each node had, and in which life. */
+  private readonly boots = new Map<Peer, { readonly life: number; readonly number: number }>();
+  /** What a node has last told its disk of whether it has left, and in which life. */
+  private readonly left = new Map<Peer, { readonly life: number; readonly hasLeft: boolean }>();
+
+  /**
+   * By node, and in which of its lives: the keys of its features, each with the number under which the disk was last asked, and what of
+   * that the disk has not been seen to have yet.
+   */
+  private readonly kept = new Map<
+    Peer,
+    { readonly life: number; readonly keys: Map<string, number>; readonly asked: Map<string, Kept> }
+  >();
+
+  override onHandled(world: World, { to, body }: Envelope): void {
+    const { entries, next, condition } = body as Loaded;
+    const before = this.readings.get(to);
+    const { lives: life } = world.machines[to];
+    const isFirst = before?.life !== life || before.isOver || condition !== 0;
+    const records = condition === 0 ? entries.map(({ record }) => record) : [];
+    this.readings.set(to, {
+      life,
+      records: isFirst ? records : [...before.records, ...records],
+      isOver: next === '' || condition !== 0,
+    });
+  }
+
+  override onNoted(world: World, { from }: Envelope): void {
+    const machine = world.machines[from];
+    this.judgeBoot(world, machine);
+    const reading = this.readings.get(from);
+    this.readings.delete(from);
+    if (reading === undefined || machine.wire !== null) return;
+    const now = { monoUs: 0, wallUs: 0 };
+    readClock(machine.clock, world.nowUs, now);
+    for (const record of reading.records) {
+      this.checked++;
+      const lost = findLost(machine.node, record, now.wallUs);
+      if (lost !== null) this.violate(world, `${machine.spec.name} has started, and does not know ${lost}`);
+    }
+  }
+
+  /** Others tell by the number of its boot whether a node still has what it had. */
+  private judgeBoot(world: World, { peer, lives, bootCount, spec }: Machine): void {
+    const before = this.boots.get(peer);
+    if (before?.life === lives) return;
+    this.boots.set(peer, { life: lives, number: bootCount });
+    if (before !== undefined && bootCount <= before.number)
+      this.violate(world, `${spec.name} counts its boots from ${bootCount} again`);
+  }
+
+  /** Whoever has left is to be gone after a restart, too: what goes to the disk is what is so. */
+  override onSent(world: World, { kind, from, to, n, body }: Envelope): void {
+    if (kind === JOINED) {
+      if (to >= world.machines.length) this.judgeJoined(world, world.machines[from], body as Joined);
+      return;
+    }
+    const { lives } = world.machines[from];
+    for (const { key, record } of (body as Store).writes) {
+      const document = record?.feature?.document ?? null;
+      let kept = this.kept.get(from);
+      if (document !== null && kept?.life !== lives)
+        this.kept.set(from, (kept = { life: lives, keys: new Map(), asked: new Map() }));
+      if (document !== null || kept?.keys.has(key) === true) {
+        kept!.keys.set(key, n);
+        kept!.asked.set(key, { document, askedUs: world.nowUs });
+      }
+      const affiliation = key === AFFILIATION ? (record?.affiliation ?? null) : null;
+      if (affiliation !== null) this.left.set(from, { life: lives, hasLeft: affiliation.hasLeft });
+    }
+  }
+
+  /** Its operators see no more to a node that says that it is admitted. */
+  private judgeJoined(world: World, machine: Machine, { certificate }: Joined): void {
+    const { node, spec, platter, wire, adversary } = machine;
+    const { subject, untilWallUs } = certificate;
+    if (subject !== machine.peer || wire !== null || adversary !== null || mayForget(world, spec.name))
+      return;
+    const kept = platter.records.get(AFFILIATION)?.affiliation?.certificate;
+    this.checked++;
+    if (Math.max(node.config.certificate?.untilWallUs ?? 0, kept?.untilWallUs ?? 0) < untilWallUs)
+      this.violate(world, `${spec.name} says that it is admitted, and its disk does not know it`);
+  }
+
+  override onTick(world: World): void {
+    this.lookForKept(world);
+    for (const [peer, { life, hasLeft }] of this.left) {
+      const { isUp, lives, node, spec } = world.machines[peer];
+      if (!isUp || lives !== life) continue;
+      this.checked++;
+      this.judgeAffiliation(world, world.machines[peer]);
+      const isGone = node.affiliation?.leaving?.stage === GONE;
+      if (isGone !== hasLeft)
+        this.violate(
+          world,
+          `${spec.name} ${isGone ? 'has left' : 'is a member'}, and its disk is told otherwise`,
+        );
+    }
+    for (const machine of world.machines) {
+      const { index } = machine.node;
+      if (index !== null && index.book !== null) this.judgeConduct(world, machine);
+      if (index === null || index.evidence.size === 0 || machine.wire !== null) continue;
+      if (easeUs(world, machine) < LATE_US || machine.diskLosses > 0) continue;
+      if (mayForget(world, machine.spec.name)) continue;
+      const { unsaved, flying } = index.keepsakes;
+      for (const culprit of index.evidence.keys()) {
+        this.checked++;
+        const isKept =
+          machine.platter.records.get(`evidence/${world.identities.idOf(culprit)}`) !== undefined;
+        if (isKept || unsaved.includes(culprit) || flying.includes(culprit)) continue;
+        const { name } = world.machines[culprit].spec;
+        this.violate(world, `${machine.spec.name} has proof against ${name}, and not on its disk`);
+      }
+    }
+  }
+
+  /** What a disk has refused is asked of it again. */
+  private judgeAffiliation(world: World, machine: Machine): void {
+    const { node, platter, spec } = machine;
+    const { storing, storeAtUs, leaving, certificate } = node.affiliation ?? {};
+    if (storing !== 0 || storeAtUs! < NEVER_US || mayForget(world, spec.name)) return;
+    const kept = platter.records.get(AFFILIATION)?.affiliation;
+    if (
+      kept?.hasLeft !== (leaving?.stage === GONE) ||
+      kept.certificate?.untilWallUs !== certificate?.untilWallUs
+    )
+      this.violate(world, `${spec.name} does not see to it that its disk knows whether it is a member`);
+  }
+
+  /** It takes days to observe. */
+  private judgeConduct(world: World, machine: Machine): void {
+    const { node, platter, spec } = machine;
+    const everyUs = node.config.parameters.conductSaveUs + LATE_US;
+    if (easeUs(world, machine) < everyUs + AGAIN_US || mayForget(world, spec.name)) return;
+    if (![...node.index!.book!.conduct.values()].some(({ observedUs }) => observedUs > LATE_US)) return;
+    this.checked++;
+    const keptWallUs = platter.records.get(CONDUCT)?.conduct?.atWallUs ?? -Infinity;
+    if (world.stepper.clockOf(machine).wallUs - keptWallUs > everyUs)
+      this.violate(world, `${spec.name} does not write down how those do who are vouched for`);
+  }
+
+  /** What a disk has refused is written later, but not over what is newer. */
+  private judgeRefused(world: World, { node, spec }: Machine, keys: ReadonlyMap<string, number>): void {
+    for (const [n, { key, hasFailed }] of node.features.writes ?? []) {
+      if (!hasFailed) continue;
+      this.checked++;
+      if ((keys.get(key) ?? n) !== n)
+        this.violate(world, `${spec.name} is to write ${key} as it was, over what it has written since`);
+    }
+  }
+
+  private lookForKept(world: World): void {
+    for (const [peer, { life, keys, asked }] of this.kept) {
+      const machine = world.machines[peer];
+      const { lives, diskLosses, platter, spec } = machine;
+      if (machine.isUp && lives === life) this.judgeRefused(world, machine, keys);
+      if (asked.size === 0) continue;
+      if (lives !== life || diskLosses > 0 || easeUs(world, machine) < AGAIN_US) continue;
+      if (mayForget(world, spec.name)) continue;
+      for (const [key, { document, askedUs }] of asked) {
+        if (world.nowUs - askedUs < LATE_US) continue;
+        // A disk that was stalled has what it was asked then before it.
+        const isAsked = platter.writes.some(({ writes }) => writes.some((write) => write.key === key));
+        if (isAsked) continue;
+        this.checked++;
+        const found = platter.records.get(key)?.feature?.document ?? null;
+        if (found !== document)
+          this.violate(world, `${spec.name} is to keep ${key}, and its disk has something else`);
+        else asked.delete(key);
+      }
+    }
+  }
+}
+
+/** What a disk has kept and the node does not know, or null. */
+function findLost(node: Node, { membership, affiliation, evidence, conduct }: DiskRecord, wallUs: number) {
+  if (membership !== null) {
+    if (node.incarnation < membership.incarnation) return 'what it has said of itself';
+    const known = new Set(node.known.map(({ peer }) => peer));
+    if (membership.known.some(({ peer }) => !known.has(peer))) return 'whom it knew';
+  }
+  if (affiliation !== null) {
+    if (affiliation.hasLeft !== ((node.affiliation?.leaving ?? null) !== null)) return 'whether it has left';
+    const untilWallUs = affiliation.certificate?.untilWallUs ?? 0;
+    if (untilWallUs > (node.affiliation?.certificate?.untilWallUs ?? 0)) return 'its own admission';
+  }
+  if (node.index === null) return null;
+  const { maxEvidence, conductKeptUs } = node.config.parameters;
+  if (evidence !== null && node.index.evidence.size < maxEvidence)
+    if (!node.index.evidence.has(evidence.first.manifest.id)) return 'who has equivocated';
+  if (conduct === null || wallUs - conduct.atWallUs > conductKeptUs / 2) return null;
+  const isLost = conduct.subjects.some(({ subject, observedUs, awayUs }) => {
+    const now = node.index!.book?.conduct.get(subject);
+    return now === undefined || now.observedUs < observedUs || now.awayUs < awayUs;
+  });
+  return isLost ? 'how those have done who are vouched for' : null;
+}

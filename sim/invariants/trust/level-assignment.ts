@@ -1,0 +1,219 @@
+import type { Envelope } from '../../../core/kernel/envelope.ts';
+import {
+  FIND,
+  FOUND,
+  LEVEL,
+  MANIFEST_WANTED,
+  REFUSED,
+  TESTIMONY,
+  type Find,
+  type Found,
+} from '../../../core/node/kinds.ts';
+import type { LevelTold } from '../../../core/schema/standing-documents.ts';
+import { WALL_EPOCH_US } from '../../base/clocks.ts';
+import type { Machine } from '../../world/machine.ts';
+import type { World } from '../../world/world.ts';
+import { lastWordsOf } from './attested-trust.ts';
+import { isHonest, listensTo } from '../support/node-conditions.ts';
+import { Invariant } from '../invariant.ts';
+import { Owed } from '../support/pending-replies.ts';
+import { auditsOf } from './trust-history.ts';
+
+type Index = NonNullable<Machine['node']['index']>;
+type Book = NonNullable<Index['book']>;
+
+const PEER = 2;
+const COMMUNITY = 3;
+const VERIFIED = 4;
+const ALL_PPM = 1_000_000;
+
+/** R8.1-2, R8.1-3: by the documents that an index node holds, and what it has seen. That it holds those that it has heard is `levels-earned`. */
+export class LevelsDue extends Invariant {
+  readonly name = 'levels-due';
+  readonly promise =
+    'an index node gives each node the level that it has earned, no lower and no higher, answers by it, and tells it again in time; a node believes that, and says what it vouches for when it is asked';
+  readonly watches = {
+    handled: [FIND, LEVEL, MANIFEST_WANTED],
+    sent: [FOUND, REFUSED, LEVEL, TESTIMONY],
+    steps: true,
+    ticks: true,
+  } as const;
+  private readonly owed = new Owed();
+  /** By book and node: when that was last told, or was worth what is attested, by the clock of the index node. */
+  private readonly toldUs = new WeakMap<Book, Map<number, number>>();
+  /** What the step under way is told of its own level. */
+  private heard: LevelTold | null = null;
+
+  override onHandled(world: World, { kind, from, to, body }: Envelope): void {
+    const machine = world.machines[to];
+    if (machine.wire !== null || !isHonest(machine) || !listensTo(world, machine, from)) return;
+    const { wallUs, monoUs } = world.stepper.clockOf(machine);
+    const { index, config } = machine.node;
+    if (kind === FIND) {
+      if (index === null || monoUs < index.warmAtUs) return;
+      if (monoUs < index.warmAtUs + config.parameters.heartbeatUs && mayYetHear(index, body as Find)) return;
+      this.checked++;
+      const isTest = (body as Find).minTrust < PEER;
+      const isWorth =
+        isTest || (worthOf(world, index, from, wallUs) >= COMMUNITY && !index.evidence.has(from));
+      if (isWorth) this.owed.add(world, machine, FOUND, from, 'does not say who there is to');
+      else this.owed.add(world, machine, REFUSED, from, 'does not refuse, for want of trust, to answer');
+    } else if (!world.machines[from].spec.types.includes('index')) return;
+    else if (kind === LEVEL) this.heard = body as LevelTold;
+    else if (config.audits.length > 0 || lastWordsOf(world, machine).length > 0)
+      this.owed.add(
+        world,
+        machine,
+        TESTIMONY,
+        from,
+        'does not say what it vouches for, or who has audited it, to',
+      );
+  }
+
+  override onStep(world: World, machine: Machine, monoUs: number): void {
+    const { heard } = this;
+    const { index, presence, config } = machine.node;
+    if (heard !== null) {
+      this.heard = null;
+      const untilUs = monoUs + Math.min(heard.holdsUs, config.parameters.levelUs);
+      if (presence.toldLevel !== heard.level || presence.toldUntilUs !== untilUs)
+        this.violate(world, `${machine.spec.name} does not go by what it is told of its level`);
+    }
+    // It has just looked at all of them.
+    if (index !== null && index.book?.countedUs === monoUs && machine.wire === null && isHonest(machine))
+      this.judgeLevels(world, machine, index, monoUs);
+  }
+
+  override onSent(world: World, envelope: Envelope): void {
+    this.owed.onSent(world, envelope);
+    const { kind, from, to, body } = envelope;
+    if (kind !== FOUND && kind !== LEVEL) return;
+    const machine = world.machines[from];
+    const { index } = machine.node;
+    if (index === null || index.book === null || machine.wire !== null || machine.adversary !== null) return;
+    const { wallUs, monoUs } = world.stepper.clockOf(machine);
+    const names = (peer: number, how: string): void =>
+      this.violate(world, `${machine.spec.name} gives ${world.machines[peer].spec.name} ${how}`);
+    if (kind === LEVEL) {
+      this.toldIn(index.book).set(to, monoUs);
+      const { level, holdsUs } = body as LevelTold;
+      const earned = index.book.earned.get(to);
+      const dueUs = Math.min(machine.node.config.parameters.levelUs, (earned?.untilWallUs ?? 0) - wallUs);
+      if (level !== earned?.level || holdsUs !== dueUs)
+        names(to, 'another level than it has found, or for another time');
+    } else
+      for (const { peer, trust } of (body as Found).candidates)
+        if (trust !== worthOf(world, index, peer, wallUs))
+          names(peer, `trust ${trust}, and has found otherwise`);
+  }
+
+  override onTick(world: World): void {
+    const unsaid = this.owed.takeUnsaid(world);
+    if (unsaid !== null) this.violate(world, unsaid);
+  }
+
+  private toldIn(book: Book): Map<number, number> {
+    let told = this.toldUs.get(book);
+    if (told === undefined) this.toldUs.set(book, (told = new Map()));
+    return told;
+  }
+
+  private judgeLevels(world: World, machine: Machine, index: Index, monoUs: number): void {
+    const book = index.book!;
+    const { wallUs } = world.stepper.clockOf(machine);
+    const toldUs = this.toldIn(book);
+    const judge = (peer: number): void => {
+      if (!index.directory.has(peer)) {
+        toldUs.delete(peer);
+        return;
+      }
+      this.checked++;
+      const due = levelOf(world, machine, peer, wallUs);
+      const earned = book.earned.get(peer);
+      const level = earned !== undefined && earned.untilWallUs > wallUs ? earned.level : 0;
+      if (level !== due)
+        this.violate(
+          world,
+          `${machine.spec.name} holds ${world.machines[peer].spec.name} to be of level ${level}, and it has earned ${due}`,
+        );
+      else if (due === attestedIn(world, index, peer) || !toldUs.has(peer)) toldUs.set(peer, monoUs);
+      else if (monoUs - toldUs.get(peer)! > (machine.node.config.parameters.levelUs * 3) / 4) {
+        toldUs.set(peer, monoUs);
+        this.owed.add(world, machine, LEVEL, peer, 'lets what it has said of a level run out at');
+      }
+    };
+    for (const peer of book.conduct.keys()) if (isVouchedFor(book, peer)) judge(peer);
+    for (const peer of book.speakers.keys()) judge(peer);
+  }
+}
+
+/** Whether it lists nobody with the model, and somebody who has not yet said what is installed. */
+function mayYetHear({ directory }: Index, { model }: Find): boolean {
+  const listed = [...directory.slots()].filter((slot) => !directory.isQuarantinedAt(slot));
+  const loads = listed.map((slot) => directory.loadAt(slot));
+  return loads.includes(null) && !loads.some((load) => load?.installedModels.includes(model) === true);
+}
+
+function isVouchedFor({ speakers }: Book, peer: number): boolean {
+  for (const { vouches } of speakers.values())
+    if (vouches.some(({ subject }) => subject === peer)) return true;
+  return false;
+}
+
+/** What is attested of a listed node, as far as that has come with its manifest. */
+function attestedIn({ machines }: World, { directory }: Index, peer: number): number {
+  return directory.validAt(directory.slotOf(peer)) === 0 ? 1 : machines[peer].spec.attestedTrust;
+}
+
+/** R4-4: the lower of what a node claims and what an index node has last found; 0: it is not listed. */
+function worthOf(world: World, index: Index, peer: number, wallUs: number): number {
+  const slot = index.directory.slotOf(peer);
+  if (slot < 0) return 0;
+  const attested = attestedIn(world, index, peer);
+  const earned = index.book?.earned.get(peer) ?? { level: attested, untilWallUs: Infinity };
+  const level = wallUs < earned.untilWallUs ? earned.level : Math.min(attested, earned.level);
+  return Math.max(1, Math.min(index.directory.at(slot).manifest.claimedTrust, level));
+}
+
+/** R8.1-3, step by step. */
+function levelOf(world: World, { node }: Machine, peer: number, wallUs: number): number {
+  const { book, evidence } = node.index!;
+  const { speakers, conduct } = book!;
+  const rules = node.config.parameters;
+  const holds = ({ fromWallUs, untilWallUs }: { fromWallUs: number; untilWallUs: number }): boolean =>
+    wallUs >= fromWallUs && wallUs < untilWallUs;
+  const inForceBy = (voucher: number) =>
+    speakers.get(voucher)?.vouches.filter((one) => one.level > 0 && holds(one)) ?? [];
+  const isGuilty = (one: number): boolean => evidence.has(one) || inForceBy(one).length > rules.maxVouches;
+  if (isGuilty(peer)) return 1;
+  let backers = 0;
+  const organisations: string[] = [];
+  for (const [voucher, { vouches }] of speakers) {
+    const vouch = vouches.find(({ subject }) => subject === peer);
+    const { attestedTrust, runBy = '' } = world.machines[voucher].spec;
+    if (vouch === undefined || !holds(vouch) || voucher === peer) continue;
+    if (attestedTrust < COMMUNITY || isGuilty(voucher)) continue;
+    if (vouch.level >= PEER) backers++;
+    if (vouch.level >= COMMUNITY) organisations.push(runBy);
+  }
+  const { observedUs = 0, awayUs = 0 } = conduct.get(peer) ?? {};
+  const uptimePpm = observedUs === 0 ? 0 : Math.floor(((observedUs - awayUs) / observedUs) * ALL_PPM);
+  const hasDone = (forUs: number, ppm: number): boolean => observedUs >= forUs && uptimePpm >= ppm;
+  let level = attestedIn(world, node.index!, peer);
+  if (level < PEER && backers > 0 && hasDone(rules.risePeerUs, rules.peerUptimePpm)) level = PEER;
+  const isBacked =
+    organisations.length >= rules.communityVouches &&
+    new Set(organisations).size >= rules.communityControllers;
+  if (level === PEER && isBacked && hasDone(rules.riseCommunityUs, rules.communityUptimePpm))
+    level = COMMUNITY;
+  const atUs = wallUs - WALL_EPOCH_US;
+  const isAudited =
+    level === COMMUNITY &&
+    auditsOf(world, world.machines[peer].spec).some(
+      ({ fromUs, untilUs }) =>
+        atUs >= fromUs &&
+        atUs < untilUs &&
+        speakers.get(peer)?.audits.some(({ fromWallUs }) => fromWallUs === WALL_EPOCH_US + fromUs) === true,
+    );
+  return isAudited ? VERIFIED : level;
+}

@@ -1,0 +1,287 @@
+import type { Envelope } from '../../../core/kernel/envelope.ts';
+import {
+  FOUND,
+  LEVEL,
+  NOTE_DEAD,
+  NOTE_LEFT,
+  NOTE_LEVEL,
+  NOTE_REMOVED,
+  TESTIMONY,
+  type Found,
+  type Noted,
+} from '../../../core/node/kinds.ts';
+import type { LevelTold, TestimonyHeard, Vouch } from '../../../core/schema/standing-documents.ts';
+import { MAX_DRIFT_PPM, WALL_EPOCH_US } from '../../base/clocks.ts';
+import type { Machine } from '../../world/machine.ts';
+import type { World } from '../../world/world.ts';
+import { ConductSeen } from './observed-uptime.ts';
+import { easeUs, isHonest, listensTo, ownPeerOf, rangesOf, worldPeerOf } from '../support/node-conditions.ts';
+import { Invariant } from '../invariant.ts';
+import { auditsOf } from './trust-history.ts';
+
+/** Between two sweeps an index node goes by what it has worked out; it may be late by so much. */
+const LATE_US = 2_000_000;
+/** By then whoever vouches has said what is new. */
+const SAID_US = 4_000_000;
+/** It looks once a sweep, and not when this does. */
+const AWAY_SLACK_S = 3;
+const PEER = 2;
+const COMMUNITY = 3;
+const VERIFIED = 4;
+
+/** What an index node has heard of vouches in one of its lives: by voucher, then by subject, the last word. */
+interface TrustLog {
+  readonly index: number;
+  readonly life: number;
+  readonly vouches: Map<number, Map<number, Vouch>>;
+  /** When it last heard something new. */
+  heardUs: number;
+  /** By who is vouched for: for how many seconds it was looked at, and in how many of them it was not there. */
+  readonly seen: Map<number, { seconds: number; away: number; atUs: number }>;
+}
+
+/** R8.1-3. What an index node may believe follows from what it has itself been told, and from nothing that was taken back. */
+export class LevelsEarned extends Invariant {
+  readonly name = 'levels-earned';
+  readonly promise =
+    'an index node holds a node to be worth what the documents say that it has heard, and no more once they are withdrawn or have run out, counts for how long it was there, and tells it of each change';
+  readonly watches = {
+    handled: [TESTIMONY],
+    sent: [TESTIMONY, FOUND, LEVEL],
+    notes: [NOTE_LEVEL, NOTE_REMOVED, NOTE_DEAD, NOTE_LEFT],
+    ticks: true,
+  } as const;
+  /** By index node, life and subject: the level that was noted last. */
+  private readonly levels = new Map<string, number>();
+  /** Whom an index node is to tell, in this event, that it is worth something else. */
+  private due: { readonly event: number; readonly by: number; readonly subject: number } | null = null;
+  private readonly logs: (TrustLog | undefined)[] = [];
+  /** By index node. */
+  private readonly conduct = new Map<number, ConductSeen>();
+  /** Signatures under what vouchers have said themselves, and when somebody was first vouched for. */
+  private readonly signed = new Set<string>();
+  private readonly firstUs = new Map<number, number>();
+  /** By voucher: when it last knew no index node to tell. */
+  private readonly unheardUs: number[] = [];
+
+  override onHandled(world: World, { from, to, body }: Envelope): void {
+    const machine = world.machines[to];
+    const { speaker, vouches } = (body as TestimonyHeard).testimony;
+    if (machine === undefined || machine.node.index === null) return;
+    if (from !== speaker && !world.machines[from].spec.types.includes('index')) return;
+    // What a node owes to vouches gives it no say, for others or against itself.
+    if (world.machines[speaker].spec.attestedTrust < COMMUNITY) return;
+    const heard = machine.node.index.book?.speakers;
+    const isRoom = heard === undefined || heard.size < machine.node.config.parameters.maxSpeakers;
+    const isTaken = isRoom || heard.has(ownPeerOf(world, machine, speaker));
+    // One that is leaving still hears itself.
+    if (!isTaken || (from !== to && !listensTo(world, machine, from))) return;
+    const log = this.logOf(machine);
+    for (const vouch of vouches) {
+      const { subject, version, level } = vouch;
+      if (vouch.voucher !== speaker || !this.signed.has(vouch.signature)) continue;
+      let of = log.vouches.get(speaker);
+      if (of === undefined) log.vouches.set(speaker, (of = new Map()));
+      const before = of.get(subject);
+      const isLater =
+        before === undefined ||
+        version > before.version ||
+        (version === before.version && level < before.level);
+      if (!isLater) continue;
+      of.set(subject, vouch);
+      log.heardUs = world.nowUs;
+    }
+  }
+
+  override onNoted(world: World, { from, body }: Envelope): void {
+    const { note, chosen, code } = body as Noted;
+    // It may be without index nodes for less than a tick.
+    if (note === NOTE_DEAD || note === NOTE_LEFT) {
+      this.noteUnheard(world, world.machines[from]);
+      return;
+    }
+    this.settle(world);
+    const key = `${from} ${world.machines[from].lives} ${chosen}`;
+    const before = this.levels.get(key);
+    if (note === NOTE_REMOVED) this.levels.delete(key);
+    else this.levels.set(key, code);
+    if (note === NOTE_REMOVED || before === undefined || world.machines[from].adversary !== null) return;
+    this.checked++;
+    this.due = { event: world.events, by: from, subject: chosen };
+  }
+
+  override onTick(world: World): void {
+    this.settle(world);
+    for (const log of this.logs) if (log !== undefined) countAway(world, log);
+    for (const machine of world.machines)
+      if (isHonest(machine) && (machine.node.index?.book ?? null) !== null) this.judgeConduct(world, machine);
+    if (world.scenario.vouches === undefined) return;
+    for (const machine of world.machines) {
+      if (machine.node.config.vouches.length === 0) continue;
+      this.noteUnheard(world, machine);
+      const isHeard = world.nowUs - (this.unheardUs[machine.index] ?? -Infinity) > 2 * SAID_US;
+      if (isHeard && easeUs(world, machine) > SAID_US) this.judgeSilence(world, machine);
+    }
+  }
+
+  private noteUnheard({ nowUs }: World, { node, index }: Machine): void {
+    if ((node.membership?.indexNodes.length ?? 0) === 0) this.unheardUs[index] = nowUs;
+  }
+
+  private judgeConduct(world: World, machine: Machine): void {
+    const { book, directory } = machine.node.index!;
+    let conduct = this.conduct.get(machine.index);
+    if (conduct === undefined) this.conduct.set(machine.index, (conduct = new ConductSeen()));
+    this.checked++;
+    const fault = conduct.findFault(machine, book!, directory);
+    if (fault === null) return;
+    const [subject, what] = fault;
+    const { name } = world.machines[worldPeerOf(world, machine, subject)].spec;
+    this.violate(world, `${machine.spec.name} is to see how ${name} does: it ${what}`);
+  }
+
+  /** Whoever has vouched, and takes that back or says it anew, says so with its next heartbeat. */
+  private judgeSilence(world: World, { node, clock, spec }: Machine): void {
+    const { vouches } = node.config;
+    if (node.affiliation !== null) return;
+    // One that has been told of a level may have fallen, or forgotten that it rose, and vouches for nobody meanwhile.
+    if (node.presence.toldUntilUs > 0 || spec.attestedTrust < COMMUNITY) return;
+    if (!vouches.some(({ signature }) => this.signed.has(signature))) return;
+    const wallUs = WALL_EPOCH_US + world.nowUs + clock.wallOffsetUs;
+    for (const { subject, version, signature, fromWallUs } of vouches) {
+      const isDue = fromWallUs <= wallUs - SAID_US && fromWallUs > wallUs - 2 * SAID_US;
+      if (!isDue || this.signed.has(signature)) continue;
+      const isOld = vouches.some(
+        (other) => other.subject === subject && other.version > version && other.fromWallUs <= wallUs,
+      );
+      if (isOld) continue;
+      this.checked++;
+      this.signed.add(signature);
+      this.violate(world, `${spec.name} does not say what has changed of whom it vouches for`);
+    }
+  }
+
+  private settle(world: World): void {
+    const { due } = this;
+    if (due === null) return;
+    this.due = null;
+    const [by, subject] = [due.by, due.subject].map((node) => world.machines[node].spec.name);
+    this.violate(world, `${by} does not tell ${subject} that it is worth something else`);
+  }
+
+  override onSent(world: World, { kind, from, to, body }: Envelope): void {
+    const machine = world.machines[from];
+    if (kind === LEVEL && this.due?.by === from && this.due.subject === to) this.due = null;
+    if (kind === TESTIMONY) this.onSaid(world, from, body as TestimonyHeard);
+    else if (machine.adversary === null && !machine.isHarmed && this.logs[from]?.life === machine.lives) {
+      if (kind === LEVEL) this.judge(world, machine, to, (body as LevelTold).level, VERIFIED);
+      else
+        for (const { peer, trust } of (body as Found).candidates)
+          this.judge(world, machine, peer, trust, world.machines[peer].spec.claimedTrust);
+    }
+  }
+
+  private onSaid({ nowUs }: World, from: number, { testimony }: TestimonyHeard): void {
+    if (testimony.speaker !== from) return;
+    for (const { subject, signature } of testimony.vouches) {
+      this.signed.add(signature);
+      if (!this.firstUs.has(subject)) this.firstUs.set(subject, nowUs);
+    }
+  }
+
+  private logOf({ index, lives }: Machine): TrustLog {
+    let log = this.logs[index];
+    if (log?.life !== lives)
+      this.logs[index] = log = { index, life: lives, vouches: new Map(), heardUs: 0, seen: new Map() };
+    return log;
+  }
+
+  private judge(world: World, machine: Machine, subject: number, told: number, claimed: number): void {
+    const log = this.logs[machine.index]!;
+    if (!this.firstUs.has(subject) && !log.vouches.has(subject)) return;
+    this.checked++;
+    const wallUs = WALL_EPOCH_US + world.nowUs + machine.clock.wallOffsetUs;
+    const { sweepUs } = machine.node.config.parameters;
+    const vouchedUs = world.nowUs - (this.firstUs.get(subject) ?? world.nowUs);
+    const seenUs = vouchedUs + 2 + (vouchedUs * MAX_DRIFT_PPM) / 1_000_000;
+    const times = [wallUs, wallUs - LATE_US - sweepUs];
+    const levels = times.map((atUs) => {
+      const level = levelBy(world, log, subject, atUs, seenUs);
+      return level === COMMUNITY && isAudited(world, subject, atUs) ? VERIFIED : level;
+    });
+    const most = Math.max(1, Math.min(claimed, Math.max(...levels)));
+    if (told <= most || world.nowUs - log.heardUs < LATE_US + sweepUs) return;
+    const { name } = world.machines[subject].spec;
+    this.violate(
+      world,
+      `${machine.spec.name} holds ${name} to be of level ${told}, and by all that it has heard it is of ${most}`,
+    );
+  }
+}
+
+function countAway(world: World, { index, life, vouches, seen }: TrustLog): void {
+  const machine = world.machines[index];
+  const { directory } = machine.node.index ?? {};
+  if (machine.lives !== life || !machine.isUp || directory === undefined) return;
+  for (const given of vouches.values())
+    for (const subject of given.keys()) {
+      let one = seen.get(subject);
+      if (one === undefined) seen.set(subject, (one = { seconds: 0, away: 0, atUs: -1 }));
+      if (one.atUs === world.nowUs) continue;
+      one.atUs = world.nowUs;
+      one.seconds++;
+      if (!directory.has(ownPeerOf(world, machine, subject))) one.away++;
+    }
+}
+
+/**
+ * Whether an index node has missed somebody for more of the time than a peer may be away. Only of its first life is that known for sure: later
+ * ones go on from what its disk has kept, and what was long ago counts less.
+ */
+function wasAway(world: World, { life, seen }: TrustLog, subject: number): boolean {
+  const one = seen.get(subject);
+  const [{ peerUptimePpm, risePeerUs, riseCommunityUs }] = rangesOf(world);
+  if (one === undefined || life > 1 || one.seconds * 1_000_000 >= 2 * Math.max(risePeerUs, riseCommunityUs))
+    return false;
+  return one.away - AWAY_SLACK_S > (one.seconds * (1_000_000 - peerUptimePpm)) / 1_000_000;
+}
+
+/** The level that documents give a node which has been observed for so long and was always there. */
+function levelBy(world: World, log: TrustLog, subject: number, wallUs: number, observedUs: number): number {
+  const { machines } = world;
+  const { vouches } = log;
+  const [{ risePeerUs, riseCommunityUs, communityVouches, communityControllers }, { maxVouches }] =
+    rangesOf(world);
+  const isInForce = ({ level, fromWallUs, untilWallUs }: Vouch): boolean =>
+    level > 0 && wallUs >= fromWallUs && wallUs < untilWallUs;
+  const isThere = machines[subject].spec.attestedTrust >= PEER || !wasAway(world, log, subject);
+  const countOf = (voucher: number): number =>
+    [...(vouches.get(voucher)?.values() ?? [])].filter(isInForce).length;
+  if (countOf(subject) > maxVouches) return 1;
+  const backing = [...vouches].flatMap(([voucher, of]) => {
+    const vouch = of.get(subject);
+    const isGood =
+      vouch !== undefined &&
+      voucher !== subject &&
+      isInForce(vouch) &&
+      machines[voucher].spec.attestedTrust >= COMMUNITY &&
+      countOf(voucher) <= maxVouches;
+    return isGood ? [{ level: vouch.level, runBy: machines[voucher].spec.runBy ?? '' }] : [];
+  });
+  const forCommunity = backing.filter(({ level }) => level >= COMMUNITY);
+  let level = Math.max(1, machines[subject].spec.attestedTrust);
+  if (level < PEER && isThere && backing.some((one) => one.level >= PEER) && observedUs >= risePeerUs)
+    level = PEER;
+  const isBacked =
+    forCommunity.length >= communityVouches &&
+    new Set(forCommunity.map(({ runBy }) => runBy)).size >= communityControllers;
+  if (level === PEER && isBacked && observedUs >= riseCommunityUs) level = COMMUNITY;
+  return level;
+}
+
+function isAudited(world: World, subject: number, wallUs: number): boolean {
+  const atUs = wallUs - WALL_EPOCH_US;
+  return auditsOf(world, world.machines[subject].spec).some(
+    ({ fromUs, untilUs }) => atUs >= fromUs && atUs < untilUs,
+  );
+}

@@ -1,0 +1,265 @@
+import { expect } from 'chai';
+import type { Envelope } from '../../../core/kernel/envelope.ts';
+import * as kinds from '../../../core/node/kinds.ts';
+import { DEFAULT_PARAMETERS } from '../../../core/schema/parameters.ts';
+import { Lineage } from '../../../sim/checks/lineage.ts';
+import { unheardTestimony } from '../../../sim/checks/unmet-trust.ts';
+import { simulate } from '../../../sim/explore/simulate.ts';
+import { AdmissionsTold } from '../../../sim/invariants/membership/admission-protocol.ts';
+import { BordersTold } from '../../../sim/invariants/federation/bridge-sessions.ts';
+import { LEFT, updatesOf } from '../../../sim/invariants/support/node-conditions.ts';
+import { CountsTrue } from '../../../sim/invariants/runtime/counters.ts';
+import { CrossingsTried } from '../../../sim/invariants/federation/bridge-retries.ts';
+import { DirectoriesCompared } from '../../../sim/invariants/discovery/directory-anti-entropy.ts';
+import type { Invariant } from '../../../sim/invariants/invariant.ts';
+import { LeavingDone } from '../../../sim/invariants/membership/graceful-leave.ts';
+import { LevelsDue } from '../../../sim/invariants/trust/level-assignment.ts';
+import { LostSought } from '../../../sim/invariants/membership/reconnection.ts';
+import { NewsTaken } from '../../../sim/invariants/membership/gossip.ts';
+import { OrdersFollowed } from '../../../sim/invariants/membership/join-and-leave.ts';
+import { PeeringsKept } from '../../../sim/invariants/federation/peering-updates.ts';
+import { RecalledTrue } from '../../../sim/invariants/discovery/lookup-cache.ts';
+import { RequestsRelayed } from '../../../sim/invariants/requests/forwarding.ts';
+import { SilencesTimed } from '../../../sim/invariants/requests/timeouts.ts';
+import { SuspicionsTimed } from '../../../sim/invariants/membership/suspicion-timeout.ts';
+import type { Machine } from '../../../sim/world/machine.ts';
+import type { Watcher } from '../../../sim/world/watcher.ts';
+import type { World } from '../../../sim/world/world.ts';
+import { tinyNode, tinyScenario } from '../tiny-scenario.ts';
+
+const S = 1_000_000;
+const french = (name: string, types: string[]) => tinyNode(`france/${name}`, 'france', 'eu/fr', types);
+const [FRONT, US_COMPUTE, SECOND, NEWCOMER, DOOR] = [0, 3, 4, 5, 6];
+
+/** A newcomer is let in, is vouched for and leaves; index nodes are down for a while, a peering is withdrawn, and a node is alone. */
+const STORY = tinyScenario({
+  durationUs: 32 * S,
+  parameters: {
+    ...DEFAULT_PARAMETERS,
+    risePeerUs: 2 * S,
+    peerUptimePpm: 0,
+    levelUs: 3 * S,
+    pollTicketUs: S,
+    joinUs: S / 10,
+  },
+  nodes: [
+    ...tinyScenario().nodes,
+    french('second', ['index', 'bridge']),
+    {
+      ...french('new', ['compute']),
+      attestedTrust: 1,
+      joinsUs: 2 * S,
+      approvedAfterUs: 2 * S,
+      leavesUs: 27 * S,
+    },
+    tinyNode('france/door', 'france', 'eu/fr', ['gateway']),
+  ],
+  workloads: tinyScenario().workloads.map((group) => ({
+    ...group,
+    untilUs: 25 * S,
+    meanGapUs: S / 3,
+    deadlineUs: 6 * S,
+  })),
+  vouches: [
+    { by: 'france/compute', subject: 'france/new', level: 2, fromUs: 0, untilUs: null, withdrawnUs: null },
+  ],
+  orders: [{ kind: 'unpeer', atUs: 24 * S, between: ['france', 'us-east'] }],
+  faults: [
+    { kind: 'crash', atUs: 12 * S, untilUs: 16 * S, nodes: ['france/front', 'france/second'] },
+    {
+      kind: 'cut',
+      atUs: 15 * S,
+      untilUs: 32 * S,
+      from: ['us-east/compute'],
+      to: ['us-east'],
+      bothWays: true,
+    },
+  ],
+});
+
+/** What a judge is shown in the place of what is so. The run itself stays as it is. */
+interface Lie {
+  /** Null: it is not shown at all. */
+  readonly sent?: (envelope: Envelope) => Envelope | null;
+  readonly handled?: (envelope: Envelope) => Envelope | null;
+  /** Changes what a node holds while the judge looks, and returns how to put that back. */
+  readonly holds?: (world: World) => (() => void) | undefined;
+}
+
+function watch(invariant: Invariant, { sent = (one) => one, handled = (one) => one, holds }: Lie): Watcher {
+  const { watches } = invariant;
+  let second = 0;
+  const looking = (world: World, look: () => void): void => {
+    const undo = holds?.(world);
+    look();
+    undo?.();
+  };
+  return {
+    onHandled(world, envelope) {
+      const isTick = world.nowUs >= (second + 1) * S;
+      if (isTick) second = Math.floor(world.nowUs / S);
+      if (isTick && watches.ticks === true) looking(world, () => invariant.onTick!(world));
+      const shown = watches.handled?.includes(envelope.kind) === true ? handled(envelope) : null;
+      if (shown !== null) invariant.onHandled!(world, shown, 0);
+    },
+    onSent(world, envelope) {
+      const shown = watches.sent?.includes(envelope.kind) === true ? sent(envelope) : null;
+      if (shown !== null) looking(world, () => invariant.onSent!(world, shown));
+    },
+    onNoted(world, envelope) {
+      if (watches.notes?.includes((envelope.body as kinds.Noted).note) === true)
+        invariant.onNoted!(world, envelope);
+    },
+    onStep(world, machine, monoUs) {
+      if (watches.steps === true) looking(world, () => invariant.onStep!(world, machine, monoUs));
+    },
+  };
+}
+
+const unsaid = (...hidden: number[]): Lie => ({ sent: (one) => (hidden.includes(one.kind) ? null : one) });
+
+function saying<Body>(kind: number, change: (body: Body) => Partial<Body>): (envelope: Envelope) => Envelope {
+  return (one) =>
+    one.kind === kind ? { ...one, body: { ...(one.body as Body), ...change(one.body as Body) } } : one;
+}
+
+/** Some fields of a part of a node are others. */
+function holding<Part extends object>(
+  place: number,
+  partOf: (node: Machine['node']) => Part | null | undefined,
+  fields: Partial<Part>,
+): Lie {
+  return {
+    holds({ machines }) {
+      const part = partOf(machines[place].node) ?? null;
+      if (part === null) return undefined;
+      const before = Object.fromEntries(Object.keys(fields).map((name) => [name, part[name as keyof Part]]));
+      Object.assign(part, fields);
+      return () => void Object.assign(part, before);
+    },
+  };
+}
+
+const later = ({ items }: { items: { incarnation: number }[] }) => ({
+  items: items.map((one) => ({ ...one, incarnation: one.incarnation + 1 })),
+});
+const refusing = (one: Envelope): Envelope =>
+  one.kind === kinds.WORKING ? { ...one, kind: kinds.REFUSED, body: { code: 2 } } : one;
+
+/** Of the messages in which the newcomer says that it leaves, only so many are shown. */
+function goodbyes(most: number): Lie {
+  const isGoodbye = ({ kind, from, body }: Envelope) =>
+    (kind === kinds.GOSSIP || kind === kinds.ACK) &&
+    updatesOf(kind, body).some(({ peer, state }) => peer === from && state === LEFT);
+  let said = 0;
+  return { sent: (one) => (isGoodbye(one) && ++said > most ? null : one) };
+}
+
+const CASES: readonly (readonly [new (lineage: Lineage) => Invariant, Lie, RegExp])[] = [
+  [NewsTaken, { handled: saying(kinds.GOSSIP, later) }, /holds on to something earlier/],
+  [NewsTaken, unsaid(kinds.MEMBERS), /knows other members, and does not tell/],
+  [NewsTaken, unsaid(kinds.STORE), /does not write down whom it knows/],
+  [CountsTrue, holding(DOOR, ({ membership }) => membership, { indexNodes: [] }), /does not count on it/],
+  [
+    SuspicionsTimed,
+    holding(DOOR, (node) => node.membership?.suspicions[0], { dueUs: 999 * S }),
+    /is to suspect/,
+  ],
+  [LostSought, { sent: (one) => (one.from === US_COMPUTE ? null : one) }, /is alone, and does not ask/],
+  [
+    OrdersFollowed,
+    holding(DOOR, (node) => node, { membership: null }),
+    /has an admission that holds, and is no member/,
+  ],
+  [
+    OrdersFollowed,
+    holding(NEWCOMER, (node) => node.affiliation, { leaving: null }),
+    /is told to leave, and stays/,
+  ],
+  [LeavingDone, unsaid(kinds.GOSSIP, kinds.ACK), /is gone after 0 of the 4 messages/],
+  [LeavingDone, goodbyes(3), /is gone after 3 of the 4 messages/],
+  [AdmissionsTold, unsaid(kinds.JOINED), /has all signatures for, and does not let in france\/new/],
+  [
+    DirectoriesCompared,
+    { handled: saying(kinds.DIRECTORY, () => ({ sums: [], wanted: [DOOR] })) },
+    /does not give what it has of/,
+  ],
+  [DirectoriesCompared, unsaid(kinds.DIRECTORY), /lists others, and does not tell/],
+  [
+    DirectoriesCompared,
+    {
+      sent: (one) => ({ ...one, kind: kinds.TESTIMONY_SUM, body: { sum: 'the same', asks: 0 } }),
+    },
+    /has one sum for testimonies that differ/,
+  ],
+  [
+    LevelsDue,
+    holding(SECOND, (node) => node.index?.book?.earned.get(NEWCOMER), { level: 1 }),
+    /it has earned 2/,
+  ],
+  [LevelsDue, unsaid(kinds.LEVEL), /lets what it has said of a level run out/],
+  [LevelsDue, unsaid(kinds.FOUND), /does not say who there is/],
+  [
+    BordersTold,
+    {
+      sent: saying<kinds.ClusterNews>(kinds.CLUSTER_NEWS, ({ records }) => ({
+        records: records.map((one) => ({ ...one, ageUs: one.ageUs || 5 })),
+      })),
+    },
+    /its own, as if it had heard that/,
+  ],
+  [PeeringsKept, unsaid(kinds.PEERING), /does not pass on what is new of a peering/],
+  [CrossingsTried, { sent: refusing }, /does not let it in, and its peering says so/],
+  [
+    CrossingsTried,
+    {
+      handled: saying<kinds.Cross>(kinds.CROSS, ({ want }) => ({
+        want: { ...want, allowedRegions: ['americas'] },
+      })),
+    },
+    /gives up, and could ask us-east\/front/,
+  ],
+  [
+    RequestsRelayed,
+    { sent: saying<kinds.Cross>(kinds.CROSS, () => ({ priority: 1 })) },
+    /with another priority/,
+  ],
+  [
+    RecalledTrue,
+    holding(DOOR, (node) => node.gateway?.searcher.searches.entries().at(-1), { bridges: [] }),
+    /and leaves france\/\w+ out/,
+  ],
+  [SilencesTimed, { handled: () => null }, /goes on waiting for|passes .* over after/],
+];
+
+describe('what nodes owe one another', () => {
+  const shown = CASES.map(([Judge]) => new Judge(new Lineage()));
+  const truthful = [...new Set(CASES.map(([Judge]) => Judge))].map((Judge) => new Judge(new Lineage()));
+  let world: World;
+  before(() => {
+    const watchers = [
+      ...shown.map((one, i) => watch(one, CASES[i][1])),
+      ...truthful.map((one) => watch(one, {})),
+    ];
+    ({ world } = simulate(STORY, { watchers }));
+  });
+
+  it('is found to be given where all is as it should be', () => {
+    expect(truthful.flatMap(({ breaches }) => breaches)).to.deep.equal([]);
+  });
+
+  CASES.forEach(([, , words], i) =>
+    it(`${shown[i].name} sees a node that: ${words.source}`, () => {
+      expect(shown[i].breaches.map(({ what }) => what).join('\n')).to.match(words);
+    }),
+  );
+
+  it('an index node is to have heard each voucher, and all that its twin has', () => {
+    expect(unheardTestimony(world, world.machines)).to.deep.equal([]);
+    world.machines[FRONT].node.index!.book = null;
+    expect(unheardTestimony(world, world.machines)).to.deep.equal([
+      'france/front has not heard the last word of france/compute on trust',
+      'france/front does not know the vouches of france/compute, and france/second does',
+    ]);
+  });
+});

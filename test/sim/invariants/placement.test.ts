@@ -1,0 +1,296 @@
+import { expect } from 'chai';
+import { Envelope } from '../../../core/kernel/envelope.ts';
+import {
+  POD_WRITE,
+  REFUSED,
+  LEASED,
+  POD_COPY,
+  POD_DELETE,
+  POD_DELETED,
+  POD_FOUND,
+  POD_KEPT,
+  POD_LAW_KEPT,
+  POD_OFFER,
+  POD_READ,
+  STORE,
+} from '../../../core/node/kinds.ts';
+import { Lineage } from '../../../sim/checks/lineage.ts';
+import { simulate } from '../../../sim/explore/simulate.ts';
+import { OwnersAdvised } from '../../../sim/invariants/pods/replication/owner-errors.ts';
+import { PrimariesFound } from '../../../sim/invariants/pods/replication/primary-routing.ts';
+import { podScenario } from '../pod-scenario.ts';
+import { DISK } from '../../../core/kernel/peers.ts';
+import { recordOf } from '../../../core/schema/disk-records.ts';
+import { misplacedCopies } from '../../../sim/checks/unmet-pods.ts';
+import { DeletionsConfirmed } from '../../../sim/invariants/pods/policy/deletion-protocol.ts';
+import { copyOn } from '../../../sim/invariants/pods/replication/record-order.ts';
+import { PodsGuarded } from '../../../sim/invariants/pods/policy/policy-enforcement.ts';
+import { PodsTold } from '../../../sim/invariants/pods/access/read-results.ts';
+import { UsesPrivate } from '../../../sim/invariants/pods/access/usage-privacy.ts';
+
+const FRONT = 0;
+const HOSTS = [1, 2, 3];
+const ABROAD = 4;
+const [NO_CAPABLE_NODE, OVERLOADED] = [1, 3];
+const DEAD = 2;
+const [SOON_US, MINUTE_US] = [500_000, 60_000_000];
+type Refusal = readonly [code: number, retryAfterUs: number];
+
+/** A world in which somebody has written, and may do so again. */
+function setPod() {
+  const { world, checker } = simulate(podScenario({ people: 1 }));
+  const [pod] = world.podOwners.pods;
+  const write = pod.requests.find(({ act }) => act === 'write')!;
+  const say = (kind: number, from: number, to: number, body: object, attempt = 0): Envelope => {
+    const { person: origin, n } = write;
+    return Object.assign(new Envelope(), { kind, from, to, body, origin, originBoot: 0, n, attempt });
+  };
+  /** A gateway begins to look for a host. */
+  const ask = () => {
+    const invariant = new OwnersAdvised(new Lineage());
+    let attempt = 0;
+    const question = (host: number): void =>
+      invariant.onSent(world, say(POD_WRITE, FRONT, host, { timeLeftUs: 9_000_000 }, ++attempt));
+    const refuse = (host: number, [code, retryAfterUs]: Refusal): void => {
+      question(host);
+      invariant.onHandled(world, say(REFUSED, host, FRONT, { code, retryAfterUs }, attempt));
+    };
+    const end = (code: number, retryAfterUs: number): void =>
+      invariant.onSent(world, say(REFUSED, FRONT, write.person, { code, retryAfterUs }));
+    return { invariant, question, refuse, end };
+  };
+  return { world, checker, pod, say, ask };
+}
+
+const told = ({ breaches }: { breaches: readonly { what: string }[] }): string =>
+  breaches.map(({ what }) => what).join('\n');
+
+describe('promises to owners while hosts are down or full', () => {
+  it('primaries-found sees hosts that refer to one another, or to one that is down', () => {
+    const { world, say } = setPod();
+    const refuse = (...hosts: number[]): string => {
+      const invariant = new PrimariesFound(new Lineage());
+      for (const host of hosts)
+        invariant.onSent(world, say(REFUSED, host, FRONT, { code: NO_CAPABLE_NODE, retryAfterUs: 0 }));
+      expect(invariant.checked).to.equal(hosts.length);
+      return told(invariant);
+    };
+    expect(refuse(1, 2), 'the third may take it').to.equal('');
+    expect(refuse(1, 2, 3)).to.match(/none of these takes a write: france\/host-1, france\/host-2, france/);
+    for (const host of [1, 2]) {
+      const { membership, pure } = world.machines[host].node;
+      membership!.table.setState(membership!.table.find(3), pure.rank(3), 0, DEAD);
+    }
+    expect(refuse(1)).to.equal('');
+    expect(refuse(1, 2)).to.match(/none of these takes a write: france\/host-1, france\/host-2$/);
+  });
+
+  it('owners-advised sees a reason that says less than another, or that no host has given', () => {
+    const { ask } = setPod();
+    const end = (code: number, retryAfterUs: number, ...refusals: Refusal[]): string => {
+      const { invariant, refuse, end } = ask();
+      refusals.forEach((refusal, i) => refuse(HOSTS[i], refusal));
+      end(code, retryAfterUs);
+      expect(invariant.checked).to.equal(1);
+      return told(invariant);
+    };
+    const [referred, full]: Refusal[] = [
+      [NO_CAPABLE_NODE, SOON_US],
+      [OVERLOADED, MINUTE_US],
+    ];
+    expect(end(...referred, referred, referred, referred)).to.equal('');
+    expect(end(...full, full, referred, referred)).to.equal('');
+    expect(end(...referred, full, referred, referred)).to.match(
+      /refer to others, and one of them has said why/,
+    );
+    expect(end(OVERLOADED, SOON_US, full, referred, referred)).to.match(/and no host has said so/);
+    expect(end(...full, full, referred)).to.match(/gives up, and could ask france\/host-3/);
+  });
+
+  it('owners-advised sees an owner wait for hosts that have no room in time, or are silent', () => {
+    const { world, ask } = setPod();
+    const askTwice = (retryAfterUs: number): string => {
+      const { invariant, refuse } = ask();
+      refuse(1, [OVERLOADED, retryAfterUs]);
+      refuse(2, [NO_CAPABLE_NODE, SOON_US]);
+      refuse(1, [OVERLOADED, retryAfterUs]);
+      return told(invariant);
+    };
+    expect(askTwice(SOON_US)).to.equal('');
+    expect(askTwice(MINUTE_US)).to.match(/asks hosts again of which none has room in time/);
+    const later = ask();
+    later.refuse(1, [OVERLOADED, MINUTE_US]);
+    world.events++;
+    later.question(2);
+    expect(told(later.invariant), 'a host that has come since').to.equal('');
+    const { invariant, question } = ask();
+    question(1);
+    for (let i = 0; i < 10; i++, world.nowUs += 1_000_000) invariant.onTick(world);
+    expect(told(invariant)).to.match(/waits for a silent host, and could ask france\/host-2/);
+  });
+});
+
+describe('promises to owners where nothing is amiss', () => {
+  let stage: ReturnType<typeof setPod>;
+  before(() => {
+    stage = setPod();
+  });
+
+  it('pods-served sees a read refused, unless the gateway was given too little time for it', () => {
+    const { world, checker, pod, say } = stage;
+    // It has seen for how long all hosts have been there.
+    const invariant = checker.invariants.find(({ name }) => name === 'pods-served')!;
+    const { body } = pod.requests.find(({ act }) => act === 'read')!;
+    const end = (n: number, kind: number, changes: object = {}): string => {
+      const asked = say(POD_READ, pod.owner, FRONT, { ...(body as object), ...changes });
+      invariant.onHandled!(world, Object.assign(asked, { n }), 0);
+      invariant.onSent!(world, Object.assign(say(kind, FRONT, pod.owner, { code: NO_CAPABLE_NODE }), { n }));
+      invariant.onTick!(world);
+      return told(invariant);
+    };
+    expect(end(901, POD_FOUND)).to.equal('');
+    expect(end(902, REFUSED, { timeLeftUs: SOON_US })).to.equal('');
+    expect(end(903, REFUSED)).to.match(
+      /front ends a read with error 1, asked at \d+ µs, and nothing is amiss/,
+    );
+  });
+
+  it('pods-served sees a read that has taken too long when its owner turns to another gateway', () => {
+    const { world, checker, pod, say } = setPod();
+    const invariant = checker.invariants.find(({ name }) => name === 'pods-served')!;
+    const { body } = pod.requests.find(({ act }) => act === 'read')!;
+    const turnAfter = (n: number, waitUs: number): string => {
+      invariant.onHandled!(world, Object.assign(say(POD_READ, pod.owner, FRONT, body as object), { n }), 0);
+      world.nowUs += waitUs;
+      invariant.onHandled!(world, Object.assign(say(POD_READ, pod.owner, 1, body as object, 2), { n }), 0);
+      // The leases of the hosts would be over.
+      world.nowUs -= waitUs;
+      invariant.onTick!(world);
+      return told(invariant);
+    };
+    expect(turnAfter(901, SOON_US)).to.equal('');
+    expect(turnAfter(902, 6_000_000)).to.match(/front takes 6000000 µs for a read/);
+  });
+
+  it('pods-guarded sees a write made twice or too late, and a copy taken where it may not lie', () => {
+    const { world, pod, say } = stage;
+    const copy = copyOn(world.machines[1], pod.id)!;
+    const [last] = copy.versions;
+    const { body } = world.podOwners.requestOf({ origin: pod.owner, originBoot: 0, n: last.n })!;
+    const write = (n: number, notAfterWallUs: number): string => {
+      const invariant = new PodsGuarded(new Lineage());
+      invariant.onHandled(
+        world,
+        Object.assign(say(POD_WRITE, FRONT, 1, { ...(body as object), notAfterWallUs }), { n }),
+      );
+      const versions = [{ ...last, n, dot: { ...last.dot, n: last.dot.n + 1 } }];
+      const record = recordOf({ pod: { pod: pod.id, copy: { ...copy, versions } } });
+      invariant.onSent(world, say(STORE, 1, DISK, { writes: [{ key: `pod/${pod.id}`, record }] }));
+      return told(invariant);
+    };
+    expect(write(901, 2 ** 52)).to.equal('');
+    expect(write(901, 0)).to.match(/host-1 takes a write whose time is over/);
+    expect(write(last.n, 2 ** 52)).to.match(/host-1 takes a write a second time/);
+    const offer = (host: number): string => {
+      const invariant = new PodsGuarded(new Lineage());
+      invariant.onHandled(world, say(POD_OFFER, 1, host, { pod: pod.id }));
+      invariant.onSent(world, say(POD_KEPT, host, 1, { pod: pod.id, keeping: 0 }));
+      return told(invariant);
+    };
+    expect(offer(2)).to.equal('');
+    expect(offer(ABROAD)).to.match(/abroad takes a copy, and knows that it may not lie there/);
+  });
+
+  it('pods-guarded sees a copy brought to a host that is not trusted enough for it', () => {
+    const { world, pod, say } = stage;
+    const bring = (attestedTrust: number): string => {
+      const invariant = new PodsGuarded(new Lineage());
+      Object.assign(world.machines[2].spec, { attestedTrust });
+      const copy = copyOn(world.machines[1], pod.id);
+      invariant.onSent(world, say(POD_COPY, 1, 2, { policy: pod.policies[0].document, copy }));
+      return told(invariant);
+    };
+    expect(bring(2)).to.match(/host-1 brings a copy of a pod to france\/host-2, which is not trusted enough/);
+    expect(bring(4)).to.equal('');
+  });
+
+  it('deletions-confirmed sees a certificate without the word of a host, or with that of its last life', () => {
+    const { world, pod, say } = stage;
+    const { node } = world.machines[1];
+    const invariant = new DeletionsConfirmed(new Lineage());
+    const certify = (): number => {
+      const body = { pod: pod.id, by: 1, isCertified: true, missing: [], atWallUs: 2 ** 52 };
+      invariant.onSent(world, say(POD_DELETED, 1, FRONT, body));
+      return invariant.violated;
+    };
+    const confirm = (host: number): void =>
+      invariant.onHandled(world, say(POD_LAW_KEPT, host, 1, { pod: pod.id, isDeleted: true }));
+    for (const host of [2, 3]) confirm(host);
+    expect(certify()).to.equal(1);
+    expect(told(invariant)).to.match(/host-1 certifies its deletion without the word of france\/abroad/);
+    confirm(ABROAD);
+    expect(certify()).to.equal(1);
+    world.events++;
+    const awaited = { originBoot: node.bootCount, n: node.pods!.peerHosts.get(2)!.askedN };
+    invariant.onHandled(world, Object.assign(say(LEASED, 2, 1, { boot: 2 }), awaited));
+    expect(certify()).to.equal(2);
+    confirm(2);
+    expect(certify()).to.equal(2);
+  });
+
+  it('deletions-confirmed sees a pod host forgotten, and one that a gateway does not name', () => {
+    const { world, pod, say } = stage;
+    const judge = (hosts: number[]): string => {
+      const invariant = new DeletionsConfirmed(new Lineage());
+      invariant.onSent(
+        world,
+        say(STORE, 1, DISK, { writes: [{ key: 'pods', record: { circle: { hosts } } }] }),
+      );
+      invariant.onHandled(world, say(POD_DELETE, pod.owner, FRONT, {}));
+      invariant.onSent(world, say(POD_DELETE, FRONT, 1, { circle: hosts }));
+      return told(invariant);
+    };
+    expect(judge([...HOSTS, ABROAD])).to.equal('');
+    expect(judge(HOSTS)).to.match(
+      /host-1 forgets that france\/abroad was a pod host\n.*front does not name france\/abroad/,
+    );
+  });
+
+  it('pods-told sees a gateway show what was not written', () => {
+    const { world, pod, say } = stage;
+    const [last] = copyOn(world.machines[1], pod.id)!.versions;
+    const show = (hash: string): string => {
+      const invariant = new PodsTold(new Lineage());
+      const copy = { versions: [{ ...last, content: { ...last.content, hash } }] };
+      invariant.onSent(world, say(POD_FOUND, FRONT, pod.owner, { copy, keys: [] }));
+      return told(invariant);
+    };
+    expect(show(last.content.hash)).to.equal('');
+    expect(show('another')).to.match(/front shows a pod otherwise than it was written/);
+  });
+
+  it('uses-private sees a stranger told that a pod is not there', () => {
+    const { world, pod, say } = stage;
+    const read = pod.requests.find(({ act }) => act === 'read')!;
+    const refuse = (code: number, isConsented: boolean): string => {
+      const invariant = new UsesPrivate(new Lineage());
+      Object.assign(read, { isConsented });
+      invariant.onSent(world, Object.assign(say(REFUSED, 1, FRONT, { code }), { n: read.n }));
+      return told(invariant);
+    };
+    expect(refuse(NO_CAPABLE_NODE, false)).to.match(/host-1 tells a stranger how it stands/);
+    expect(refuse(NO_CAPABLE_NODE, true)).to.equal('');
+  });
+
+  it('after a storm it is owed that a copy goes from where it may not lie', () => {
+    const { world, pod } = stage;
+    const key = `pod/${pod.id}`;
+    const { records } = world.machines[ABROAD].platter;
+    expect(misplacedCopies(world, world.machines)).to.deep.equal([]);
+    records.set(key, world.machines[1].platter.records.get(key)!);
+    expect(misplacedCopies(world, world.machines).join()).to.match(
+      /still lies on france\/abroad, where it may not/,
+    );
+    records.delete(key);
+  });
+});

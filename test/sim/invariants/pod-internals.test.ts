@@ -1,0 +1,566 @@
+import { expect } from 'chai';
+import { DISK } from '../../../core/kernel/peers.ts';
+import { recordOf } from '../../../core/schema/disk-records.ts';
+import { Envelope } from '../../../core/kernel/envelope.ts';
+import {
+  INFER,
+  LEASE,
+  LEASED,
+  POD_CONSENT,
+  POD_CONSENTED,
+  POD_COPY,
+  POD_FOUND,
+  POD_KEPT,
+  POD_LAW,
+  POD_LAW_KEPT,
+  POD_OFFER,
+  POD_READ,
+  POD_RULE,
+  POD_RULED,
+  POD_WRITE,
+  POD_WRITTEN,
+  REFUSED,
+  STORE,
+} from '../../../core/node/kinds.ts';
+import type { PodCopy, PodMetadata } from '../../../core/schema/pod-records.ts';
+import { LeasesHeld } from '../../../sim/invariants/pods/policy/policy-lease.ts';
+import { PodsConfirmed } from '../../../sim/invariants/pods/replication/acknowledgements.ts';
+import { PodsKept } from '../../../sim/invariants/pods/replication/record-merge.ts';
+import { PodsKnown } from '../../../sim/invariants/pods/replication/host-state.ts';
+import { PodsTold } from '../../../sim/invariants/pods/access/read-results.ts';
+import { RefusalsDefinite } from '../../../sim/invariants/pods/replication/rejected-writes.ts';
+import { UsesAwaited } from '../../../sim/invariants/pods/access/revocation-delay.ts';
+import { Lineage } from '../../../sim/checks/lineage.ts';
+import { simulate } from '../../../sim/explore/simulate.ts';
+import { podScenario } from '../pod-scenario.ts';
+
+const FRONT = 0;
+const HOSTS = [1, 2, 3];
+
+/** A world in which a pod was written to, who has it, and what lies there of it. */
+function setPod() {
+  const { world } = simulate(podScenario({ people: 1 }));
+  const [pod] = world.podOwners.pods;
+  const key = `pod/${pod.id}`;
+  const recordsOf = (host: number) => world.machines[host].platter.records;
+  const copy = recordsOf(1).get(key)!.pod!.copy as PodCopy;
+  const policies = recordsOf(1).get(`pod-law/${pod.id}`)!.podLaw as PodMetadata;
+  const last = copy.versions[0];
+  const put = (host: number, changed: Partial<PodCopy>): void =>
+    recordsOf(host).set(key, recordOf({ pod: { pod: pod.id, copy: { ...copy, ...changed } as never } }));
+  const say = (kind: number, from: number, to: number, body: object, id: Partial<Envelope> = {}): Envelope =>
+    Object.assign(new Envelope(), { kind, from, to, body, origin: from, originBoot: 1, n: 900, ...id });
+  const store = (from: number, writes: object[]): Envelope => say(STORE, from, DISK, { writes });
+  return { world, pod, key, copy, policies, last, put, recordsOf, say, store };
+}
+
+const told = ({ breaches }: { breaches: readonly { what: string }[] }): string =>
+  breaches.map(({ what }) => what).join('\n');
+
+describe('local promises of pod hosts', () => {
+  it('pods-kept sees a write, a policy and the only copy go', () => {
+    const { world, pod, key, copy, policies, recordsOf, store } = setPod();
+    const judge = (writes: object[]): string => {
+      const invariant = new PodsKept(new Lineage());
+      invariant.onSent(world, store(1, writes));
+      expect(invariant.checked).to.be.above(0);
+      return told(invariant);
+    };
+    const keep = (changed: object) => ({
+      key,
+      record: recordOf({ pod: { pod: pod.id, copy: { ...copy, ...changed } as never } }),
+    });
+    expect(judge([keep({})]), 'the same again').to.equal('');
+    expect(judge([keep({ versions: [] })])).to.match(/host-1 loses the write pod-/);
+    const [last] = copy.versions;
+    expect(judge([keep({ versions: [{ ...last, n: last.n + 1 }] })])).to.match(
+      /another write under the number of one/,
+    );
+    const rule = (changed: object) => ({
+      key: `pod-law/${pod.id}`,
+      record: recordOf({ podLaw: { ...policies, ...changed } as never }),
+    });
+    expect(judge([rule({})])).to.equal('');
+    expect(judge([rule({ policy: null })])).to.match(/forgets what its owner has said: its newest policy/);
+    expect(judge([{ key, record: null }]), 'others have it').to.equal('');
+    const deletion = { owner: pod.owner, number: pod.number, signature: '' };
+    expect(judge([rule({ policy: null, deletion }), keep({})])).to.match(/after its owner has deleted it/);
+    recordsOf(2).delete(key);
+    expect(judge([{ key, record: null }])).to.match(/host-1 lets go of what only one other host has/);
+    for (const host of HOSTS.slice(1)) recordsOf(host).delete(key);
+    expect(judge([{ key, record: null }])).to.match(/host-1 lets go of what no other host has/);
+    expect(judge([rule({ policy: null, deletion }), { key, record: null }])).to.equal('');
+  });
+
+  it('pods-kept sees a host let go of a pod and forget how far it has counted', () => {
+    const { world, pod, key, copy, last, put, store } = setPod();
+    const { epoch } = world.machines[1].node;
+    const dot = { host: 1, epoch, n: 3 };
+    put(1, { versions: [{ ...last, dot }], taken: [dot], spent: [{ under: 'a', host: 1, epoch, uses: 2 }] });
+    const part = (...counts: [string, number][]): string => {
+      const spent = counts.map(([under, uses]) => ({ under, host: 1, epoch, uses }));
+      const past = recordOf({ pod: { pod: pod.id, copy: { ...copy, versions: [], spent } as never } });
+      const invariant = new PodsKept(new Lineage());
+      invariant.onSent(
+        world,
+        store(1, [
+          { key, record: null },
+          { key: `pod-past/${pod.id}`, record: past },
+        ]),
+      );
+      return told(invariant).replace(/^.*what no other host has\n?/m, '');
+    };
+    expect(part(['writes', 3], ['receipts', 3], ['a', 2])).to.equal('');
+    expect(part(['writes', 2], ['receipts', 3], ['a', 2])).to.match(
+      /forgets how many writes it has numbered/,
+    );
+    expect(part(['writes', 3], ['a', 2])).to.match(/forgets how many receipts it has numbered/);
+    expect(part(['writes', 3], ['receipts', 3], ['a', 1])).to.match(/forgets how often it has given it out/);
+    expect(part(['writes', 4], ['receipts', 3], ['a', 2])).to.match(/counts writes that it has not numbered/);
+  });
+
+  it('pods-kept sees a write that nobody has said, one that was said otherwise, two under one number, and a gap', () => {
+    const { world, pod, key, copy, last, put, store } = setPod();
+    const judge = (changed: object, before: object[] = []): string => {
+      const invariant = new PodsKept(new Lineage());
+      put(1, { versions: before as never });
+      // It lets go of what it had, and takes it again.
+      if (before.length > 0) invariant.onSent(world, store(1, [{ key, record: null }]));
+      put(1, { versions: [] });
+      const versions = [{ ...last, dot: { ...last.dot, host: 1, n: 1 }, ...changed }];
+      const record = recordOf({ pod: { pod: pod.id, copy: { ...copy, versions } as never } });
+      invariant.onSent(world, store(1, [{ key, record }]));
+      return told(invariant);
+    };
+    expect(judge({})).to.equal('');
+    expect(judge({ n: 777 })).to.match(/a write that its owner has not asked for/);
+    expect(judge({ context: [{ host: 2, epoch: 1, n: 99 }] })).to.match(/otherwise than it was said/);
+    const earlier = { ...last, dot: { ...last.dot, host: 1, n: 1 } };
+    expect(judge({}, [earlier])).not.to.match(/one number/);
+    expect(judge({}, [{ ...earlier, n: last.n + 1 }])).to.match(/gives two writes one number/);
+    expect(judge({ dot: { ...earlier.dot, n: 3 } }, [earlier])).to.match(
+      /a gap in the numbers of its writes/,
+    );
+    expect(judge({ dot: { ...earlier.dot, n: 2 } }, [earlier])).not.to.match(/a gap/);
+  });
+
+  it('pods-kept sees a write made after it was refused, unless it was asked for again', () => {
+    const { world, pod, key, copy, last, put, say, store } = setPod();
+    const invariant = new PodsKept(new Lineage());
+    const id = { origin: last.writer, originBoot: last.writerBoot, n: last.n };
+    const write = (): number => {
+      put(1, { versions: [] });
+      const versions = [{ ...last, dot: { ...last.dot, host: 1, n: 1 } }];
+      const record = recordOf({ pod: { pod: pod.id, copy: { ...copy, versions } as never } });
+      invariant.onSent(world, store(1, [{ key, record }]));
+      return invariant.violated;
+    };
+    const ask = (): void => invariant.onHandled(world, say(POD_WRITE, FRONT, 1, {}, id));
+    ask();
+    invariant.onSent(world, say(REFUSED, 1, FRONT, { code: 3 }, id));
+    expect(write()).to.equal(1);
+    expect(told(invariant)).to.match(/host-1 makes a write that it has refused/);
+    ask();
+    expect(write()).to.equal(1);
+  });
+
+  it('pods-kept sees what was written over go while a legal hold keeps it', () => {
+    const { world, pod, key, copy, policies, last, recordsOf, store } = setPod();
+    const next = { ...last, dot: { ...last.dot, n: last.dot.n + 1 }, context: [last.dot] };
+    const replace = (legalHold: boolean): string => {
+      const { policy } = policies;
+      const terms = {
+        ...policy!.terms,
+        policy: { ...policy!.terms.policy, retention: { maxDays: null, legalHold } },
+      };
+      const metadata = { ...policies, policy: { ...policy!, terms } } as PodMetadata;
+      recordsOf(1).set(`pod-law/${pod.id}`, recordOf({ podLaw: metadata }));
+      world.machines[1].node.pods!.entries.get(pod.id)!.law = metadata;
+      const invariant = new PodsKept(new Lineage());
+      const record = recordOf({ pod: { pod: pod.id, copy: { ...copy, versions: [next] } as never } });
+      invariant.onSent(world, store(1, [{ key, record }]));
+      return told(invariant);
+    };
+    expect(replace(true)).to.match(/host-1 erases what a legal hold keeps/);
+    expect(replace(false)).not.to.match(/legal hold/);
+  });
+
+  it('pods-confirmed sees who says to keep, or to know, what is not on its disk', () => {
+    const { world, pod, copy, policies, put, recordsOf, say } = setPod();
+    const invariant = new PodsConfirmed(new Lineage());
+    const keep = (kind: number): void => {
+      const { revision } = world.machines[1].node.pods!.entries.get(pod.id)!;
+      // Who says to have the versions is sent the rest alone.
+      const rest = { policy: policies.policy, copy: { ...copy, versions: [] }, revision };
+      const body = kind === POD_COPY ? rest : { pod: pod.id };
+      const offer = say(kind, 1, 2, body);
+      invariant.onSent(world, offer);
+      invariant.onHandled(world, offer);
+      const kept = { pod: pod.id, revision: 1, keeping: 0, keys: [], law: null };
+      invariant.onSent(world, say(POD_KEPT, 2, 1, kept, { origin: 1 }));
+    };
+    keep(POD_COPY);
+    keep(POD_OFFER);
+    expect([invariant.checked, invariant.violated]).to.deep.equal([2, 0]);
+    put(2, { versions: [] });
+    keep(POD_COPY);
+    keep(POD_OFFER);
+    expect(invariant.violated).to.equal(2);
+    expect(told(invariant)).to.match(/host-2 says that it keeps a copy, and has not the write pod-/);
+    const confirm = (isDeleted = false): void => {
+      invariant.onHandled(world, say(POD_LAW, 1, 2, { law: policies, seq: 1 }));
+      const body = { pod: pod.id, version: 1, isDeleted, seq: 1, inUseUs: 0, circle: [] };
+      invariant.onSent(world, say(POD_LAW_KEPT, 2, 1, body, { origin: 1 }));
+    };
+    confirm();
+    expect(invariant.violated).to.equal(2);
+    confirm(true);
+    expect(invariant.breaches.at(-1)!.what).to.match(/confirms its deletion, and something of it/);
+    recordsOf(2).delete(`pod-law/${pod.id}`);
+    confirm();
+    expect(invariant.violated).to.be.above(3);
+  });
+
+  it('pods-confirmed sees a write said to be safe that lies on one disk, and a policy that few hosts know', () => {
+    const { world, pod, key, last, recordsOf, say, store } = setPod();
+    const primary = last.dot.host;
+    const invariant = new PodsConfirmed(new Lineage());
+    const id = { origin: last.writer, originBoot: last.writerBoot, n: last.n };
+    const acknowledge = (isFragile = false): void =>
+      invariant.onSent(world, say(POD_WRITTEN, primary, FRONT, { vector: [], isFragile, primary }, id));
+    acknowledge();
+    expect(told(invariant)).to.match(/acknowledges a write that it has not made/);
+    invariant.onSent(world, store(primary, [{ key, record: recordsOf(primary).get(key) }]));
+    acknowledge();
+    const rule = (): void => invariant.onSent(world, say(POD_RULED, 1, FRONT, { pod: pod.id, version: 1 }));
+    rule();
+    expect(invariant.violated).to.equal(1);
+    for (const host of [1, 2, 3, 4]) if (host !== primary) recordsOf(host).delete(key);
+    acknowledge(true);
+    expect(told(invariant)).to.match(/nobody else can have a write, and france\/host-\d is there/);
+    for (const host of HOSTS) world.machines[host].isUp = false;
+    acknowledge(true);
+    expect(invariant.violated, 'nobody else is there').to.equal(2);
+    for (const host of HOSTS) world.machines[host].isUp = true;
+    acknowledge();
+    expect(invariant.breaches.at(-1)!.what).to.match(/a write is safe, and it is on one disk/);
+    for (const host of [2, 3, 4]) recordsOf(host).delete(`pod-law/${pod.id}`);
+    rule();
+    expect(invariant.breaches.at(-1)!.what).to.match(/something is in force, and few pod hosts know it/);
+    expect(invariant.breaches.at(-2)!.what).to.match(/does not say that \S+ has yet to confirm a policy/);
+    const before = invariant.violated;
+    const consent = (withdrawals: object[]): number => {
+      const book = { matters: [], patterns: [], withdrawals, all: null };
+      invariant.onHandled(world, say(POD_CONSENT, FRONT, 1, { told: book }));
+      invariant.onSent(world, say(POD_CONSENTED, 1, FRONT, { pod: pod.id, book }, { origin: FRONT }));
+      return invariant.violated - before;
+    };
+    expect(consent([]), 'somebody has only asked').to.equal(0);
+    expect(consent([{ target: 'everything', wallUs: 1 }])).to.equal(2);
+    const fragile = (): number => {
+      const before = invariant.violated;
+      acknowledge(true);
+      return invariant.violated - before;
+    };
+    const heard = world.machines[primary].node.pods!.peerHosts;
+    for (const host of heard.values()) host.trust = 1;
+    expect(fragile(), 'an honest host is worth what is attested').to.equal(1);
+    for (const host of heard.keys())
+      world.machines[host].adversary = { tickUs: 0, letsIn: () => true, letsOut: () => true, tick: () => {} };
+    expect(fragile(), 'who was found out is worth nothing').to.equal(0);
+  });
+
+  it('pods-confirmed sees something said to be in force while a host that has not heard of it may have a lease', () => {
+    const { world, pod, policies, recordsOf, say } = setPod();
+    const invariant = new PodsConfirmed(new Lineage());
+    const ask = (): void => invariant.onHandled(world, say(POD_RULE, FRONT, 1, policies));
+    const answer = (): number => {
+      const missing = [3];
+      invariant.onSent(
+        world,
+        say(POD_RULED, 1, FRONT, { pod: pod.id, version: 1, missing }, { origin: FRONT }),
+      );
+      return invariant.violated;
+    };
+    ask();
+    expect(answer(), 'all have it').to.equal(0);
+    recordsOf(3).delete(`pod-law/${pod.id}`);
+    expect(answer()).to.equal(1);
+    expect(told(invariant)).to.match(/in force 0 µs after it was said, and france\/host-3, which has not/);
+    world.nowUs += world.scenario.parameters.podLeaseUs;
+    ask();
+    expect(answer(), 'it was first said a lease ago').to.equal(1);
+  });
+
+  it('pods-told sees a host give out less than it has, or more, and keep uses and withdrawals from an owner', () => {
+    const { world, pod, copy, policies, last, put, recordsOf, say } = setPod();
+    const read = (changed: object, origin = pod.owner): string => {
+      const invariant = new PodsTold(new Lineage());
+      const body = { policy: policies.policy, copy: { ...copy, ...changed }, keys: [], leftUs: 0 };
+      invariant.onSent(world, say(POD_FOUND, 1, FRONT, body, { origin }));
+      expect(invariant.checked).to.equal(1);
+      return told(invariant);
+    };
+    expect(read({})).to.equal('');
+    expect(read({ versions: [] })).to.match(/host-1 gives it out without all that it has/);
+    expect(read({ versions: [] }, pod.owner + 1), 'no receipt names it').to.equal('');
+    const next = { ...last, dot: { ...last.dot, n: last.dot.n + 1 }, context: [last.dot] };
+    expect(read({ versions: [last, next] })).to.match(/with what is not on its disk, or was written over/);
+    const sealed = { ...last, content: { ...last.content, keyId: 7 } };
+    expect(read({ versions: [sealed] })).to.match(/sealed, and without the key/);
+    const dot = { host: 1, epoch: 1, n: 1 };
+    const receipt = { dot, asker: 9, askerBoot: 1, n: 900, versions: [last.dot] };
+    put(1, { receipts: [receipt] as never });
+    expect(read({ versions: [] }, 9)).to.match(/without all that it has/);
+    const withdrawals = [{ target: 'everything', wallUs: 1, signature: '' }];
+    const book = { ...policies.book, withdrawals };
+    recordsOf(1).set(`pod-law/${pod.id}`, recordOf({ podLaw: { ...policies, book } as never }));
+    const log = (changed: object): string => {
+      const invariant = new PodsTold(new Lineage());
+      const body = { pod: pod.id, book, receipts: [receipt], taken: copy.taken, ...changed };
+      invariant.onSent(world, say(POD_CONSENTED, 1, FRONT, body, { origin: pod.owner }));
+      return told(invariant);
+    };
+    expect(log({})).to.equal('');
+    expect(log({ receipts: [] })).to.match(/does not tell its owner of every use that it knows/);
+    expect(log({ book: policies.book })).to.match(/does not tell its owner a withdrawal/);
+    pod.deletedUs = world.nowUs;
+    expect(log({ book: policies.book }), 'it has not heard of that').to.match(/a withdrawal/);
+    const deletion = { owner: pod.owner, number: pod.number, signature: '' };
+    Object.assign(world.machines[1].node.pods!.entries.get(pod.id)!, { law: { ...policies, deletion } });
+    expect(log({ book: policies.book }), 'its disk has no room for the deletion').to.equal('');
+  });
+
+  it('leases-held sees exports without a lease, after it, and under a policy that is replaced', () => {
+    const { world, pod, policies, say } = setPod();
+    const invariant = new LeasesHeld(new Lineage());
+    const { policy } = policies;
+    const give = (byWallUs = 0): number => {
+      invariant.onSent(world, say(POD_COPY, 1, 2, { policy, byWallUs }));
+      return invariant.violated;
+    };
+    expect(give(2 ** 50), 'its owner waits for it').to.equal(0);
+    expect(give()).to.equal(1);
+    for (const other of [2, 3]) {
+      invariant.onSent(world, say(LEASE, 1, other, { wantsLaws: true }));
+      invariant.onHandled(world, say(LEASED, other, 1, { isComplete: true }, { origin: 1 }));
+    }
+    expect(give(), 'of four hosts three are most').to.equal(1);
+    const lend = (leftUs: number): number => {
+      invariant.onSent(world, say(POD_FOUND, 1, FRONT, { policy, leftUs }, { origin: pod.owner + 1 }));
+      return invariant.violated;
+    };
+    const { podLeaseUs } = world.scenario.parameters;
+    expect([lend(podLeaseUs), lend(podLeaseUs + 20_000)]).to.deep.equal([1, 2]);
+    expect(told(invariant)).to.match(/gives a pod to others for \d+ µs, and its lease ends before/);
+    invariant.violated = 1;
+    invariant.onSent(world, say(POD_RULED, 2, FRONT, { pod: pod.id, version: 2 }));
+    expect(told(invariant)).to.match(/a policy is in force, and france\/host-1 has a lease without it/);
+    expect(give()).to.equal(3);
+    expect(told(invariant)).to.match(/copies it under version 1 of its policy, and 2 is in force/);
+    world.nowUs += 5_000_000;
+    invariant.onSent(world, say(POD_FOUND, 1, FRONT, { policy }, { origin: pod.owner }));
+    expect(invariant.violated, 'its owner needs no lease').to.equal(3);
+    invariant.onSent(world, say(POD_FOUND, 1, FRONT, { policy }, { origin: pod.owner + 1 }));
+    expect(told(invariant)).to.match(/host-1 gives a pod to others, and 0 of 3 others have granted a lease/);
+    const before = invariant.violated;
+    invariant.onSent(world, say(LEASED, 1, 2, { isComplete: true, seen: 0 }));
+    expect(invariant.violated).to.equal(before + 1);
+  });
+
+  it('leases-held sees a host that has lost its disk act before others have told it the policies', () => {
+    const { world, say } = setPod();
+    const invariant = new LeasesHeld(new Lineage());
+    const grant = (): string => {
+      invariant.onSent(world, say(LEASED, 1, 2, { isComplete: true, seen: 2 ** 30, laws: [] }));
+      return told(invariant);
+    };
+    expect(grant()).to.equal('');
+    world.machines[1].loseDisk(world.nowUs, true);
+    expect(grant()).to.match(/^france\/host-1 grants a lease, has lost its disk, and nobody has told it/);
+    invariant.onHandled(world, say(LEASED, 2, 1, { isComplete: true, laws: [] }));
+    grant();
+    expect(invariant.violated).to.equal(1);
+  });
+
+  it('leases-held sees one half of the pod hosts act as if it were most, and not the other', () => {
+    const { world, policies, say } = setPod();
+    const { circle } = world.machines[1].node.pods!;
+    const [first] = [...circle].sort(
+      (left, right) => world.identities.rank(left) - world.identities.rank(right),
+    );
+    expect(circle).to.have.length(4);
+    for (const host of circle)
+      for (const other of circle) {
+        if (host === other) continue;
+        const invariant = new LeasesHeld(new Lineage());
+        invariant.onSent(world, say(LEASE, host, other, { wantsLaws: true }));
+        invariant.onHandled(world, say(LEASED, other, host, { isComplete: true }, { origin: host }));
+        invariant.onSent(world, say(POD_COPY, host, other, { policy: policies.policy, byWallUs: 0 }));
+        expect(invariant.violated, `${host} and ${other}`).to.equal([host, other].includes(first) ? 0 : 1);
+      }
+  });
+
+  it('leases-held sees a lease that counts from its answer, and policies that were not told', () => {
+    const { world, pod, say } = setPod();
+    const invariant = new LeasesHeld(new Lineage());
+    const { pods, bootCount } = world.machines[1].node;
+    const ask = (): void => invariant.onSent(world, say(LEASE, 1, 2, { wantsLaws: true }));
+    ask();
+    invariant.onHandled(world, say(LEASED, 2, 1, { isComplete: true }, { origin: 1 }));
+    const peerHost = pods!.peerHosts.get(2)!;
+    peerHost.grantedUs = world.stepper.clockOf(world.machines[1]).monoUs;
+    ask();
+    expect(invariant.violated).to.equal(0);
+    peerHost.grantedUs++;
+    ask();
+    expect(told(invariant)).to.match(/counts a lease from later than it has asked for it/);
+    const grant = (laws: object[]): number => {
+      const before = invariant.violated;
+      invariant.onHandled(world, say(LEASE, 2, 1, { wantsLaws: true, boot: bootCount, seen: 0 }));
+      const body = { isComplete: true, seen: pods!.lawSeq, laws };
+      invariant.onSent(world, say(LEASED, 1, 2, body, { origin: 2 }));
+      return invariant.violated - before;
+    };
+    const all = [...pods!.entries.keys()].map((id) => ({ pod: id }));
+    expect([grant(all), grant([{ pod: 'other' }]), grant([])]).to.deep.equal([0, 1, 1]);
+    expect(all).to.deep.include({ pod: pod.id });
+    // A question of an earlier boot that was never answered bears the number of one that asks for none.
+    const before = invariant.violated;
+    const body = { isComplete: true, seen: pods!.lawSeq, laws: [] };
+    invariant.onHandled(world, say(LEASE, 2, 1, { wantsLaws: true, boot: bootCount, seen: 0 }));
+    invariant.onHandled(world, say(LEASE, 2, 1, { wantsLaws: false, boot: 0, seen: 0 }, { originBoot: 2 }));
+    invariant.onSent(world, say(LEASED, 1, 2, body, { origin: 2, originBoot: 2 }));
+    expect(invariant.violated).to.equal(before);
+  });
+
+  it('pods-known sees a host go by what is not on its disk, and count on another that has nothing', () => {
+    const { world, pod, key, recordsOf } = setPod();
+    const invariant = new PodsKnown(new Lineage());
+    invariant.onTick(world);
+    expect([invariant.checked > 0, invariant.violated]).to.deep.equal([true, 0]);
+    recordsOf(1).delete(key);
+    invariant.onTick(world);
+    expect(told(invariant)).to.match(/host-1 takes a copy to be on its disk/);
+    world.nowUs += 80_000_000;
+    // All still hear one another.
+    for (const machine of world.machines)
+      for (const peerHost of machine.node.pods?.peerHosts.values() ?? [])
+        peerHost.heardUs = world.stepper.clockOf(machine).monoUs;
+    invariant.onTick(world);
+    expect(told(invariant)).to.match(/takes france\/host-1 to have a copy, and it has none/);
+    recordsOf(2).delete(`pod-law/${pod.id}`);
+    invariant.onTick(world);
+    expect(told(invariant)).to.match(/host-2 takes what its owner has said to be on its disk/);
+  });
+
+  it('pods-known sees a host that does not list whom it hears, or store what it has learnt', () => {
+    const { world, pod, recordsOf } = setPod();
+    const invariant = new PodsKnown(new Lineage());
+    const pass = (seconds: number): string => {
+      for (let i = 0; i < seconds; i++, world.nowUs += 1_000_000) invariant.onTick(world);
+      return told(invariant);
+    };
+    const { pods } = world.machines[1].node;
+    const entry = pods!.entries.get(pod.id)!;
+    entry.lawSeq++;
+    expect(pass(30)).to.equal('');
+    entry.storedLawSeq++;
+    entry.lawSeq++;
+    expect(pass(30), 'it has stored what there was').to.equal('');
+    expect(pass(5)).to.match(/host-1 does not bring to its disk what it goes by/);
+    entry.storedLawSeq = entry.lawSeq;
+    recordsOf(1).delete('pods');
+    expect(pass(1)).to.match(/host-1 takes its list of pod hosts to be on its disk/);
+    pods!.circle.splice(pods!.circle.indexOf(2), 1);
+    expect(pass(1)).to.match(/host-1 hears france\/host-2, and does not list it/);
+  });
+
+  it('uses-awaited sees a host confirm that a pod is used no more while a model may still begin with it', () => {
+    const { world, pod, policies, say } = setPod();
+    const invariant = new UsesAwaited(new Lineage());
+    const give = (use: number, n: number): void => {
+      invariant.onSent(world, say(POD_READ, FRONT, 1, { use }, { n }));
+      const body = { policy: policies.policy, leftUs: 5_000_000 };
+      invariant.onSent(world, say(POD_FOUND, 1, FRONT, body, { origin: FRONT, n }));
+    };
+    const confirm = (inUseUs: number): number => {
+      invariant.onSent(world, say(POD_LAW_KEPT, 1, 2, { pod: pod.id, inUseUs }));
+      return invariant.violated;
+    };
+    give(0, 1);
+    expect(confirm(0), 'what people read has no end').to.equal(0);
+    give(2, 2);
+    expect([confirm(5_000_000), confirm(0)]).to.deep.equal([0, 1]);
+    invariant.onSent(world, say(POD_RULED, 1, FRONT, { pod: pod.id, version: 1 }));
+    expect(invariant.violated).to.equal(2);
+    const take = (n: number): number => {
+      const told = { withdrawals: [{ target: `${n}` }] };
+      const asked = say(POD_CONSENT, FRONT, 1, { owner: pod.owner, number: pod.number, told }, { n });
+      invariant.onHandled(world, asked);
+      invariant.onSent(world, say(POD_CONSENTED, 1, FRONT, { pod: pod.id }, { origin: FRONT, n }));
+      return invariant.violated;
+    };
+    expect(take(3)).to.equal(3);
+    world.nowUs += 5_000_000;
+    expect([confirm(0), take(4)]).to.deep.equal([3, 3]);
+  });
+
+  it('uses-awaited sees a model begin with what has waited for too long', () => {
+    const { world, policies, say } = setPod();
+    const invariant = new UsesAwaited(new Lineage());
+    const front = world.machines[FRONT];
+    Object.assign(front.spec, { compute: {} });
+    front.node.compute = { jobs: [{ number: 3, fetches: [{ n: 7 }, { n: 8 }] }] } as never;
+    const give = (from: number, n: number): void => {
+      const body = { policy: policies.policy, leftUs: 5_000_000 };
+      invariant.onSent(world, say(POD_FOUND, from, FRONT, body, { origin: FRONT, n }));
+    };
+    const begin = (): number => {
+      invariant.onSent(world, say(INFER, FRONT, -2, {}, { n: 3 }));
+      return invariant.violated;
+    };
+    give(1, 7);
+    world.nowUs += 5_100_000;
+    give(1, 8);
+    expect(begin()).to.equal(1);
+    expect(told(invariant)).to.match(/has a model begin with pod 1 of 2 when it was to ask for it anew/);
+    give(FRONT, 7);
+    expect(begin(), 'what a node says to itself makes nothing younger').to.equal(2);
+    give(1, 7);
+    expect(begin()).to.equal(2);
+  });
+
+  it('refusals-definite sees a write that was refused for certain, and lies there', () => {
+    const { world, last } = setPod();
+    const invariant = new RefusalsDefinite(new Lineage());
+    const request = world.podOwners.requestOf({
+      origin: last.writer,
+      originBoot: last.writerBoot,
+      n: last.n,
+    })!;
+    const end = (code: number): number => {
+      request.code = code;
+      const each = new RefusalsDefinite(new Lineage());
+      each.onTick(world);
+      return each.violated;
+    };
+    expect([end(0), end(11), end(2)]).to.deep.equal([0, 0, 1]);
+    invariant.onTick(world);
+    expect(told(invariant)).to.match(/a write was refused with error 2, and lies on france\/host-/);
+  });
+
+  it('refusals-definite sees nothing said to be written while a host that was asked is silent', () => {
+    const { world, last, say } = setPod();
+    const id = { origin: last.writer, originBoot: last.writerBoot, n: last.n };
+    const refuse = (isAnswered: boolean, code: number): string => {
+      const invariant = new RefusalsDefinite(new Lineage());
+      invariant.onSent(world, say(POD_WRITE, FRONT, 1, {}, id));
+      if (isAnswered) invariant.onHandled(world, say(REFUSED, 1, FRONT, { code: 3 }, id));
+      invariant.onSent(world, say(REFUSED, FRONT, last.writer, { code }, id));
+      return told(invariant);
+    };
+    expect([refuse(true, 3), refuse(false, 11)]).to.deep.equal(['', '']);
+    expect(refuse(false, 3)).to.match(/says that nothing was written, and france\/host-1 may have done it/);
+  });
+});

@@ -1,0 +1,307 @@
+import { expect } from 'chai';
+import { Envelope } from '../../../core/kernel/envelope.ts';
+import {
+  NOTED,
+  POD_CONSENTED,
+  POD_COPY,
+  POD_FOUND,
+  POD_OFFER,
+  POD_READ,
+  POD_WRITTEN,
+  STORE,
+  POD_KEPT,
+} from '../../../core/node/kinds.ts';
+import { createOther } from '../../../core/pods/state.ts';
+import { recordOf } from '../../../core/schema/disk-records.ts';
+import { EMPTY_CONSENT_LOG } from '../../../core/schema/consent-documents.ts';
+import type { Dot } from '../../../core/schema/pod-version.ts';
+import { copyOn, podHostsOf, policiesOn } from '../../../sim/invariants/pods/replication/record-order.ts';
+import { PodsAtHome } from '../../../sim/invariants/pods/policy/data-residency.ts';
+import { PodsFit } from '../../../sim/invariants/pods/replication/storage-quota.ts';
+import { CopiesSought } from '../../../sim/invariants/pods/replication/replica-repair.ts';
+import { RetentionKept } from '../../../sim/invariants/pods/policy/retention.ts';
+import { UsesLimited } from '../../../sim/invariants/pods/access/grant-limits.ts';
+import { UsesPrivate } from '../../../sim/invariants/pods/access/usage-privacy.ts';
+import { WritesSeen } from '../../../sim/invariants/pods/replication/write-context.ts';
+import { WALL_EPOCH_US } from '../../../sim/base/clocks.ts';
+import { Lineage } from '../../../sim/checks/lineage.ts';
+import { simulate } from '../../../sim/explore/simulate.ts';
+import { AGREEABLE, podScenario } from '../pod-scenario.ts';
+
+const FRONT = 0;
+const HOST = 1;
+
+/** A world in which three people have used their pods. */
+function setPods() {
+  const { world, checker } = simulate(podScenario({ people: 3 }));
+  const [pod, other, third] = world.podOwners.pods;
+  const say = (kind: number, origin: number, body: object, n = 1): Envelope =>
+    Object.assign(new Envelope(), { kind, from: HOST, to: FRONT, origin, originBoot: 0, n, body });
+  return { world, lineage: checker.lineage, pod, other, third, say };
+}
+
+describe('promises to owners of pods', () => {
+  it('uses-private sees others told who has used a pod, and what somebody has proposed', () => {
+    const { world, pod, other, third, say } = setPods();
+    const wanted = { use: 0, plan: '', untilWallUs: 2 ** 50 };
+    const { rounds } = world.consentFlows.begin(pod, other.owner, AGREEABLE, wanted);
+    const matters = [{ proposal: rounds[0].proposal, understood: null, decided: null }];
+    const tell = (who: number, told: object): number => {
+      const invariant = new UsesPrivate(new Lineage());
+      const body = { pod: pod.id, receipts: [], taken: [], book: EMPTY_CONSENT_LOG, ...told };
+      invariant.onSent(world, say(POD_CONSENTED, who, body));
+      return invariant.violated;
+    };
+    const receipts = [{}];
+    const book = { ...EMPTY_CONSENT_LOG, matters };
+    expect([tell(pod.owner, { receipts, book }), tell(other.owner, { book })]).to.deep.equal([0, 0]);
+    expect([tell(other.owner, { receipts }), tell(third.owner, { book })]).to.deep.equal([1, 1]);
+    const show = (who: number, used: object): number => {
+      const invariant = new UsesPrivate(new Lineage());
+      const copy = { versions: [], receipts: [], taken: [], spent: [], ...used };
+      invariant.onSent(world, say(POD_FOUND, who, { policy: pod.policies[0].document, copy }));
+      return invariant.violated;
+    };
+    expect([show(pod.owner, { receipts }), show(other.owner, {})]).to.deep.equal([0, 0]);
+    expect([show(other.owner, { receipts }), show(other.owner, { spent: [{}] })]).to.deep.equal([1, 1]);
+  });
+
+  it('uses-limited sees a pod given out more often, and longer, than its owner has authorised', () => {
+    const { world, pod, other, say } = setPods();
+    const consent = { ...AGREEABLE, uses: 2 };
+    const wanted = { use: 0, plan: '', untilWallUs: 2 ** 52 };
+    const { rounds } = world.consentFlows.begin(pod, other.owner, consent, wanted);
+    const permission = { proposal: rounds[0].proposal };
+    const invariant = new UsesLimited(new Lineage());
+    const give = (n: number): number => {
+      invariant.onSent(world, say(POD_READ, other.owner, { permission }, n));
+      invariant.onSent(world, say(POD_FOUND, other.owner, {}, n));
+      return invariant.violated;
+    };
+    expect([give(1), give(1), give(2)], 'the same again is one use').to.deep.equal([0, 0, 0]);
+    expect(give(3)).to.equal(1);
+    expect(invariant.breaches[0].what).to.match(/host-1 gives it out, use 3 of 2 that were authorised/);
+    rounds[0].decided = { untilWallUs: 0 } as never;
+    expect(give(3)).to.equal(3);
+    expect(invariant.breaches[1].what).to.match(/host-1 gives it out when the consent has run out/);
+  });
+
+  it('pods-fit sees a host keep more than it offers, of one pod and of all', () => {
+    const { world } = setPods();
+    const { spec } = world.machines[HOST];
+    const offer = (availableBytes: number, maxPodBytes: number): string => {
+      Object.assign(spec, { podStorage: { availableBytes, maxPodBytes, encryption: true } });
+      const invariant = new PodsFit(new Lineage());
+      invariant.onTick(world);
+      expect(invariant.checked).to.be.above(0);
+      return invariant.breaches.map(({ what }) => what).join('\n');
+    };
+    const copies = world.podOwners.pods
+      .map((pod) => copyOn(world.machines[HOST], pod.id))
+      .filter((copy) => copy !== null);
+    const sizes = copies.map(({ versions }) =>
+      versions.reduce((sum, { content }) => sum + content.sizeBytes, 0),
+    );
+    const allBytes = sizes.reduce((sum, bytes) => sum + bytes, 0);
+    expect(offer(allBytes, Math.max(...sizes))).to.equal('');
+    expect(offer(allBytes, Math.max(...sizes) - 1)).to.match(/host-1 keeps \d+ bytes of it, and offers/);
+    expect(offer(allBytes - 1, allBytes)).to.match(/host-1 keeps \d+ bytes of pods, and offers/);
+  });
+
+  it('copies-sought sees a host tell too few of its copy, where others are there to have one', () => {
+    const { world, pod, say } = setPods();
+    // Of one host and one pod only.
+    for (const { index, platter } of world.machines)
+      for (const { id } of world.podOwners.pods)
+        if (index !== HOST || id !== pod.id) platter.records.delete(`pod/${id}`);
+    let invariant = new CopiesSought(new Lineage());
+    const passTo = (seconds: number, others: readonly number[], keeping = 0): string => {
+      for (let i = 0; i < seconds; i++) {
+        world.nowUs += 1_000_000;
+        for (const to of others) {
+          invariant.onSent(world, Object.assign(say(POD_OFFER, HOST, { pod: pod.id }), { to }));
+          invariant.onHandled(
+            world,
+            Object.assign(say(POD_KEPT, HOST, { pod: pod.id, revision: 1, keeping }), { from: to, to: HOST }),
+          );
+        }
+        // Everybody is heard all the time.
+        for (const machine of world.machines)
+          for (const peerHost of machine.node.pods?.peerHosts.values() ?? [])
+            peerHost.heardUs = world.stepper.clockOf(machine).monoUs;
+        invariant.onTick(world);
+      }
+      return invariant.breaches.map(({ what }) => what).join('\n');
+    };
+    expect(passTo(90, [HOST + 1, HOST + 2])).to.equal('');
+    expect(invariant.checked).to.be.above(0);
+    expect(passTo(90, [HOST + 1])).to.match(/has told 1 others of its copy, of 2 that are there/);
+    // Two copies would do, but the one that is told takes nothing.
+    const { node } = world.machines[HOST];
+    node.config = { ...node.config, parameters: { ...node.config.parameters, podCopies: 2 } };
+    invariant = new CopiesSought(new Lineage());
+    expect(passTo(90, [HOST + 1])).to.equal('');
+    expect(passTo(90, [HOST + 1], 1)).to.match(/has told 0 others of its copy, of 1 that are there/);
+  });
+
+  it('copies-sought sees a host bring its copy, and not a key that the other lacks', () => {
+    const { world, pod, say } = setPods();
+    const machine = world.machines[HOST];
+    const entry = machine.node.pods!.entries.get(pod.id)!;
+    const { monoUs } = world.stepper.clockOf(machine);
+    const bring = (keys: number[], keyToldUs: number): string => {
+      const invariant = new CopiesSought(new Lineage());
+      entry.keys = [1, 2];
+      entry.others.set(HOST + 1, { ...createOther(), keys, keyToldUs });
+      const body = { policy: pod.policies[0].document, copy: entry.copy, byWallUs: 1 };
+      invariant.onSent(world, Object.assign(say(POD_COPY, HOST, body), { to: HOST + 1 }));
+      return invariant.breaches.map(({ what }) => what).join();
+    };
+    expect([bring([1, 2], 0), bring([1], monoUs)]).to.deep.equal(['', '']);
+    expect(bring([1], 0)).to.match(/host-1 brings france\/host-2 a pod, and not a key that it lacks/);
+  });
+
+  it('uses-limited sees more hosts give a pod out than uses are authorised, also under a later policy', () => {
+    const { world, pod, other, say } = setPods();
+    pod.policies.push(pod.policies[0]);
+    const invariant = new UsesLimited(new Lineage());
+    const wanted = { use: 0, plan: '', untilWallUs: 2 ** 52 };
+    const give = (from: number, n: number): number => {
+      const { rounds } = world.consentFlows.begin(pod, other.owner, { ...AGREEABLE, uses: 1 }, wanted);
+      invariant.onSent(world, say(POD_READ, other.owner, { permission: rounds[0] }, n));
+      invariant.onSent(world, Object.assign(say(POD_FOUND, other.owner, {}, n), { from }));
+      return invariant.violated;
+    };
+    expect([give(HOST, 1), give(HOST, 2), give(HOST + 1, 3)]).to.deep.equal([0, 0, 1]);
+    expect(invariant.breaches[0].what).to.match(/host-2 is host 2 to give it out where 1 uses/);
+  });
+
+  it('pods-at-home sees a host that cannot move a copy, and does not report it', () => {
+    const { world, lineage, pod, say } = setPods();
+    const { node } = world.machines[HOST];
+    const [{ document }] = pod.policies;
+    const moved = { ...document, terms: { ...document.terms, version: 2, homeRegion: 'eu/de' } };
+    pod.policies.push({ document: moved, askedUs: 0, inForceUs: Infinity });
+    const entry = node.pods!.entries.get(pod.id)!;
+    entry.law = { ...entry.law, policy: moved };
+    const [silent, told] = [new PodsAtHome(lineage), new PodsAtHome(lineage)];
+    told.onNoted(world, say(NOTED, HOST, { model: pod.id }));
+    const passTo = (untilUs: number): void => {
+      for (; world.nowUs < untilUs; world.nowUs += 1_000_000)
+        for (const one of [silent, told]) one.onTick(world);
+    };
+    passTo(world.nowUs + node.config.parameters.podMoveUs);
+    expect(silent.violated).to.equal(0);
+    passTo(world.nowUs + 30_000_000);
+    expect([silent.violated, told.violated]).to.deep.equal([1, 0]);
+    expect(silent.breaches[0].what).to.match(/host-1 may not keep it, cannot move it, and does not say so/);
+  });
+
+  it('pods-at-home excuses a copy under an old policy only where a lost disk has taken the majority for the new one', () => {
+    const breachesWith = ({ knowing, wiped }: { knowing: number; wiped: number }): number => {
+      const { world, lineage, pod, say } = setPods();
+      const [{ document }] = pod.policies;
+      const moved = { ...document, terms: { ...document.terms, version: 2, homeRegion: 'eu/de' } };
+      pod.policies.push({ document: moved, askedUs: 0, inForceUs: 0 });
+      const others = podHostsOf(world, 0).slice(1);
+      for (const host of others.slice(0, knowing)) {
+        const podLaw = { ...policiesOn(host, pod.id)!, policy: moved };
+        host.platter.records.set(`pod-law/${pod.id}`, recordOf({ podLaw }));
+      }
+      const nodes = [world.machines[HOST], ...others].slice(0, wiped).map(({ spec }) => spec.name);
+      const wipe = { kind: 'wipe', fault: { nodes }, fired: 1, endedUs: world.nowUs };
+      Object.assign(world.faults, { counts: [wipe] });
+      const invariant = new PodsAtHome(lineage);
+      invariant.onSent(world, say(POD_COPY, HOST, { copy: copyOn(world.machines[HOST], pod.id) }));
+      return invariant.violated;
+    };
+    expect(breachesWith({ knowing: 2, wiped: 0 })).to.equal(1);
+    expect(breachesWith({ knowing: 3, wiped: 1 })).to.equal(1);
+    expect(breachesWith({ knowing: 3, wiped: 2 })).to.equal(0);
+  });
+
+  it('retention-kept sees what was written over stay when no hold keeps it any more', () => {
+    const { world, pod } = setPods();
+    const hold = { maxDays: null, legalHold: true };
+    const [{ document }] = pod.policies;
+    const terms = { ...document.terms, policy: { ...document.terms.policy, retention: hold } };
+    pod.policies.push({ document: { ...document, terms }, askedUs: 0, inForceUs: 0 });
+    const record = world.machines[HOST].platter.records.get(`pod/${pod.id}`)!;
+    const { copy } = record.pod!;
+    const [last] = copy.versions;
+    const next = { ...last, dot: { ...last.dot, n: last.dot.n + 1 }, context: [last.dot] };
+    Object.assign(record.pod!, { copy: { ...copy, versions: [last, next] } });
+    const invariant = new RetentionKept(new Lineage());
+    for (let i = 0; i < 60; i++, world.nowUs += 1_000_000) invariant.onTick(world);
+    expect(invariant.violated).to.equal(0);
+    invariant.onTick(world);
+    expect(invariant.breaches[0].what).to.match(/host-1 still has what was written over, and no hold keeps/);
+  });
+
+  it('retention-kept sees a pod given out, and kept, after the days for which it was entrusted', () => {
+    const { world, pod, say } = setPods();
+    const { document } = pod.policies[0];
+    const DAY_US = 86_400_000_000;
+    const retain = ({ legalHold = false, hasLease = true, seconds = 70 }): string => {
+      const policy = { ...document.terms.policy, retention: { maxDays: 1, legalHold } };
+      const terms = { ...document.terms, policy, sinceWallUs: WALL_EPOCH_US + world.nowUs - DAY_US };
+      Object.assign(document, { terms });
+      for (const { platter } of world.machines) {
+        const metadata = platter.records.get(`pod-law/${pod.id}`)?.podLaw;
+        if ((metadata ?? null) !== null) Object.assign(metadata!, { policy: document });
+      }
+      const invariant = new RetentionKept(new Lineage());
+      invariant.onSent(world, say(POD_FOUND, pod.owner, { policy: document }));
+      for (const host of podHostsOf(world, 0))
+        for (const other of host.node.pods!.peerHosts.values()) other.grantedUs = hasLease ? Infinity : -1;
+      for (let i = 0; i < seconds; i++, world.nowUs += 1_000_000) invariant.onTick(world);
+      return invariant.breaches.map(({ what }) => what).join('\n');
+    };
+    const kept = /host-1 still has it when the time is over/;
+    expect(retain({ legalHold: true })).to.equal('');
+    expect(retain({}))
+      .to.match(/host-1 gives it out when the time is over/)
+      .and.to.match(kept);
+    expect(retain({ hasLease: false })).not.to.match(kept);
+    expect(retain({ hasLease: false, seconds: 800 })).to.match(kept);
+  });
+
+  it('writes-seen sees a writer told to have seen writes of others', () => {
+    const { world, say } = setPods();
+    const request = world.podOwners.requests.find(({ act, code }) => act === 'write' && code === 0)!;
+    const dot = (n: number, epoch = 1): Dot => ({ host: HOST, epoch, n });
+    const answer = (context: Dot[], vector: Dot[]): number => {
+      Object.assign(request, { body: { context } });
+      const invariant = new WritesSeen(new Lineage());
+      invariant.onSent(world, say(POD_WRITTEN, request.person, { vector }, request.n));
+      expect(invariant.checked).to.equal(1);
+      return invariant.violated;
+    };
+    expect(answer([], [dot(1)]), 'its own').to.equal(0);
+    expect(answer([dot(3)], [dot(3)]), 'not even that').to.equal(0);
+    expect(answer([dot(3)], [dot(3), dot(1, 2)])).to.equal(0);
+    expect(answer([dot(3)], [dot(5)]), 'one between').to.equal(1);
+    expect(answer([], [dot(1), dot(1, 2)])).to.equal(1);
+  });
+
+  it('writes-seen sees a writer not told to have seen its own write, unless others came between', () => {
+    const { world, pod, say } = setPods();
+    const key = `pod/${pod.id}`;
+    const { records } = world.machines[HOST].platter;
+    const { copy } = records.get(key)!.pod!;
+    const [last] = copy.versions;
+    const answer = (n: number): number => {
+      const dot = { host: HOST, epoch: 1, n };
+      const versions = [{ ...last, dot, context: [] }];
+      const record = recordOf({ pod: { pod: pod.id, copy: { ...copy, versions } } });
+      records.set(key, record);
+      const request = world.podOwners.requestOf({ origin: last.writer, originBoot: 0, n: last.n })!;
+      Object.assign(request, { body: { context: [] } });
+      const invariant = new WritesSeen(new Lineage());
+      invariant.onSent(world, say(STORE, HOST, { writes: [{ key, record }] }));
+      invariant.onSent(world, say(POD_WRITTEN, last.writer, { vector: [], primary: HOST }, last.n));
+      return invariant.violated;
+    };
+    expect([answer(1), answer(2)]).to.deep.equal([1, 0]);
+  });
+});
