@@ -209,9 +209,7 @@ export default tseslint.config(
   },
   {
     files: NODE_ROOMS.map((room) => `live/${room}/**/*.ts`),
-    rules: noImports(
-      notFrom('sim|viz(?!/own-names)|cli|test|bench', 'a live node runs without the simulator'),
-    ),
+    rules: noImports(notFrom('sim|viz|cli|test|bench', 'a live node runs without the simulator')),
   },
   {
     files: ['live/client/**/*.ts'],
@@ -239,7 +237,10 @@ export default tseslint.config(
   {
     files: ['viz/**/*.ts'],
     rules: noImports(
-      notFrom('core|live|cli|test|bench', 'the window reads frames, never the core’s insides'),
+      notFrom(
+        'core|live(?!/base/host-check)|cli|test|bench',
+        'the window reads frames, never the core’s insides',
+      ),
     ),
   },
   { files: ['**/*.test.ts'], rules: { 'max-lines': 'off' } },
