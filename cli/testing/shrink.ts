@@ -7,10 +7,10 @@ import { writeHarm, writeUnderStorm } from '../../sim/explore/story-under-storm.
 import { makeFolder } from '../../sim/record/files.ts';
 import { drawStorm, underStorm } from '../../sim/scenario/nemesis/nemesis.ts';
 import { runSeeds } from '../../sim/explore/pool.ts';
-import { formatWritten, moveWritten } from '../../sim/scenario/format-written.ts';
+import { formatWritten, moveWritten } from '../../sim/scenario/format-yaml.ts';
 import { wrapResolved } from '../../sim/scenario/resolved-file.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
-import { readWritten, type Written } from '../../sim/scenario/written.ts';
+import { readWritten, type Written } from '../../sim/scenario/raw-scenario.ts';
 import { shrinkStorm, shrinkWhile } from '../../sim/explore/shrink.ts';
 import { loadToRun } from '../terminal/load-scenario.ts';
 import { counted, say } from '../terminal/lines.ts';

@@ -1,6 +1,6 @@
 /** Reads a tariff file, which uses the keys of `economy` in scenarios. */
 import { isAlias, isMap, isNode, isScalar, isSeq, LineCounter, parseDocument } from 'yaml';
-import { findMisreadings, findTypo } from '../../sim/scenario/misreadings.ts';
+import { findMisreadings, findTypo } from '../../sim/scenario/yaml-pitfalls.ts';
 import { hintOf } from './change-text.ts';
 import { TERMS, type WantedTariff } from './tariff-text.ts';
 

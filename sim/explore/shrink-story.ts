@@ -1,6 +1,6 @@
 import { hashScenario } from '../scenario/hash.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
-import { resolveWritten, type Written } from '../scenario/written.ts';
+import { resolveWritten, type Written } from '../scenario/raw-scenario.ts';
 import { findFailure, type Failure } from './first-failure.ts';
 import { SMALLER, withoutWord, wordsOf } from './smaller-stories.ts';
 import { shorten, writeHarm } from './story-under-storm.ts';

@@ -1,7 +1,7 @@
 import { fewerOf } from '../scenario/nemesis/smaller.ts';
 import { parseDuration, parseGap } from '../scenario/units.ts';
 import { writeDuration } from '../scenario/write-quantities.ts';
-import type { Written } from '../scenario/written.ts';
+import type { Written } from '../scenario/raw-scenario.ts';
 import { shorten } from './story-under-storm.ts';
 
 type Fields = Readonly<Record<string, unknown>>;

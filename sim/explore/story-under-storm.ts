@@ -20,7 +20,7 @@ import { withGovernance } from '../scenario/write-governance.ts';
 import { writeDuration, writeShare } from '../scenario/write-quantities.ts';
 import { writePeering } from '../scenario/places/write-peerings.ts';
 import { writeVariant } from '../scenario/write-variant.ts';
-import type { Written } from '../scenario/written.ts';
+import type { Written } from '../scenario/raw-scenario.ts';
 import { ODD_HOST, withMorePods, type MorePods } from '../scenario/nemesis/more-pods.ts';
 
 type Entry = Readonly<Record<string, unknown>>;

@@ -1,7 +1,7 @@
 import type { z } from 'zod';
 import { suggestAmounts } from './amounts.ts';
 import { MODEL, ONE_NUMBER, oneOf } from './fields.ts';
-import { STRANGE_SPACE } from './misreadings.ts';
+import { STRANGE_SPACE } from './yaml-pitfalls.ts';
 import { AN_AMOUNT, ONE_AMOUNT } from './money.ts';
 import { numbersOf } from './numbers.ts';
 import { type Problem } from './scenario-error.ts';

@@ -2,7 +2,7 @@ import { regionsOf, SEATS_OF_REGION } from '../../core/governance/rules/scopes.t
 import { COUNCIL_TRACKS, REGION_TRACKS } from '../../core/governance/rules/tracks.ts';
 import { SECOND_US } from '../../core/kernel/time.ts';
 import { MAX_OPERATORS } from '../../core/schema/admission-documents.ts';
-import type { Ground } from './fault-stage.ts';
+import type { Ground } from './faults/fault-context.ts';
 import type { FederationGovernance, WrittenScope } from './governance-schema.ts';
 import type { Body } from './resolve-operators.ts';
 import { decidedUs, resolveScope, type Written } from './resolve-scope.ts';

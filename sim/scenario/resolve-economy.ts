@@ -1,7 +1,7 @@
 import { HOUR_US, MINUTE_US, NEVER_US, SECOND_US } from '../../core/kernel/time.ts';
 import type { Parameters } from '../../core/schema/parameters.ts';
 import type { Economy, WrittenSpending, WrittenTariff } from './economy-schema.ts';
-import type { Ground } from './fault-stage.ts';
+import type { Ground } from './faults/fault-context.ts';
 import type { Money } from './money.ts';
 import type {
   ResolvedEconomy,

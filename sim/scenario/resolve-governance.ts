@@ -1,6 +1,6 @@
 import { CLUSTER_TRACKS } from '../../core/governance/rules/tracks.ts';
 import { SECOND_US } from '../../core/kernel/time.ts';
-import type { Ground } from './fault-stage.ts';
+import type { Ground } from './faults/fault-context.ts';
 import type { FederationGovernance } from './governance-schema.ts';
 import { findScopes, resolveAssemblies } from './resolve-assemblies.ts';
 import { resolveNodeWords } from './faults/resolve-node-faults.ts';

@@ -1,5 +1,5 @@
 import { coversRegion } from '../../core/schema/regions.ts';
-import type { Ground } from './fault-stage.ts';
+import type { Ground } from './faults/fault-context.ts';
 import { placeOfWord } from './places/resolve-places.ts';
 import type { ResolvedTariff } from './resolved-economy.ts';
 import type { ResolvedNode } from './resolved.ts';

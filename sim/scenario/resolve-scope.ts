@@ -6,7 +6,7 @@ import {
   type Track,
 } from '../../core/governance/rules/tracks.ts';
 import { SECOND_US } from '../../core/kernel/time.ts';
-import type { Ground } from './fault-stage.ts';
+import type { Ground } from './faults/fault-context.ts';
 import type {
   FederationGovernance,
   WrittenPeople,

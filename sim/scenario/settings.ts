@@ -1,5 +1,5 @@
 import { parseDocument } from 'yaml';
-import { keepAmbiguousNumbers } from './misreadings.ts';
+import { keepAmbiguousNumbers } from './yaml-pitfalls.ts';
 import type { Problems } from './problems.ts';
 import { ScenarioError } from './scenario-error.ts';
 import { didYouMean, nearestSpelling } from '../../core/kernel/did-you-mean.ts';

@@ -11,7 +11,7 @@ import {
   type Pair,
   type YAMLMap,
 } from 'yaml';
-import { findMisreadings, findTypo, keepAmbiguousNumbers, type Misreading } from './misreadings.ts';
+import { findMisreadings, findTypo, keepAmbiguousNumbers, type Misreading } from './yaml-pitfalls.ts';
 import { type Problem } from './scenario-error.ts';
 import { didYouMean } from '../../core/kernel/did-you-mean.ts';
 

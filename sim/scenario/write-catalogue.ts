@@ -3,7 +3,7 @@ import { groupOf } from './nemesis/variants.ts';
 import { withOfGroups } from './places/write-computers.ts';
 import type { ResolvedModel, ResolvedNode } from './resolved.ts';
 import { writeDuration, writeShare, writeSize } from './write-quantities.ts';
-import type { Written } from './written.ts';
+import type { Written } from './raw-scenario.ts';
 
 /**
  * The sections of a story that say what a model is like, who has it and who asks for it, with this instead.

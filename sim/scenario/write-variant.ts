@@ -3,7 +3,7 @@ import type { ClusterChange, GroupChange, Variant } from './nemesis/variants.ts'
 import type { ResolvedAudit } from './trust/resolved-audits.ts';
 import type { ResolvedVouch } from './trust/resolved-vouches.ts';
 import { writeDuration, writeShare } from './write-quantities.ts';
-import type { Written } from './written.ts';
+import type { Written } from './raw-scenario.ts';
 
 type Entry = Readonly<Record<string, unknown>>;
 

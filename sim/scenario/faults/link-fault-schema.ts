@@ -10,7 +10,7 @@ import {
   quantilesField,
   sizeField,
 } from '../fields.ts';
-import { HARMED_MESSAGES } from './harmed-messages.ts';
+import { HARMED_MESSAGES } from './faultable-messages.ts';
 import { placesField } from '../places/place-fields.ts';
 
 /** What is written of harm to the network, by kind of fault. */

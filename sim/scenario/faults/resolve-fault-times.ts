@@ -1,7 +1,7 @@
 import { ERROR_CODES } from '../../../core/schema/outcomes.ts';
 import type { Fault } from './fault-schema.ts';
 import { WORLD_EVENTS, type SubjectKind, type WorldEvent } from '../../base/world-events.ts';
-import type { Stage } from '../fault-stage.ts';
+import type { Stage } from './fault-context.ts';
 import { MOST_TIMES, MOST_TURNS } from './fault-times-schema.ts';
 import { resolveNodeWords } from './resolve-node-faults.ts';
 import { resolvePlaces } from '../places/resolve-places.ts';

@@ -1,4 +1,4 @@
-import type { EffectOf, Ground, ResolveEffects, Stage } from '../fault-stage.ts';
+import type { EffectOf, Ground, ResolveEffects, Stage } from './fault-context.ts';
 import { resolveTimes } from './resolve-fault-times.ts';
 import { LINK_EFFECTS } from './resolve-link-faults.ts';
 import { NODE_EFFECTS } from './resolve-node-faults.ts';

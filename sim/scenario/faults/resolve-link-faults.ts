@@ -1,4 +1,4 @@
-import type { EffectOf, ResolveEffects, Stage } from '../fault-stage.ts';
+import type { EffectOf, ResolveEffects, Stage } from './fault-context.ts';
 import type { OnLinksWritten } from './link-fault-schema.ts';
 import { resolveLinks, type Links } from '../places/resolve-links.ts';
 import type { LinkFault, ResolvedLinkFault } from './resolved-link-faults.ts';

@@ -1,6 +1,6 @@
 import { WIRE_VERSION } from '../../../core/node/codec.ts';
 import type { Fault } from './fault-schema.ts';
-import type { Ground, ResolveEffects, Stage } from '../fault-stage.ts';
+import type { Ground, ResolveEffects, Stage } from './fault-context.ts';
 import { placeOfWord } from '../places/resolve-places.ts';
 import type { ResolvedNodeFault } from './resolved-node-faults.ts';
 import type { Place } from '../source.ts';

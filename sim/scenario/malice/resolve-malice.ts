@@ -1,5 +1,5 @@
 import type { z } from 'zod';
-import type { Ground } from '../fault-stage.ts';
+import type { Ground } from '../faults/fault-context.ts';
 import type { maliceSchema } from './malice-schema.ts';
 import { resolveNodeWords } from '../faults/resolve-node-faults.ts';
 import { LIARS_ABOUT_REGIONS, TYPE_OF_ROLE, type ResolvedMalice } from './resolved-malice.ts';

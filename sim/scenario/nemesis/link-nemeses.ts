@@ -1,5 +1,5 @@
 import fc from 'fast-check';
-import { HARMED_MESSAGES } from '../faults/harmed-messages.ts';
+import { HARMED_MESSAGES } from '../faults/faultable-messages.ts';
 import { apartOf, halvesOf, ringOf, type Shape } from '../faults/link-shapes.ts';
 import type { Lasting } from '../faults/resolved-faults.ts';
 import type { LinkFault, OnLinks, ResolvedLinkFault } from '../faults/resolved-link-faults.ts';

@@ -1,6 +1,6 @@
 import { findPolicyFault } from '../../../core/schema/location-policy.ts';
 import { podNamesOf } from '../../people/pod-names.ts';
-import type { Ground } from '../fault-stage.ts';
+import type { Ground } from '../faults/fault-context.ts';
 import { ORDER_KINDS, type WrittenOrder } from './order-schema.ts';
 import { readParameters } from '../parameters-schema.ts';
 import { resolveNodeWords } from '../faults/resolve-node-faults.ts';

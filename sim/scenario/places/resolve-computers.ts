@@ -1,5 +1,5 @@
 import type { Computer } from './computer-schema.ts';
-import type { Ground } from '../fault-stage.ts';
+import type { Ground } from '../faults/fault-context.ts';
 import { resolveNodeWords } from '../faults/resolve-node-faults.ts';
 import type { ResolvedComputer } from '../resolved.ts';
 import type { Item } from '../sections.ts';

@@ -1,4 +1,4 @@
-import type { Stage } from '../fault-stage.ts';
+import type { Stage } from '../faults/fault-context.ts';
 import type { OnLinksWritten } from '../faults/link-fault-schema.ts';
 import { apartOf, halvesOf, ringOf, type Shape } from '../faults/link-shapes.ts';
 import { resolveNodeWords } from '../faults/resolve-node-faults.ts';

@@ -1,6 +1,6 @@
 import { MAX_AUDITS } from '../../../core/schema/standing-documents.ts';
 import type { Audits } from './audit-schema.ts';
-import type { Ground } from '../fault-stage.ts';
+import type { Ground } from '../faults/fault-context.ts';
 import { resolveNodeWords } from '../faults/resolve-node-faults.ts';
 import type { ResolvedAudit } from './resolved-audits.ts';
 import type { Item } from '../sections.ts';

@@ -1,5 +1,5 @@
 import { MAX_SUBJECTS } from '../../../core/schema/standing-documents.ts';
-import type { Ground } from '../fault-stage.ts';
+import type { Ground } from '../faults/fault-context.ts';
 import { resolveNodeWords } from '../faults/resolve-node-faults.ts';
 import { trustOf } from '../places/resolve-nodes.ts';
 import type { ResolvedVouch } from './resolved-vouches.ts';

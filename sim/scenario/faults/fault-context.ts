@@ -1,10 +1,10 @@
-import type { Problems } from './problems.ts';
-import type { Fault } from './faults/fault-schema.ts';
-import type { ResolvedNode } from './resolved.ts';
-import type { Lasting, ResolvedFault } from './faults/resolved-faults.ts';
-import type { Cluster } from './schema.ts';
-import type { Items } from './sections.ts';
-import type { Place } from './source.ts';
+import type { Problems } from '../problems.ts';
+import type { Fault } from './fault-schema.ts';
+import type { ResolvedNode } from '../resolved.ts';
+import type { Lasting, ResolvedFault } from './resolved-faults.ts';
+import type { Cluster } from '../schema.ts';
+import type { Items } from '../sections.ts';
+import type { Place } from '../source.ts';
 
 /** What there is to be harmed. */
 export interface Ground {

@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { dirname, relative, resolve } from 'node:path';
 import { Document, isCollection, isMap, isPair, isScalar, isSeq, parse } from 'yaml';
 import { scenarioSchema } from './schema.ts';
-import type { Written } from './written.ts';
+import type { Written } from './raw-scenario.ts';
 
 const COLUMNS = 100;
 
