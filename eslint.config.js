@@ -187,7 +187,7 @@ export default tseslint.config(
         {
           patterns: [
             {
-              regex: 'core/(?!node/(?:kinds|protocol)\\.ts$)',
+              regex: 'core/(?!(?:schema/kinds|node/protocol)\\.ts$)',
               allowTypeImports: true,
               message: 'invariants import the types of the core and its table of kinds',
             },

@@ -1,6 +1,6 @@
 import { parseArgs } from 'node:util';
 import { createRandom, drawBelow } from '../core/kernel/rng.ts';
-import type { Candidate } from '../core/node/kinds.ts';
+import type { Candidate } from '../core/schema/kinds.ts';
 import { DEFAULT_PARAMETERS } from '../core/schema/parameters.ts';
 import type { Targets } from '../core/requests/breaker.ts';
 import { decide, type Asker } from '../core/requests/decide.ts';

@@ -1,5 +1,5 @@
 import { parseArgs } from 'node:util';
-import { NOTE_DEAD, NOTE_SUSPECTED, type Noted } from '../core/node/kinds.ts';
+import { NOTE_DEAD, NOTE_SUSPECTED, type Noted } from '../core/schema/kinds.ts';
 import type { Parameters } from '../core/schema/parameters.ts';
 import type { ResolvedFault, ResolvedScenario } from '../sim/scenario/resolved.ts';
 import { World } from '../sim/world/world.ts';

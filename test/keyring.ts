@@ -1,5 +1,5 @@
 import type { Envelope } from '../core/kernel/envelope.ts';
-import * as kinds from '../core/node/kinds.ts';
+import * as kinds from '../core/schema/kinds.ts';
 import type { SealedContents } from '../sim/base/sealed-contents.ts';
 
 /** The KEYS of a node in a rig, signatures apart: it answers at once, and holds what it holds through a crash. */

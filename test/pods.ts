@@ -1,6 +1,6 @@
 import type { Peer } from '../core/kernel/peers.ts';
 import type { Envelope } from '../core/kernel/envelope.ts';
-import * as kinds from '../core/node/kinds.ts';
+import * as kinds from '../core/schema/kinds.ts';
 import type { Ref } from '../core/kernel/shape.ts';
 import {
   EMPTY_CONSENT_LOG,

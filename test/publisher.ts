@@ -1,7 +1,7 @@
 import type { Peer } from '../core/kernel/peers.ts';
 import { recordOf, type DiskRecord } from '../core/schema/disk-records.ts';
 import type { Envelope } from '../core/kernel/envelope.ts';
-import * as kinds from '../core/node/kinds.ts';
+import * as kinds from '../core/schema/kinds.ts';
 import {
   STABLE,
   type Channel,

@@ -4,7 +4,7 @@ import type { Manifest } from '../core/schema/manifest.ts';
 import type { DetectorName, NodeConfig } from '../core/schema/config.ts';
 import { copyEnvelope, Envelope, Outbox } from '../core/kernel/envelope.ts';
 import type { DiskRecord } from '../core/schema/disk-records.ts';
-import * as kinds from '../core/node/kinds.ts';
+import * as kinds from '../core/schema/kinds.ts';
 import { boot, receive, wake } from '../core/node/node.ts';
 import { createNode, type Node } from '../core/node/node-state.ts';
 import { DEFAULT_PARAMETERS, type Parameters } from '../core/schema/parameters.ts';

@@ -1,6 +1,6 @@
 import { DISK_FINE } from '../core/schema/disk-conditions.ts';
 import { MAX_DISK_PAGE, type DiskRecord } from '../core/schema/disk-records.ts';
-import type { Loaded, Store } from '../core/node/kinds.ts';
+import type { Loaded, Store } from '../core/schema/kinds.ts';
 
 /** What a sound disk answers to LOAD. */
 export function pageOf(disk: ReadonlyMap<string, DiskRecord>, after = ''): Loaded {

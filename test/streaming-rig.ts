@@ -1,6 +1,6 @@
 import type { Envelope } from '../core/kernel/envelope.ts';
 import { ACCELERATOR } from '../core/kernel/peers.ts';
-import * as kinds from '../core/node/kinds.ts';
+import * as kinds from '../core/schema/kinds.ts';
 import { ERROR_CODES } from '../core/schema/outcomes.ts';
 import type { RequestSpec } from '../core/schema/request-spec.ts';
 import { envelopeOf, type Rig } from './rig.ts';

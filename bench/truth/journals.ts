@@ -13,7 +13,7 @@ import {
   type Answer,
   type Infer,
   type Noted,
-} from '../../core/node/kinds.ts';
+} from '../../core/schema/kinds.ts';
 import type { RequestSpec } from '../../core/schema/request-spec.ts';
 import { readRoster } from '../../live/node/config.ts';
 import type { RunningNode } from '../../live/pilot/federation.ts';

@@ -2,7 +2,7 @@
 import { io, type Socket } from 'socket.io-client';
 import { decodeEnvelope, Encoder } from '../../core/node/codec.ts';
 import { Envelope } from '../../core/kernel/envelope.ts';
-import { REFUSED, type Refused } from '../../core/node/kinds.ts';
+import { REFUSED, type Refused } from '../../core/schema/kinds.ts';
 import { ERROR_CODES } from '../../core/schema/outcomes.ts';
 import type { Carried } from '../base/frames.ts';
 import { Hearer, joinContents, readNonce, Speaker } from '../base/frames.ts';

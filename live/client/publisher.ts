@@ -1,6 +1,6 @@
 /** A publisher's operations: sign a packed model, upload it to a node, point the stable channel at it, and withdraw it. */
 import type { Ref } from '../../core/kernel/shape.ts';
-import { HOLDER, MODEL_NEWS, MODEL_STOCK } from '../../core/node/kinds.ts';
+import { HOLDER, MODEL_NEWS, MODEL_STOCK } from '../../core/schema/kinds.ts';
 import {
   MAX_CHUNK_BYTES,
   MAX_PAGE,

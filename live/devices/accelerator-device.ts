@@ -12,7 +12,7 @@ import {
   MODEL_UNLOADED,
   UNLOAD_MODEL,
   type Infer,
-} from '../../core/node/kinds.ts';
+} from '../../core/schema/kinds.ts';
 import type { LoadModel, ModelLoaded } from '../../core/schema/model-bodies.ts';
 import { hashBytes, type Identity } from '../base/identity.ts';
 import type { Backend } from '../inference/task.ts';

@@ -14,7 +14,7 @@ import {
   type DiskWrite,
 } from '../../core/schema/disk-records.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
-import { LOAD, LOADED, STORE, STORED, type Load, type Loaded, type Store } from '../../core/node/kinds.ts';
+import { LOAD, LOADED, STORE, STORED, type Load, type Loaded, type Store } from '../../core/schema/kinds.ts';
 import { KNOWN_HOSTS_KEY } from '../../core/schema/pod-records.ts';
 import { ContentFiles, refsOf } from './content-files.ts';
 import type { Contents } from './contents.ts';

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import type { Envelope } from '../../core/kernel/envelope.ts';
-import * as kinds from '../../core/node/kinds.ts';
+import * as kinds from '../../core/schema/kinds.ts';
 import type { Ref } from '../../core/kernel/shape.ts';
 import type { Contents } from './contents.ts';
 import type { Device, Respond } from './device.ts';

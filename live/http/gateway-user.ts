@@ -14,7 +14,7 @@ import {
   type Answer,
   type Piece,
   type Refused,
-} from '../../core/node/kinds.ts';
+} from '../../core/schema/kinds.ts';
 import {
   ERROR_CODES,
   INVALID_REQUEST,

@@ -1,6 +1,6 @@
 /** What the HTTP side of a node answers when it does not answer what was asked for; one form for all of it. */
 import type { Request, Response } from 'express';
-import type { Refused } from '../../core/node/kinds.ts';
+import type { Refused } from '../../core/schema/kinds.ts';
 import {
   ERROR_CODES,
   isDefinite,

@@ -3,7 +3,7 @@ import { hostname } from 'node:os';
 import express, { type ErrorRequestHandler, type Express, type Request, type Response } from 'express';
 import { isStarted } from '../../core/membership/members.ts';
 import { READY, type Node } from '../../core/node/node-state.ts';
-import type { Refused } from '../../core/node/kinds.ts';
+import type { Refused } from '../../core/schema/kinds.ts';
 import { loadOf } from '../../core/inference/load.ts';
 import { OVERLOADED } from '../../core/schema/outcomes.ts';
 import { effectiveTrust, TRUST_LEVELS } from '../../core/trust/attestation.ts';

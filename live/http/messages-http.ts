@@ -1,7 +1,7 @@
 /** What features take from people, for programs: any message of theirs as JSON, said in the name of the gateway's user. */
 import type { Express, RequestHandler } from 'express';
 import { FEATURES } from '../../core/node/features.ts';
-import { REFUSED, type Refused } from '../../core/node/kinds.ts';
+import { REFUSED, type Refused } from '../../core/schema/kinds.ts';
 import { KINDS, nameOfKind } from '../../core/node/protocol.ts';
 import { OVERLOADED, UNKNOWN_OUTCOME } from '../../core/schema/outcomes.ts';
 import { PeerTableFull } from '../base/identity.ts';

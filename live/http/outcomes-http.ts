@@ -1,7 +1,7 @@
 /** `POST /v1/ask`: questions to a gateway, in the name of its user, or, signed, in one's own. */
 import type { Express, RequestHandler, Response } from 'express';
 import { useShape, type Use } from '../../core/economy/ledger/documents.ts';
-import type { Refused } from '../../core/node/kinds.ts';
+import type { Refused } from '../../core/schema/kinds.ts';
 import {
   DEADLINE_EXCEEDED,
   NO_ELIGIBLE_NODE,

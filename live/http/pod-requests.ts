@@ -1,7 +1,7 @@
 /** People who come to a gateway over HTTP with keys of their own: what they want of pods is said in their name. */
 import type { Peer } from '../../core/kernel/peers.ts';
 import { Envelope } from '../../core/kernel/envelope.ts';
-import { REFUSED, type Refused } from '../../core/node/kinds.ts';
+import { REFUSED, type Refused } from '../../core/schema/kinds.ts';
 import { ERROR_CODES, OK, OVERLOADED } from '../../core/schema/outcomes.ts';
 import type { LiveNode, Visitors } from '../node/live-node.ts';
 

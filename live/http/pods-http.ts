@@ -1,7 +1,7 @@
 /** Pods over HTTP (§6): what owners, and those whom they let read, want of them; each request is signed by whoever asks. */
 import type { Express, Request, Response } from 'express';
 import type { Peer } from '../../core/kernel/peers.ts';
-import * as kinds from '../../core/node/kinds.ts';
+import * as kinds from '../../core/schema/kinds.ts';
 import type { Shape } from '../../core/kernel/shape.ts';
 import {
   consentLogShape,

@@ -1,6 +1,6 @@
 /** Agents of people with keys of their own (R4-6): a plan that its owner has signed is looked at, and begun in the owner's name. */
 import type { Peer } from '../../core/kernel/peers.ts';
-import { POD_CONSENT, type Refused } from '../../core/node/kinds.ts';
+import { POD_CONSENT, type Refused } from '../../core/schema/kinds.ts';
 import type { Ref } from '../../core/kernel/shape.ts';
 import {
   AGENT_USE,

@@ -7,7 +7,7 @@ import type { Ref } from '../../core/kernel/shape.ts';
 import type { Carried } from '../base/frames.ts';
 import { ContentGrants, isGrant } from './content-grants.ts';
 import { fetchContent, type FetchEnd } from './content-fetch.ts';
-import { CHUNK, MODEL_STOCK } from '../../core/node/kinds.ts';
+import { CHUNK, MODEL_STOCK } from '../../core/schema/kinds.ts';
 import { isContentOf, MAX_CONTENT_BYTES, type Contents } from '../devices/contents.ts';
 
 /** Chunks of models up to this size go in frames like all else, larger ones are fetched. */

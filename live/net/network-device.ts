@@ -1,5 +1,5 @@
 import type { Envelope } from '../../core/kernel/envelope.ts';
-import { DIAL, DIALLED, type Dial, type Dialled, type Route } from '../../core/node/kinds.ts';
+import { DIAL, DIALLED, type Dial, type Dialled, type Route } from '../../core/schema/kinds.ts';
 import type { Device, Respond } from '../devices/device.ts';
 import type { LiveIds } from '../base/identity.ts';
 import { dial, hrefOf } from './link.ts';

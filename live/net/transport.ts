@@ -7,7 +7,7 @@ import type { Server as HttpServer } from 'node:http';
 import { Server, type Socket } from 'socket.io';
 import { decodeEnvelope, MAX_ENVELOPE_BYTES } from '../../core/node/codec.ts';
 import { Envelope } from '../../core/kernel/envelope.ts';
-import { STORE, typeOfKind } from '../../core/node/kinds.ts';
+import { STORE, typeOfKind } from '../../core/schema/kinds.ts';
 import { KINDS } from '../../core/node/protocol.ts';
 import { visitRefs, type Ref } from '../../core/kernel/shape.ts';
 import { ContentCarrier, type Fault } from './content-transfer.ts';

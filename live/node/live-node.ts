@@ -7,7 +7,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { addressOf } from '../../core/membership/members.ts';
 import { ACCELERATOR, DISK, NETWORK } from '../../core/kernel/peers.ts';
 import { Envelope } from '../../core/kernel/envelope.ts';
-import { CONTENT_FALSE, DIALLED, NOTE_LIED, type Dialled, type Noted } from '../../core/node/kinds.ts';
+import { CONTENT_FALSE, DIALLED, NOTE_LIED, type Dialled, type Noted } from '../../core/schema/kinds.ts';
 import type { ContentFalse } from '../../core/schema/model-bodies.ts';
 import type { Boot } from '../../core/node/node.ts';
 import { createNode } from '../../core/node/node-state.ts';

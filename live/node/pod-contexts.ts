@@ -3,7 +3,7 @@
  * up, they are nowhere on this node, if it does not keep the pod itself (R6.1-2).
  */
 import type { Envelope } from '../../core/kernel/envelope.ts';
-import { POD_FOUND } from '../../core/node/kinds.ts';
+import { POD_FOUND } from '../../core/schema/kinds.ts';
 import type { Node } from '../../core/node/node-state.ts';
 import type { PodFound } from '../../core/schema/pod-records.ts';
 import type { Contents } from '../devices/contents.ts';

@@ -1,7 +1,7 @@
 /** The console of a live node inside its own process, and the interface of §5.1 over it. */
 import type { Peer } from '../../core/kernel/peers.ts';
 import { Envelope } from '../../core/kernel/envelope.ts';
-import { PENDING } from '../../core/node/kinds.ts';
+import { PENDING } from '../../core/schema/kinds.ts';
 import type { Node } from '../../core/node/node-state.ts';
 import { NodeDiscovery, type JoinOptions, type NodeConsole } from '../../sim/conform/cluster-discovery.ts';
 import { idOfConsole } from '../base/identity.ts';

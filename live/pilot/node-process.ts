@@ -14,7 +14,7 @@ import {
   NOTE_READY,
   NOTES,
   type Noted,
-} from '../../core/node/kinds.ts';
+} from '../../core/schema/kinds.ts';
 import { READY } from '../../core/node/node-state.ts';
 import { certificateOf } from '../../core/membership/affiliation.ts';
 import { hasType } from '../../core/schema/manifest.ts';

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import type { Logger } from 'pino';
 import type { Peer } from '../../core/kernel/peers.ts';
 import type { Join } from '../../core/membership/affiliation-bodies.ts';
-import { JOIN, JOINED } from '../../core/node/kinds.ts';
+import { JOIN, JOINED } from '../../core/schema/kinds.ts';
 import { certify } from '../../sim/base/configure.ts';
 import { Caller, readFrom } from '../client/caller.ts';
 import { DecisionLog } from '../client/decision-log.ts';

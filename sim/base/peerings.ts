@@ -1,7 +1,7 @@
 import type { Pure } from '../../core/kernel/peers.ts';
 import type { Revocation } from '../../core/schema/border-documents.ts';
 import { peeringHash, revocationHash } from '../../core/peering/peering.ts';
-import type { PeeringNews } from '../../core/node/kinds.ts';
+import type { PeeringNews } from '../../core/schema/kinds.ts';
 import { mintPeering, signWith, type Registrar } from './agreements.ts';
 import type { ResolvedPeering, ResolvedScenario } from '../scenario/resolved.ts';
 

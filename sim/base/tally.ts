@@ -1,4 +1,4 @@
-import { TYPES } from '../../core/node/kinds.ts';
+import { TYPES } from '../../core/schema/kinds.ts';
 import { KINDS } from '../../core/node/protocol.ts';
 import { REFUSALS } from '../../core/base/refusals.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';

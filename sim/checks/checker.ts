@@ -12,7 +12,7 @@ import {
   REFUSED,
   type Noted,
   type Refused,
-} from '../../core/node/kinds.ts';
+} from '../../core/schema/kinds.ts';
 import { KINDS } from '../../core/node/protocol.ts';
 import { AGENT_STATES } from '../../core/schema/agent-plan.ts';
 import { ERROR_CODES, OK, STAGES } from '../../core/schema/outcomes.ts';

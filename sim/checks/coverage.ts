@@ -8,7 +8,7 @@ import {
   PLACEMENTS,
   type Noted,
   type Refused,
-} from '../../core/node/kinds.ts';
+} from '../../core/schema/kinds.ts';
 import { KINDS } from '../../core/node/protocol.ts';
 import { REFUSALS } from '../../core/base/refusals.ts';
 import { AGENT_BEGUN, AGENT_STATES } from '../../core/schema/agent-plan.ts';

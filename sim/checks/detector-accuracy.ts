@@ -15,7 +15,7 @@ import {
   NOTES,
   PING,
   type Noted,
-} from '../../core/node/kinds.ts';
+} from '../../core/schema/kinds.ts';
 import { CUTS } from '../base/link-harm.ts';
 import type { Machine } from '../world/machine.ts';
 import type { WorldEvent } from '../base/world-events.ts';

@@ -1,5 +1,5 @@
 import type { Envelope } from '../../core/kernel/envelope.ts';
-import { NOTES } from '../../core/node/kinds.ts';
+import { NOTES } from '../../core/schema/kinds.ts';
 import { KINDS } from '../../core/node/protocol.ts';
 import type { Invariant, Subject, Watches } from '../invariants/invariant.ts';
 import type { Machine } from '../world/machine.ts';

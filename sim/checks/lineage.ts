@@ -17,7 +17,7 @@ import {
   type Piece,
   type Sealed,
   type Wrapped,
-} from '../../core/node/kinds.ts';
+} from '../../core/schema/kinds.ts';
 import type { RequestSpec } from '../../core/schema/request-spec.ts';
 import { refsIn } from '../base/contents.ts';
 import type { Machine } from '../world/machine.ts';

@@ -3,7 +3,7 @@ import { DISK, KEYS } from '../../core/kernel/peers.ts';
 import { copyEnvelope, Envelope, Outbox } from '../../core/kernel/envelope.ts';
 import { boot, receive, wake } from '../../core/node/node.ts';
 import { createNode, READY, type Node } from '../../core/node/node-state.ts';
-import { LOAD, LOADED, SIGN, SIGNED, STORE, STORED, type Load } from '../../core/node/kinds.ts';
+import { LOAD, LOADED, SIGN, SIGNED, STORE, STORED, type Load } from '../../core/schema/kinds.ts';
 import { DISK_FINE } from '../../core/schema/disk-conditions.ts';
 import { SET } from '../../core/settings/settings.ts';
 import { load } from '../devices/disk.ts';

@@ -11,7 +11,7 @@ import {
   type Clusters,
   type ListedCluster,
   type Refused,
-} from '../../core/node/kinds.ts';
+} from '../../core/schema/kinds.ts';
 import type { Node } from '../../core/node/node-state.ts';
 import { isStarted } from '../../core/membership/members.ts';
 import { ERROR_CODES, isRetryable } from '../../core/schema/outcomes.ts';

@@ -13,7 +13,7 @@ import {
   PENDING,
   PING,
   type Clusters,
-} from '../../core/node/kinds.ts';
+} from '../../core/schema/kinds.ts';
 import { NOT_ADMITTED, NOT_READY } from '../../core/schema/outcomes.ts';
 import { admissionHash } from '../../core/trust/admission.ts';
 import type { AdmissionTerms, Certificate } from '../../core/schema/admission-documents.ts';

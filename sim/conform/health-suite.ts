@@ -1,7 +1,7 @@
 import { ALIVE } from '../../core/membership/member.ts';
 import { SECOND_US } from '../../core/kernel/time.ts';
 import { hashManifest } from '../../core/schema/manifest-hash.ts';
-import { ACK, NACK, PING, PING_REQ } from '../../core/node/kinds.ts';
+import { ACK, NACK, PING, PING_REQ } from '../../core/schema/kinds.ts';
 import { failed, passed, untested, type Check, type Suite } from './exam.ts';
 import { until } from './speaker.ts';
 

@@ -1,4 +1,4 @@
-import { MODEL, MODEL_STATE, REFUSED, type Refused } from '../../core/node/kinds.ts';
+import { MODEL, MODEL_STATE, REFUSED, type Refused } from '../../core/schema/kinds.ts';
 import {
   ORDER_CHECK,
   ORDER_PULL,

@@ -11,7 +11,7 @@ import {
   MODEL_STATE,
   PAGE_WANTED,
   REFUSED,
-} from '../../core/node/kinds.ts';
+} from '../../core/schema/kinds.ts';
 import type { Channel, ModelEntry, Withdrawal } from '../../core/schema/model-documents.ts';
 import { hashOfPage, idOfEntry } from '../../core/models/hashes.ts';
 import {

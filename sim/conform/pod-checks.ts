@@ -7,7 +7,7 @@ import {
   POD_WRITE,
   POD_WRITTEN,
   REFUSED,
-} from '../../core/node/kinds.ts';
+} from '../../core/schema/kinds.ts';
 import type { Ref } from '../../core/kernel/shape.ts';
 import { COMPUTE_USE, READING_USE } from '../../core/schema/consent-documents.ts';
 import type { DataLocationPolicy } from '../../core/schema/location-policy.ts';

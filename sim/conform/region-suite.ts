@@ -1,5 +1,5 @@
 import { SECOND_US } from '../../core/kernel/time.ts';
-import { ANSWER, ASK, CROSS, REFUSED, RUN, type Answer } from '../../core/node/kinds.ts';
+import { ANSWER, ASK, CROSS, REFUSED, RUN, type Answer } from '../../core/schema/kinds.ts';
 import { coversRegion } from '../../core/schema/regions.ts';
 import {
   ELSEWHERE,

@@ -1,5 +1,5 @@
 import type { Peer } from '../../core/kernel/peers.ts';
-import { REFUSED, type Refused } from '../../core/node/kinds.ts';
+import { REFUSED, type Refused } from '../../core/schema/kinds.ts';
 import { ERROR_CODES, NOT_READY } from '../../core/schema/outcomes.ts';
 import type { Heard, Mouth, Wire } from './wire.ts';
 

@@ -4,7 +4,7 @@ import type { Manifest, ManifestVersion } from '../../core/schema/manifest.ts';
 import { ALIVE, DEAD, LEFT, SUSPECT, typesOf, type Member } from '../../core/membership/member.ts';
 import type { FindMembers, Members, GossipUpdates } from '../../core/membership/member-messages.ts';
 import { hashManifest } from '../../core/schema/manifest-hash.ts';
-import * as kinds from '../../core/node/kinds.ts';
+import * as kinds from '../../core/schema/kinds.ts';
 import type { ChunkWanted, FindHolders, Holder } from '../../core/schema/model-bodies.ts';
 import { NO_CAPABLE_NODE, NOT_READY } from '../../core/schema/outcomes.ts';
 import type { Certificate } from '../../core/schema/admission-documents.ts';

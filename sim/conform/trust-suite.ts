@@ -16,7 +16,7 @@ import {
   type Candidate,
   type Find,
   type Found,
-} from '../../core/node/kinds.ts';
+} from '../../core/schema/kinds.ts';
 import { TRUST_TOO_LOW } from '../../core/schema/outcomes.ts';
 import { attestationBytes } from '../../core/trust/attestation.ts';
 import { failed, passed, untested, type Check, type Exam, type Finding, type Suite } from './exam.ts';

@@ -1,7 +1,13 @@
 import { assert } from '../../core/kernel/assert.ts';
 import { hexWord } from '../../core/kernel/digest.ts';
 import { mixWord } from '../../core/kernel/rng.ts';
-import { INFERRED, MODEL_LOADED, MODEL_UNLOADED, type Infer, type Inferred } from '../../core/node/kinds.ts';
+import {
+  INFERRED,
+  MODEL_LOADED,
+  MODEL_UNLOADED,
+  type Infer,
+  type Inferred,
+} from '../../core/schema/kinds.ts';
 import type { LoadModel, ModelLoaded } from '../../core/schema/model-bodies.ts';
 import { FAILURE_INVALID } from '../../core/schema/infer-failures.ts';
 import type { Ref } from '../../core/kernel/shape.ts';

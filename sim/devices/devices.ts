@@ -28,7 +28,7 @@ import {
   type Sign,
   type TakeKey,
   type Wrap,
-} from '../../core/node/kinds.ts';
+} from '../../core/schema/kinds.ts';
 import type { LoadModel } from '../../core/schema/model-bodies.ts';
 import { infer, loadModel, unloadModel } from './accelerator.ts';
 import type { DeviceAnswer } from './device-answer.ts';

@@ -9,7 +9,7 @@ import {
   type DiskWrite,
 } from '../../core/schema/disk-records.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
-import { LOADED, STORED, type Load, type Loaded, type Store, type Stored } from '../../core/node/kinds.ts';
+import { LOADED, STORED, type Load, type Loaded, type Store, type Stored } from '../../core/schema/kinds.ts';
 import type { Ref, Shape } from '../../core/kernel/shape.ts';
 import { readerOf } from '../base/contents.ts';
 import { actingOn } from '../base/acting.ts';

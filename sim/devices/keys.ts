@@ -19,7 +19,7 @@ import {
   type TakeKey,
   type Wrap,
 } from '../../core/schema/key-kinds.ts';
-import { SIGNED, type Sign } from '../../core/node/kinds.ts';
+import { SIGNED, type Sign } from '../../core/schema/kinds.ts';
 import { actingOn } from '../base/acting.ts';
 import type { Machine } from '../world/machine.ts';
 import { drawKeyed } from '../engine/seeds.ts';

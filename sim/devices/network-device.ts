@@ -1,6 +1,6 @@
 import { assert } from '../../core/kernel/assert.ts';
 import { NOBODY } from '../../core/kernel/peers.ts';
-import { DIALLED, type Dial, type Dialled } from '../../core/node/kinds.ts';
+import { DIALLED, type Dial, type Dialled } from '../../core/schema/kinds.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import { CUTS } from '../base/link-harm.ts';
 import type { Machine } from '../world/machine.ts';

@@ -1,5 +1,5 @@
 import type { Envelope } from '../../core/kernel/envelope.ts';
-import type { Infer, Inferred, Piece } from '../../core/node/kinds.ts';
+import type { Infer, Inferred, Piece } from '../../core/schema/kinds.ts';
 import { FAILURE_TIMED_OUT } from '../../core/schema/infer-failures.ts';
 import { MAX_STREAM_US, PIECE_INTERVAL_US } from '../../core/schema/request-spec.ts';
 import type { ResolvedModel } from '../scenario/resolved.ts';

@@ -1,4 +1,4 @@
-import { TYPES } from '../../core/node/kinds.ts';
+import { TYPES } from '../../core/schema/kinds.ts';
 import { KINDS } from '../../core/node/protocol.ts';
 import type { Laid, Link } from '../world/network.ts';
 import type { LinkFault, ResolvedLinkFault } from '../scenario/faults/resolved-link-faults.ts';

@@ -1,6 +1,6 @@
 import type { Join } from '../../core/membership/affiliation-bodies.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
-import { JOIN } from '../../core/node/kinds.ts';
+import { JOIN } from '../../core/schema/kinds.ts';
 import type { Malice, Scene } from './malice.ts';
 
 /** A newcomer that says it listens where another does: whoever calls it back there finds that other. */

@@ -1,6 +1,6 @@
 import type { Manifest } from '../../core/schema/manifest.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
-import { BEAT, type Beat } from '../../core/node/kinds.ts';
+import { BEAT, type Beat } from '../../core/schema/kinds.ts';
 import { VERIFIED } from '../../core/trust/attestation.ts';
 import { announceAs } from './manifest-liar.ts';
 import type { Malice, Scene } from './malice.ts';

@@ -1,6 +1,6 @@
 import type { Attestation } from '../../core/schema/manifest.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
-import { MANIFEST, TESTIMONY, type Announcement } from '../../core/node/kinds.ts';
+import { MANIFEST, TESTIMONY, type Announcement } from '../../core/schema/kinds.ts';
 import { hashVouch } from '../../core/trust/standing-hashes.ts';
 import type { Malice, Scene } from './malice.ts';
 

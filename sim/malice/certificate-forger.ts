@@ -4,7 +4,7 @@ import { SECOND_US } from '../../core/kernel/time.ts';
 import type { FindMembers } from '../../core/membership/member-messages.ts';
 import { ALIVE, type Member } from '../../core/membership/member.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
-import { FIND_MEMBERS, GOSSIP, JOIN } from '../../core/node/kinds.ts';
+import { FIND_MEMBERS, GOSSIP, JOIN } from '../../core/schema/kinds.ts';
 import { admissionHash } from '../../core/trust/admission.ts';
 import type { AdmissionTerms, Certificate } from '../../core/schema/admission-documents.ts';
 import { genesisHash } from '../../core/trust/genesis.ts';

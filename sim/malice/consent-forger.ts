@@ -1,6 +1,6 @@
 import type { Peer } from '../../core/kernel/peers.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
-import { POD_READ } from '../../core/node/kinds.ts';
+import { POD_READ } from '../../core/schema/kinds.ts';
 import {
   DELEGATED,
   EXECUTE,

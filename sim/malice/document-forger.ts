@@ -7,7 +7,7 @@ import { nameOf } from '../../core/governance/documents/hashes.ts';
 import { GOVERNANCE_TOLD, type Told } from '../../core/governance/documents/gossip.ts';
 import { copyEnvelope, Envelope } from '../../core/kernel/envelope.ts';
 import { MS_US } from '../../core/kernel/time.ts';
-import { MODEL_NEWS } from '../../core/node/kinds.ts';
+import { MODEL_NEWS } from '../../core/schema/kinds.ts';
 import { KINDS } from '../../core/node/protocol.ts';
 import { alterSigned, type Choices } from './alterations.ts';
 import { choicesOf, type Malice, type Scene } from './malice.ts';

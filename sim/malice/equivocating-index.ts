@@ -1,6 +1,6 @@
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import type { Row, Rows } from '../../core/schema/registry-bodies.ts';
-import { FOUND, ROWS, type Found } from '../../core/node/kinds.ts';
+import { FOUND, ROWS, type Found } from '../../core/schema/kinds.ts';
 import { VERIFIED } from '../../core/trust/attestation.ts';
 import type { Malice, Scene } from './malice.ts';
 

@@ -1,6 +1,6 @@
 import { SECOND_US } from '../../core/kernel/time.ts';
 import { copyEnvelope, Envelope } from '../../core/kernel/envelope.ts';
-import { MANIFEST } from '../../core/node/kinds.ts';
+import { MANIFEST } from '../../core/schema/kinds.ts';
 import { announceAs } from './manifest-liar.ts';
 import type { Malice, Scene } from './malice.ts';
 

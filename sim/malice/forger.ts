@@ -1,7 +1,7 @@
 import type { Peer } from '../../core/kernel/peers.ts';
 import { SECOND_US } from '../../core/kernel/time.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
-import { BEAT, MANIFEST, type Announcement } from '../../core/node/kinds.ts';
+import { BEAT, MANIFEST, type Announcement } from '../../core/schema/kinds.ts';
 import type { Malice, Scene } from './malice.ts';
 
 /** Above all that an honest node says. */

@@ -1,5 +1,5 @@
 import type { Envelope } from '../../core/kernel/envelope.ts';
-import * as kinds from '../../core/node/kinds.ts';
+import * as kinds from '../../core/schema/kinds.ts';
 import { podIdOf } from '../../core/schema/pod-documents.ts';
 import type { PodPolicy } from '../../core/schema/pod-terms.ts';
 import type {

@@ -1,5 +1,5 @@
 import type { Envelope } from '../../core/kernel/envelope.ts';
-import { CHUNK } from '../../core/node/kinds.ts';
+import { CHUNK } from '../../core/schema/kinds.ts';
 import type { ChunkBrought } from '../../core/schema/model-bodies.ts';
 import type { Malice, Scene } from './malice.ts';
 

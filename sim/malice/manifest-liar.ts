@@ -1,6 +1,6 @@
 import type { Manifest } from '../../core/schema/manifest.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
-import { MANIFEST, type Announcement } from '../../core/node/kinds.ts';
+import { MANIFEST, type Announcement } from '../../core/schema/kinds.ts';
 import type { Scene } from './malice.ts';
 
 /** Puts another manifest into an announcement, and signs it: a node may say of itself what it likes. */

@@ -9,7 +9,7 @@ import {
   SESSION,
   type ClusterNews,
   type Cross,
-} from '../../core/node/kinds.ts';
+} from '../../core/schema/kinds.ts';
 import { genesisHash } from '../../core/trust/genesis.ts';
 import type { Malice, Scene } from './malice.ts';
 

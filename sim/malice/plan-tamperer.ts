@@ -1,5 +1,5 @@
 import type { Envelope } from '../../core/kernel/envelope.ts';
-import { AGENT } from '../../core/node/kinds.ts';
+import { AGENT } from '../../core/schema/kinds.ts';
 import type { Plan } from '../../core/schema/agent-plan.ts';
 import type { Malice, Scene } from './malice.ts';
 

@@ -3,7 +3,7 @@ import { SECOND_US } from '../../core/kernel/time.ts';
 import type { ClusterRecord, ClusterTerms } from '../../core/schema/border-documents.ts';
 import { clusterRecordHash } from '../../core/peering/cluster-record.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
-import { CLUSTER_NEWS, MAX_NEWS, type ClusterNews } from '../../core/node/kinds.ts';
+import { CLUSTER_NEWS, MAX_NEWS, type ClusterNews } from '../../core/schema/kinds.ts';
 import type { Malice, Scene } from './malice.ts';
 
 /** Above all that an honest cluster says. */

@@ -1,5 +1,5 @@
 import type { Envelope } from '../../core/kernel/envelope.ts';
-import { ANSWER, RUN, type Answer } from '../../core/node/kinds.ts';
+import { ANSWER, RUN, type Answer } from '../../core/schema/kinds.ts';
 import type { RequestSpec } from '../../core/schema/request-spec.ts';
 import { announceAs } from './manifest-liar.ts';
 import type { Malice, Scene } from './malice.ts';

@@ -1,5 +1,5 @@
 import type { Envelope } from '../../core/kernel/envelope.ts';
-import { POD_COPY, POD_KEY_COPY, POD_WRITE } from '../../core/node/kinds.ts';
+import { POD_COPY, POD_KEY_COPY, POD_WRITE } from '../../core/schema/kinds.ts';
 import type { Malice, Scene } from './malice.ts';
 
 const GIVEN: readonly number[] = [POD_COPY, POD_KEY_COPY, POD_WRITE];

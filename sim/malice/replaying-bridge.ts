@@ -1,6 +1,6 @@
 import { SECOND_US } from '../../core/kernel/time.ts';
 import { copyEnvelope, Envelope } from '../../core/kernel/envelope.ts';
-import { CROSS, type Cross } from '../../core/node/kinds.ts';
+import { CROSS, type Cross } from '../../core/schema/kinds.ts';
 import type { Malice, Scene } from './malice.ts';
 
 /** So many of the first and of the last envelopes that it saw are kept, and so many are sent again each second. */

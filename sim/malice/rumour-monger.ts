@@ -2,7 +2,7 @@ import type { Peer } from '../../core/kernel/peers.ts';
 import { SECOND_US } from '../../core/kernel/time.ts';
 import { DEAD, SUSPECT, type Member } from '../../core/membership/member.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
-import { GOSSIP } from '../../core/node/kinds.ts';
+import { GOSSIP } from '../../core/schema/kinds.ts';
 import type { Malice, Scene } from './malice.ts';
 import { membersToldBy } from './told-members.ts';
 

@@ -1,5 +1,5 @@
 import type { Envelope } from '../../core/kernel/envelope.ts';
-import { ASK, REFUSED, type Refused } from '../../core/node/kinds.ts';
+import { ASK, REFUSED, type Refused } from '../../core/schema/kinds.ts';
 import { NO_CAPABLE_NODE } from '../../core/schema/outcomes.ts';
 import type { Malice, Scene } from './malice.ts';
 

@@ -1,6 +1,6 @@
 import type { FindMembers, Members, GossipUpdates } from '../../core/membership/member-messages.ts';
 import type { Member } from '../../core/membership/member.ts';
-import { ACK, FIND_MEMBERS, GOSSIP, MEMBERS, PING } from '../../core/node/kinds.ts';
+import { ACK, FIND_MEMBERS, GOSSIP, MEMBERS, PING } from '../../core/schema/kinds.ts';
 
 /** What a message tells of members. */
 export function membersToldBy(kind: number, body: unknown): readonly Member[] {

@@ -1,6 +1,6 @@
 import type { Peer } from '../../core/kernel/peers.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
-import { REFUSED, type Refused } from '../../core/node/kinds.ts';
+import { REFUSED, type Refused } from '../../core/schema/kinds.ts';
 import {
   EMPTY_CONSENT_LOG,
   EVERYTHING,

@@ -2,7 +2,7 @@ import { Digest } from '../../core/kernel/digest.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import { EMPTY_CONSENT_LOG, type ConsentLog } from '../../core/schema/consent-documents.ts';
-import { POD_CONSENT, POD_CONSENTED, REFUSED, type Refused } from '../../core/node/kinds.ts';
+import { POD_CONSENT, POD_CONSENTED, REFUSED, type Refused } from '../../core/schema/kinds.ts';
 import type { Dot } from '../../core/schema/pod-version.ts';
 import { NOT_READY, OK } from '../../core/schema/outcomes.ts';
 import { WALL_EPOCH_US } from '../base/clocks.ts';

@@ -1,7 +1,7 @@
 import type { Approve, Join, Joined, Pending } from '../../core/membership/affiliation-bodies.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
-import { APPROVE, JOIN, JOINED, LEAVE, PENDING } from '../../core/node/kinds.ts';
+import { APPROVE, JOIN, JOINED, LEAVE, PENDING } from '../../core/schema/kinds.ts';
 import type { Certificate, Genesis } from '../../core/schema/admission-documents.ts';
 import { presentSinceWallUs, termAt } from '../../core/trust/genesis.ts';
 import { certify, operatorNames } from '../base/configure.ts';

@@ -1,6 +1,6 @@
 import type { Peer } from '../../core/kernel/peers.ts';
 import type { Agreement } from '../../core/peering/agreements.ts';
-import { POD_OVERRIDE, FIND_CLUSTERS, PEERING } from '../../core/node/kinds.ts';
+import { POD_OVERRIDE, FIND_CLUSTERS, PEERING } from '../../core/schema/kinds.ts';
 import { MODEL_ORDERS } from '../../core/schema/model-bodies.ts';
 import { SET } from '../../core/settings/settings.ts';
 import type { Genesis } from '../../core/schema/admission-documents.ts';

@@ -11,7 +11,7 @@ import {
   STEP,
   STEP_RESULT,
   type Refused,
-} from '../../core/node/kinds.ts';
+} from '../../core/schema/kinds.ts';
 import { AGENT_USE } from '../../core/schema/consent-documents.ts';
 import type {
   AgentsFound,

@@ -1,5 +1,5 @@
 import type { Peer } from '../../core/kernel/peers.ts';
-import { POD_CONSENT, POD_DELETE, POD_READ, POD_RULE, POD_WRITE } from '../../core/node/kinds.ts';
+import { POD_CONSENT, POD_DELETE, POD_READ, POD_RULE, POD_WRITE } from '../../core/schema/kinds.ts';
 import { authorisationHash, understandingHash } from '../../core/consent/consent.ts';
 import { EMPTY_CONSENT_LOG, READING_USE, type Permission } from '../../core/schema/consent-documents.ts';
 import { expiryOf, type DataLocationPolicy } from '../../core/schema/location-policy.ts';

@@ -9,7 +9,7 @@ import {
   POD_WRITTEN,
   REFUSED,
   type Refused,
-} from '../../core/node/kinds.ts';
+} from '../../core/schema/kinds.ts';
 import { READING_USE } from '../../core/schema/consent-documents.ts';
 import { podIdOf } from '../../core/schema/pod-documents.ts';
 import type { DataLocationPolicy } from '../../core/schema/location-policy.ts';

@@ -1,6 +1,6 @@
 import type { Peer } from '../../core/kernel/peers.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
-import { MODEL, MODEL_NEWS, MODEL_STATE, REFUSED } from '../../core/node/kinds.ts';
+import { MODEL, MODEL_NEWS, MODEL_STATE, REFUSED } from '../../core/schema/kinds.ts';
 import { previousOf, type Channel } from '../../core/schema/model-documents.ts';
 import { ORDER_REMOVE, type ModelNews, type ModelState } from '../../core/schema/model-bodies.ts';
 import { WALL_EPOCH_US } from '../base/clocks.ts';

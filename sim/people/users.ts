@@ -10,7 +10,7 @@ import {
   WORKING,
   type Answer,
   type Refused,
-} from '../../core/node/kinds.ts';
+} from '../../core/schema/kinds.ts';
 import { COMPUTE_USE } from '../../core/schema/consent-documents.ts';
 import {
   CONSENT_REQUIRED,

@@ -29,7 +29,7 @@ import {
   NOTES,
   PLACEMENTS,
   type Noted,
-} from '../../core/node/kinds.ts';
+} from '../../core/schema/kinds.ts';
 import { labelOfFault } from '../faults/faults.ts';
 import type { Fact } from './frame.ts';
 import type { WorldEvent } from '../base/world-events.ts';

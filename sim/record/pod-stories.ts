@@ -1,6 +1,6 @@
 import { NOBODY, type Peer } from '../../core/kernel/peers.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
-import { POD_REQUESTS, POD_KEY, REFUSED, type Refused } from '../../core/node/kinds.ts';
+import { POD_REQUESTS, POD_KEY, REFUSED, type Refused } from '../../core/schema/kinds.ts';
 import { ERROR_CODES } from '../../core/schema/outcomes.ts';
 import type { PodStory, StoryStep } from './frame.ts';
 import { namePodRequest } from '../base/names.ts';

@@ -1,6 +1,6 @@
 import { OBSERVER } from '../../core/kernel/peers.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
-import { NOTE_OUTCOME, NOTES, type Noted } from '../../core/node/kinds.ts';
+import { NOTE_OUTCOME, NOTES, type Noted } from '../../core/schema/kinds.ts';
 import { READY } from '../../core/node/node-state.ts';
 import { ERROR_CODES, OK, STAGES, REJECTION_REASONS } from '../../core/schema/outcomes.ts';
 import { AgentFacts } from './agent-facts.ts';

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { NOTES } from '../../core/node/kinds.ts';
+import { NOTES } from '../../core/schema/kinds.ts';
 import { AGENT_STATES } from '../../core/schema/agent-plan.ts';
 import { ERROR_CODES, STAGES } from '../../core/schema/outcomes.ts';
 import {

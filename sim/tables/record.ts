@@ -1,5 +1,5 @@
 import type { Envelope } from '../../core/kernel/envelope.ts';
-import { INFERRED, TESTIMONY } from '../../core/node/kinds.ts';
+import { INFERRED, TESTIMONY } from '../../core/schema/kinds.ts';
 import { nameOfKind } from '../../core/node/protocol.ts';
 import type { TestimonyHeard } from '../../core/schema/standing-documents.ts';
 import type { Decisions } from '../record/decisions.ts';

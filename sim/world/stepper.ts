@@ -6,7 +6,7 @@ import { numberBoot } from '../../core/node/boot-number.ts';
 import { sizeOfHead } from '../../core/node/codec.ts';
 import { Outbox, type Envelope } from '../../core/kernel/envelope.ts';
 import { classOfKind, Inbox, stepCostUs, STEPS_A_TURN } from '../../core/node/inbox.ts';
-import { CANCEL, INFERRED, PIECE, STORED, type Infer, type Inferred } from '../../core/node/kinds.ts';
+import { CANCEL, INFERRED, PIECE, STORED, type Infer, type Inferred } from '../../core/schema/kinds.ts';
 import { nameOfKind } from '../../core/node/protocol.ts';
 import { boot, receive, wake } from '../../core/node/node.ts';
 import { DOWN, READY } from '../../core/node/node-state.ts';

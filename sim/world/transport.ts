@@ -3,7 +3,7 @@ import { NETWORK, type Peer } from '../../core/kernel/peers.ts';
 import { measureEnvelope } from '../base/body-sizes.ts';
 import { Envelope } from '../../core/kernel/envelope.ts';
 import { classOfKind } from '../../core/node/inbox.ts';
-import { ASK, DIALLED, TYPES, typeOfKind, type Dialled } from '../../core/node/kinds.ts';
+import { ASK, DIALLED, TYPES, typeOfKind, type Dialled } from '../../core/schema/kinds.ts';
 import { CLASSES } from '../../core/node/message-classes.ts';
 import { refsIn } from '../base/contents.ts';
 import { EnvelopePool } from './envelope-pool.ts';

@@ -1,5 +1,5 @@
 import { assert } from '../../core/kernel/assert.ts';
-import { PIECE } from '../../core/node/kinds.ts';
+import { PIECE } from '../../core/schema/kinds.ts';
 import { Digest } from '../../core/kernel/digest.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';

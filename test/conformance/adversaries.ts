@@ -17,7 +17,7 @@ import {
   RUN,
   type Found,
   type Refused,
-} from '../../core/node/kinds.ts';
+} from '../../core/schema/kinds.ts';
 import {
   ORDER_CHECK,
   ORDER_PULL,

@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import fc from 'fast-check';
 import { decodeEnvelope, MAX_ENVELOPE_BYTES, sizeOfEnvelope, Encoder } from '../../core/node/codec.ts';
 import { Envelope } from '../../core/kernel/envelope.ts';
-import { typeOfKind, TYPES } from '../../core/node/kinds.ts';
+import { typeOfKind, TYPES } from '../../core/schema/kinds.ts';
 import { KINDS } from '../../core/node/protocol.ts';
 import { diffValues } from '../../core/kernel/snapshot.ts';
 import { ALL_KINDS, anyEnvelopes, envelopesOfKind, type Pool } from '../arbitraries.ts';

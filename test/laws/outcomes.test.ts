@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { copyEnvelope, Envelope } from '../../core/kernel/envelope.ts';
-import { ANSWER, ASK, REFUSED } from '../../core/node/kinds.ts';
+import { ANSWER, ASK, REFUSED } from '../../core/schema/kinds.ts';
 import { SECOND_US, type Rig } from '../rig.ts';
 import { law } from './law.ts';
 import { play, scripts, startMixed, type Action } from './play.ts';

@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import fc from 'fast-check';
 import { joinAccounts } from '../../core/pods/access/receipts.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
-import * as kinds from '../../core/node/kinds.ts';
+import * as kinds from '../../core/schema/kinds.ts';
 import { allowsStorage, compilePolicy, findPolicyFault } from '../../core/schema/location-policy.ts';
 import { EMPTY_CONSENT_LOG } from '../../core/schema/consent-documents.ts';
 import { joinMetadata } from '../../core/pods/metadata/metadata.ts';

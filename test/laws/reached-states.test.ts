@@ -5,7 +5,7 @@ import { cloneNode, diffNodes, foldNode, READY, type Node } from '../../core/nod
 import { Encoder } from '../../core/node/codec.ts';
 import { decodeEnvelope } from '../../core/node/codec.ts';
 import { Envelope } from '../../core/kernel/envelope.ts';
-import { ANSWER, REFUSED, type Answer, type Refused } from '../../core/node/kinds.ts';
+import { ANSWER, REFUSED, type Answer, type Refused } from '../../core/schema/kinds.ts';
 import { ERROR_CODES, NOT_READY, OK } from '../../core/schema/outcomes.ts';
 import { deepFreeze, SECOND_US, type Rig, type Station } from '../rig.ts';
 import { law } from './law.ts';

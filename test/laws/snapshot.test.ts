@@ -4,7 +4,7 @@ import { Digest } from '../../core/kernel/digest.ts';
 import { readDocument, writeDocument } from '../../core/kernel/document-codec.ts';
 import { GrowingMap } from '../../core/kernel/growing-map.ts';
 import { Encoder } from '../../core/node/codec.ts';
-import { MANIFEST } from '../../core/node/kinds.ts';
+import { MANIFEST } from '../../core/schema/kinds.ts';
 import { foldNode, nodeStateShape } from '../../core/node/node-state.ts';
 import { hashManifest } from '../../core/schema/manifest-hash.ts';
 import {

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { expect } from 'chai';
 import { decodeEnvelope } from '../../core/node/codec.ts';
 import { Envelope } from '../../core/kernel/envelope.ts';
-import { RUN, STEP_RESULT } from '../../core/node/kinds.ts';
+import { RUN, STEP_RESULT } from '../../core/schema/kinds.ts';
 import type { StepResult } from '../../core/schema/agent-plan.ts';
 import { readRoster } from '../../live/node/config.ts';
 import { embedReference, hashFnv1a32, hashNgrams } from '../../live/devices/embedding-model.ts';

@@ -4,7 +4,7 @@ import { io, type Socket } from 'socket.io-client';
 import type { Approve, Pending } from '../../core/membership/affiliation-bodies.ts';
 import { Encoder } from '../../core/node/codec.ts';
 import { Envelope } from '../../core/kernel/envelope.ts';
-import { APPROVE } from '../../core/node/kinds.ts';
+import { APPROVE } from '../../core/schema/kinds.ts';
 import { READY } from '../../core/node/node-state.ts';
 import { discoveryOf, LiveConsole } from '../../live/pilot/cluster-discovery.ts';
 import type { LiveConfig } from '../../live/node/config.ts';

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { Encoder } from '../../core/node/codec.ts';
 import type { Ref } from '../../core/kernel/shape.ts';
-import { JOIN } from '../../core/node/kinds.ts';
+import { JOIN } from '../../core/schema/kinds.ts';
 import { READY } from '../../core/node/node-state.ts';
 import { ConformError, openLiveWire, type LiveWire } from '../../live/client/conform-wire.ts';
 import { writeEmbeddingModel } from '../../live/devices/embedding-model.ts';

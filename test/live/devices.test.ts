@@ -30,7 +30,7 @@ import {
   type Inferred,
   type Loaded,
   type Signed,
-} from '../../core/node/kinds.ts';
+} from '../../core/schema/kinds.ts';
 import { rankOfId } from '../../core/kernel/peers.ts';
 import { Accelerator } from '../../live/devices/accelerator.ts';
 import { AcceleratorDevice } from '../../live/devices/accelerator-device.ts';

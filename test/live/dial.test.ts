@@ -6,7 +6,7 @@ import { Server as SocketServer } from 'socket.io';
 import { io } from 'socket.io-client';
 import { Encoder } from '../../core/node/codec.ts';
 import { Envelope } from '../../core/kernel/envelope.ts';
-import { MANIFEST_WANTED } from '../../core/node/kinds.ts';
+import { MANIFEST_WANTED } from '../../core/schema/kinds.ts';
 import { Contents } from '../../live/devices/contents.ts';
 import { LiveIds, openIdentity, signHello, type Identity } from '../../live/base/identity.ts';
 import { dial } from '../../live/net/link.ts';

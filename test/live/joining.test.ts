@@ -3,7 +3,16 @@ import { join } from 'node:path';
 import { expect } from 'chai';
 import type { Pending } from '../../core/membership/affiliation-bodies.ts';
 import { hashManifest } from '../../core/schema/manifest-hash.ts';
-import { APPROVE, JOIN, JOINED, LEAVE, LEFT, PENDING, REFUSED, type Refused } from '../../core/node/kinds.ts';
+import {
+  APPROVE,
+  JOIN,
+  JOINED,
+  LEAVE,
+  LEFT,
+  PENDING,
+  REFUSED,
+  type Refused,
+} from '../../core/schema/kinds.ts';
 import { readNodeConfig, readRoster, type LiveConfig } from '../../live/node/config.ts';
 import { startFederation, type Federation, type RunningNode } from '../../live/pilot/federation.ts';
 import { LiveIds, openIdentity, signHash, type Identity } from '../../live/base/identity.ts';

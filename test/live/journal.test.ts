@@ -2,7 +2,7 @@ import { appendFileSync, copyFileSync, mkdirSync, readFileSync, writeFileSync } 
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { replayJournalFile } from '../../cli/testing/replay.ts';
-import { BEAT, FOUND } from '../../core/node/kinds.ts';
+import { BEAT, FOUND } from '../../core/schema/kinds.ts';
 import { nameOfKind } from '../../core/node/protocol.ts';
 import { VERSION } from '../../core/node/version.ts';
 import { createNode } from '../../core/node/node-state.ts';

@@ -15,7 +15,7 @@ import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
 import fc from 'fast-check';
 import { Envelope } from '../../core/kernel/envelope.ts';
-import * as kinds from '../../core/node/kinds.ts';
+import * as kinds from '../../core/schema/kinds.ts';
 import type { Ref } from '../../core/kernel/shape.ts';
 import { Contents } from '../../live/devices/contents.ts';
 import { hashBytes, openIdentity } from '../../live/base/identity.ts';

@@ -17,7 +17,7 @@ import {
   REFUSED,
   RUN,
   type Refused,
-} from '../../core/node/kinds.ts';
+} from '../../core/schema/kinds.ts';
 import { NOT_ADMITTED } from '../../core/schema/outcomes.ts';
 import { admissionHash } from '../../core/trust/admission.ts';
 import type { Certificate } from '../../core/schema/admission-documents.ts';

@@ -2,7 +2,7 @@ import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import type { Pending } from '../../core/membership/affiliation-bodies.ts';
-import { APPROVE, JOIN, JOINED, PENDING } from '../../core/node/kinds.ts';
+import { APPROVE, JOIN, JOINED, PENDING } from '../../core/schema/kinds.ts';
 import { layOut, type LaidOut } from '../../live/pilot/layout.ts';
 import { LiveIds, openIdentity, signHash } from '../../live/base/identity.ts';
 import { LiveNode } from '../../live/node/live-node.ts';

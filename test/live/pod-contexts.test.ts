@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { Envelope } from '../../core/kernel/envelope.ts';
-import { POD_FOUND, POD_WRITTEN } from '../../core/node/kinds.ts';
+import { POD_FOUND, POD_WRITTEN } from '../../core/schema/kinds.ts';
 import type { Node } from '../../core/node/node-state.ts';
 import type { Ref } from '../../core/kernel/shape.ts';
 import { Contents } from '../../live/devices/contents.ts';

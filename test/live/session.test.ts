@@ -6,7 +6,7 @@ import { Server as SocketServer } from 'socket.io';
 import { io, type Socket } from 'socket.io-client';
 import { Envelope } from '../../core/kernel/envelope.ts';
 import { Encoder } from '../../core/node/codec.ts';
-import { MANIFEST_WANTED } from '../../core/node/kinds.ts';
+import { MANIFEST_WANTED } from '../../core/schema/kinds.ts';
 import { Hearer } from '../../live/base/frames.ts';
 import { LiveIds, passingIdentity, signFrame, signHello, type Identity } from '../../live/base/identity.ts';
 import { Contents } from '../../live/devices/contents.ts';

@@ -13,7 +13,7 @@ import { expect } from 'chai';
 import { readDocument } from '../../core/kernel/document-codec.ts';
 import { Envelope } from '../../core/kernel/envelope.ts';
 import { FEATURES } from '../../core/node/features.ts';
-import { LOAD } from '../../core/node/kinds.ts';
+import { LOAD } from '../../core/schema/kinds.ts';
 import { VERSION } from '../../core/node/version.ts';
 import { recordOf, type DiskWrite } from '../../core/schema/disk-records.ts';
 import { hashBytes, LiveIds } from '../../live/base/identity.ts';

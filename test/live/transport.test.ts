@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'chai';
 import { decodeEnvelope, MAX_ENVELOPE_BYTES, WIRE_VERSION, Encoder } from '../../core/node/codec.ts';
 import { Envelope } from '../../core/kernel/envelope.ts';
-import { AGENT, BEAT, FIND, INFERRED, REFUSED, RUN, type Refused } from '../../core/node/kinds.ts';
+import { AGENT, BEAT, FIND, INFERRED, REFUSED, RUN, type Refused } from '../../core/schema/kinds.ts';
 import type { Ref } from '../../core/kernel/shape.ts';
 import { NOT_ADMITTED } from '../../core/schema/outcomes.ts';
 import { DEFAULT_PARAMETERS } from '../../core/schema/parameters.ts';

@@ -1,7 +1,7 @@
 import { io, type Socket } from 'socket.io-client';
 import { decodeEnvelope, Encoder } from '../../core/node/codec.ts';
 import { Envelope } from '../../core/kernel/envelope.ts';
-import { REFUSED } from '../../core/node/kinds.ts';
+import { REFUSED } from '../../core/schema/kinds.ts';
 import type { Carried } from '../../live/base/frames.ts';
 import { Hearer, joinContents, readNonce, Speaker, type FrameArguments } from '../../live/base/frames.ts';
 import { signFrame, type Identity, type LiveIds } from '../../live/base/identity.ts';

@@ -1,5 +1,5 @@
 /** `npm run kinds` lists which operations of each type messages have, and which are free. */
-import { TYPES } from '../../core/node/kinds.ts';
+import { TYPES } from '../../core/schema/kinds.ts';
 import { freeOf, KINDS } from '../../core/node/protocol.ts';
 
 TYPES.forEach((type, number) => {

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { basename } from 'node:path';
 import { readFileSync } from 'node:fs';
-import { TYPES } from '../../core/node/kinds.ts';
+import { TYPES } from '../../core/schema/kinds.ts';
 import { RUN_FILES } from '../../sim/record/files.ts';
 import { fillPage, MADE_PAGES, RUN_FILES_PAGE } from './made-pages.ts';
 

@@ -1,5 +1,5 @@
 import type { Approve, Join, Joined, Pending } from '../../core/membership/affiliation-bodies.ts';
-import * as kinds from '../../core/node/kinds.ts';
+import * as kinds from '../../core/schema/kinds.ts';
 import { NOT_ADMITTED } from '../../core/schema/outcomes.ts';
 import { WALL_START_US } from '../genesis.ts';
 

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import type { Pending } from '../../core/membership/affiliation-bodies.ts';
-import * as kinds from '../../core/node/kinds.ts';
+import * as kinds from '../../core/schema/kinds.ts';
 import { certifyFor, envelopeOf, Rig, SECOND_US, type NodeSpec } from '../rig.ts';
 import { Play } from './play.ts';
 

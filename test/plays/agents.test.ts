@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import * as kinds from '../../core/node/kinds.ts';
+import * as kinds from '../../core/schema/kinds.ts';
 import { planOf } from '../agent-plans.ts';
 import { envelopeOf, Rig, SECOND_US } from '../rig.ts';
 import { Play } from './play.ts';

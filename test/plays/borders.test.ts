@@ -1,5 +1,5 @@
 import { peeringHash, revocationHash } from '../../core/peering/peering.ts';
-import * as kinds from '../../core/node/kinds.ts';
+import * as kinds from '../../core/schema/kinds.ts';
 import { peeringFor, signByOperators } from '../agreements.ts';
 import { envelopeOf, FEDERATION, Rig, SECOND_US, type NodeSpec } from '../rig.ts';
 import { genesisOf } from '../genesis.ts';

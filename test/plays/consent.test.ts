@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import * as kinds from '../../core/node/kinds.ts';
+import * as kinds from '../../core/schema/kinds.ts';
 import {
   AGENT_USE,
   FIRST_LOCK,

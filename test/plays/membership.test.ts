@@ -1,5 +1,5 @@
 import { announceLeave } from '../../core/membership/membership.ts';
-import * as kinds from '../../core/node/kinds.ts';
+import * as kinds from '../../core/schema/kinds.ts';
 import { envelopeOf, Rig, SECOND_US, type NodeSpec } from '../rig.ts';
 import { Play } from './play.ts';
 

@@ -1,5 +1,5 @@
 import type { Envelope } from '../../core/kernel/envelope.ts';
-import * as kinds from '../../core/node/kinds.ts';
+import * as kinds from '../../core/schema/kinds.ts';
 import type { ChunkBrought } from '../../core/schema/model-bodies.ts';
 import { createCluster, pointTo, putOnDisk, release, tellNode } from '../publisher.ts';
 import { SECOND_US, type Rig } from '../rig.ts';

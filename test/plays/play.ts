@@ -5,7 +5,7 @@ import { INCARNATIONS } from '../../core/membership/incarnation.ts';
 import type { FindMembers, Members, PingReq, GossipUpdates } from '../../core/membership/member-messages.ts';
 import { MEMBER_STATES, type Member } from '../../core/membership/member.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
-import * as kinds from '../../core/node/kinds.ts';
+import * as kinds from '../../core/schema/kinds.ts';
 import { nameOfKind } from '../../core/node/protocol.ts';
 import {
   KEEPINGS,

@@ -1,4 +1,4 @@
-import * as kinds from '../../core/node/kinds.ts';
+import * as kinds from '../../core/schema/kinds.ts';
 import { podCluster, PodOwner, signPolicy } from '../pods.ts';
 import { Rig, SECOND_US } from '../rig.ts';
 import { Play } from './play.ts';

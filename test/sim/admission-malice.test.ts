@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import type { Pure } from '../../core/kernel/peers.ts';
-import { NOTE_JOINED } from '../../core/node/kinds.ts';
+import { NOTE_JOINED } from '../../core/schema/kinds.ts';
 import { ERROR_CODES } from '../../core/schema/outcomes.ts';
 import { simulate, Simulation } from '../../sim/explore/simulate.ts';
 import type { MaliciousRole } from '../../sim/scenario/malice/resolved-malice.ts';

@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { ALIVE, type Member } from '../../core/membership/member.ts';
 import { sizeOfValue } from '../../core/kernel/document-codec.ts';
 import { Envelope } from '../../core/kernel/envelope.ts';
-import { FIND_MEMBERS, GOSSIP, MEMBERS } from '../../core/node/kinds.ts';
+import { FIND_MEMBERS, GOSSIP, MEMBERS } from '../../core/schema/kinds.ts';
 import { KINDS } from '../../core/node/protocol.ts';
 import { BodySizes } from '../../sim/base/body-sizes.ts';
 

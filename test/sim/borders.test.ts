@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { CROSS } from '../../core/node/kinds.ts';
+import { CROSS } from '../../core/schema/kinds.ts';
 import { OK, STAGE_FEDERATION } from '../../core/schema/outcomes.ts';
 import type { ResolvedFault } from '../../sim/scenario/resolved.ts';
 import { simulate } from '../../sim/explore/simulate.ts';

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { POD_FOUND, POD_READ, REFUSED } from '../../core/node/kinds.ts';
+import { POD_FOUND, POD_READ, REFUSED } from '../../core/schema/kinds.ts';
 import { DELEGATED, EMERGENCY, STANDING } from '../../core/schema/consent-documents.ts';
 import { AGENT_REVOKED } from '../../core/schema/agent-plan.ts';
 import type { Receipt } from '../../core/schema/pod-records.ts';

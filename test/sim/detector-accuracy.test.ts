@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { OBSERVER } from '../../core/kernel/peers.ts';
 import { Envelope } from '../../core/kernel/envelope.ts';
-import { NOTE_DEAD, NOTED } from '../../core/node/kinds.ts';
+import { NOTE_DEAD, NOTED } from '../../core/schema/kinds.ts';
 import { DetectorAccuracy } from '../../sim/checks/detector-accuracy.ts';
 import type { ResolvedFault } from '../../sim/scenario/resolved.ts';
 import { simulate } from '../../sim/explore/simulate.ts';

@@ -16,7 +16,7 @@ import {
   type Loaded,
   type Noted,
   type Stored,
-} from '../../core/node/kinds.ts';
+} from '../../core/schema/kinds.ts';
 import { LOADING, READY, STORING } from '../../core/node/node-state.ts';
 import { OK } from '../../core/schema/outcomes.ts';
 import { isDerived } from '../../sim/devices/accelerator.ts';

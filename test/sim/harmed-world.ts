@@ -1,5 +1,5 @@
 import { NODE_KEY, type NodeRecord } from '../../core/schema/disk-records.ts';
-import { NOTES, type Noted } from '../../core/node/kinds.ts';
+import { NOTES, type Noted } from '../../core/schema/kinds.ts';
 import { ERROR_CODES } from '../../core/schema/outcomes.ts';
 import type { Machine } from '../../sim/world/machine.ts';
 import type { ResolvedFault, ResolvedScenario } from '../../sim/scenario/resolved.ts';

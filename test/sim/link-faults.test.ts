@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
 import type { Envelope } from '../../core/kernel/envelope.ts';
-import { type Session } from '../../core/node/kinds.ts';
+import { type Session } from '../../core/schema/kinds.ts';
 import { nameOfKind } from '../../core/node/protocol.ts';
 import { ERROR_CODES } from '../../core/schema/outcomes.ts';
 import { PartitionedWorld } from '../../sim/world/partition.ts';

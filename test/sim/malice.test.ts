@@ -10,7 +10,7 @@ import {
   RUN,
   type Found,
   type Noted,
-} from '../../core/node/kinds.ts';
+} from '../../core/schema/kinds.ts';
 import { nameOfKind } from '../../core/node/protocol.ts';
 import { ERROR_CODES, OK } from '../../core/schema/outcomes.ts';
 import { loadScenarioText } from '../../sim/scenario/load.ts';

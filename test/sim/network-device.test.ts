@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { NETWORK } from '../../core/kernel/peers.ts';
-import { DIAL, DIALLED, ROUTE, type Dialled } from '../../core/node/kinds.ts';
+import { DIAL, DIALLED, ROUTE, type Dialled } from '../../core/schema/kinds.ts';
 import { answerOf } from '../../sim/devices/devices.ts';
 import { World } from '../../sim/world/world.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';

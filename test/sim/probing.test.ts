@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { PING } from '../../core/node/kinds.ts';
+import { PING } from '../../core/schema/kinds.ts';
 import { simulate } from '../../sim/explore/simulate.ts';
 import { tinyNode, tinyScenario } from './tiny-scenario.ts';
 

@@ -1,6 +1,6 @@
 import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
-import { ANSWER, NOTE_DEAD, NOTE_EXPIRED, NOTE_SUSPECTED, PING, RUN } from '../../core/node/kinds.ts';
+import { ANSWER, NOTE_DEAD, NOTE_EXPIRED, NOTE_SUSPECTED, PING, RUN } from '../../core/schema/kinds.ts';
 import { AdmissionHonoured } from '../../sim/invariants/membership/admission.ts';
 import { Lineage } from '../../sim/checks/lineage.ts';
 import { FIND_UNMET } from '../../sim/checks/unmet.ts';

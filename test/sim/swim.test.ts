@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { NOTE_DEAD, NOTE_SUSPECTED, PING, type Noted } from '../../core/node/kinds.ts';
+import { NOTE_DEAD, NOTE_SUSPECTED, PING, type Noted } from '../../core/schema/kinds.ts';
 import { DEFAULT_PARAMETERS } from '../../core/schema/parameters.ts';
 import type { ResolvedFault } from '../../sim/scenario/resolved.ts';
 import { World } from '../../sim/world/world.ts';

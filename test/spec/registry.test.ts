@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { hashManifest } from '../../core/schema/manifest-hash.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
-import * as kinds from '../../core/node/kinds.ts';
+import * as kinds from '../../core/schema/kinds.ts';
 import { NOT_READY } from '../../core/schema/outcomes.ts';
 import {
   envelopeOf,

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import * as kinds from '../../core/node/kinds.ts';
+import * as kinds from '../../core/schema/kinds.ts';
 import { nameOfKind } from '../../core/node/protocol.ts';
 import { ERROR_CODES } from '../../core/schema/outcomes.ts';
 import type { RequestSpec } from '../../core/schema/request-spec.ts';

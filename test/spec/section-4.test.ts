@@ -4,7 +4,7 @@ import { hashManifest } from '../../core/schema/manifest-hash.ts';
 import { rankOfId } from '../../core/kernel/peers.ts';
 import { decodeEnvelope, Encoder } from '../../core/node/codec.ts';
 import { Envelope } from '../../core/kernel/envelope.ts';
-import * as kinds from '../../core/node/kinds.ts';
+import * as kinds from '../../core/schema/kinds.ts';
 import { findFault } from '../../core/schema/manifest-faults.ts';
 import { ERROR_CODES } from '../../core/schema/outcomes.ts';
 import {

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
 import { peeringHash, revocationHash } from '../../core/peering/peering.ts';
-import * as kinds from '../../core/node/kinds.ts';
+import * as kinds from '../../core/schema/kinds.ts';
 import { OK } from '../../core/schema/outcomes.ts';
 import { simulate } from '../../sim/explore/simulate.ts';
 import { peeringFor, recordFor, signByOperators } from '../agreements.ts';

@@ -2,7 +2,7 @@ import type { Join, Pending } from '../../core/membership/affiliation-bodies.ts'
 import { expect } from 'chai';
 import { certificateOf, DRAINING, GONE, SPREADING } from '../../core/membership/affiliation.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
-import * as kinds from '../../core/node/kinds.ts';
+import * as kinds from '../../core/schema/kinds.ts';
 import { nameOfKind } from '../../core/node/protocol.ts';
 import type { Parameters } from '../../core/schema/parameters.ts';
 import { CLUSTER_UNREACHABLE, ERROR_CODES, NOT_ADMITTED } from '../../core/schema/outcomes.ts';

@@ -6,7 +6,7 @@ import { ALIVE, DEAD, LEFT, SUSPECT, type Member } from '../../core/membership/m
 import { announceLeave, isLeaveSpread } from '../../core/membership/membership.ts';
 import { drawMembers } from '../../core/membership/members.ts';
 import type { GossipUpdates } from '../../core/membership/member-messages.ts';
-import * as kinds from '../../core/node/kinds.ts';
+import * as kinds from '../../core/schema/kinds.ts';
 import { envelopeOf, Rig, SECOND_US, type NodeSpec, countRefusals } from '../rig.ts';
 
 function member(name: string, types: string[] = ['pod-host'], changes: Partial<NodeSpec> = {}): NodeSpec {

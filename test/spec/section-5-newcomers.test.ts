@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import * as kinds from '../../core/node/kinds.ts';
+import * as kinds from '../../core/schema/kinds.ts';
 import { Rig, SECOND_US } from '../rig.ts';
 
 const NAMES = Array.from({ length: 24 }, (_, i) => `m${i}`);

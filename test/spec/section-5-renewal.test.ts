@@ -5,7 +5,7 @@ import { memberAt } from '../../core/membership/updates.ts';
 import { isStarted } from '../../core/membership/members.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import { DISK_FAILED } from '../../core/schema/disk-conditions.ts';
-import * as kinds from '../../core/node/kinds.ts';
+import * as kinds from '../../core/schema/kinds.ts';
 import { nameOfKind } from '../../core/node/protocol.ts';
 import { ERROR_CODES } from '../../core/schema/outcomes.ts';
 import type { Certificate } from '../../core/schema/admission-documents.ts';

@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import type { Use } from '../../core/economy/ledger/documents.ts';
 import { RECEIPT } from '../../core/economy/usage/metering.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
-import * as kinds from '../../core/node/kinds.ts';
+import * as kinds from '../../core/schema/kinds.ts';
 import { FAILURE_INVALID, FAILURE_TIMED_OUT } from '../../core/schema/infer-failures.ts';
 import { startMetered } from '../core/economy/metered-rig.ts';
 import { envelopeOf, FEDERATION, Rig, SECOND_US } from '../rig.ts';

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { decodeEnvelope, Encoder } from '../../core/node/codec.ts';
 import { copyEnvelope, Envelope } from '../../core/kernel/envelope.ts';
-import * as kinds from '../../core/node/kinds.ts';
+import * as kinds from '../../core/schema/kinds.ts';
 import { freeOf, KINDS, nameOfKind } from '../../core/node/protocol.ts';
 import { foldNode } from '../../core/node/node-state.ts';
 import { refusal } from '../../core/base/request-outcome.ts';

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import * as kinds from '../../core/node/kinds.ts';
+import * as kinds from '../../core/schema/kinds.ts';
 import { EMPTY_CONSENT_LOG } from '../../core/schema/consent-documents.ts';
 import { NO_ELIGIBLE_NODE, NOT_ADMITTED, NOT_READY } from '../../core/schema/outcomes.ts';
 import type { PodDeleted, PodFound, PodWritten } from '../../core/schema/pod-records.ts';

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { copyEnvelope, Envelope } from '../../core/kernel/envelope.ts';
-import * as kinds from '../../core/node/kinds.ts';
+import * as kinds from '../../core/schema/kinds.ts';
 import {
   DELEGATED,
   EMERGENCY,

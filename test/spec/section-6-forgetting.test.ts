@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { DISK_FULL } from '../../core/schema/disk-conditions.ts';
 import { outlivesBackup } from '../../core/schema/disk-records.ts';
-import * as kinds from '../../core/node/kinds.ts';
+import * as kinds from '../../core/schema/kinds.ts';
 import type {
   PodConsented,
   PodDeleted,

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { DISK_FULL } from '../../core/schema/disk-conditions.ts';
-import * as kinds from '../../core/node/kinds.ts';
+import * as kinds from '../../core/schema/kinds.ts';
 import type { Left } from '../../core/membership/affiliation-bodies.ts';
 import type { DataLocationPolicy } from '../../core/schema/location-policy.ts';
 import { MAX_KNOWN_HOSTS, type PodDeleted, type PodWritten } from '../../core/schema/pod-records.ts';

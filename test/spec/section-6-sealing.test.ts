@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import type { Envelope } from '../../core/kernel/envelope.ts';
-import * as kinds from '../../core/node/kinds.ts';
+import * as kinds from '../../core/schema/kinds.ts';
 import { KINDS } from '../../core/node/protocol.ts';
 import { type Ref, type Shape, visitRefs } from '../../core/kernel/shape.ts';
 import type { DataLocationPolicy } from '../../core/schema/location-policy.ts';

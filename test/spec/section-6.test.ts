@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { copyEnvelope, Envelope } from '../../core/kernel/envelope.ts';
 import { DISK_FULL } from '../../core/schema/disk-conditions.ts';
-import * as kinds from '../../core/node/kinds.ts';
+import * as kinds from '../../core/schema/kinds.ts';
 import { EMPTY_CONSENT_LOG, type Permission } from '../../core/schema/consent-documents.ts';
 import {
   CONSENT_REQUIRED,

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import * as kinds from '../../core/node/kinds.ts';
+import * as kinds from '../../core/schema/kinds.ts';
 import type { Leased, PodWritten } from '../../core/schema/pod-records.ts';
 import { ERROR_CODES } from '../../core/schema/outcomes.ts';
 import { holdersOf, podCluster, PodOwner, signPolicy } from '../pods.ts';

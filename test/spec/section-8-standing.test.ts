@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { hashManifest } from '../../core/schema/manifest-hash.ts';
 import { trustAt } from '../../core/directory/trust-reports.ts';
-import * as kinds from '../../core/node/kinds.ts';
+import * as kinds from '../../core/schema/kinds.ts';
 import { REFUSAL_FORGED } from '../../core/base/refusals.ts';
 import { DEFAULT_PARAMETERS } from '../../core/schema/parameters.ts';
 import { ERROR_CODES } from '../../core/schema/outcomes.ts';

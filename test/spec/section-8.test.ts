@@ -8,7 +8,7 @@ import {
   VERIFIED,
 } from '../../core/trust/attestation.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
-import * as kinds from '../../core/node/kinds.ts';
+import * as kinds from '../../core/schema/kinds.ts';
 import { DEFAULT_PARAMETERS } from '../../core/schema/parameters.ts';
 import { ERROR_CODES } from '../../core/schema/outcomes.ts';
 import { bringingOf, mayDo, OPERATIONS, servingOf, type Operation } from '../../core/trust/permissions.ts';

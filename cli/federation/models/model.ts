@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { MODEL, MODEL_STATE } from '../../../core/node/kinds.ts';
+import { MODEL, MODEL_STATE } from '../../../core/schema/kinds.ts';
 import { MODEL_ORDERS, type ModelOrder, type ModelState } from '../../../core/schema/model-bodies.ts';
 import { Caller, CallFailed, readCard } from '../../../live/client/caller.ts';
 import { findRunningFederation, readNodes, type ListedNode } from '../../../live/pilot/federation-file.ts';

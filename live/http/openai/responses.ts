@@ -1,7 +1,7 @@
 /** Writes answers in OpenAI's formats, as one JSON body or as server-sent events. */
 import { randomUUID } from 'node:crypto';
 import type { Response } from 'express';
-import type { Answer } from '../../../core/node/kinds.ts';
+import type { Answer } from '../../../core/schema/kinds.ts';
 import type { Output } from '../../inference/task.ts';
 import { STREAM_HEADERS } from '../answers.ts';
 import { sendApiError, type ApiError } from './errors.ts';

@@ -1,7 +1,7 @@
 /** The OpenAI-compatible API of a gateway. Requests are anonymous: they are made in the name of the gateway's own user. */
 import { Router, type ErrorRequestHandler, type Request, type RequestHandler, type Response } from 'express';
 import { memoryOf } from '../../../core/models/registry.ts';
-import type { Answer } from '../../../core/node/kinds.ts';
+import type { Answer } from '../../../core/schema/kinds.ts';
 import { CANCELLED, OK, UNKNOWN_OUTCOME } from '../../../core/schema/outcomes.ts';
 import { MAX_DEADLINE_US } from '../../../core/schema/request-spec.ts';
 import { COMMUNITY } from '../../../core/trust/attestation.ts';

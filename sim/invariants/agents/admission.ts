@@ -1,5 +1,5 @@
 import type { Envelope } from '../../../core/kernel/envelope.ts';
-import { AGENT, REFUSED, STORE, type Refused, type Store } from '../../../core/node/kinds.ts';
+import { AGENT, REFUSED, STORE, type Refused, type Store } from '../../../core/schema/kinds.ts';
 import type { OwnedAgent } from '../../people/owned-agent.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';

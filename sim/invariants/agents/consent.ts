@@ -1,5 +1,5 @@
 import type { Envelope } from '../../../core/kernel/envelope.ts';
-import { INFER, type Infer } from '../../../core/node/kinds.ts';
+import { INFER, type Infer } from '../../../core/schema/kinds.ts';
 import type { World } from '../../world/world.ts';
 import { Invariant, labelOf } from '../invariant.ts';
 

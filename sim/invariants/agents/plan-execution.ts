@@ -1,5 +1,5 @@
 import type { Envelope } from '../../../core/kernel/envelope.ts';
-import { INFER, RUN, STORE, type Infer, type Store } from '../../../core/node/kinds.ts';
+import { INFER, RUN, STORE, type Infer, type Store } from '../../../core/schema/kinds.ts';
 import type { AgentRecord, ProposedPlan } from '../../../core/schema/agent-plan.ts';
 import type { RequestSpec } from '../../../core/schema/request-spec.ts';
 import type { Machine } from '../../world/machine.ts';

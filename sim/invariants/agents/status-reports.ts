@@ -1,5 +1,5 @@
 import type { Envelope } from '../../../core/kernel/envelope.ts';
-import { AGENT_STATE, AGENT_STOP, AGENTS_FOUND, STEP_RESULT } from '../../../core/node/kinds.ts';
+import { AGENT_STATE, AGENT_STOP, AGENTS_FOUND, STEP_RESULT } from '../../../core/schema/kinds.ts';
 import type { AgentsFound, AgentState, StepResult, StopAgent } from '../../../core/schema/agent-plan.ts';
 import type { ConsentFlow } from '../../people/consent-flow.ts';
 import type { Machine } from '../../world/machine.ts';

@@ -1,5 +1,5 @@
 import type { Envelope } from '../../../core/kernel/envelope.ts';
-import { AGENT, STEP_RESULT } from '../../../core/node/kinds.ts';
+import { AGENT, STEP_RESULT } from '../../../core/schema/kinds.ts';
 import type { Ref } from '../../../core/kernel/shape.ts';
 import type { World } from '../../world/world.ts';
 import { Invariant, hasLied, labelOf } from '../invariant.ts';

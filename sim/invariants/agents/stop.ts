@@ -1,5 +1,5 @@
 import type { Envelope } from '../../../core/kernel/envelope.ts';
-import { AGENT_STATE, AGENT_STOP, INFER, STORE, type Infer, type Store } from '../../../core/node/kinds.ts';
+import { AGENT_STATE, AGENT_STOP, INFER, STORE, type Infer, type Store } from '../../../core/schema/kinds.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { ownPeerOf, READY } from '../support/node-conditions.ts';

@@ -1,5 +1,5 @@
 import type { Envelope } from '../../../core/kernel/envelope.ts';
-import { DIRECTORY, EVIDENCE, ROWS, TESTIMONY_SUM } from '../../../core/node/kinds.ts';
+import { DIRECTORY, EVIDENCE, ROWS, TESTIMONY_SUM } from '../../../core/schema/kinds.ts';
 import type { DirectoryPart, EvidenceFound, Rows } from '../../../core/schema/registry-bodies.ts';
 import type { TestimonySum } from '../../../core/schema/standing-documents.ts';
 import type { Machine } from '../../world/machine.ts';

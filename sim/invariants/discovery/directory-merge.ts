@@ -9,7 +9,7 @@ import {
   ROWS,
   type Announcement,
   type Beat,
-} from '../../../core/node/kinds.ts';
+} from '../../../core/schema/kinds.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { listensTo, ownPeerOf, READY, versionListed } from '../support/node-conditions.ts';

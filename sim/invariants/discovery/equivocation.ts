@@ -1,6 +1,13 @@
 import type { Envelope } from '../../../core/kernel/envelope.ts';
 import type { EvidenceFound, Rows } from '../../../core/schema/registry-bodies.ts';
-import { EVIDENCE, FOUND, MANIFEST, ROWS, type Announcement, type Found } from '../../../core/node/kinds.ts';
+import {
+  EVIDENCE,
+  FOUND,
+  MANIFEST,
+  ROWS,
+  type Announcement,
+  type Found,
+} from '../../../core/schema/kinds.ts';
 import type { World } from '../../world/world.ts';
 import { listensTo, ownPeerOf } from '../support/node-conditions.ts';
 import { Invariant } from '../invariant.ts';

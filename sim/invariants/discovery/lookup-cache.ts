@@ -12,7 +12,7 @@ import {
   REFUSED,
   RUN,
   type Noted,
-} from '../../../core/node/kinds.ts';
+} from '../../../core/schema/kinds.ts';
 import type { Search, Searcher } from '../../../core/requests/search-state.ts';
 import { MAX_DRIFT_PPM, readClock } from '../../base/clocks.ts';
 import type { Machine } from '../../world/machine.ts';

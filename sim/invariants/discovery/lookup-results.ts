@@ -15,7 +15,7 @@ import {
   type Find,
   type Found,
   type Noted,
-} from '../../../core/node/kinds.ts';
+} from '../../../core/schema/kinds.ts';
 import type { Offered } from '../../../core/schema/border-bodies.ts';
 import { MAX_DRIFT_PPM } from '../../base/clocks.ts';
 import type { Machine } from '../../world/machine.ts';

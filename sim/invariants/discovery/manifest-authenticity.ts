@@ -1,6 +1,6 @@
 import type { Manifest, ManifestVersion } from '../../../core/schema/manifest.ts';
 import type { Envelope } from '../../../core/kernel/envelope.ts';
-import { MANIFEST, type Announcement } from '../../../core/node/kinds.ts';
+import { MANIFEST, type Announcement } from '../../../core/schema/kinds.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { hasLied, Invariant } from '../invariant.ts';

@@ -1,5 +1,5 @@
 import type { Envelope } from '../../../core/kernel/envelope.ts';
-import { ANSWER, CROSS, REFUSED, WORKING, type Cross, type Refused } from '../../../core/node/kinds.ts';
+import { ANSWER, CROSS, REFUSED, WORKING, type Cross, type Refused } from '../../../core/schema/kinds.ts';
 import type { RequestSpec } from '../../../core/schema/request-spec.ts';
 import type { UserRequest } from '../../people/users.ts';
 import type { Machine } from '../../world/machine.ts';

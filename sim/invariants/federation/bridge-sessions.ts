@@ -10,7 +10,7 @@ import {
   type Cross,
   type NewsItem,
   type Refused,
-} from '../../../core/node/kinds.ts';
+} from '../../../core/schema/kinds.ts';
 import { MAX_DRIFT_PPM } from '../../base/clocks.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';

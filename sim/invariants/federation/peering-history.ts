@@ -1,5 +1,5 @@
 import type { Envelope } from '../../../core/kernel/envelope.ts';
-import type { PeeringNews } from '../../../core/node/kinds.ts';
+import type { PeeringNews } from '../../../core/schema/kinds.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { SignedPeering } from '../../base/peerings.ts';
 import type { World } from '../../world/world.ts';

@@ -11,7 +11,7 @@ import {
   WORKING,
   type Cross,
   type Offered,
-} from '../../../core/node/kinds.ts';
+} from '../../../core/schema/kinds.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { listensTo, READY } from '../support/node-conditions.ts';

@@ -1,5 +1,5 @@
 import type { Envelope } from '../../../core/kernel/envelope.ts';
-import { ANSWER, CROSS, FIND, RUN, WORKING, type Cross } from '../../../core/node/kinds.ts';
+import { ANSWER, CROSS, FIND, RUN, WORKING, type Cross } from '../../../core/schema/kinds.ts';
 import type { World } from '../../world/world.ts';
 import { Invariant, labelOf } from '../invariant.ts';
 

@@ -2,7 +2,7 @@ import type { GovernanceDocument } from '../../../core/governance/documents/docu
 import type { Governance } from '../../../core/governance/state.ts';
 import type { Held, Told } from '../../../core/governance/documents/gossip.ts';
 import type { Envelope } from '../../../core/kernel/envelope.ts';
-import { kindOf, JOINED, NOTE_DEAD, NOTE_EXPIRED } from '../../../core/node/kinds.ts';
+import { kindOf, JOINED, NOTE_DEAD, NOTE_EXPIRED } from '../../../core/schema/kinds.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { bordersOf } from '../federation/session-terms.ts';

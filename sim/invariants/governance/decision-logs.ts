@@ -1,7 +1,7 @@
 import type { Chain } from '../../../core/governance/log/chain.ts';
 import type { Appointment } from '../../../core/governance/documents/documents.ts';
 import type { Governance, Scopes } from '../../../core/governance/state.ts';
-import { kindOf } from '../../../core/node/kinds.ts';
+import { kindOf } from '../../../core/schema/kinds.ts';
 import { WALL_EPOCH_US } from '../../base/clocks.ts';
 import type { Scope } from '../../people/scopes.ts';
 import type { Machine } from '../../world/machine.ts';

@@ -8,7 +8,7 @@ import type { Governance, Scopes } from '../../../core/governance/state.ts';
 import type { Told } from '../../../core/governance/documents/gossip.ts';
 import type { Envelope } from '../../../core/kernel/envelope.ts';
 import type { Peer } from '../../../core/kernel/peers.ts';
-import { SIGN, STORE, type Store } from '../../../core/node/kinds.ts';
+import { SIGN, STORE, type Store } from '../../../core/schema/kinds.ts';
 import type { Scope } from '../../people/scopes.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';

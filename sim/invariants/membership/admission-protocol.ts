@@ -9,7 +9,7 @@ import {
   PENDING,
   REFUSED,
   type Noted,
-} from '../../../core/node/kinds.ts';
+} from '../../../core/schema/kinds.ts';
 import type { Approve, Join, Pending } from '../../../core/membership/affiliation-bodies.ts';
 import { MAX_DRIFT_PPM, WALL_EPOCH_US } from '../../base/clocks.ts';
 import type { Machine } from '../../world/machine.ts';

@@ -14,7 +14,7 @@ import {
   REFUSED,
   RUN,
   type Refused,
-} from '../../../core/node/kinds.ts';
+} from '../../../core/schema/kinds.ts';
 import { WALL_EPOCH_US } from '../../base/clocks.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';

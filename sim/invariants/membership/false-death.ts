@@ -1,5 +1,5 @@
 import type { Envelope } from '../../../core/kernel/envelope.ts';
-import { NOTE_DEAD, type Noted } from '../../../core/node/kinds.ts';
+import { NOTE_DEAD, type Noted } from '../../../core/schema/kinds.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { GONE, SECOND_US } from '../support/node-conditions.ts';

@@ -3,7 +3,7 @@ import type { Member } from '../../../core/membership/member.ts';
 import type { FindMembers, Members } from '../../../core/membership/member-messages.ts';
 import type { MemberTable } from '../../../core/membership/member-table.ts';
 import type { Membership } from '../../../core/membership/membership-state.ts';
-import { ACK, FIND_MEMBERS, GOSSIP, MEMBERS, PING, STORE } from '../../../core/node/kinds.ts';
+import { ACK, FIND_MEMBERS, GOSSIP, MEMBERS, PING, STORE } from '../../../core/schema/kinds.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { DEAD, holdsAt, SUSPECT, updatesOf } from '../support/node-conditions.ts';

@@ -1,6 +1,6 @@
 import type { Envelope } from '../../../core/kernel/envelope.ts';
 import type { Membership } from '../../../core/membership/membership-state.ts';
-import { ACK, ASK, CROSS, GOSSIP, LEAVE, LEFT, WORKING } from '../../../core/node/kinds.ts';
+import { ACK, ASK, CROSS, GOSSIP, LEAVE, LEFT, WORKING } from '../../../core/schema/kinds.ts';
 import type { Node } from '../../../core/node/node-state.ts';
 import { MAX_DRIFT_PPM } from '../../base/clocks.ts';
 import type { Machine } from '../../world/machine.ts';

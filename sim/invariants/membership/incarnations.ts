@@ -1,6 +1,6 @@
 import type { GossipUpdates } from '../../../core/membership/member-messages.ts';
 import type { Envelope } from '../../../core/kernel/envelope.ts';
-import { ACK, FIND_MEMBERS, GOSSIP, MEMBERS, PING } from '../../../core/node/kinds.ts';
+import { ACK, FIND_MEMBERS, GOSSIP, MEMBERS, PING } from '../../../core/schema/kinds.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { ALIVE, updatesOf } from '../support/node-conditions.ts';

@@ -1,7 +1,16 @@
 import type { Envelope } from '../../../core/kernel/envelope.ts';
 import type { Joining } from '../../../core/membership/affiliation.ts';
 import type { Join, Joined } from '../../../core/membership/affiliation-bodies.ts';
-import { DIAL, JOIN, JOINED, LEAVE, LEFT, PENDING, REFUSED, type Refused } from '../../../core/node/kinds.ts';
+import {
+  DIAL,
+  JOIN,
+  JOINED,
+  LEAVE,
+  LEFT,
+  PENDING,
+  REFUSED,
+  type Refused,
+} from '../../../core/schema/kinds.ts';
 import type { Certificate } from '../../../core/schema/admission-documents.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';

@@ -1,5 +1,5 @@
 import type { Envelope } from '../../../core/kernel/envelope.ts';
-import { FIND_MEMBERS } from '../../../core/node/kinds.ts';
+import { FIND_MEMBERS } from '../../../core/schema/kinds.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { DEAD, easeUs, ownPeerOf, worldPeerOf } from '../support/node-conditions.ts';

@@ -1,7 +1,7 @@
 import type { Peer } from '../../../core/kernel/peers.ts';
 import type { Session } from '../../../core/schema/border-bodies.ts';
 import type { Envelope } from '../../../core/kernel/envelope.ts';
-import { ACK, CROSS, PING, RUN, SESSION, WORKING } from '../../../core/node/kinds.ts';
+import { ACK, CROSS, PING, RUN, SESSION, WORKING } from '../../../core/schema/kinds.ts';
 import type { Searcher } from '../../../core/requests/search-state.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';

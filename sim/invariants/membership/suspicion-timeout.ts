@@ -8,7 +8,7 @@ import {
   NOTE_SUSPECTED,
   PING,
   type Noted,
-} from '../../../core/node/kinds.ts';
+} from '../../../core/schema/kinds.ts';
 import type { Parameters } from '../../../core/schema/parameters.ts';
 import { MAX_DRIFT_PPM } from '../../base/clocks.ts';
 import type { World } from '../../world/world.ts';

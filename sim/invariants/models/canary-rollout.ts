@@ -13,7 +13,7 @@ import {
   type Infer,
   type Inferred,
   type Store,
-} from '../../../core/node/kinds.ts';
+} from '../../../core/schema/kinds.ts';
 import type {
   Canary,
   FindCanary,

@@ -1,4 +1,4 @@
-import type { Inferred } from '../../../core/node/kinds.ts';
+import type { Inferred } from '../../../core/schema/kinds.ts';
 import type { Parameters } from '../../../core/schema/parameters.ts';
 import { MAX_DRIFT_PPM } from '../../base/clocks.ts';
 import type { Machine } from '../../world/machine.ts';

@@ -1,6 +1,6 @@
 import type { Envelope } from '../../../core/kernel/envelope.ts';
 import type { Registry } from '../../../core/models/model-state.ts';
-import { MODEL_NEWS, MODEL_ROUND } from '../../../core/node/kinds.ts';
+import { MODEL_NEWS, MODEL_ROUND } from '../../../core/schema/kinds.ts';
 import type { ModelNews, ModelRound } from '../../../core/schema/model-bodies.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';

@@ -1,5 +1,5 @@
 import type { Envelope } from '../../../core/kernel/envelope.ts';
-import { MODEL_NEWS } from '../../../core/node/kinds.ts';
+import { MODEL_NEWS } from '../../../core/schema/kinds.ts';
 import type { ModelNews } from '../../../core/schema/model-bodies.ts';
 import type { ModelRecord } from '../../../core/schema/model-record.ts';
 import type { Machine } from '../../world/machine.ts';

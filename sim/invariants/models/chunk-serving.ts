@@ -1,5 +1,5 @@
 import type { Envelope } from '../../../core/kernel/envelope.ts';
-import { CHUNK, FIND_HOLDERS, HOLDER } from '../../../core/node/kinds.ts';
+import { CHUNK, FIND_HOLDERS, HOLDER } from '../../../core/schema/kinds.ts';
 import type { FindHolders, Holder } from '../../../core/schema/model-bodies.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';

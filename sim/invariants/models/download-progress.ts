@@ -7,7 +7,7 @@ import {
   HOLDER,
   MODEL_PAGE,
   PAGE_WANTED,
-} from '../../../core/node/kinds.ts';
+} from '../../../core/schema/kinds.ts';
 import type { ChunkWanted, FindHolders, Holder } from '../../../core/schema/model-bodies.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';

@@ -9,7 +9,7 @@ import {
   MODEL_STATE,
   PAGE_WANTED,
   type Infer,
-} from '../../../core/node/kinds.ts';
+} from '../../../core/schema/kinds.ts';
 import type {
   ChunkBrought,
   Holder,

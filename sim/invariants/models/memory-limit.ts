@@ -7,7 +7,7 @@ import {
   MODEL_UNLOADED,
   UNLOAD_MODEL,
   type Infer,
-} from '../../../core/node/kinds.ts';
+} from '../../../core/schema/kinds.ts';
 import type { ModelLoaded } from '../../../core/schema/model-bodies.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';

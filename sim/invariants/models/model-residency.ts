@@ -1,5 +1,5 @@
 import type { Envelope } from '../../../core/kernel/envelope.ts';
-import { CHUNK, PEERING } from '../../../core/node/kinds.ts';
+import { CHUNK, PEERING } from '../../../core/schema/kinds.ts';
 import type { ChunkBrought } from '../../../core/schema/model-bodies.ts';
 import type { World } from '../../world/world.ts';
 import { Invariant, isCovered } from '../invariant.ts';

@@ -1,5 +1,5 @@
 import type { Envelope } from '../../../core/kernel/envelope.ts';
-import { FIND_HOLDERS, HOLDER, MODEL, MODEL_STATE, REFUSED } from '../../../core/node/kinds.ts';
+import { FIND_HOLDERS, HOLDER, MODEL, MODEL_STATE, REFUSED } from '../../../core/schema/kinds.ts';
 import type { FindHolders, Holder, ModelOrder, ModelState } from '../../../core/schema/model-bodies.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';

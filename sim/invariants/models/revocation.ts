@@ -1,5 +1,5 @@
 import type { Envelope } from '../../../core/kernel/envelope.ts';
-import { BEAT, INFER, MODEL_NEWS, type Beat, type Infer } from '../../../core/node/kinds.ts';
+import { BEAT, INFER, MODEL_NEWS, type Beat, type Infer } from '../../../core/schema/kinds.ts';
 import type { ModelNews } from '../../../core/schema/model-bodies.ts';
 import { WALL_EPOCH_US } from '../../base/clocks.ts';
 import type { World } from '../../world/world.ts';

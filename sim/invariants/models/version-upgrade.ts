@@ -1,6 +1,6 @@
 import type { Envelope } from '../../../core/kernel/envelope.ts';
 import type { Current } from '../../../core/models/model-state.ts';
-import { BEAT, MODEL_LOADED, type Beat } from '../../../core/node/kinds.ts';
+import { BEAT, MODEL_LOADED, type Beat } from '../../../core/schema/kinds.ts';
 import type { ModelLoaded } from '../../../core/schema/model-bodies.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';

@@ -1,5 +1,5 @@
 import type { Envelope } from '../../../core/kernel/envelope.ts';
-import { ANSWER, type Answer } from '../../../core/node/kinds.ts';
+import { ANSWER, type Answer } from '../../../core/schema/kinds.ts';
 import type { World } from '../../world/world.ts';
 import { Invariant, labelOf } from '../invariant.ts';
 

@@ -8,7 +8,7 @@ import {
   type Candidate,
   type Found,
   type Noted,
-} from '../../../core/node/kinds.ts';
+} from '../../../core/schema/kinds.ts';
 import type { Run } from '../../../core/schema/request-spec.ts';
 import type { UserRequest } from '../../people/users.ts';
 import type { World } from '../../world/world.ts';

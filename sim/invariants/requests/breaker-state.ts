@@ -7,7 +7,7 @@ import {
   RUN,
   type Candidate,
   type Noted,
-} from '../../../core/node/kinds.ts';
+} from '../../../core/schema/kinds.ts';
 import type { Target } from '../../../core/requests/breaker.ts';
 import type { Searcher } from '../../../core/requests/search-state.ts';
 import { readClock } from '../../base/clocks.ts';

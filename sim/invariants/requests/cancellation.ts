@@ -1,5 +1,5 @@
 import type { Envelope } from '../../../core/kernel/envelope.ts';
-import { CANCEL } from '../../../core/node/kinds.ts';
+import { CANCEL } from '../../../core/schema/kinds.ts';
 import type { UserRequest } from '../../people/users.ts';
 import type { World } from '../../world/world.ts';
 import { easeUs, lastHarmUs, SECOND_US, worldPeerOf } from '../support/node-conditions.ts';

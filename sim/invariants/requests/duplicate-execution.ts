@@ -1,5 +1,5 @@
 import type { Envelope } from '../../../core/kernel/envelope.ts';
-import { CANCEL, INFER, INFERRED, RUN, type Infer, type Inferred } from '../../../core/node/kinds.ts';
+import { CANCEL, INFER, INFERRED, RUN, type Infer, type Inferred } from '../../../core/schema/kinds.ts';
 import type { RequestSpec } from '../../../core/schema/request-spec.ts';
 import { MAX_DRIFT_PPM } from '../../base/clocks.ts';
 import type { UserRequest } from '../../people/users.ts';

@@ -1,5 +1,5 @@
 import type { Envelope } from '../../../core/kernel/envelope.ts';
-import { REFUSED, RUN, type Refused } from '../../../core/node/kinds.ts';
+import { REFUSED, RUN, type Refused } from '../../../core/schema/kinds.ts';
 import type { Search } from '../../../core/requests/search-state.ts';
 import type { RequestSpec } from '../../../core/schema/request-spec.ts';
 import type { UserRequest } from '../../people/users.ts';

@@ -1,5 +1,5 @@
 import type { Envelope } from '../../../core/kernel/envelope.ts';
-import { ANSWER, ASK, CROSS, PIECE, REFUSED, RUN, WORKING, type Cross } from '../../../core/node/kinds.ts';
+import { ANSWER, ASK, CROSS, PIECE, REFUSED, RUN, WORKING, type Cross } from '../../../core/schema/kinds.ts';
 import type { RequestSpec } from '../../../core/schema/request-spec.ts';
 import { MAX_DRIFT_PPM } from '../../base/clocks.ts';
 import type { UserRequest } from '../../people/users.ts';

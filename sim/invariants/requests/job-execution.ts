@@ -7,7 +7,7 @@ import {
   type Answer,
   type Infer,
   type Inferred,
-} from '../../../core/node/kinds.ts';
+} from '../../../core/schema/kinds.ts';
 import type { PodFound } from '../../../core/schema/pod-records.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';

@@ -1,6 +1,6 @@
 import type { Peer } from '../../../core/kernel/peers.ts';
 import type { Envelope } from '../../../core/kernel/envelope.ts';
-import { RUN } from '../../../core/node/kinds.ts';
+import { RUN } from '../../../core/schema/kinds.ts';
 import type { Search, Searcher } from '../../../core/requests/search-state.ts';
 import { readClock } from '../../base/clocks.ts';
 import type { Machine } from '../../world/machine.ts';

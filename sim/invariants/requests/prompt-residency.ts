@@ -1,5 +1,5 @@
 import type { Envelope } from '../../../core/kernel/envelope.ts';
-import { RUN, STORE } from '../../../core/node/kinds.ts';
+import { RUN, STORE } from '../../../core/schema/kinds.ts';
 import { KINDS } from '../../../core/node/protocol.ts';
 import type { Asked } from '../../checks/lineage.ts';
 import type { Machine } from '../../world/machine.ts';

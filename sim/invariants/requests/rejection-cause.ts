@@ -13,7 +13,7 @@ import {
   type Found,
   type Noted,
   type Refused,
-} from '../../../core/node/kinds.ts';
+} from '../../../core/schema/kinds.ts';
 import type { UserRequest } from '../../people/users.ts';
 import type { World } from '../../world/world.ts';
 import type { Machine } from '../../world/machine.ts';

@@ -1,5 +1,5 @@
 import type { Envelope } from '../../../core/kernel/envelope.ts';
-import { ANSWER, INFER, INFERRED, type Answer } from '../../../core/node/kinds.ts';
+import { ANSWER, INFER, INFERRED, type Answer } from '../../../core/schema/kinds.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { Invariant } from '../invariant.ts';

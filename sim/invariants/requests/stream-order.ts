@@ -9,7 +9,7 @@ import {
   type Cross,
   type Piece,
   type Refused,
-} from '../../../core/node/kinds.ts';
+} from '../../../core/schema/kinds.ts';
 import type { UserRequest } from '../../people/users.ts';
 import type { World } from '../../world/world.ts';
 import { Invariant, labelOf } from '../invariant.ts';

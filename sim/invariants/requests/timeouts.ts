@@ -8,7 +8,7 @@ import {
   WORKING,
   type Dialled,
   type Noted,
-} from '../../../core/node/kinds.ts';
+} from '../../../core/schema/kinds.ts';
 import type { Search } from '../../../core/requests/search-state.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';

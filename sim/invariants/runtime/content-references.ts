@@ -1,5 +1,5 @@
 import type { Envelope } from '../../../core/kernel/envelope.ts';
-import { NOTED, NOTES } from '../../../core/node/kinds.ts';
+import { NOTED, NOTES } from '../../../core/schema/kinds.ts';
 import { KINDS } from '../../../core/node/protocol.ts';
 import type { Ref, Shape } from '../../../core/kernel/shape.ts';
 import type { World } from '../../world/world.ts';

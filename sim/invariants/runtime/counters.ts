@@ -1,7 +1,7 @@
 import type { Directory } from '../../../core/directory/directory.ts';
 import type { Envelope } from '../../../core/kernel/envelope.ts';
 import type { Ledger } from '../../../core/economy/ledger/state.ts';
-import { BEAT, CROSS, REFUSED, RUN, type Beat, type Refused } from '../../../core/node/kinds.ts';
+import { BEAT, CROSS, REFUSED, RUN, type Beat, type Refused } from '../../../core/schema/kinds.ts';
 import type { ModelHost } from '../../../core/models/model-state.ts';
 import type { Searcher } from '../../../core/requests/search-state.ts';
 import type { Machine } from '../../world/machine.ts';

@@ -1,5 +1,5 @@
 import type { Envelope } from '../../../core/kernel/envelope.ts';
-import { STORE, TYPES } from '../../../core/node/kinds.ts';
+import { STORE, TYPES } from '../../../core/schema/kinds.ts';
 import { KINDS } from '../../../core/node/protocol.ts';
 import type { ArmedFault } from '../../faults/harm.ts';
 import type { Machine } from '../../world/machine.ts';

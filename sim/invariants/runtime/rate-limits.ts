@@ -1,5 +1,5 @@
 import type { Envelope } from '../../../core/kernel/envelope.ts';
-import { REFUSED, RUN, WORKING, type Refused } from '../../../core/node/kinds.ts';
+import { REFUSED, RUN, WORKING, type Refused } from '../../../core/schema/kinds.ts';
 import type { RequestSpec } from '../../../core/schema/request-spec.ts';
 import type { World } from '../../world/world.ts';
 import { isPlain, trustOf } from '../trust/attested-trust.ts';

@@ -1,7 +1,7 @@
 import type { Peer } from '../../../core/kernel/peers.ts';
 import type { DiskRecord } from '../../../core/schema/disk-records.ts';
 import type { Envelope } from '../../../core/kernel/envelope.ts';
-import { JOINED, LOADED, NOTE_READY, STORE, type Loaded, type Store } from '../../../core/node/kinds.ts';
+import { JOINED, LOADED, NOTE_READY, STORE, type Loaded, type Store } from '../../../core/schema/kinds.ts';
 import type { Joined } from '../../../core/membership/affiliation-bodies.ts';
 import type { Node } from '../../../core/node/node-state.ts';
 import { readClock } from '../../base/clocks.ts';

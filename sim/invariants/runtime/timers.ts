@@ -3,7 +3,7 @@ import type { Usage } from '../../../core/economy/usage/state.ts';
 import type { Envelope } from '../../../core/kernel/envelope.ts';
 import type { RequestEntry, RequestTable } from '../../../core/kernel/request-table.ts';
 import type { Now } from '../../../core/kernel/time.ts';
-import { CROSS, FIND, RUN } from '../../../core/node/kinds.ts';
+import { CROSS, FIND, RUN } from '../../../core/schema/kinds.ts';
 import type { Node } from '../../../core/node/node-state.ts';
 import type { Search } from '../../../core/requests/search-state.ts';
 import { readClock } from '../../base/clocks.ts';

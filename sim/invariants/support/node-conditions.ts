@@ -2,7 +2,7 @@ import type { Directory } from '../../../core/directory/directory.ts';
 import type { Peer } from '../../../core/kernel/peers.ts';
 import type { FindMembers, GossipUpdates, Members } from '../../../core/membership/member-messages.ts';
 import type { Member } from '../../../core/membership/member.ts';
-import { FIND_MEMBERS, MEMBERS } from '../../../core/node/kinds.ts';
+import { FIND_MEMBERS, MEMBERS } from '../../../core/schema/kinds.ts';
 import type { Certificate } from '../../../core/schema/admission-documents.ts';
 import type { ManifestVersion } from '../../../core/schema/manifest.ts';
 import type { ParameterName, Parameters } from '../../../core/schema/parameters.ts';

@@ -8,7 +8,7 @@ import {
   TESTIMONY,
   type Find,
   type Found,
-} from '../../../core/node/kinds.ts';
+} from '../../../core/schema/kinds.ts';
 import type { LevelTold } from '../../../core/schema/standing-documents.ts';
 import { WALL_EPOCH_US } from '../../base/clocks.ts';
 import type { Machine } from '../../world/machine.ts';

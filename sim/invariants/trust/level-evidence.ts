@@ -9,7 +9,7 @@ import {
   TESTIMONY,
   type Found,
   type Noted,
-} from '../../../core/node/kinds.ts';
+} from '../../../core/schema/kinds.ts';
 import type { LevelTold, TestimonyHeard, Vouch } from '../../../core/schema/standing-documents.ts';
 import { MAX_DRIFT_PPM, WALL_EPOCH_US } from '../../base/clocks.ts';
 import type { Machine } from '../../world/machine.ts';

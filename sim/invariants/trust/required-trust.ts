@@ -1,5 +1,13 @@
 import type { Envelope } from '../../../core/kernel/envelope.ts';
-import { CROSS, INFER, POD_COPY, POD_WRITTEN, RUN, TESTIMONY, type Infer } from '../../../core/node/kinds.ts';
+import {
+  CROSS,
+  INFER,
+  POD_COPY,
+  POD_WRITTEN,
+  RUN,
+  TESTIMONY,
+  type Infer,
+} from '../../../core/schema/kinds.ts';
 import type { PodCopied, PodWritten } from '../../../core/schema/pod-records.ts';
 import type { World } from '../../world/world.ts';
 import { ownLevelOf } from './attested-trust.ts';

@@ -1,4 +1,4 @@
-import { TYPES } from '../../../core/node/kinds.ts';
+import { TYPES } from '../../../core/schema/kinds.ts';
 import { KINDS } from '../../../core/node/protocol.ts';
 
 /** Types of message that never go missing by themselves: silence by type would fake a death. Devices are no peers. */

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import type { Peer } from '../../../core/kernel/peers.ts';
-import * as kinds from '../../../core/node/kinds.ts';
+import * as kinds from '../../../core/schema/kinds.ts';
 import type { Envelope } from '../../../core/kernel/envelope.ts';
 import { DISK_FULL } from '../../../core/schema/disk-conditions.ts';
 import {

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import type { Use } from '../../../core/economy/ledger/documents.ts';
 import { USES_BROUGHT } from '../../../core/economy/usage/replication.ts';
-import * as kinds from '../../../core/node/kinds.ts';
+import * as kinds from '../../../core/schema/kinds.ts';
 import {
   AGENT_DONE,
   AGENT_EXHAUSTED,

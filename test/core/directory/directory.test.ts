@@ -4,7 +4,7 @@ import { Digest } from '../../../core/kernel/digest.ts';
 import { Directory, PARTS, partOf, fingerprintOf, ranksOfPart } from '../../../core/directory/directory.ts';
 import type { Load, Manifest } from '../../../core/schema/manifest.ts';
 import type { RankedSlots } from '../../../core/directory/ranked-slots.ts';
-import type { Announcement } from '../../../core/node/kinds.ts';
+import type { Announcement } from '../../../core/schema/kinds.ts';
 import { Cast } from '../../cast.ts';
 import { law } from '../../laws/law.ts';
 import { FEDERATION, manifestOf } from '../../rig.ts';

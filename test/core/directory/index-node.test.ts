@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import type { Attestation, Manifest } from '../../../core/schema/manifest.ts';
 import { hashManifest } from '../../../core/schema/manifest-hash.ts';
 import type { Envelope } from '../../../core/kernel/envelope.ts';
-import * as kinds from '../../../core/node/kinds.ts';
+import * as kinds from '../../../core/schema/kinds.ts';
 import type { REFUSALS } from '../../../core/base/refusals.ts';
 import { loadOf } from '../../../core/inference/load.ts';
 import {

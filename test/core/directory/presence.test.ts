@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { BEAT, MANIFEST, MANIFEST_WANTED, type Announcement, type Beat } from '../../../core/node/kinds.ts';
+import { BEAT, MANIFEST, MANIFEST_WANTED, type Announcement, type Beat } from '../../../core/schema/kinds.ts';
 import { FEDERATION, Rig, SECOND_US } from '../../rig.ts';
 
 const second = { ...FEDERATION[0], name: 'front-2' };

@@ -5,7 +5,7 @@ import type { Attestation, Load, Manifest } from '../../../core/schema/manifest.
 import { hashManifest } from '../../../core/schema/manifest-hash.ts';
 import type { Evidence, Row } from '../../../core/schema/registry-bodies.ts';
 import type { Envelope } from '../../../core/kernel/envelope.ts';
-import * as kinds from '../../../core/node/kinds.ts';
+import * as kinds from '../../../core/schema/kinds.ts';
 import { law } from '../../laws/law.ts';
 import {
   attest,

@@ -14,7 +14,7 @@ import {
   type SettlementStep,
 } from '../../../core/economy/settlement/state.ts';
 import type { Parameters } from '../../../core/schema/parameters.ts';
-import { PEERING } from '../../../core/node/kinds.ts';
+import { PEERING } from '../../../core/schema/kinds.ts';
 import { peeringHash, revocationHash } from '../../../core/peering/peering.ts';
 import { peeringFor, recordsFor, signByOperators } from '../../agreements.ts';
 import { envelopeOf, Rig, SECOND_US, type NodeSpec } from '../../rig.ts';

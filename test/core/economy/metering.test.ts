@@ -7,7 +7,7 @@ import { USES_ASKED, USES_PAGE, type UsesPage } from '../../../core/economy/usag
 import { USES_BROUGHT } from '../../../core/economy/usage/replication.ts';
 import type { Usage } from '../../../core/economy/usage/state.ts';
 import type { Envelope } from '../../../core/kernel/envelope.ts';
-import * as kinds from '../../../core/node/kinds.ts';
+import * as kinds from '../../../core/schema/kinds.ts';
 import { DISK_FULL } from '../../../core/schema/disk-conditions.ts';
 import { planOf } from '../../agent-plans.ts';
 import { envelopeOf, SECOND_US, type Rig } from '../../rig.ts';

@@ -3,7 +3,7 @@ import { smallestCoinOf } from '../../../core/economy/billing/currencies.ts';
 import { findKeepers } from '../../../core/economy/usage/account-status.ts';
 import { USES_HELD } from '../../../core/economy/usage/replication.ts';
 import { HOUR_US } from '../../../core/kernel/time.ts';
-import * as kinds from '../../../core/node/kinds.ts';
+import * as kinds from '../../../core/schema/kinds.ts';
 import { DISK_FULL } from '../../../core/schema/disk-conditions.ts';
 import { DEADLINE_EXCEEDED, OVERLOADED } from '../../../core/schema/outcomes.ts';
 import { PRIORITIES } from '../../../core/schema/priority.ts';

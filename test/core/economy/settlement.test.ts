@@ -14,7 +14,7 @@ import {
   SETTLEMENT_TOLD,
   type SettlementPage,
 } from '../../../core/economy/settlement/messages.ts';
-import { ANSWER, CROSS } from '../../../core/node/kinds.ts';
+import { ANSWER, CROSS } from '../../../core/schema/kinds.ts';
 import { envelopeOf, SECOND_US } from '../../rig.ts';
 import { BorderTrade, MONTH_US, PRICE_MICROS, REQUEST_MICROS } from './border-trade.ts';
 

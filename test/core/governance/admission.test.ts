@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import type { Pending } from '../../../core/membership/affiliation-bodies.ts';
-import { APPROVE, JOIN, PENDING } from '../../../core/node/kinds.ts';
+import { APPROVE, JOIN, PENDING } from '../../../core/schema/kinds.ts';
 import { envelopeOf, type NodeSpec } from '../../rig.ts';
 import { Assembly, change } from './assembly.ts';
 

@@ -7,7 +7,7 @@ import type { Scopes } from '../../../core/governance/state.ts';
 import { drawReviewers } from '../../../core/governance/councils/model-reviews.ts';
 import { keyOf, type Effect } from '../../../core/governance/rules/rules.ts';
 import { COUNCIL_TRACKS, REGION_TRACKS } from '../../../core/governance/rules/tracks.ts';
-import type { Noted } from '../../../core/node/kinds.ts';
+import type { Noted } from '../../../core/schema/kinds.ts';
 import { NOTE_SETTING } from '../../../core/schema/notes.ts';
 import { SECOND_US } from '../../rig.ts';
 import { change } from './assembly.ts';

@@ -8,7 +8,7 @@ import { makeRoster } from '../../../core/governance/log/entries.ts';
 import { nameOf } from '../../../core/governance/documents/hashes.ts';
 import { admissionHash, admit } from '../../../core/trust/admission.ts';
 import { genesisHash } from '../../../core/trust/genesis.ts';
-import { ANSWER } from '../../../core/node/kinds.ts';
+import { ANSWER } from '../../../core/schema/kinds.ts';
 import { outlivesBackup } from '../../../core/schema/disk-records.ts';
 import { SECOND_US } from '../../rig.ts';
 import { tariffOf } from '../economy/money.ts';

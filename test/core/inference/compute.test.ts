@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { ACCELERATOR } from '../../../core/kernel/peers.ts';
 import type { Envelope } from '../../../core/kernel/envelope.ts';
-import * as kinds from '../../../core/node/kinds.ts';
+import * as kinds from '../../../core/schema/kinds.ts';
 import * as outcomes from '../../../core/schema/outcomes.ts';
 import { ARREARS, LIFELINE, NO_ACCOUNT, PAID } from '../../../core/schema/priority.ts';
 import { WALL_SKEW_BOUND_US, type Run } from '../../../core/schema/request-spec.ts';

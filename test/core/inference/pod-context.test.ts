@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { ACCELERATOR } from '../../../core/kernel/peers.ts';
 import type { Envelope } from '../../../core/kernel/envelope.ts';
-import * as kinds from '../../../core/node/kinds.ts';
+import * as kinds from '../../../core/schema/kinds.ts';
 import {
   AGENT_USE,
   COMPUTE_USE,

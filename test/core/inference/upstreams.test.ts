@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { findPlanUpstreamFault, findUpstreamFault } from '../../../core/inference/upstreams.ts';
-import * as kinds from '../../../core/node/kinds.ts';
+import * as kinds from '../../../core/schema/kinds.ts';
 import type { Upstream } from '../../../core/schema/config.ts';
 import { planOf } from '../../agent-plans.ts';
 import { envelopeOf, FEDERATION, Rig, type NodeSpec } from '../../rig.ts';

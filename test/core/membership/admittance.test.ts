@@ -1,9 +1,9 @@
 import { expect } from 'chai';
 import { FEATURES } from '../../../core/node/features.ts';
 import fc from 'fast-check';
-import { typeOfKind, STORE } from '../../../core/node/kinds.ts';
+import { typeOfKind, STORE } from '../../../core/schema/kinds.ts';
 import { KINDS, nameOfKind } from '../../../core/node/protocol.ts';
-import * as kinds from '../../../core/node/kinds.ts';
+import * as kinds from '../../../core/schema/kinds.ts';
 import { foldNode } from '../../../core/node/node-state.ts';
 import { AGENT_USE, COMPUTE_USE, READING_USE } from '../../../core/schema/consent-documents.ts';
 import type { PodRead } from '../../../core/schema/pod-records.ts';

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import * as kinds from '../../../core/node/kinds.ts';
+import * as kinds from '../../../core/schema/kinds.ts';
 import { EXPERIMENTAL } from '../../../core/trust/attestation.ts';
 import { createCluster, pointTo, putOnDisk, release, tellNode } from '../../publisher.ts';
 import { SECOND_US, type NodeSpec, type Rig } from '../../rig.ts';

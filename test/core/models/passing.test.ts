@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { Outbox } from '../../../core/kernel/envelope.ts';
 import { NEVER_US } from '../../../core/kernel/time.ts';
 import { tellAskers } from '../../../core/models/relay.ts';
-import * as kinds from '../../../core/node/kinds.ts';
+import * as kinds from '../../../core/schema/kinds.ts';
 import type { EntryTerms } from '../../../core/schema/model-documents.ts';
 import {
   pointTo,

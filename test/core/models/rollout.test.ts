@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { ACCELERATOR } from '../../../core/kernel/peers.ts';
-import * as kinds from '../../../core/node/kinds.ts';
+import * as kinds from '../../../core/schema/kinds.ts';
 import { previousOf } from '../../../core/schema/model-documents.ts';
 import { ORDER_CHECK, ORDER_PULL, ORDER_REMOVE, ORDER_UPDATE } from '../../../core/schema/model-bodies.ts';
 import { isWhole } from '../../../core/models/local-copies.ts';

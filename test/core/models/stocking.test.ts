@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import * as kinds from '../../../core/node/kinds.ts';
+import * as kinds from '../../../core/schema/kinds.ts';
 import { pagesOf } from '../../../core/models/hashes.ts';
 import { refOfChunk } from '../../../core/models/local-copies.ts';
 import type { Stock } from '../../../core/schema/model-bodies.ts';

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
 import { NETWORK } from '../../../core/kernel/peers.ts';
-import * as kinds from '../../../core/node/kinds.ts';
+import * as kinds from '../../../core/schema/kinds.ts';
 import { checkLaw } from '../../laws/law.ts';
 import {
   chunksAsked,

@@ -4,7 +4,7 @@ import { DISK, NOBODY } from '../../../core/kernel/peers.ts';
 import { decodeEnvelope, sizeOfEnvelope, Encoder } from '../../../core/node/codec.ts';
 import type { Refusal } from '../../../core/kernel/bytes.ts';
 import { Envelope } from '../../../core/kernel/envelope.ts';
-import * as kinds from '../../../core/node/kinds.ts';
+import * as kinds from '../../../core/schema/kinds.ts';
 import { signed, word, type Shape } from '../../../core/kernel/shape.ts';
 import { Cast } from '../../cast.ts';
 import { envelopeOf, Rig } from '../../rig.ts';

@@ -4,7 +4,7 @@ import { DISK_FAILED } from '../../../core/schema/disk-conditions.ts';
 import { Step } from '../../../core/node/feature.ts';
 import { checkNames } from '../../../core/node/feature-states.ts';
 import { endWrite, write } from '../../../core/feature/feature-writes.ts';
-import { FIND_MEMBERS } from '../../../core/node/kinds.ts';
+import { FIND_MEMBERS } from '../../../core/schema/kinds.ts';
 import { settings, SET } from '../../../core/settings/settings.ts';
 import { envelopeOf, FEDERATION, OpenRig, Rig, SECOND_US } from '../../rig.ts';
 

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { classOfKind, Inbox, INBOX_LIMITS, stepCostUs } from '../../../core/node/inbox.ts';
-import { ASK, BEAT, MANIFEST, NOTED } from '../../../core/node/kinds.ts';
+import { ASK, BEAT, MANIFEST, NOTED } from '../../../core/schema/kinds.ts';
 import { CLASSES, type MessageClass } from '../../../core/node/message-classes.ts';
 import { KINDS } from '../../../core/node/protocol.ts';
 

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { FEATURES } from '../../../core/node/features.ts';
-import * as kinds from '../../../core/node/kinds.ts';
-import { NOTES, TYPES, typeOfKind, type KindRow } from '../../../core/node/kinds.ts';
+import * as kinds from '../../../core/schema/kinds.ts';
+import { NOTES, TYPES, typeOfKind, type KindRow } from '../../../core/schema/kinds.ts';
 import { addKind, KINDS, nameOfKind, type KindEntry } from '../../../core/node/protocol.ts';
 import { DEFAULT_PARAMETERS, PARAMETERS } from '../../../core/schema/parameters.ts';
 import type { Shape } from '../../../core/kernel/shape.ts';

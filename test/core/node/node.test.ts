@@ -5,7 +5,7 @@ import { NEVER_US } from '../../../core/kernel/time.ts';
 import { DISK_FAILED, DISK_FINE, DISK_FULL } from '../../../core/schema/disk-conditions.ts';
 import { MEMBERSHIP_KEY, NODE_KEY, recordOf } from '../../../core/schema/disk-records.ts';
 import type { Envelope } from '../../../core/kernel/envelope.ts';
-import * as kinds from '../../../core/node/kinds.ts';
+import * as kinds from '../../../core/schema/kinds.ts';
 import { nameOfKind } from '../../../core/node/protocol.ts';
 import { DOWN, LOADING, READY, SIGNING, STORING } from '../../../core/node/node-state.ts';
 import { hashManifest } from '../../../core/schema/manifest-hash.ts';

@@ -3,7 +3,7 @@ import type { ClusterRecord, Peering, Revocation } from '../../../core/schema/bo
 import { peeringHash, revocationHash } from '../../../core/peering/peering.ts';
 import type { AgreedPeering } from '../../../core/schema/config.ts';
 import type { Envelope } from '../../../core/kernel/envelope.ts';
-import * as kinds from '../../../core/node/kinds.ts';
+import * as kinds from '../../../core/schema/kinds.ts';
 import { ERROR_CODES } from '../../../core/schema/outcomes.ts';
 import { LIFELINE, PAID, type Priority } from '../../../core/schema/priority.ts';
 import { genesisHash } from '../../../core/trust/genesis.ts';

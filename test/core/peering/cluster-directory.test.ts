@@ -3,7 +3,7 @@ import type { ClusterRecord } from '../../../core/schema/border-documents.ts';
 import { clusterRecordHash } from '../../../core/peering/cluster-record.ts';
 import { ageOf, byKey, type ClusterDirectory } from '../../../core/peering/cluster-directory.ts';
 import type { Envelope } from '../../../core/kernel/envelope.ts';
-import * as kinds from '../../../core/node/kinds.ts';
+import * as kinds from '../../../core/schema/kinds.ts';
 import { genesisHash } from '../../../core/trust/genesis.ts';
 import { recordFor } from '../../agreements.ts';
 import { envelopeOf, FEDERATION, namesOf, Rig, SECOND_US, type NodeSpec, countRefusals } from '../../rig.ts';

@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { isHeard, setOffers, type Sessions } from '../../../core/peering/sessions.ts';
 import { chooseCrossing } from '../../../core/requests/bridge-choice.ts';
 import { Outbox } from '../../../core/kernel/envelope.ts';
-import * as kinds from '../../../core/node/kinds.ts';
+import * as kinds from '../../../core/schema/kinds.ts';
 import { REJECTED_REGION, REJECTED_UNREACHABLE } from '../../../core/schema/outcomes.ts';
 import {
   deepFreeze,

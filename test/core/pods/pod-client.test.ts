@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import * as kinds from '../../../core/node/kinds.ts';
+import * as kinds from '../../../core/schema/kinds.ts';
 import { DEADLINE_EXCEEDED } from '../../../core/schema/outcomes.ts';
 import { podCluster, PodOwner, signPolicy } from '../../pods.ts';
 import { Rig, SECOND_US } from '../../rig.ts';

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import * as kinds from '../../../core/node/kinds.ts';
+import * as kinds from '../../../core/schema/kinds.ts';
 import { EMPTY_CONSENT_LOG } from '../../../core/schema/consent-documents.ts';
 import type { PodCopied, PodKept } from '../../../core/schema/pod-records.ts';
 import { holdersOf, podCluster, PodOwner, signPolicy } from '../../pods.ts';

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import * as kinds from '../../../core/node/kinds.ts';
+import * as kinds from '../../../core/schema/kinds.ts';
 import type { PodFound, PodWritten } from '../../../core/schema/pod-records.ts';
 import { holdersOf, podCluster, PodOwner, signPolicy } from '../../pods.ts';
 import { Rig, SECOND_US } from '../../rig.ts';

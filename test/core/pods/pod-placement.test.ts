@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { LEFT, SUSPECT } from '../../../core/membership/member.ts';
-import * as kinds from '../../../core/node/kinds.ts';
+import * as kinds from '../../../core/schema/kinds.ts';
 import type { PodWritten } from '../../../core/schema/pod-records.ts';
 import { permit } from '../../../sim/people/signed-consent.ts';
 import { WALL_START_US } from '../../genesis.ts';

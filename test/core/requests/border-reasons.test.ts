@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { CROSS, type Refused } from '../../../core/node/kinds.ts';
+import { CROSS, type Refused } from '../../../core/schema/kinds.ts';
 import { ERROR_CODES, REJECTION_REASONS } from '../../../core/schema/outcomes.ts';
 import { simulate } from '../../../sim/explore/simulate.ts';
 import { loadScenario } from '../../../sim/scenario/load.ts';

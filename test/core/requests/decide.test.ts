@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { createRandom } from '../../../core/kernel/rng.ts';
 import type { Load } from '../../../core/schema/manifest.ts';
-import { MAX_REJECTED, type Candidate } from '../../../core/node/kinds.ts';
+import { MAX_REJECTED, type Candidate } from '../../../core/schema/kinds.ts';
 import { DEFAULT_PARAMETERS } from '../../../core/schema/parameters.ts';
 import type { Target } from '../../../core/requests/breaker.ts';
 import {

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { OBSERVER } from '../../../core/kernel/peers.ts';
 import type { Envelope } from '../../../core/kernel/envelope.ts';
-import * as kinds from '../../../core/node/kinds.ts';
+import * as kinds from '../../../core/schema/kinds.ts';
 import { nameOfKind } from '../../../core/node/protocol.ts';
 import * as outcomes from '../../../core/schema/outcomes.ts';
 import { envelopeOf, FEDERATION, Rig, SECOND_US, countRefusals } from '../../rig.ts';

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import * as kinds from '../../../core/node/kinds.ts';
+import * as kinds from '../../../core/schema/kinds.ts';
 import { HOOKS } from '../../../core/node/hooks.ts';
 import { releaseAnswer } from '../../../core/requests/gateway.ts';
 import { DEADLINE_EXCEEDED, OVERLOADED } from '../../../core/schema/outcomes.ts';

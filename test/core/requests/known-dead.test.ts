@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { NETWORK } from '../../../core/kernel/peers.ts';
-import * as kinds from '../../../core/node/kinds.ts';
+import * as kinds from '../../../core/schema/kinds.ts';
 import { ERROR_CODES } from '../../../core/schema/outcomes.ts';
 import { simulate } from '../../../sim/explore/simulate.ts';
 import { envelopeOf, FEDERATION, Rig, SECOND_US } from '../../rig.ts';

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import * as kinds from '../../../core/node/kinds.ts';
+import * as kinds from '../../../core/schema/kinds.ts';
 import { FEDERATION, Rig, SECOND_US } from '../../rig.ts';
 
 /** One place to compute at home, one abroad; whoever would wait for more than a second asks there first. */

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { RUN } from '../../../core/node/kinds.ts';
+import { RUN } from '../../../core/schema/kinds.ts';
 import { OK, OVERLOADED } from '../../../core/schema/outcomes.ts';
 import { LIFELINE } from '../../../core/schema/priority.ts';
 import type { Run } from '../../../core/schema/request-spec.ts';

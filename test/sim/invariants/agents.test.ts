@@ -14,7 +14,7 @@ import {
   STORE,
   ANSWER,
   REFUSED,
-} from '../../../core/node/kinds.ts';
+} from '../../../core/schema/kinds.ts';
 import { AgentPlansKept } from '../../../sim/invariants/agents/plan-execution.ts';
 import { AgentsToldTrue } from '../../../sim/invariants/agents/status-reports.ts';
 import { AgentStepsOnce } from '../../../sim/invariants/agents/step-results.ts';

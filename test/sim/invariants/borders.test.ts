@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { CROSS, RUN } from '../../../core/node/kinds.ts';
+import { CROSS, RUN } from '../../../core/schema/kinds.ts';
 import { ExportsHonoured } from '../../../sim/invariants/federation/exported-models.ts';
 import type { Invariant } from '../../../sim/invariants/invariant.ts';
 import { OneCrossing } from '../../../sim/invariants/federation/single-crossing.ts';

@@ -11,7 +11,7 @@ import {
   POD_WRITTEN,
   RUN,
   TESTIMONY,
-} from '../../../core/node/kinds.ts';
+} from '../../../core/schema/kinds.ts';
 import { AnswersDerived } from '../../../sim/invariants/requests/answer-provenance.ts';
 import { ContentsDeclared } from '../../../sim/invariants/runtime/content-references.ts';
 import { RegionsHonoured } from '../../../sim/invariants/requests/prompt-residency.ts';

@@ -17,7 +17,7 @@ import {
   WORKING,
   TESTIMONY,
   type Candidate,
-} from '../../../core/node/kinds.ts';
+} from '../../../core/schema/kinds.ts';
 import { DEFAULT_PARAMETERS } from '../../../core/schema/parameters.ts';
 import type { Vouch } from '../../../core/schema/standing-documents.ts';
 import { WALL_EPOCH_US } from '../../../sim/base/clocks.ts';

@@ -4,7 +4,7 @@ import { beginHeight } from '../../../core/governance/consensus/consensus.ts';
 import type { Decision, GovernanceDocument, Vote } from '../../../core/governance/documents/documents.ts';
 import type { Governance } from '../../../core/governance/state.ts';
 import { GOVERNANCE_HELD, GOVERNANCE_TOLD } from '../../../core/governance/documents/gossip.ts';
-import { STORE } from '../../../core/node/kinds.ts';
+import { STORE } from '../../../core/schema/kinds.ts';
 import type { Seat } from '../../../core/governance/rules/rules.ts';
 import { NEVER_US, SECOND_US } from '../../../core/kernel/time.ts';
 import { recordOf } from '../../../core/schema/disk-records.ts';

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import type { Envelope } from '../../../core/kernel/envelope.ts';
-import * as kinds from '../../../core/node/kinds.ts';
+import * as kinds from '../../../core/schema/kinds.ts';
 import { DEFAULT_PARAMETERS } from '../../../core/schema/parameters.ts';
 import { Lineage } from '../../../sim/checks/lineage.ts';
 import { unheardTestimony } from '../../../sim/checks/unmet-trust.ts';

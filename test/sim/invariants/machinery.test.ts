@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { SESSION } from '../../../core/node/kinds.ts';
+import { SESSION } from '../../../core/schema/kinds.ts';
 import { createInvariants } from '../../../sim/invariants/all.ts';
 import { ClocksSteady } from '../../../sim/invariants/runtime/monotonic-clocks.ts';
 import { CutsRespected } from '../../../sim/invariants/runtime/partitions.ts';

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { ALIVE, SUSPECT, type Member } from '../../../core/membership/member.ts';
 import { Envelope } from '../../../core/kernel/envelope.ts';
-import { ACK, ANSWER, FIND, GOSSIP, NOTED, NOTE_DEAD, PING, RUN } from '../../../core/node/kinds.ts';
+import { ACK, ANSWER, FIND, GOSSIP, NOTED, NOTE_DEAD, PING, RUN } from '../../../core/schema/kinds.ts';
 import { AdmissionHonoured } from '../../../sim/invariants/membership/admission.ts';
 import { IncarnationOwn } from '../../../sim/invariants/membership/incarnations.ts';
 import { NoFalseDeath } from '../../../sim/invariants/membership/false-death.ts';

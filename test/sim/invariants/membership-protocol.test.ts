@@ -13,7 +13,7 @@ import {
   REFUSED,
   RUN,
   type Beat,
-} from '../../../core/node/kinds.ts';
+} from '../../../core/schema/kinds.ts';
 import type { Search } from '../../../core/requests/search-state.ts';
 import { DEADLINE_EXCEEDED } from '../../../core/schema/outcomes.ts';
 import { AlarmsKept } from '../../../sim/invariants/runtime/timers.ts';

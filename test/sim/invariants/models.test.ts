@@ -14,7 +14,7 @@ import {
   MODEL_STATE,
   MODEL_UNLOADED,
   UNLOAD_MODEL,
-} from '../../../core/node/kinds.ts';
+} from '../../../core/schema/kinds.ts';
 import { refOfChunk } from '../../../core/models/local-copies.ts';
 import type { ModelNews } from '../../../core/schema/model-bodies.ts';
 import { newsOf } from '../../publisher.ts';

@@ -12,7 +12,7 @@ import { RECEIPT } from '../../../core/economy/usage/metering.ts';
 import type { Usage } from '../../../core/economy/usage/state.ts';
 import { USES_HELD } from '../../../core/economy/usage/replication.ts';
 import { copyEnvelope, Envelope } from '../../../core/kernel/envelope.ts';
-import { ASK, REFUSED, RUN } from '../../../core/node/kinds.ts';
+import { ASK, REFUSED, RUN } from '../../../core/schema/kinds.ts';
 import { ARREARS, LIFELINE, NO_ACCOUNT, PAID } from '../../../core/schema/priority.ts';
 import { Lineage } from '../../../sim/checks/lineage.ts';
 import { unspreadMoney } from '../../../sim/checks/unmet-money.ts';

@@ -16,7 +16,7 @@ import {
   RUN,
   SESSION,
   WORKING,
-} from '../../../core/node/kinds.ts';
+} from '../../../core/schema/kinds.ts';
 import type { Node } from '../../../core/node/node-state.ts';
 import { WALL_EPOCH_US } from '../../../sim/base/clocks.ts';
 import { AdmissionHonoured } from '../../../sim/invariants/membership/admission.ts';

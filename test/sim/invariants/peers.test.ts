@@ -15,7 +15,7 @@ import {
   ROWS,
   RUN,
   type Noted,
-} from '../../../core/node/kinds.ts';
+} from '../../../core/schema/kinds.ts';
 import type { Target } from '../../../core/requests/breaker.ts';
 import { BreakersTrue } from '../../../sim/invariants/requests/breaker-state.ts';
 import { DirectoriesJoined } from '../../../sim/invariants/discovery/directory-merge.ts';

@@ -13,7 +13,7 @@ import {
   POD_OFFER,
   POD_READ,
   STORE,
-} from '../../../core/node/kinds.ts';
+} from '../../../core/schema/kinds.ts';
 import { Lineage } from '../../../sim/checks/lineage.ts';
 import { simulate } from '../../../sim/explore/simulate.ts';
 import { OwnersAdvised } from '../../../sim/invariants/pods/replication/owner-errors.ts';

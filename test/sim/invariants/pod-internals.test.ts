@@ -21,7 +21,7 @@ import {
   POD_WRITTEN,
   REFUSED,
   STORE,
-} from '../../../core/node/kinds.ts';
+} from '../../../core/schema/kinds.ts';
 import type { PodCopy, PodMetadata } from '../../../core/schema/pod-records.ts';
 import { LeasesHeld } from '../../../sim/invariants/pods/policy/policy-lease.ts';
 import { PodsConfirmed } from '../../../sim/invariants/pods/replication/acknowledgements.ts';

@@ -10,7 +10,7 @@ import {
   POD_WRITTEN,
   STORE,
   POD_KEPT,
-} from '../../../core/node/kinds.ts';
+} from '../../../core/schema/kinds.ts';
 import { createOther } from '../../../core/pods/state.ts';
 import { recordOf } from '../../../core/schema/disk-records.ts';
 import { EMPTY_CONSENT_LOG } from '../../../core/schema/consent-documents.ts';

@@ -14,7 +14,7 @@ import {
   POD_WRITE,
   REFUSED,
   STORE,
-} from '../../../core/node/kinds.ts';
+} from '../../../core/schema/kinds.ts';
 import { CONSENT_REQUIRED, NO_ELIGIBLE_NODE, OK, OVERLOADED } from '../../../core/schema/outcomes.ts';
 import { MAX_OPEN_RECEIPTS } from '../../../core/schema/pod-records.ts';
 import { AccessConsented } from '../../../sim/invariants/pods/access/consent.ts';

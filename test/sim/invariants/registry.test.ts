@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { Envelope } from '../../../core/kernel/envelope.ts';
-import { EVIDENCE, FOUND, MANIFEST, ROWS, type Announcement } from '../../../core/node/kinds.ts';
+import { EVIDENCE, FOUND, MANIFEST, ROWS, type Announcement } from '../../../core/schema/kinds.ts';
 import { ManifestsAuthentic } from '../../../sim/invariants/discovery/manifest-authenticity.ts';
 import { QuarantineHolds } from '../../../sim/invariants/discovery/equivocation.ts';
 import { FIND_UNMET } from '../../../sim/checks/unmet.ts';

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { ASK, REFUSED, RUN } from '../../../core/node/kinds.ts';
+import { ASK, REFUSED, RUN } from '../../../core/schema/kinds.ts';
 import { RequestsRelayed } from '../../../sim/invariants/requests/forwarding.ts';
 import { FRANCE_COMPUTE, FRANCE_FRONT, said, setStage, US_COMPUTE, US_FRONT } from './stage.ts';
 

@@ -14,7 +14,7 @@ import {
   REFUSED,
   RUN,
   type Candidate,
-} from '../../../core/node/kinds.ts';
+} from '../../../core/schema/kinds.ts';
 import {
   OVERLOADED,
   NO_CAPABLE_NODE,

@@ -16,7 +16,7 @@ import {
   SESSION,
   STORE,
   WORKING,
-} from '../../../core/node/kinds.ts';
+} from '../../../core/schema/kinds.ts';
 import type { Search } from '../../../core/requests/search-state.ts';
 import { REJECTED_BUSY } from '../../../core/schema/outcomes.ts';
 import type { Invariant } from '../../../sim/invariants/invariant.ts';

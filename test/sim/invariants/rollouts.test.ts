@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { ACCELERATOR, DISK, KEYS } from '../../../core/kernel/peers.ts';
 import { SECOND_US } from '../../../core/kernel/time.ts';
 import { startPull } from '../../../core/models/pull.ts';
-import * as kinds from '../../../core/node/kinds.ts';
+import * as kinds from '../../../core/schema/kinds.ts';
 import { recordOf } from '../../../core/schema/disk-records.ts';
 import { ORDER_CHECK, ORDER_REMOVE } from '../../../core/schema/model-bodies.ts';
 import { modelRecordOf, type CurrentRecord, type ModelRecord } from '../../../core/schema/model-record.ts';

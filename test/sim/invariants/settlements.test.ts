@@ -3,7 +3,7 @@ import { SETTLEMENT_ASKED, SETTLEMENT_PAGE } from '../../../core/economy/settlem
 import type { Item } from '../../../core/economy/settlement/documents.ts';
 import type { Settlement } from '../../../core/economy/settlement/state.ts';
 import { Envelope } from '../../../core/kernel/envelope.ts';
-import { ANSWER, CROSS, REFUSED } from '../../../core/node/kinds.ts';
+import { ANSWER, CROSS, REFUSED } from '../../../core/schema/kinds.ts';
 import { LIFELINE, PAID } from '../../../core/schema/priority.ts';
 import { unsettledMonths, unsignedMonths } from '../../../sim/checks/unmet-money.ts';
 import { CrossingsEntered } from '../../../sim/invariants/economy/settlement/crossing-records.ts';

@@ -1,5 +1,5 @@
 import { Envelope } from '../../../core/kernel/envelope.ts';
-import { ASK } from '../../../core/node/kinds.ts';
+import { ASK } from '../../../core/schema/kinds.ts';
 import { Lineage } from '../../../sim/checks/lineage.ts';
 import type { ResolvedScenario } from '../../../sim/scenario/resolved.ts';
 import { simulate } from '../../../sim/explore/simulate.ts';

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { ANSWER, CANCEL, PIECE, REFUSED, RUN } from '../../../core/node/kinds.ts';
+import { ANSWER, CANCEL, PIECE, REFUSED, RUN } from '../../../core/schema/kinds.ts';
 import { UNKNOWN_OUTCOME } from '../../../core/schema/outcomes.ts';
 import { CancelsObeyed } from '../../../sim/invariants/requests/cancellation.ts';
 import { RECEIPT } from '../../../sim/invariants/economy/usage/accounts.ts';

@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import type { Use } from '../../../core/economy/ledger/documents.ts';
 import { RECEIPT } from '../../../core/economy/usage/metering.ts';
 import { Envelope, copyEnvelope } from '../../../core/kernel/envelope.ts';
-import { ANSWER, ASK, INFER, REFUSED, RUN } from '../../../core/node/kinds.ts';
+import { ANSWER, ASK, INFER, REFUSED, RUN } from '../../../core/schema/kinds.ts';
 import { OK, OVERLOADED } from '../../../core/schema/outcomes.ts';
 import { LIFELINE, PAID } from '../../../core/schema/priority.ts';
 import { Lineage } from '../../../sim/checks/lineage.ts';

@@ -1,7 +1,7 @@
 import type { Held } from '../../../../core/economy/ledger/gossip.ts';
 import type { Ledger } from '../../../../core/economy/ledger/state.ts';
 import type { Envelope } from '../../../../core/kernel/envelope.ts';
-import { kindOf } from '../../../../core/node/kinds.ts';
+import { kindOf } from '../../../../core/schema/kinds.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { isHonest, listensTo } from '../../support/node-conditions.ts';

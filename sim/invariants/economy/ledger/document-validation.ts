@@ -1,7 +1,7 @@
 import type { Brought, Taken } from '../../../../core/economy/ledger/ledger.ts';
 import type { LedgerDocument, Spending } from '../../../../core/economy/ledger/documents.ts';
 import type { Envelope } from '../../../../core/kernel/envelope.ts';
-import { kindOf } from '../../../../core/node/kinds.ts';
+import { kindOf } from '../../../../core/schema/kinds.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { Invariant, mayForget } from '../../invariant.ts';

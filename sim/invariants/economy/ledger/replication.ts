@@ -3,7 +3,7 @@ import type { Settlement } from '../../../../core/economy/settlement/state.ts';
 import type { Usage } from '../../../../core/economy/usage/state.ts';
 import type { Held } from '../../../../core/economy/usage/replication.ts';
 import type { Envelope } from '../../../../core/kernel/envelope.ts';
-import { kindOf, NOTE_DEAD, type Noted } from '../../../../core/node/kinds.ts';
+import { kindOf, NOTE_DEAD, type Noted } from '../../../../core/schema/kinds.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { isHonest, ownPeerOf, SUSPECT, worldPeerOf } from '../../support/node-conditions.ts';

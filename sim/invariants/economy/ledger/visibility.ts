@@ -3,7 +3,7 @@ import type { Ledger } from '../../../../core/economy/ledger/state.ts';
 import type { Asked, Page } from '../../../../core/economy/ledger/ledger.ts';
 import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import type { Peer } from '../../../../core/kernel/peers.ts';
-import { kindOf } from '../../../../core/node/kinds.ts';
+import { kindOf } from '../../../../core/schema/kinds.ts';
 import type { World } from '../../../world/world.ts';
 import { ownPeerOf } from '../../support/node-conditions.ts';
 import { Invariant } from '../../invariant.ts';

@@ -3,7 +3,7 @@ import type { Use } from '../../../../core/economy/ledger/documents.ts';
 import type { Item } from '../../../../core/economy/settlement/documents.ts';
 import type { Entry, Held, Settlement } from '../../../../core/economy/settlement/state.ts';
 import type { Envelope } from '../../../../core/kernel/envelope.ts';
-import { kindOf } from '../../../../core/node/kinds.ts';
+import { kindOf } from '../../../../core/schema/kinds.ts';
 import { WALL_EPOCH_US } from '../../../base/clocks.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';

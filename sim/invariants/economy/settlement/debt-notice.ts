@@ -1,6 +1,6 @@
 import type { Settlement } from '../../../../core/economy/settlement/state.ts';
 import type { Envelope } from '../../../../core/kernel/envelope.ts';
-import { ANSWER, CROSS, REFUSED, type Cross, type Refused } from '../../../../core/node/kinds.ts';
+import { ANSWER, CROSS, REFUSED, type Cross, type Refused } from '../../../../core/schema/kinds.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { Invariant } from '../../invariant.ts';

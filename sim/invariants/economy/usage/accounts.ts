@@ -2,7 +2,7 @@ import type { Subscription, Tariff, Use } from '../../../../core/economy/ledger/
 import type { Account } from '../../../../core/economy/usage/state.ts';
 import type { Peer } from '../../../../core/kernel/peers.ts';
 import type { DecidedTariffs } from '../../../../core/schema/config.ts';
-import { kindOf } from '../../../../core/node/kinds.ts';
+import { kindOf } from '../../../../core/schema/kinds.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { ownPeerOf } from '../../support/node-conditions.ts';

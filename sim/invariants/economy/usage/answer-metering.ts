@@ -1,6 +1,6 @@
 import type { Use } from '../../../../core/economy/ledger/documents.ts';
 import type { Envelope } from '../../../../core/kernel/envelope.ts';
-import { ANSWER, ASK, type Answer } from '../../../../core/node/kinds.ts';
+import { ANSWER, ASK, type Answer } from '../../../../core/schema/kinds.ts';
 import type { UserRequest } from '../../../people/users.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';

@@ -3,7 +3,7 @@ import type { Ledger } from '../../../../core/economy/ledger/state.ts';
 import type { Account, Usage } from '../../../../core/economy/usage/state.ts';
 import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import type { Peer } from '../../../../core/kernel/peers.ts';
-import { AGENT, ASK, CROSS, REFUSED, RUN, type Refused } from '../../../../core/node/kinds.ts';
+import { AGENT, ASK, CROSS, REFUSED, RUN, type Refused } from '../../../../core/schema/kinds.ts';
 import type { Run } from '../../../../core/schema/request-spec.ts';
 import type { UserRequest } from '../../../people/users.ts';
 import type { Machine } from '../../../world/machine.ts';

@@ -1,5 +1,5 @@
 import type { Envelope } from '../../../../core/kernel/envelope.ts';
-import { INFER, REFUSED, RUN, type Refused } from '../../../../core/node/kinds.ts';
+import { INFER, REFUSED, RUN, type Refused } from '../../../../core/schema/kinds.ts';
 import type { Priority } from '../../../../core/schema/priority.ts';
 import type { Run } from '../../../../core/schema/request-spec.ts';
 import type { Machine } from '../../../world/machine.ts';

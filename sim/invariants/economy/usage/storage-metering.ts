@@ -1,7 +1,7 @@
 import type { Use } from '../../../../core/economy/ledger/documents.ts';
 import type { Usage } from '../../../../core/economy/usage/state.ts';
 import type { Envelope } from '../../../../core/kernel/envelope.ts';
-import { NOTE_POD_GONE, SIGN } from '../../../../core/node/kinds.ts';
+import { NOTE_POD_GONE, SIGN } from '../../../../core/schema/kinds.ts';
 import { WALL_EPOCH_US } from '../../../base/clocks.ts';
 import type { Account } from '../../../people/billing.ts';
 import type { OwnedPod } from '../../../people/owned-pod.ts';

@@ -1,5 +1,5 @@
 import type { Envelope } from '../../../../core/kernel/envelope.ts';
-import { INFER, POD_FOUND, POD_READ, type Infer } from '../../../../core/node/kinds.ts';
+import { INFER, POD_FOUND, POD_READ, type Infer } from '../../../../core/schema/kinds.ts';
 import type { PodFound, PodRead } from '../../../../core/schema/pod-records.ts';
 import type { ConsentFlow } from '../../../people/consent-flow.ts';
 import type { OwnedPod } from '../../../people/owned-pod.ts';

@@ -1,5 +1,5 @@
 import type { Envelope } from '../../../../core/kernel/envelope.ts';
-import { OPENED, POD_COPY, STORE, type Opened } from '../../../../core/node/kinds.ts';
+import { OPENED, POD_COPY, STORE, type Opened } from '../../../../core/schema/kinds.ts';
 import { KINDS } from '../../../../core/node/protocol.ts';
 import type { PodCopied } from '../../../../core/schema/pod-records.ts';
 import type { OwnedAgent } from '../../../people/owned-agent.ts';

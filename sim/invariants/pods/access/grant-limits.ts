@@ -1,5 +1,5 @@
 import type { Envelope } from '../../../../core/kernel/envelope.ts';
-import { POD_FOUND, POD_READ } from '../../../../core/node/kinds.ts';
+import { POD_FOUND, POD_READ } from '../../../../core/schema/kinds.ts';
 import type { PodRead } from '../../../../core/schema/pod-records.ts';
 import type { ConsentFlow, SaidOfRound } from '../../../people/consent-flow.ts';
 import type { Machine } from '../../../world/machine.ts';

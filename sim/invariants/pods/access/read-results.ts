@@ -1,5 +1,5 @@
 import type { Envelope } from '../../../../core/kernel/envelope.ts';
-import { POD_CONSENTED, POD_FOUND } from '../../../../core/node/kinds.ts';
+import { POD_CONSENTED, POD_FOUND } from '../../../../core/schema/kinds.ts';
 import type { PodConsented, PodFound, PodMetadata } from '../../../../core/schema/pod-records.ts';
 import type { Dot, Version } from '../../../../core/schema/pod-version.ts';
 import type { OwnedPod } from '../../../people/owned-pod.ts';

@@ -8,7 +8,7 @@ import {
   REFUSED,
   type Noted,
   type Refused,
-} from '../../../../core/node/kinds.ts';
+} from '../../../../core/schema/kinds.ts';
 import type { PodFound, PodOffer, PodRead, Receipt } from '../../../../core/schema/pod-records.ts';
 import type { Dot } from '../../../../core/schema/pod-version.ts';
 import type { Machine } from '../../../world/machine.ts';

@@ -7,7 +7,7 @@ import {
   POD_LAW_KEPT,
   POD_READ,
   POD_RULED,
-} from '../../../../core/node/kinds.ts';
+} from '../../../../core/schema/kinds.ts';
 import type {
   PodConsent,
   PodConsented,

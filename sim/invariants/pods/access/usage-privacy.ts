@@ -1,6 +1,6 @@
 import type { Peer } from '../../../../core/kernel/peers.ts';
 import type { Envelope } from '../../../../core/kernel/envelope.ts';
-import { POD_CONSENTED, POD_FOUND, REFUSED, type Refused } from '../../../../core/node/kinds.ts';
+import { POD_CONSENTED, POD_FOUND, REFUSED, type Refused } from '../../../../core/schema/kinds.ts';
 import type { Proposal } from '../../../../core/schema/consent-documents.ts';
 import type { PodConsented, PodFound, PodRead } from '../../../../core/schema/pod-records.ts';
 import type { OwnedPod } from '../../../people/owned-pod.ts';

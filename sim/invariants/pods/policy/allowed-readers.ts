@@ -1,5 +1,5 @@
 import type { Envelope } from '../../../../core/kernel/envelope.ts';
-import { POD_READ, REFUSED, type Refused } from '../../../../core/node/kinds.ts';
+import { POD_READ, REFUSED, type Refused } from '../../../../core/schema/kinds.ts';
 import type { PodRead } from '../../../../core/schema/pod-records.ts';
 import type { OwnedPod } from '../../../people/owned-pod.ts';
 import type { World } from '../../../world/world.ts';

@@ -7,7 +7,7 @@ import {
   POD_KEY_COPY,
   POD_KEY_GIVEN,
   POD_WRITE,
-} from '../../../../core/node/kinds.ts';
+} from '../../../../core/schema/kinds.ts';
 import type { OwnedPod, OwnedPolicy } from '../../../people/owned-pod.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';

@@ -1,5 +1,5 @@
 import type { Envelope } from '../../../../core/kernel/envelope.ts';
-import { POD_DELETED, POD_FOUND } from '../../../../core/node/kinds.ts';
+import { POD_DELETED, POD_FOUND } from '../../../../core/schema/kinds.ts';
 import type { PodDeleted, PodFound } from '../../../../core/schema/pod-records.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { OwnedPod } from '../../../people/owned-pod.ts';

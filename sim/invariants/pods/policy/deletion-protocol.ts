@@ -6,7 +6,7 @@ import {
   POD_LAW_KEPT,
   STORE,
   type Store,
-} from '../../../../core/node/kinds.ts';
+} from '../../../../core/schema/kinds.ts';
 import type { Leased, PodDelete, PodDeleted, PodMetadataKept } from '../../../../core/schema/pod-records.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';

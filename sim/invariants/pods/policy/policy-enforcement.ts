@@ -9,7 +9,7 @@ import {
   STORE,
   type Store,
   POD_RULE,
-} from '../../../../core/node/kinds.ts';
+} from '../../../../core/schema/kinds.ts';
 import type {
   PodCopied,
   PodDelete,

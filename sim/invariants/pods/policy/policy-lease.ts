@@ -10,7 +10,7 @@ import {
   POD_KEY_COPY,
   POD_OFFER,
   POD_RULED,
-} from '../../../../core/node/kinds.ts';
+} from '../../../../core/schema/kinds.ts';
 import type {
   Lease,
   Leased,

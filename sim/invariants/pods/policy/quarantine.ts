@@ -8,7 +8,7 @@ import {
   POD_OVERRIDE,
   POD_WRITTEN,
   STORE,
-} from '../../../../core/node/kinds.ts';
+} from '../../../../core/schema/kinds.ts';
 import type { DiskWrite } from '../../../../core/schema/disk-records.ts';
 import type { Leased, PodOverride } from '../../../../core/schema/pod-records.ts';
 import { WALL_EPOCH_US } from '../../../base/clocks.ts';

@@ -1,5 +1,5 @@
 import type { Envelope } from '../../../../core/kernel/envelope.ts';
-import { POD_FOUND } from '../../../../core/node/kinds.ts';
+import { POD_FOUND } from '../../../../core/schema/kinds.ts';
 import type { PodPolicy } from '../../../../core/schema/pod-terms.ts';
 import type { PodFound } from '../../../../core/schema/pod-records.ts';
 import type { Version } from '../../../../core/schema/pod-version.ts';

@@ -13,7 +13,7 @@ import {
   POD_WRITTEN,
   STORE,
   type Store,
-} from '../../../../core/node/kinds.ts';
+} from '../../../../core/schema/kinds.ts';
 import type {
   PodConsent,
   PodCopied,

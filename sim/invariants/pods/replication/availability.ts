@@ -12,7 +12,7 @@ import {
   POD_WRITTEN,
   REFUSED,
   type Refused,
-} from '../../../../core/node/kinds.ts';
+} from '../../../../core/schema/kinds.ts';
 import type { PodDelete, PodDeleted, PodRead, PodWrite } from '../../../../core/schema/pod-records.ts';
 import type { World } from '../../../world/world.ts';
 import { isWithinNode, keyOf } from '../access/consent.ts';

@@ -1,4 +1,4 @@
-import { POD_CONSENT, POD_DELETE, POD_READ, POD_RULE, POD_WRITE } from '../../../../core/node/kinds.ts';
+import { POD_CONSENT, POD_DELETE, POD_READ, POD_RULE, POD_WRITE } from '../../../../core/schema/kinds.ts';
 import type { PodConsent, PodRead } from '../../../../core/schema/pod-records.ts';
 import type { OwnedPod, OwnedPolicy } from '../../../people/owned-pod.ts';
 import type { Machine } from '../../../world/machine.ts';

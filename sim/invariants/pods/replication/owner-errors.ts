@@ -14,7 +14,7 @@ import {
   POD_WRITTEN,
   REFUSED,
   type Refused,
-} from '../../../../core/node/kinds.ts';
+} from '../../../../core/schema/kinds.ts';
 import type { PodWrite } from '../../../../core/schema/pod-records.ts';
 import type { PodRequest } from '../../../people/owned-pod.ts';
 import type { Machine } from '../../../world/machine.ts';

@@ -1,5 +1,5 @@
 import type { Envelope } from '../../../../core/kernel/envelope.ts';
-import { POD_WRITE, REFUSED, type Refused } from '../../../../core/node/kinds.ts';
+import { POD_WRITE, REFUSED, type Refused } from '../../../../core/schema/kinds.ts';
 import type { PodWrite } from '../../../../core/schema/pod-records.ts';
 import type { OwnedPod, PodRequest } from '../../../people/owned-pod.ts';
 import type { Machine } from '../../../world/machine.ts';

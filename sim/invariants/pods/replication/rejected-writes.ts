@@ -1,5 +1,5 @@
 import type { Envelope } from '../../../../core/kernel/envelope.ts';
-import { POD_WRITE, POD_WRITTEN, REFUSED, type Refused } from '../../../../core/node/kinds.ts';
+import { POD_WRITE, POD_WRITTEN, REFUSED, type Refused } from '../../../../core/schema/kinds.ts';
 import type { PodRequest } from '../../../people/owned-pod.ts';
 import type { World } from '../../../world/world.ts';
 import { keyOf } from '../access/consent.ts';

@@ -1,5 +1,5 @@
 import type { Envelope } from '../../../../core/kernel/envelope.ts';
-import { POD_COPY, POD_KEPT, POD_OFFER } from '../../../../core/node/kinds.ts';
+import { POD_COPY, POD_KEPT, POD_OFFER } from '../../../../core/schema/kinds.ts';
 import type { PodCopied, PodKept, PodOffer } from '../../../../core/schema/pod-records.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { OwnedPod, OwnedPolicy } from '../../../people/owned-pod.ts';

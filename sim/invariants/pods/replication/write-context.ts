@@ -1,5 +1,5 @@
 import type { Envelope } from '../../../../core/kernel/envelope.ts';
-import { POD_WRITTEN, STORE, type Store } from '../../../../core/node/kinds.ts';
+import { POD_WRITTEN, STORE, type Store } from '../../../../core/schema/kinds.ts';
 import type { PodWritten } from '../../../../core/schema/pod-records.ts';
 import type { Dot, Vector, Version } from '../../../../core/schema/pod-version.ts';
 import type { Machine } from '../../../world/machine.ts';

@@ -1,5 +1,5 @@
 import type { Envelope } from '../../../../core/kernel/envelope.ts';
-import { POD_DELETE } from '../../../../core/node/kinds.ts';
+import { POD_DELETE } from '../../../../core/schema/kinds.ts';
 import type { PodDelete } from '../../../../core/schema/pod-records.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { OwnedPod, OwnedPolicy, PodRequest } from '../../../people/owned-pod.ts';

@@ -1,2 +1,0 @@
-/** All kinds of messages, for whoever drives or watches nodes. */
-export * from '../schema/kinds.ts';
