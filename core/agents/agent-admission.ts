@@ -20,7 +20,7 @@ import { findPodsFault } from '../consent/request-validation.ts';
 
 /** The checks that a host applies to a whole plan before it accepts an agent. */
 
-/** R4-6, R5.3-4: what an agent will do is looked at as a whole before anything of it is done. */
+/** Returns the reason to reject an agent, or null. The whole plan is checked before any step runs (R4-6, R5.3-4). */
 export function findFault(
   node: Node,
   now: Now,
@@ -47,7 +47,7 @@ export function findFault(
   return null;
 }
 
-/** Why a step could not be given its pods, as far as that can be known before they are asked for (R6.2-4). */
+/** Checks each step's pod permissions, as far as is possible without contacting the pod hosts (R6.2-4). */
 function findShutPods(
   node: Node,
   now: Now,
@@ -57,7 +57,7 @@ function findShutPods(
   const { region } = node.config.manifest;
   for (const [step, { model }] of asked.plan.steps.entries()) {
     const pods = podsOfStep(node.pure, asked, step);
-    // Another host may lie where the owner has been asked about.
+    // The error is NO_ELIGIBLE_NODE because another host may be in a region that the owner approved.
     if (pods.some(({ permission }) => !isRegionAllowed(permission!.proposal.terms.regions, region)))
       return {
         code: NO_ELIGIBLE_NODE,

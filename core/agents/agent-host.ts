@@ -1,3 +1,10 @@
+/**
+ * Agents (R4-6): multi-step plans that a compute node runs on behalf of an owner.
+ *
+ * agent-admission.ts checks a plan, this file runs its steps, and agent-state.ts defines the state. The host writes a
+ * checkpoint after each step and sends a result only once it is on disk. Owners reach the host through any gateway
+ * (agent-relay.ts).
+ */
 import { store } from '../base/device-calls.ts';
 import type { Peer } from '../kernel/peers.ts';
 import { NEVER_US, type Now } from '../kernel/time.ts';
@@ -63,10 +70,10 @@ import { OVER_BUDGET } from '../schema/infer-failures.ts';
 import { diskFault } from '../pods/errors.ts';
 import { findFault } from './agent-admission.ts';
 
-/** A step that could not be run, and a checkpoint that could not be written, are tried again after so long. */
+/** Retry delay after a step or a checkpoint write fails. */
 const RETRY_US = 1_000_000;
 
-/** Takes on an agent, or says why not. It is begun when it is on disk, and its asker is told then. */
+/** Accepts or rejects a new agent. The host replies and starts the agent only after it is on disk. */
 export function onAgent(node: Node, now: Now, out: Outbox, envelope: Envelope): void {
   const plan = envelope.body as Plan;
   const { agents } = hostOf(node);
@@ -98,7 +105,7 @@ export function onAgent(node: Node, now: Now, out: Outbox, envelope: Envelope): 
   save(node, agent, now, out);
 }
 
-/** A gateway asks for something of an agent, or after all of an owner. */
+/** Handles an owner's request to stop an agent, list agents or fetch a step result. */
 export function onAsked(node: Node, now: Now, out: Outbox, envelope: Envelope): void {
   if (envelope.kind === AGENT_STOP) onStop(node, now, out, envelope);
   else if (envelope.kind === AGENTS) onList(node, now, out, envelope);
@@ -117,7 +124,7 @@ function onStop(node: Node, now: Now, out: Outbox, envelope: Envelope): void {
   tellWhenStored(node, out, agent, envelope.from, envelope.attempt);
 }
 
-/** Every agent here that acts for whoever asks: also the answer where what was asked for is not here. */
+/** Lists the caller's agents. This is also the reply when a requested agent or result does not exist. */
 function onList(node: Node, now: Now, out: Outbox, envelope: Envelope): void {
   const isTold = ({ origin, isOnDisk }: Agent): boolean => isOnDisk && origin === envelope.origin;
   const own = node.agents?.agents.entries().filter(isTold) ?? [];
@@ -125,7 +132,7 @@ function onList(node: Node, now: Now, out: Outbox, envelope: Envelope): void {
   reply(node, out, envelope, AGENTS_FOUND, { by: node.self, asked: [], agents });
 }
 
-/** What a step has made, for an owner who has not had it. */
+/** Resends the result of a step to an owner that missed it. */
 function onStep(node: Node, now: Now, out: Outbox, envelope: Envelope): void {
   const { step } = envelope.body as AskStep;
   const agent = findAgent(node, envelope);
@@ -134,7 +141,7 @@ function onStep(node: Node, now: Now, out: Outbox, envelope: Envelope): void {
   else reply(node, out, envelope, STEP_RESULT, resultOf(node, agent, step));
 }
 
-/** Whether a run that a node asks of itself is still wanted: a step may have been given up since. */
+/** Returns false for a RUN that belongs to an agent step that has since been abandoned. */
 export function isWanted(node: Node, envelope: Envelope): boolean {
   return envelope.attempt < FIRST_ATTEMPT || findAgent(node, envelope)?.attempt === envelope.attempt;
 }
@@ -149,11 +156,11 @@ export function termsOfStep(node: Node, envelope: Envelope): StepTerms | null {
   return { budgetTokens: Math.max(0, budgetTokens - agent.spentTokens), resultKey };
 }
 
-/** Of what a node says to itself: how a step went. False if no agent waits for it. */
+/** Handles the node's reply to its own RUN of an agent step. Returns false if the reply is not for an agent. */
 export function onStepAnswered(node: Node, now: Now, out: Outbox, envelope: Envelope): boolean {
   const agent = findAgent(node, envelope);
   if (agent === undefined || envelope.attempt < FIRST_ATTEMPT) return false;
-  // A step of an agent that has been stopped meanwhile has been for nothing.
+  // Ignore replies to an abandoned attempt.
   if (agent.attempt !== envelope.attempt) return true;
   if (envelope.kind === WORKING) {
     setDue(node, agent, now.monoUs + node.config.parameters.silenceUs);
@@ -171,7 +178,7 @@ export function onStepAnswered(node: Node, now: Now, out: Outbox, envelope: Enve
   } else if (envelope.kind === REFUSED) {
     const { code, detail } = envelope.body as Refused;
     const isHopeless = !isRetryable(code) || agent.tries > node.config.parameters.retries;
-    // The owner of a pod that it is given has withdrawn the consent: it ends as if its own had.
+    // A pod's owner withdrew consent. The agent ends as if its own owner had revoked it.
     if (code === CONSENT_REQUIRED) end(node, agent, now, out, AGENT_REVOKED, code, detail);
     else if (detail === OVER_BUDGET) end(node, agent, now, out, AGENT_EXHAUSTED, OK);
     else if (isHopeless) end(node, agent, now, out, AGENT_FAILED, code, detail);
@@ -180,7 +187,7 @@ export function onStepAnswered(node: Node, now: Now, out: Outbox, envelope: Enve
   return true;
 }
 
-/** The disk has answered. An agent may have been forgotten meanwhile. */
+/** Handles a finished checkpoint write. The agent may have been removed in the meantime. */
 export function onAgentStored(node: Node, now: Now, out: Outbox, n: number, condition: number): void {
   const agent = node.agents?.agents.entries().find(({ storing }) => storing === n);
   if (agent === undefined) return;
@@ -203,7 +210,7 @@ export function onAgentsAlarm(node: Node, now: Now, out: Outbox): void {
     if (agent.isChanged) save(node, agent, now, out);
     else if (agent.state === AGENT_BEGUN) {
       if (agent.attempt !== 0 && node.compute !== null) {
-        // A node that has slept hears late that its own queue still has the step.
+        // After a process pause, the timeout can fire although the step is still in this node's own queue.
         const isThere = findJob(node.compute.jobs, agent, agent.attempt) !== undefined;
         if (isThere && leftOf(agent, now) > 0) {
           setDue(node, agent, now.monoUs + node.config.parameters.silenceUs);
@@ -221,17 +228,16 @@ export function nextAgentUs(node: Node): number {
   return node.agents === null ? NEVER_US : node.agents.agents.deadlines.nextUs;
 }
 
-/** Takes over what the disk has kept of an agent. It goes on when the node is ready. */
+/** Loads an agent from its checkpoint. `resumeAgents` restarts it once the node is ready. */
 export function restoreAgent(node: Node, kept: AgentRecord): void {
   const { agents } = hostOf(node);
   agents.add(agentOfRecord(agents.takeKey(), kept), NEVER_US);
 }
 
-/** Lets the agents that the disk has kept go on. */
 export function resumeAgents(node: Node, now: Now, out: Outbox): void {
   for (const agent of node.agents?.agents.entries() ?? []) {
     agent.sinceUs = now.monoUs;
-    // Of these it may have said so, and have lost what came of it.
+    // Report finished steps again, because their usage records may have been lost in the crash.
     for (let step = 0; step < agent.released; step++) sayDone(node, agent, now, out, step);
     release(node, agent, now, out);
     if (agent.state === AGENT_BEGUN) proceed(node, agent, now, out);
@@ -239,7 +245,7 @@ export function resumeAgents(node: Node, now: Now, out: Outbox): void {
   }
 }
 
-/** The next step, if everything that must allow it does. */
+/** Starts the next step, or ends the agent if consent, upstream policy or budget no longer allows it. */
 function proceed(node: Node, agent: Agent, now: Now, out: Outbox): void {
   if (agent.storing !== 0 || agent.attempt !== 0) return;
   const { plan } = agent.plan;
@@ -292,9 +298,9 @@ function end(
   code: ErrorCode,
   detail = '',
 ): void {
-  // A step that waits for its turn would still be given what it is no longer to have.
+  // A queued step would otherwise still receive data that the agent may no longer read.
   if (agent.attempt !== 0) discardStep(node, agent, out);
-  // Whoever has ended uses no more time: what was left is worked out before.
+  // Compute the remaining time before changing the state, because `leftOf` stops counting once an agent has ended.
   agent.leftUs = leftOf(agent, now);
   agent.detail = detail;
   agent.state = state;
@@ -310,7 +316,7 @@ function discardStep(node: Node, agent: Agent, out: Outbox): void {
   if (job !== undefined) discardJob(node, jobs, out, job);
 }
 
-/** Writes the checkpoint; while one is being written, once more after it. */
+/** Writes a checkpoint. If a write is already in progress, another one follows it. */
 function save(node: Node, agent: Agent, now: Now, out: Outbox): void {
   agent.leftUs = leftOf(agent, now);
   agent.sinceUs = now.monoUs;
@@ -326,7 +332,7 @@ function write(node: Node, agent: Agent, kept: AgentRecord | null, out: Outbox):
   return store(node, out, 'agents', [entry]);
 }
 
-/** The disk takes nothing: an agent that is not on it has not begun, others wait until it does. */
+/** Handles a failed checkpoint write: a new agent is rejected, and a running agent retries the write. */
 function onUnstored(node: Node, agent: Agent, now: Now, out: Outbox, condition: number): void {
   if (agent.isOnDisk) {
     agent.isChanged = true;
@@ -339,7 +345,7 @@ function onUnstored(node: Node, agent: Agent, now: Now, out: Outbox, condition: 
   node.agents!.agents.delete(agent);
 }
 
-/** Says what is on disk, and nothing that is not: results to the owner, how it does to who waits for it. */
+/** Sends stored results to the owner and the agent's state to waiting callers. Call only after a checkpoint. */
 function release(node: Node, agent: Agent, now: Now, out: Outbox): void {
   const { origin, originBoot, n, desk } = agent;
   for (; agent.released < agent.results.length; agent.released++) {
@@ -383,7 +389,7 @@ function tellWhenStored(node: Node, out: Outbox, agent: Agent, asker: Peer, atte
   out.send(AGENT_STATE, node.self, asker, origin, originBoot, n, attempt, state);
 }
 
-/** An agent that has ended is remembered for as long as somebody may ask for it to be begun again (R5.3-3). */
+/** Returns when to remove a finished agent: not while a retry of its request could start it again (R5.3-3). */
 function forgetAtUs(node: Node, { plan }: Agent, now: Now): number {
   const mayBeAskedUs = plan.beginByWallUs + 2 * WALL_SKEW_BOUND_US - now.wallUs;
   return now.monoUs + Math.max(node.config.parameters.rememberUs, mayBeAskedUs);
@@ -394,7 +400,7 @@ function forget(node: Node, agent: Agent, out: Outbox): void {
   node.agents!.agents.delete(agent);
 }
 
-/** An agent at work is looked at by the end of its time at the latest. */
+/** Sets the agent's timer. For a running agent, it fires no later than the end of the time budget. */
 function setDue(node: Node, agent: Agent, dueUs: number): void {
   const endsUs = agent.state === AGENT_BEGUN ? agent.sinceUs + agent.leftUs : NEVER_US;
   const isResting = dueUs === NEVER_US || agent.storing !== 0;

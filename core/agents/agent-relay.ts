@@ -8,11 +8,10 @@ import { NO_ELIGIBLE_NODE } from '../schema/outcomes.ts';
 import { MAX_ASKED } from '../schema/agent-plan.ts';
 
 /**
- * A gateway is where owners and the hosts of their agents meet (R4-6). It keeps nothing of an agent once it has begun: it
- * passes on what either side says, so a gateway that is new serves as well as one that was there.
+ * The gateway relays messages between owners and agent hosts (R4-6). It keeps no state about a running agent, so an
+ * owner can switch gateways at any time.
  */
 
-/** An owner asks after its agents, or for something of one of them. */
 export function onAsked(node: Node, out: Outbox, envelope: Envelope): void {
   if (envelope.kind === AGENTS) askAll(node, out, envelope);
   else askHost(node, out, envelope);
@@ -29,14 +28,14 @@ function askHost(node: Node, out: Outbox, envelope: Envelope): void {
   reply(node, out, envelope, REFUSED, body);
 }
 
-/** Each host answers for itself, and the owner is told who has been asked. */
+/** Each compute node replies separately. The gateway's own reply lists the nodes that it queried. */
 function askAll(node: Node, out: Outbox, envelope: Envelope): void {
   const asked = liveMembersOf(node, 'compute').slice(0, MAX_ASKED);
   for (const host of asked) pass(node, out, envelope, host);
   reply(node, out, envelope, AGENTS_FOUND, { by: node.self, asked, agents: [] });
 }
 
-/** A host says something to the owner of an agent. False if it is no host. */
+/** Forwards a host's message to the agent's owner. Returns false if the sender is not a compute node. */
 export function onSaidToOwner(node: Node, out: Outbox, envelope: Envelope): boolean {
   if (!hasMemberType(node, envelope.from, 'compute')) return false;
   pass(node, out, envelope, envelope.origin);

@@ -31,10 +31,10 @@ import {
 } from '../schema/agent-plan.ts';
 import { usesOfStep } from '../consent/agent-proposal.ts';
 
-/** An agent at work here, or one that has ended and is remembered. */
+/** A running agent, or a finished one that is kept to detect retries. */
 const entryShape = record({
   key: integer,
-  /** The request that began it names it: origin is its owner. */
+  /** The id of the request that started the agent. `origin` is the owner. */
   origin: peer,
   originBoot: integer,
   n: integer,
@@ -45,38 +45,36 @@ const entryShape = record({
   detail: text(MAX_DETAIL),
   results: list(shared(record({ answer: ref, generatedTokens: integer })), MAX_STEPS),
   spentTokens: integer,
-  /** What was left of its time at `sinceUs`. */
+  /** Remaining time budget as of `sinceUs`. */
   leftUs: integer,
   sinceUs: integer,
-  /** Names the run of its step that is under way; 0: none is. */
+  /** Attempt number of the running step, or 0 if no step is running. */
   attempt: integer,
   tries: integer,
-  /** The STORE that is under way, 0: none; and whether something has changed since. */
+  /** Id of the checkpoint write in progress, or 0. `isChanged` means that another write must follow. */
   storing: integer,
   isChanged: flag,
   isOnDisk: flag,
-  /** How many of its results its owner has been sent. */
+  /** Number of results sent to the owner. */
   released: integer,
-  /** Who waits to be told how it does, once that is on disk. */
+  /** Callers that get the agent's state after the next checkpoint. */
   waiting: list(record({ asker: peer, attempt: integer }), 4),
   /** As in the agent's record. The list is replaced, never changed. */
   promptTokens: added(shared(list(integer, MAX_STEPS))),
 });
 export type Agent = Of<typeof entryShape>;
 
-/** Agents of a compute node (R4-6): jobs of steps, with a checkpoint on disk after each. */
 export const agentHostShape = record({
   agents: own(() => new RequestTable(entryShape)),
   nextAttempt: integer,
 });
 export type AgentHost = Of<typeof agentHostShape>;
 
-/** What a node holds of agents: made when it is first needed. */
+/** Returns the node's agent state, creating it on first use. */
 export function hostOf(node: Node): AgentHost {
   return (node.agents ??= { agents: new RequestTable(entryShape), nextAttempt: FIRST_ATTEMPT });
 }
 
-/** An agent that is about to begin. */
 export function createAgent(key: number, envelope: Envelope, plan: Plan, now: Now): Agent {
   const { origin, originBoot, n, from: desk } = envelope;
   return {
@@ -104,7 +102,6 @@ export function createAgent(key: number, envelope: Envelope, plan: Plan, now: No
   };
 }
 
-/** An agent as the disk has kept it. */
 export function agentOfRecord(key: number, kept: AgentRecord): Agent {
   const { owner: origin, ownerBoot: originBoot, n, desk, plan, state, code, detail } = kept;
   const { spentTokens, leftUs } = kept;
@@ -127,7 +124,7 @@ export function agentOfRecord(key: number, kept: AgentRecord): Agent {
     storing: 0,
     isChanged: false,
     isOnDisk: true,
-    // Whether the owner was sent the last one nobody knows: it comes again, the same.
+    // The last result may not have been sent before the crash, so it is sent again.
     released: Math.max(0, kept.results.length - 1),
     waiting: [],
     promptTokens: kept.promptTokens ?? null,
@@ -156,7 +153,10 @@ export function findAgent(node: Node, { origin, originBoot, n }: Envelope): Agen
   return node.agents?.agents.get(origin, originBoot, n);
 }
 
-/** What others are told of it: nothing that its disk has not kept. @param now null: as it was at the last checkpoint */
+/**
+ * Returns the agent's state for a reply. It reveals nothing that is not yet on disk.
+ * @param now null to report the remaining time as of the last checkpoint
+ */
 export function stateOf(node: Node, agent: Agent, now: Now | null): AgentState {
   const { origin: owner, originBoot: ownerBoot, n, results } = agent;
   const isKept = agent.storing === 0 && !agent.isChanged;
@@ -171,10 +171,9 @@ export function stateOf(node: Node, agent: Agent, now: Now | null): AgentState {
   return { ...told, steps: steps.length };
 }
 
-/** Whoever has ended changes no more: what is being written down was at work before. */
+/** The state reported while a checkpoint is pending. Finished agents never change, so the agent was running. */
 const AT_WORK: Pick<Agent, 'state' | 'code' | 'detail'> = { state: AGENT_BEGUN, code: OK, detail: '' };
 
-/** What its owner is told of a step that it has done. */
 export function resultOf(node: Node, { plan, results }: Agent, step: number): StepResult {
   return { host: node.self, step, ...results[step], used: usesOfStep(node.pure, plan, step) };
 }

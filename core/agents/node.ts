@@ -4,18 +4,16 @@ import type { Now } from '../kernel/time.ts';
 import type * as requests from '../requests/node.ts';
 import type { AgentHost } from './agent-state.ts';
 
-/** A node that may have agents at work. */
 export interface Node extends requests.Node {
   agents: AgentHost | null;
   readonly hooks: AgentHooks;
 }
 
 export interface AgentHooks extends requests.RequestHooks {
-  /** The result of a step is on the disk of its host, which says so again after each start. */
+  /** Called when a step's result is on disk, and again after each restart of the host. */
   onStepDone(node: Node, now: Now, out: Outbox, step: StepDone): void;
 }
 
-/** A step that an agent has done for its owner. */
 export interface StepDone {
   readonly owner: Peer;
   readonly ownerBoot: number;
@@ -23,6 +21,6 @@ export interface StepDone {
   readonly step: number;
   readonly contextTokens: number;
   readonly generatedTokens: number;
-  /** By when the agent was to be begun. */
+  /** The agent's start deadline. */
   readonly beginByWallUs: number;
 }

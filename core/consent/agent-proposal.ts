@@ -15,12 +15,12 @@ import {
   type UsedPod,
 } from '../schema/agent-plan.ts';
 
-/** The hash that a consent to a plan names: another step, budget or region is another proposal. */
+/** Returns the hash that identifies a plan in a consent. Changing any step, budget or region changes it. */
 export function proposalHash(pure: Pure, plan: ProposedPlan): string {
   return hashDocument(pure, proposedShape, plan);
 }
 
-/** What an owner signs to have just this plan carried out, and as long as it may last: the terms, and both locks as hashes. */
+/** Returns the terms and the two hashes that an owner signs to authorise this plan until it expires. */
 export function locksOf(pure: Pure, plan: ProposedPlan, owner: Peer) {
   const proposal = proposalHash(pure, plan);
   const terms = { owner, proposal, authorisation: 0, untilWallUs: plan.untilWallUs };
@@ -31,7 +31,7 @@ export function locksOf(pure: Pure, plan: ProposedPlan, owner: Peer) {
   };
 }
 
-/** Why an agent may not act, or null: its owner has opened both locks for just this plan, and they are open today. */
+/** Returns why an agent may not run, or null. It needs both of the owner's signatures, unexpired, on this plan. */
 export function findPlanFault(pure: Pure, now: Now, asked: Plan, owner: Peer): string | null {
   const { plan, consent } = asked;
   const hash = proposalHash(pure, plan);
@@ -43,7 +43,7 @@ export function findPlanFault(pure: Pure, now: Now, asked: Plan, owner: Peer): s
   return isMissing ? 'the owner of a pod that it touches was not asked' : null;
 }
 
-/** The permission of a plan for one pod; whether it holds is decided where it is used. */
+/** Finds the plan's permission for one pod. The permission is not validated here; see `decideUse`. */
 function permissionFor(
   pure: Pure,
   { permissions }: Plan,
@@ -57,7 +57,7 @@ function permissionFor(
   return found?.permission ?? null;
 }
 
-/** What a step gives its model besides its prompt. */
+/** Returns the pods that a step passes to its model, with their permissions. */
 export function podsOfStep(pure: Pure, asked: Plan, step: number): PodOfRequest[] {
   const hash = proposalHash(pure, asked.plan);
   return asked.plan.steps[step].pods.map(({ owner, number }) => {
@@ -66,7 +66,7 @@ export function podsOfStep(pure: Pure, asked: Plan, step: number): PodOfRequest[
   });
 }
 
-/** The same for its owner, once the step is done: every pod of it was used, and by just these permissions. */
+/** Returns the pods that a finished step used, each with the hash of the proposal that allowed it. */
 export function usesOfStep(pure: Pure, asked: Plan, step: number): UsedPod[] {
   return podsOfStep(pure, asked, step).map(({ owner, number, permission }) => {
     const proposal = permission === null ? '' : proposedHash(pure, permission.proposal.terms);
@@ -74,7 +74,7 @@ export function usesOfStep(pure: Pure, asked: Plan, step: number): UsedPod[] {
   });
 }
 
-/** What a gateway looks for when an agent is to be begun: somebody who could run its first step. */
+/** Returns the request that a gateway uses to find a host for an agent. It describes the first step. */
 export function specOfPlan({ plan, beginByWallUs }: Plan, now: Now): RequestSpec {
   const [first] = plan.steps;
   const timeLeftUs = Math.max(0, Math.min(MAX_DEADLINE_US, beginByWallUs - now.wallUs));
@@ -88,14 +88,14 @@ export function specOfPlan({ plan, beginByWallUs }: Plan, now: Now): RequestSpec
       plan.steps.some(({ pods }) => pods.length > 0),
     ),
     allowedRegions: plan.allowedRegions,
-    // Whoever is asked to take it on is given no data yet.
+    // No pod data is read while a host is being chosen.
     pods: [],
     timeLeftUs,
     notAfterWallUs: beginByWallUs,
   };
 }
 
-/** Where an agent lies on the disk of its host. */
+/** Returns the agent's storage key on its host. */
 export function agentKey(pure: Pure, owner: Peer, ownerBoot: number, n: number): string {
   return `agent/${pure.idOf(owner)}/${ownerBoot}/${n}`;
 }

@@ -20,35 +20,35 @@ import {
 import { patternHash, proposedHash } from './consent-hashes.ts';
 import { isRegionAllowed } from '../schema/regions.ts';
 
-/** What somebody is about to do with the data of a pod. */
+/** An intended use of a pod's data. */
 export interface PodUse {
   readonly pod: string;
   readonly owner: Peer;
   readonly reader: Peer;
-  /** Of USES. */
+  /** Index into USES. */
   readonly use: number;
   readonly plan: string;
   readonly region: string;
 }
 
-/** How often something was used, as far as is known. */
+/** The known number of uses under one counter key. */
 export interface Spent {
   readonly under: string;
   readonly uses: number;
 }
 
-/** What is counted where only so many uses are authorised. */
+/** The maximum number of uses under one counter key. */
 export interface Limit {
   readonly under: string;
   readonly most: number;
 }
 
-/** What a use is allowed by. */
+/** The authorisation that allows a use. */
 export interface UseGrounds {
   readonly shut: 0;
   readonly authorisation: number;
   readonly proposal: string;
-  /** '': it was authorised by itself. */
+  /** Hash of the pattern (advance authorisation), or '' if the owner authorised this proposal explicitly. */
   readonly pattern: string;
   readonly limits: readonly Limit[];
 }
@@ -58,12 +58,12 @@ interface ShutLock {
   readonly reason: string;
 }
 
-/** Whether a use is allowed; if not, which lock is shut, and why. */
+/** The grounds for allowing a use, or the lock that denies it and the reason. */
 export type UseVerdict = UseGrounds | ShutLock;
 
 export interface Today {
   readonly wallUs: number;
-  /** How long an emergency can last. */
+  /** Maximum duration of an emergency authorisation. */
   readonly emergencyUs: number;
 }
 
@@ -76,9 +76,9 @@ function second(reason: string): UseVerdict {
 }
 
 /**
- * Decides on every use of a pod's data by anybody but its owner (R6.2-4): both locks must be open for exactly this use,
- * today. Documents that arrive late, twice or in another order never open a lock that was shut. Only a later decision
- * of the owner does.
+ * Decides whether someone other than the owner may use a pod's data (R6.2-4). Both locks must be open for exactly this
+ * use at the current time. Late, duplicate or reordered documents never reopen a lock; only a later decision by the
+ * owner does.
  */
 export function decideUse(
   pure: Pure,
@@ -118,17 +118,17 @@ export function decideUse(
   return { shut: 0, authorisation, proposal: hash, pattern: patternId, limits };
 }
 
-/** The key under which uses are counted: what was authorised, and until when. After that nobody needs the count. */
+/** Returns the counter key for an authorisation. It includes the expiry, after which the counter can be dropped. */
 function countedUntil(hash: string, endWallUs: number): string {
   return `${hash} ${endWallUs}`;
 }
 
-/** Whether a count is of this authorisation. Hosts of an earlier release name it without its date. */
+/** Returns true if counter `under` belongs to authorisation `of`. Earlier releases omit the expiry from the key. */
 export function isCountedUnder(under: string, of: string): boolean {
   return under === of || (of.startsWith(under) && of[under.length] === ' ');
 }
 
-/** When the authorisation ends that uses are counted under; Infinity: the key has no date. */
+/** Returns the expiry in a counter key, or Infinity if the key has none. */
 export function endOfCount(under: string): number {
   const at = under.indexOf(' ');
   return at < 0 ? Infinity : Number(under.slice(at + 1));
@@ -138,7 +138,7 @@ function countSpent(spent: readonly Spent[], of: string): number {
   return spent.reduce((sum, { under, uses }) => (isCountedUnder(under, of) ? sum + uses : sum), 0);
 }
 
-/** Whether what is about to be done is what was proposed. */
+/** Returns how the intended use differs from the proposal, or null if it matches. */
 function findProposalFault(
   { wallUs }: Today,
   { pod, reader, use, plan, region }: PodUse,
@@ -152,7 +152,7 @@ function findProposalFault(
   return null;
 }
 
-/** Whether something else has been proposed since in this request. */
+/** Rejects a proposal that has been replaced by another under the same request number. */
 function findSupersession({ proposal }: Permission, { matters }: ConsentLog): string | null {
   const { proposer, number, round } = proposal.terms;
   const last = matters.find(
@@ -162,7 +162,7 @@ function findSupersession({ proposal }: Permission, { matters }: ConsentLog): st
   return last.proposal.signature === proposal.signature ? null : 'something else has been proposed since';
 }
 
-/** The last valid word at each lock, of those that came with the use and those that are known. */
+/** Returns the winning decision for each lock, merging the validly signed ones in the permission with the log. */
 function wordsOf(
   pure: Pure,
   { pod, owner }: PodUse,
@@ -224,7 +224,10 @@ function findDecisionFault({ wallUs }: Today, decided: Word, authorisation: numb
   return null;
 }
 
-/** A pattern, and what is still to be said by whom where it does not stand by itself. What its owner says of a proposal goes before. */
+/**
+ * Checks a use against a pattern. Delegated and emergency patterns also need the delegate's decision. An objection by
+ * the owner to this proposal overrides the pattern.
+ */
 function findPatternFault(
   pure: Pure,
   today: Today,

@@ -30,14 +30,14 @@ const spokenShape = record({
 const lockedPatternShape = record({ what: text(32), pattern: hash });
 const signedWithdrawalShape = record({ what: text(32), pod: podId, target: hash, wallUs: integer });
 
-/** What a proposer signs, and what owners are asked about: another purpose, pod or date is another proposal. */
+/** Returns the hash that a proposer signs and that owners decide on. It covers the purpose, pods and dates. */
 export function proposedHash(pure: Pure, terms: Proposed): string {
   return hashDocument(pure, proposedShape, terms);
 }
 
 const LOCKS = ['', 'understanding of proposal', 'decision on proposal'];
 
-/** What is signed at one of the locks of a pod. */
+/** Returns the hash to sign for a decision on one of a pod's two locks. */
 export function wordHash(
   pure: Pure,
   lock: Lock,
@@ -64,7 +64,7 @@ export function patternHash(pure: Pure, terms: PatternTerms): string {
   return hashDocument(pure, patternTermsShape, terms);
 }
 
-/** What an owner signs of a pattern at one of the locks. */
+/** Returns the hash that an owner signs to open one lock for a pattern. */
 export function lockedPatternHash(pure: Pure, lock: Lock, pattern: string): string {
   const what = lock === FIRST_LOCK ? 'understanding of pattern' : 'authorisation of pattern';
   return hashDocument(pure, lockedPatternShape, { what, pattern });

@@ -25,10 +25,7 @@ export function isEmptyLog({ matters, patterns, withdrawals, all }: ConsentLog):
   return matters.length + patterns.length + withdrawals.length === 0 && all === null;
 }
 
-/**
- * Merges two decisions on one step of consent. The owner's goes before a delegate's, then the newer, then the stricter.
- * A CRDT merge.
- */
+/** CRDT merge of two decisions on one lock. The owner beats a delegate, then the newer wins, then the stricter. */
 export function joinWords(owner: Peer, left: Word | null, right: Word | null): Word | null {
   if (left === null || right === null) return left ?? right;
   const difference =
@@ -41,8 +38,8 @@ export function joinWords(owner: Peer, left: Word | null, right: Word | null): W
 }
 
 /**
- * Whether the first replaces the second under the same number: the higher round does. An honest proposer signs only one
- * a round; of two, the lower signature counts, so that all choose the same.
+ * Returns true if `left` replaces `right` under the same request number. The higher round wins. If a faulty proposer
+ * signs two proposals in one round, the lower signature wins, so all nodes agree.
  */
 function isLaterProposal(left: Proposal, right: Proposal): boolean {
   if (left.terms.round !== right.terms.round) return left.terms.round > right.terms.round;
@@ -58,10 +55,7 @@ function joinConsentRequests(owner: Peer, left: ConsentRequest, right: ConsentRe
   return { proposal: left.proposal, understood, decided } as ConsentRequest;
 }
 
-/**
- * Merges two consent logs of a pod. A CRDT merge: order and repetition do not matter. Returns the first log itself if
- * the second adds nothing.
- */
+/** CRDT merge of two consent logs of a pod. Returns `left` itself if `right` adds nothing. */
 export function joinLogs(
   pure: Pick<Pure, 'rank'>,
   owner: Peer,
@@ -103,7 +97,7 @@ function laterWithdrawal(left: Withdrawal, right: Withdrawal): Withdrawal {
   return left.signature <= right.signature ? left : right;
 }
 
-/** Merges two sorted lists, and joins what is in both. Returns the first list itself if the second adds nothing. */
+/** Merges two sorted lists, combining equal items with `join`. Returns `left` itself if nothing changes. */
 function merge<T>(
   left: readonly T[],
   right: readonly T[],
@@ -122,7 +116,7 @@ function merge<T>(
   return isChanged ? merged.sort(compare) : left;
 }
 
-/** Removes what can no longer allow or forbid anything. Returns the log itself if there is nothing to remove. */
+/** Removes expired entries. Returns the same object if there are none. */
 export function pruneLog(log: ConsentLog, wallUs: number): ConsentLog {
   const overUs = wallUs - 2 * WALL_SKEW_BOUND_US;
   const matters = log.matters.filter(({ proposal }) => proposal.terms.untilWallUs > overUs);
@@ -139,12 +133,12 @@ export function pruneLog(log: ConsentLog, wallUs: number): ConsentLog {
   return isSame ? log : { ...log, matters, patterns, withdrawals };
 }
 
-/** The number of the last withdrawal of EVERYTHING; 0: there was none. */
+/** Returns the sequence number (stored in `wallUs`) of the latest withdrawal of EVERYTHING, or 0. */
 export function revokedTo({ withdrawals }: Pick<ConsentLog, 'withdrawals'>): number {
   return withdrawals.find(({ target }) => target === EVERYTHING)?.wallUs ?? 0;
 }
 
-/** A date for what is authorised now, after all that was withdrawn by date, whatever the clock of who signs it shows. */
+/** Returns a timestamp for a new authorisation that is after the last withdrawal, even if the clock is behind. */
 export function dateAfter({ all }: Pick<ConsentLog, 'all'>, wallUs: number): number {
   return Math.max(wallUs, (all?.wallUs ?? 0) + 1);
 }
@@ -169,7 +163,7 @@ function isWithdrawalSigned(pure: Pure, owner: Peer, pod: string, said: Withdraw
   return pure.verify(owner, withdrawalHash(pure, pod, said), said.signature);
 }
 
-/** Whether every document of a log is signed by whom it is of. What stands in the known log has been checked. */
+/** Verifies the signature of every document in a log. Proposals and patterns in `known` are already verified. */
 export function isLogSigned(
   pure: Pure,
   owner: Peer,
@@ -207,7 +201,10 @@ function isConsentRequestSigned(
   );
 }
 
-/** What of a log somebody may see: the owner all, others what they have proposed or may authorise, and whether it was withdrawn. */
+/**
+ * Filters a log for a reader. The owner sees everything. Others see the entries that they proposed or may authorise as
+ * delegates, and the withdrawals that affect those entries.
+ */
 export function visibleLog(pure: Pure, owner: Peer, log: ConsentLog, asker: Peer): ConsentLog {
   if (asker === owner) return log;
   const patterns = log.patterns.filter(({ terms }) => terms.delegate === asker || terms.proposer === asker);
@@ -227,7 +224,7 @@ export function visibleLog(pure: Pure, owner: Peer, log: ConsentLog, asker: Peer
   return { matters, patterns, withdrawals, all: log.all };
 }
 
-/** Why a log takes no more of somebody, or null: what has been said already is taken again. */
+/** Returns the size limit that a merge would exceed, or null. Repeating a known entry is always accepted. */
 export function findLogFault(log: ConsentLog, told: ConsentLog, joined: ConsentLog): string | null {
   const grew = (what: 'matters' | 'patterns' | 'withdrawals'): boolean =>
     joined[what].length > log[what].length;

@@ -1,3 +1,11 @@
+/**
+ * Consent. Using someone's data, or acting for them, needs two signatures called locks: the first says that the owner
+ * understood a proposal, and the second authorises it. An owner can also sign a pattern, which authorises a class of
+ * future proposals or names a delegate.
+ *
+ * This file and agent-proposal.ts check consent to an agent's plan. For pods, consent-log.ts merges the signed
+ * documents as a CRDT, and authorisation.ts decides each use. These are all pure functions.
+ */
 import type { Peer, Pure } from '../kernel/peers.ts';
 import type { Now } from '../kernel/time.ts';
 import { hashDocument } from '../kernel/document-codec.ts';
@@ -12,12 +20,12 @@ const authorisedShape = record({
   untilWallUs: integer,
 });
 
-/** What the owner signs by the first lock: “I have understood this.” */
+/** Returns the hash that the owner signs for the first lock: "I have understood this proposal." */
 export function understandingHash(pure: Pure, owner: Peer, proposal: string): string {
   return hashDocument(pure, understoodShape, { understands: owner, proposal });
 }
 
-/** What the owner signs by the second lock: “Do it, until then.” */
+/** Returns the hash that the owner signs for the second lock: "I authorise it until this time." */
 export function authorisationHash(
   pure: Pure,
   { owner, proposal, authorisation, untilWallUs }: Omit<Consent, 'understood' | 'authorised'>,
@@ -26,7 +34,7 @@ export function authorisationHash(
   return hashDocument(pure, authorisedShape, document);
 }
 
-/** Why nothing may be done on a consent, or null: both locks are its owner’s, over just this proposal, and hold today. */
+/** Returns why a consent is invalid, or null if the owner signed both locks for this proposal and it is unexpired. */
 export function findConsentFault(
   pure: Pure,
   now: Now,

@@ -6,7 +6,7 @@ import { podIdOf } from '../schema/pod-documents.ts';
 import type { RequestSpec } from '../schema/request-spec.ts';
 import { decideUse } from './authorisation.ts';
 
-/** Why somebody's work may not be given the pods that it names, or null: what can be said without asking where they lie. */
+/** Checks a request's pod permissions without contacting the pod hosts. Returns the reason to reject, or null. */
 export function findPodsFault(
   node: Node,
   now: Now,

@@ -1,6 +1,6 @@
 /**
- * R2-1: amounts are whole micro-units. Sums of amounts ≥ 0 may be added up in any order and looked at once, at the end: rounding never
- * brings one that has left the exact numbers back among them.
+ * Returns true if a sum of micro-units is exact (R2-1). Non-negative amounts can be added in any order and checked once
+ * at the end, because rounding never brings an overflowed sum back into the safe range.
  */
 export function isExact(sum: number): boolean {
   return sum <= Number.MAX_SAFE_INTEGER;
@@ -8,12 +8,12 @@ export function isExact(sum: number): boolean {
 
 const MILLION = 1_000_000;
 
-/** So many parts per million of an amount, rounded down. Their product may be beyond exact numbers. */
+/** Returns `ppm` parts per million of an amount, rounded down. Avoids `micros * ppm`, which could overflow. */
 export function shareOf(micros: number, ppm: number): number {
   return Math.floor(micros / MILLION) * ppm + Math.floor(((micros % MILLION) * ppm) / MILLION);
 }
 
-/** What tokens cost, whose price is for a thousand: whole micros, and thousandths of one. */
+/** An exact cost in micros and thousandths of a micro. Fractions arise because prices are per 1,000 tokens. */
 export interface Cost {
   readonly micros: number;
   readonly thousandths: number;
@@ -29,7 +29,7 @@ export function addCost({ micros, thousandths }: Cost, tokens: number, microsPer
   };
 }
 
-/** R2-6: a part of a micro cannot be paid. Who pays a whole one for it has the rest on the account for rounding. */
+/** Rounds a cost up to whole micros. The excess is booked to the rounding account (R2-6). */
 export function roundUp({ micros, thousandths }: Cost): number {
   return thousandths === 0 ? micros : micros + 1;
 }

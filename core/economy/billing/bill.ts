@@ -5,39 +5,39 @@ import { PURPOSES, type Tariff, type Use } from '../ledger/documents.ts';
 import { isEnding, subscriptionAt, tokensOf, type Records } from '../ledger/records.ts';
 import { chargeTokens, findTariff } from './tariffs.ts';
 
-/** What one use has cost. What was stored has no tokens. Its tokens are free, prepaid or metered. */
+/** The charge for one usage record. Storage records have no tokens. */
 export interface BillLine {
   readonly use: Use;
-  /** Of a lifeline, or of a time without a tariff or a subscription. What was refused has none, and is no lifeline. */
+  /** Tokens covered by the lifeline, or used without a tariff or subscription. A record with 0 tokens uses no lifeline. */
   readonly freeTokens: number;
   readonly prepaidTokens: number;
   readonly meteredTokens: number;
   readonly micros: number;
 }
 
-/** R2-8: a statement of what is known of a month. Whoever has the same records works out the same. */
+/** A subscriber's monthly bill (R2-8). It is a pure function of the records, so anyone can verify it. */
 export interface Bill {
   readonly subscriber: Peer;
   readonly month: number;
-  /** With which the month began for the subscriber; null: it had no account. */
+  /** The tariff when the subscriber's month began, or null if the subscriber had no account. */
   readonly tariff: Tariff | null;
   readonly fixedMicros: number;
-  /** In order of date and id. */
+  /** Sorted by date, then id. */
   readonly lines: readonly BillLine[];
-  /** All of that. */
+  /** The total charge. */
   readonly micros: number;
-  /** R2-6: so much of it is there because nobody can pay a part of a micro. */
+  /** The part of the total that results from rounding up (R2-6). */
   readonly roundingMicros: number;
 }
 
-/** Null: a sum is beyond what can be counted exactly. */
+/** Returns the bill for one month, or null if a sum exceeds the safe integer range. */
 export function billOf(records: Records, billing: Billing, subscriber: Peer, month: number): Bill | null {
   const all = records.uses.get(subscriber) ?? [];
   const uses = all.filter(({ wallUs }) => monthOf(billing, wallUs) === month);
   return chargeMonth(records, billing, subscriber, month, uses);
 }
 
-/** The same for whoever has sorted out the uses of the month. */
+/** Like `billOf`, given the month's usage records. */
 function chargeMonth(
   records: Records,
   billing: Billing,
@@ -79,7 +79,7 @@ function chargeMonth(
   return { subscriber, month, tariff, fixedMicros, lines, micros, roundingMicros };
 }
 
-/** The fixed charge is for a whole month, however much of it there was a subscription. */
+/** Returns the tariff that sets the month's fixed charge. The charge is not prorated. */
 function findFirstTariff(
   { tariffs, subscriptions }: Records,
   billing: Billing,
@@ -96,7 +96,7 @@ function findFirstTariff(
   return null;
 }
 
-/** All bills of a subscriber up to a date, that of the running month as it stands. */
+/** Returns all of a subscriber's bills up to a date, including the unfinished month. Null on overflow. */
 export function billsOf(
   records: Records,
   billing: Billing,
@@ -123,7 +123,10 @@ export function billsOf(
   return bills;
 }
 
-/** R2-8: what was paid and given back, less what was charged, up to a date. Payments may count until a later one. Null: a sum is beyond what can be counted exactly. */
+/**
+ * Returns payments plus rebates minus charges (R2-8), or null on overflow. Charges count up to `untilWallUs`, and
+ * credits up to `paidUntilWallUs`.
+ */
 export function balanceOf(
   records: Records,
   billing: Billing,

@@ -6,38 +6,35 @@ import { PURPOSES, type Payment, type Spending } from '../ledger/documents.ts';
 import { nameOf } from '../ledger/names.ts';
 import type { Records } from '../ledger/records.ts';
 
-/** Into an account, or, with a minus, out of it: as in plain-text accounting, where what is owed and what was earned have a minus. */
+/** A posting to an account. As in plain-text accounting, liabilities and income are negative. */
 export interface Entry {
   readonly account: string;
   readonly micros: number;
 }
 
-/** Its entries sum to zero. */
+/** A double-entry transaction: its entries sum to zero. */
 export interface Transaction {
   readonly wallUs: number;
-  /** The document that it follows from, or `bill`, whose and of which month. */
+  /** The hash of the source document, or `bill SUBSCRIBER MONTH`. */
   readonly about: string;
   readonly entries: readonly Entry[];
 }
 
-/** R2-1: the books of a cluster follow from its records. Nobody keeps them: whoever wants to know folds. */
+/** A cluster's books (R2-1). They are never stored; each reader derives them from the records. */
 export interface Books {
   readonly transactions: readonly Transaction[];
   readonly balances: ReadonlyMap<string, number>;
 }
 
-/**
- * R2-3: all accounts there are, besides those of subscribers and of settlements with other clusters. There is none from which an owner could
- * take money.
- */
+/** All accounts except those of subscribers and settlements. None lets an owner withdraw money (R2-3). */
 export const ACCOUNTS = ['cash', 'income', 'renewal', ...PURPOSES, 'rounding', 'imports'] as const;
 
-/** R2-4: only what goes to these leaves the region. */
+/** Returns true for the only accounts through which money leaves the region (R2-4). */
 export function isBeyondRegion(account: string): boolean {
   return account === 'imports' || account.startsWith('settlement ');
 }
 
-/** Up to a date, with the transactions that follow from other records. Null: a sum is beyond what can be counted exactly. */
+/** Derives the books up to a date, adding the transactions in `others`. Returns null on overflow. */
 export function keepBooks(
   pure: Pure,
   records: Records,
@@ -88,7 +85,7 @@ export function reversedTransactions(pure: Pure, { reversed }: Records): Transac
   });
 }
 
-/** A bill, at the end of its month, or for the running one now. */
+/** Converts a bill to a transaction, dated at the end of its month or at `untilWallUs` if that is earlier. */
 export function charge(pure: Pure, billing: Billing, bill: Bill, untilWallUs: number): Transaction {
   const id = pure.idOf(bill.subscriber);
   const wallUs = Math.min(untilWallUs, startOfMonth(billing, bill.month + 1) - 1);
@@ -109,7 +106,7 @@ function accountsOf(pure: Pure, { purpose, subscriber, isImport }: Spending): [f
   return ['cash', isImport ? 'imports' : account];
 }
 
-/** R2-3, R2-6: what is set aside of an income, and what dividing it leaves over. */
+/** Splits a bill into income, the tariff's reserved shares and the rounding remainder (R2-3, R2-6). */
 function entriesOf({ micros, roundingMicros, tariff }: Bill, id: string): Entry[] {
   if (tariff === null || micros === 0) return [];
   const { renewalPpm, jobsPpm, levyPpm } = tariff;
@@ -125,7 +122,7 @@ function entriesOf({ micros, roundingMicros, tariff }: Bill, id: string): Entry[
   return [{ account: `subscriber ${id}`, micros }, ...given.map((one) => ({ ...one, micros: -one.micros }))];
 }
 
-/** What went in and what went out are counted apart, so that the order means nothing where sums are large. */
+/** Debits and credits are summed separately, so that overflow detection does not depend on their order. */
 function sumUp(transactions: readonly Transaction[]): Map<string, number> | null {
   const [added, taken] = [new Map<string, number>(), new Map<string, number>()];
   for (const { entries } of transactions)

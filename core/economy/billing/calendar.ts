@@ -1,26 +1,25 @@
 import { HOUR_US } from '../../kernel/time.ts';
 import type { Parameters } from '../../schema/parameters.ts';
 
-/** Days and months by which use is counted and billed: numbers since 1970, in UTC, or of another length for a story of minutes. */
+/** The billing calendar. Days and months are numbered from 1970 in UTC. Short scenarios can override their lengths. */
 export type Billing = Pick<Parameters, 'billingDayUs' | 'billingMonthUs'>;
 
 const DAY_US = 24 * HOUR_US;
 const DAYS_OF_MONTH = 30.436875;
-/** Days of a common year before each of its months. */
+/** Days before each month in a non-leap year. */
 const DAYS_BEFORE = [0, 31, 59, 90, 120, 151, 181, 212, 243, 273, 304, 334];
 
 export function dayOf({ billingDayUs }: Billing, wallUs: number): number {
   return Math.floor(wallUs / (billingDayUs === 0 ? DAY_US : billingDayUs));
 }
 
-/** When a day begins. */
 export function startOfDay({ billingDayUs }: Billing, day: number): number {
   return day * (billingDayUs === 0 ? DAY_US : billingDayUs);
 }
 
 export function monthOf(billing: Billing, wallUs: number): number {
   if (billing.billingMonthUs > 0) return Math.floor(wallUs / billing.billingMonthUs);
-  // Months differ by less than two days from their mean, over all years: the estimate is at most one off.
+  // Month boundaries stay within a few days of the mean, so this estimate is off by at most one.
   const month = Math.floor(wallUs / DAY_US / DAYS_OF_MONTH);
   if (startOfMonth(billing, month) > wallUs) return month - 1;
   return startOfMonth(billing, month + 1) > wallUs ? month : month + 1;
@@ -34,7 +33,7 @@ export function startOfMonth({ billingMonthUs }: Billing, month: number): number
   return (365 * (year - 1970) + leapDays + DAYS_BEFORE[ofYear]) * DAY_US;
 }
 
-/** The last moment of the month in which something was. */
+/** Returns the last microsecond of the month that contains `wallUs`. */
 export function endOfMonth(billing: Billing, wallUs: number): number {
   return startOfMonth(billing, monthOf(billing, wallUs) + 1) - 1;
 }

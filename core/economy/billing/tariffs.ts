@@ -3,19 +3,19 @@ import type { Parameters } from '../../schema/parameters.ts';
 import { addCost, shareOf, type Cost } from './amounts.ts';
 import type { Tariff } from '../ledger/documents.ts';
 
-/** A tariff, and when it comes into force: from then on it holds until a later one does. */
+/** A tariff and its effective start time. It applies until a later tariff starts. */
 export interface TariffInForce {
   readonly name: string;
   readonly tariff: Tariff;
   readonly fromWallUs: number;
 }
 
-/** Which tariff holds, of all in the order in which they come into force. */
+/** Returns the tariff that applies at a time. `tariffs` must be sorted by start time. */
 export function findTariff(tariffs: readonly TariffInForce[], wallUs: number): Tariff | null {
   return tariffs.findLast(({ fromWallUs }) => fromWallUs <= wallUs)?.tariff ?? null;
 }
 
-/** R2-8: what so many tokens cost more, after so many in the month, and after what has come to `cost`. */
+/** Adds the tiered price of `tokens` to `cost`, given that `after` tokens were already metered this month (R2-8). */
 export function chargeTokens(cost: Cost, { blocks }: Tariff, after: number, tokens: number): Cost {
   let [sum, from] = [cost, after];
   for (const [i, { upToTokens, microsPerThousand }] of blocks.entries()) {
@@ -34,7 +34,7 @@ function priceAfter({ blocks }: Tariff, tokens: number): number {
 
 type Limits = Pick<Parameters, 'tariffNoticeUs' | 'tariffRisePpm' | 'lifelineRequests' | 'billingMonthUs'>;
 
-/** What is wrong with a tariff, given those before it, or null. */
+/** Validates a tariff against the limits and the earlier tariffs. Returns the error, or null. */
 export function findTariffFault(
   tariff: Tariff,
   before: readonly TariffInForce[],
@@ -66,7 +66,7 @@ export function findTariffFault(
   return null;
 }
 
-/** Which price would be higher than it may be after another tariff of the same year. */
+/** Returns an error if a price rises by more than `risePpm` over an earlier tariff, or the lifeline shrinks. */
 function findRise(tariff: Tariff, before: Tariff, risePpm: number): string | null {
   const mostAfter = (micros: number): number => micros + shareOf(micros, risePpm);
   const mostFixed = mostAfter(before.fixedMicros);

@@ -9,7 +9,7 @@ const NO_RECORDS: Records = {
   ...{ tariffs: [], subscriptions: new Map(), payments: [], spendings: [], uses: new Map() },
 };
 
-/** What operators have signed about money, as far as this node knows; no uses, which another feature has. */
+/** Returns the ledger records known to this node. Usage records are excluded; the `usage` feature holds them. */
 export function recordsOf({ features, config, pure }: Pick<Node, 'features' | 'config' | 'pure'>): Records {
   const ledger = features['ledger'] as Ledger | null;
   if (ledger === null) return NO_RECORDS;
@@ -19,17 +19,17 @@ export function recordsOf({ features, config, pure }: Pick<Node, 'features' | 'c
   return ledger.records.records;
 }
 
-/** Whether somebody may read what is about others: it runs the cluster, or this node. */
+/** Returns true if the peer operates the cluster or this node, and so may read other people's records. */
 export function isOperator({ config, given }: Pick<Node, 'config' | 'given'>, peer: Peer): boolean {
   return config.genesis.operators.includes(peer) || given.orderedBy.includes(peer);
 }
 
-/** Null: nobody pays for anything in the cluster of this node. */
+/** Returns the current tariff, or null if the cluster does not charge. */
 export function tariffAt(node: Node, wallUs: number): Tariff | null {
   return findTariff(recordsOf(node).tariffs, wallUs);
 }
 
-/** Null: whoever it is has no account. */
+/** Returns the current subscription, or null if the peer has no account. */
 export function subscriptionOf(node: Node, subscriber: Peer, wallUs: number): Subscription | null {
   return subscriptionAt(recordsOf(node), subscriber, wallUs);
 }

@@ -15,62 +15,62 @@ import { name } from '../../schema/manifest.ts';
 import { MAX_OPERATORS, operatorSignatureShape } from '../../schema/admission-documents.ts';
 
 /**
- * What nodes and operators sign about money and use (R2). All amounts are whole micro-units of the cluster's currency. Documents are
- * merged by union: they may come in any order, by any way, and more than once.
+ * Signed billing documents (R2). Amounts are integer micro-units of the cluster's currency. Documents are merged by set
+ * union, so order, route and duplication do not matter.
  */
 
-/** The hash of a document's terms, which is its name. */
+/** The hash of a document's terms. The code calls it the document's name. */
 export const documentId = text(128);
 const signatures = list(operatorSignatureShape, MAX_OPERATORS);
 
 const useTerms = {
-  /** R2-7: the hash of who asks, the key of the request, what is asked, and until when that holds. A retry has the same, through whichever gateway. */
+  /** Hash of the subscriber, request id, content and deadline. A retry through any gateway has the same id (R2-7). */
   id: documentId,
   subscriber: peer,
   /** R2-8: when the gateway accepted the request, by its own clock. Records of earlier releases have the request's deadline here. */
   wallUs: integer,
   contextTokens: integer,
   generatedTokens: integer,
-  /** That computed it. */
+  /** The cluster that computed the answer. */
   cluster: name,
 };
-/** Of a pod, on the day that ends with `wallUs`; null: it is the use of an answer. */
+/** Pod storage on the day that ends at `wallUs`. Null for an inference record. */
 const mibHours = added(integer);
 export const useTermsShape = record({ ...useTerms, mibHours });
 /**
- * One answer, and whose it was; or a day of a pod. Who gives it, a gateway or a pod host, signs it with the key of its node. That of an
- * answer is stored before the answer leaves.
+ * A usage record for one answer or for one day of pod storage, signed by the gateway or pod host. A gateway stores the
+ * record before it sends the answer.
  */
 export const useShape = record({ ...useTerms, gateway: peer, signature: text(256), mibHours });
 export type Use = Readonly<Of<typeof useShape>>;
 
 export const MAX_BLOCKS = 8;
-/** So that what a thousand tokens cost can always be counted exactly. */
+/** Keeps the cost of 1,000 tokens within the safe integer range. */
 const MAX_PRICE_MICROS = 1_000_000_000_000;
 const tariffTerms = {
-  /** The hash of the genesis record of the cluster. */
+  /** Hash of the cluster's genesis record. */
   genesis: documentId,
-  /** ISO 4217, or whatever the cluster calls its money. */
+  /** An ISO 4217 code, or the cluster's own currency name. */
   currency: text(8),
-  /** In force from then on, until a later one is. */
+  /** Start time. The tariff applies until a later one starts. */
   fromWallUs: integer,
-  /** So long before that it is announced: operators bring it to a node no later, and after a decision on it as much time goes by. */
+  /** Notice period. The tariff must be submitted, or adopted by vote, at least this long before it starts. */
   noticeUs: integer,
-  /** A month, whatever is used. */
+  /** Fixed monthly charge. */
   fixedMicros: integer,
-  /** Requests a day that cost nothing, and are refused last (R2-5). */
+  /** Free requests per day. They are the last to be rejected under load (R2-5). */
   lifelineRequests: upTo(100_000),
-  /** Tokens beyond lifelines and what is prepaid cost by how many there were in the month: each block up to `upToTokens`, the last without an end. */
+  /** Price tiers for the month's tokens beyond the lifeline and prepaid ones. The last tier ignores `upToTokens`. */
   blocks: list(record({ upToTokens: integer, microsPerThousand: upTo(MAX_PRICE_MICROS) }), MAX_BLOCKS),
-  /** Of the income, in parts per million: for the renewal of machines, for local jobs, and for other regions. */
+  /** Shares of income, in parts per million, reserved for hardware renewal, local jobs and other regions. */
   renewalPpm: upTo(1_000_000),
   jobsPpm: upTo(1_000_000),
   levyPpm: upTo(1_000_000),
 };
-/** A thousand MiB-hours of pods; null: they cost nothing. */
+/** Price per 1,000 MiB-hours of pod storage. Null means that storage is free. */
 const storageMicros = added(upTo(MAX_PRICE_MICROS));
 export const tariffTermsShape = record({ ...tariffTerms, storageMicros });
-/** What use costs in a cluster (R2-8): signed by as many operators as admit a node, or decided by its tracks. */
+/** A cluster's prices (R2-8). A tariff needs the admission threshold of operator signatures, or a governance vote. */
 export const tariffShape = record({ ...tariffTerms, signatures, storageMicros });
 export type Tariff = Readonly<Of<typeof tariffShape>>;
 
@@ -79,11 +79,11 @@ const subscriptionTerms = {
   subscriber: peer,
   fromWallUs: integer,
   untilWallUs: integer,
-  /** Tokens a month that are paid for in advance, by the fixed charge. */
+  /** Monthly tokens included in the fixed charge. */
   prepaidTokens: integer,
 };
 export const subscriptionTermsShape = record(subscriptionTerms);
-/** Somebody has an account. Any operator of the cluster signs it. */
+/** Opens an account. It needs one operator's signature. */
 export const subscriptionShape = record({ ...subscriptionTerms, signatures });
 export type Subscription = Readonly<Of<typeof subscriptionShape>>;
 
@@ -92,15 +92,15 @@ const paymentTerms = {
   subscriber: peer,
   micros: integer,
   wallUs: integer,
-  /** As the bank has it: two payments with equal terms are one. */
+  /** The bank's reference. Two payments with identical terms count as one. */
   reference: text(128),
 };
 export const paymentTermsShape = record(paymentTerms);
-/** Money that came in, entered by an operator. */
+/** An incoming payment, entered by an operator. */
 export const paymentShape = record({ ...paymentTerms, signatures });
 export type Payment = Readonly<Of<typeof paymentShape>>;
 
-/** R2-3: what a cluster may spend money on. There is no class by which owners could take any. A number is never given to another. */
+/** Spending categories. None pays out to owners (R2-3). Indices are stored, so never reorder or reuse them. */
 export const PURPOSES = ['operations', 'infrastructure', 'jobs', 'levy', 'rebate'] as const;
 export type Purpose = (typeof PURPOSES)[number];
 
@@ -109,16 +109,16 @@ const spendingTerms = {
   purpose: upTo(PURPOSES.length - 1),
   micros: integer,
   wallUs: integer,
-  /** Who is paid: a supplier, an employee, a fund. */
+  /** The recipient, e.g. a supplier, employee or fund. */
   payee: text(128),
-  /** Of a rebate: whose account it goes to. */
+  /** For a rebate, the subscriber to credit. */
   subscriber: optional(peer),
-  /** R2-4: it leaves the region, as for hardware and energy from elsewhere: reported as leakage. */
+  /** True if the money leaves the region, e.g. for imported hardware. It is reported as leakage (R2-4). */
   isImport: flag,
   reference: text(128),
 };
 export const spendingTermsShape = record(spendingTerms);
-/** Money that went out: signed by as many operators as admit a node. */
+/** An outgoing payment. It needs the admission threshold of operator signatures. */
 export const spendingShape = record({ ...spendingTerms, signatures });
 export type Spending = Readonly<Of<typeof spendingShape>>;
 
@@ -144,7 +144,7 @@ export const reversalTermsShape = record(reversalTerms);
 export const reversalShape = record({ ...reversalTerms, signatures });
 export type Reversal = Readonly<Of<typeof reversalShape>>;
 
-/** One of what operators sign. */
+/** A ledger document. Exactly one field is set. */
 export const ledgerDocumentShape = record({
   tariff: optional(tariffShape),
   subscription: optional(subscriptionShape),

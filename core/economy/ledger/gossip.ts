@@ -7,7 +7,7 @@ import { kindOf } from '../../schema/kinds.ts';
 import { documentId, ledgerDocumentShape, type LedgerDocument } from './documents.ts';
 import { MAX_TOLD, namesOf, type Ledger, type LedgerStep } from './state.ts';
 
-/** Members pass on what is new, and compare all that they have with one another now and then. */
+/** Ledger replication: members gossip new documents (LEDGER_TOLD) and run periodic anti-entropy (LEDGER_HELD). */
 export const LEDGER_TOLD = kindOf('REPLICATE', 5);
 export const LEDGER_HELD = kindOf('REPLICATE', 6);
 
@@ -18,15 +18,16 @@ const MAX_NAMES = 1_024;
 
 export const toldShape = record({
   documents: list(shared(ledgerDocumentShape), MAX_TOLD),
-  /** Whoever has not heard of it passes it on; else it is what only the receiver lacked. */
+  /** True for gossip, which the receiver forwards if it is new. False for anti-entropy repair. */
   isNews: flag,
 });
 export type Told = Readonly<Of<typeof toldShape>>;
 
 /**
- * Somebody says one sum of all that it has; who has another answers with the sums of its parts; who hears these, with the names in parts that
- * differ; and who hears names, with documents that the other lacks, and, if it lacks some itself, with its own names. So an exchange ends,
- * also between two that refuse what the other has.
+ * Anti-entropy steps. A node sends one checksum of all its documents (SUM). On a mismatch, the peer replies with a
+ * checksum per bucket (SUMS), and the node then lists its hashes in the differing buckets (NAMES). The peer sends the
+ * missing documents, plus its own hashes if it lacks any (NAMES_TOO). Steps only advance, so the exchange ends even if
+ * each side rejects the other's documents.
  */
 const SUM = 0;
 const SUMS = 1;
@@ -60,7 +61,7 @@ export function beginExchange(step: LedgerStep, ledger: Ledger, to: Peer): void 
   step.send(LEDGER_HELD, to, { step: SUM, sums: [namesOf(ledger).sum], parts: [], names: [] });
 }
 
-/** Another member says what it has. */
+/** Handles one step of an anti-entropy exchange. */
 export function compare(step: LedgerStep, from: Peer, held: Held): void {
   const own = namesOf(step.state);
   const say = (at: number, sums: readonly number[], parts: readonly number[]): void => {

@@ -1,3 +1,10 @@
+/**
+ * The economy (R2) has four parts:
+ * - ledger/ replicates operator-signed tariffs, subscriptions, payments and spending to every member.
+ * - usage/ meters answers and storage, replicates the usage records, and sets each request's priority.
+ * - billing/ has pure functions that derive bills and double-entry books from those two sets of documents.
+ * - settlement/ lets the bridges of two clusters agree on what the clusters owe each other.
+ */
 import { replyAddressOf, replyTo } from '../../base/reply-address.ts';
 import { Step, type Feature } from '../../feature/feature.ts';
 import type { Envelope } from '../../kernel/envelope.ts';
@@ -33,33 +40,33 @@ import {
 import { isStatement, nameOfDocument, subscriberOf } from './records.ts';
 import { startCounting, storage } from '../usage/storage-metering.ts';
 
-/** Operators bring documents to any node, and hear what is wrong with each, or '' once it is on the disk. */
+/** An operator submits documents to any node. The reply has an error for each, or '' once it is on disk. */
 export const LEDGER_BROUGHT = kindOf('REQUEST', 11);
 export const LEDGER_TAKEN = kindOf('RESPONSE', 28);
-/** Operators read all documents, page by page; anybody reads the tariffs, and what is about it. */
+/** Paged reads. Operators see every document; others see the tariffs and their own documents. */
 export const LEDGER_ASKED = kindOf('DISCOVER', 8);
 export const LEDGER_PAGE = kindOf('RESPONSE', 26);
 
-/** Documents of one answer: anybody may ask, and it is longer than the question. */
+/** Documents per page. Kept small because anyone may ask, and the reply is larger than the request. */
 const MAX_PAGE = 8;
-/** Of all documents, for one answer to somebody who may read few. */
+/** Maximum documents scanned per page for a reader with restricted access. */
 const MAX_LOOKED_AT = 1_024;
 
 const broughtShape = record({ documents: list(ledgerDocumentShape, MAX_TOLD) });
 export type Brought = Readonly<Of<typeof broughtShape>>;
 const takenShape = record({ faults: list(text(256), MAX_TOLD) });
 export type Taken = Readonly<Of<typeof takenShape>>;
-/** Those after one, by its name; '': from the first on. */
+/** `after` is the hash of the last document already read, or '' for the first page. */
 const askedShape = record({ after: text(128) });
 export type Asked = Readonly<Of<typeof askedShape>>;
 const pageShape = record({
   documents: list(ledgerDocumentShape, MAX_PAGE),
-  /** After which the next page begins; null: there are no more. */
+  /** Cursor for the next page, or null on the last page. */
   next: optional(documentId),
 });
 export type Page = Readonly<Of<typeof pageShape>>;
 
-/** R2-10: what operators sign about the money of a cluster lies on the disks of all its members. */
+/** The ledger feature. Every member of the cluster stores all ledger documents (R2-10). */
 export const ledger: Feature<Ledger, LedgerDocument> = {
   name: 'ledger',
   state: ledgerShape,
@@ -98,7 +105,7 @@ export const ledger: Feature<Ledger, LedgerDocument> = {
   onRestored(step, name, document) {
     const state = ledgerOf(step);
     state.documents.set(name, document);
-    // Others may have asked between two pages of the disk.
+    // A query between two pages of the restore may have filled these caches.
     state.names = null;
     state.reversedNames = null;
     state.records = null;
@@ -125,7 +132,7 @@ function bring(step: LedgerStep, documents: readonly LedgerDocument[], envelope:
   else step.state!.waiting.push({ to: replyAddressOf(envelope), faults, names });
 }
 
-/** Null, or why a document that an operator brings is not taken. */
+/** Validates and stores a submitted document. Returns the error, or null. */
 function take(step: LedgerStep, document: LedgerDocument): string | null {
   const { node, now, state } = step;
   const { config, pure } = node;
@@ -159,13 +166,13 @@ function hear(step: LedgerStep, { documents, isNews }: Told, { from }: Envelope)
     put(step, name, document, isNews);
     hasHeard = true;
   }
-  // Where much was missing the next exchange begins at once, as long as something comes of it.
+  // More documents may be missing, so repeat anti-entropy immediately for as long as it makes progress.
   if (!isNews && hasHeard) beginExchange(step, step.state!, from);
 }
 
 const REFUSED_BY_DISK = 'the disk of the node does not take it';
 
-/** What the disk has refused is asked of it again; whoever waits for it hears that it may be lost. */
+/** Handles a finished write. A failed write is retried, and waiting operators are warned of the failure. */
 function confirm(step: LedgerStep, n: number, isKept: boolean): void {
   const state = step.state!;
   const name = state.storing.get(n);

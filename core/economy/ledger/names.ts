@@ -15,7 +15,7 @@ import {
 } from './documents.ts';
 import { remittanceTermsShape, statementTermsShape } from '../settlement/documents.ts';
 
-/** The name of a document: the hash that is signed. */
+/** Returns a document's name: the hash that is signed. */
 export const nameOf = nameBy({
   tariff: tariffTermsShape,
   subscription: subscriptionTermsShape,
@@ -35,7 +35,7 @@ const requestShape = record({
 
 const podDayShape = record({ sort: text(16), pod: podId, day: integer });
 
-/** Whichever host counts what a pod took on a day, it is one use. */
+/** Returns the usage record id for one day of a pod. All hosts compute the same id, so the day is billed once. */
 export function nameOfPodDay(pure: Pure, pod: string, day: number): string {
   return hashDocument(pure, podDayShape, { sort: 'pod', pod, day });
 }
@@ -45,7 +45,7 @@ const stepShape = record({
   ...{ subscriber: peer, originBoot: integer, n: integer, step: integer, beginByWallUs: integer },
 });
 
-/** A step of an agent, however often its host says that it is done. */
+/** Returns the usage record id for an agent step, so a step that is reported twice is billed once. */
 export function nameOfStep(pure: Pure, { owner, ownerBoot, n, step, beginByWallUs }: StepDone): string {
   const names = { sort: 'step', subscriber: owner, originBoot: ownerBoot, n, step, beginByWallUs };
   return hashDocument(pure, stepShape, names);
@@ -53,12 +53,12 @@ export function nameOfStep(pure: Pure, { owner, ownerBoot, n, step, beginByWallU
 
 const streamShape = record({ sort: text(16), request: text(128), gateway: peer });
 
-/** The id of the use for a stream that has begun. It includes the gateway, so another gateway counts a new use (R5.3-5). */
+/** Returns the usage record id for a started stream. A retry at another gateway gets a new id (R5.3-5). */
 export function nameOfStream(pure: Pure, request: string, gateway: Peer): string {
   return hashDocument(pure, streamShape, { sort: 'stream', request, gateway });
 }
 
-/** R2-7: whoever asks again for the same has the same use, through whichever gateway. */
+/** Returns the usage record id for a request. A retry through any gateway gets the same id (R2-7). */
 export function nameOfRequest(
   pure: Pure,
   request: {

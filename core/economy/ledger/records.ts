@@ -14,13 +14,13 @@ import {
 import { nameOf } from './names.ts';
 import type { TariffInForce } from '../billing/tariffs.ts';
 
-/** All that is known of a cluster's money, each document once, and in an order that does not depend on what came first. */
+/** A cluster's billing documents, deduplicated and sorted independently of arrival order. */
 export interface Records {
   readonly tariffs: readonly TariffInForce[];
   readonly subscriptions: ReadonlyMap<Peer, readonly Subscription[]>;
   readonly payments: readonly Payment[];
   readonly spendings: readonly Spending[];
-  /** By whose they are; each in the order of date and id. */
+  /** Usage records per subscriber, sorted by date, then id. */
   readonly uses: ReadonlyMap<Peer, readonly Use[]>;
   /** Reversed entries by name. The lists above omit them. */
   readonly reversed?: ReadonlyMap<string, Reversed>;
@@ -32,12 +32,12 @@ export interface Reversed {
   readonly reversal: Reversal;
 }
 
-/** Whether it is one thing, as all good documents are. */
+/** Returns true if exactly one field of the document is set. */
 export function isStatement({ tariff, subscription, payment, spending, reversal }: LedgerDocument): boolean {
   return [tariff, subscription, payment, spending, reversal].filter((one) => one !== null).length === 1;
 }
 
-/** Whose account it is about; null: nobody's. */
+/** Returns the subscriber that a document concerns, or null. */
 export function subscriberOf({ subscription, payment, spending, reversal }: LedgerDocument): Peer | null {
   return (subscription ?? payment ?? spending ?? reversal)?.subscriber ?? null;
 }
@@ -55,9 +55,7 @@ export function nameOfDocument(pure: Pure, document: LedgerDocument): string {
   return spending !== null ? nameOf(pure, 'spending', spending) : nameOf(pure, 'reversal', reversal!);
 }
 
-/**
- * Whoever has documents, by whatever way and however often, puts them in order. They must have been found good: see `findDocumentFault`.
- */
+/** Deduplicates and sorts documents. They must already have passed `findDocumentFault`. */
 export function gather(
   pure: Pure,
   documents: Iterable<LedgerDocument>,
@@ -91,14 +89,14 @@ function findReversed(
     const document = byName.get(reversal.entry);
     if (document === undefined || reversed.has(reversal.entry)) continue;
     if (sortOf(document) !== reversal.sort || subscriberOf(document) !== reversal.subscriber) continue;
-    // Signatures cannot overrule a vote.
+    // A signed reversal cannot cancel a tariff that was subject to a vote.
     if (document.tariff !== null && decided !== null && isProposal(document.tariff, decided)) continue;
     reversed.set(reversal.entry, { document, reversal });
   }
   return reversed;
 }
 
-/** The same with one more entry, which must not be a reversal or have one. Faster than `gather` for a large ledger. */
+/** Adds one entry, which must be neither a reversal nor reversed. Faster than `gather` for a large ledger. */
 export function withDocument(
   pure: Pure,
   records: Records,
@@ -122,14 +120,14 @@ export function withDocument(
     : { ...records, tariffs: insert(records.tariffs, started, compareStarts) };
 }
 
-/** What is new is mostly later than all else. */
+/** Searches from the end, because a new item is usually the latest. */
 function insert<T>(items: readonly T[], item: T, compare: Compare<T>): readonly T[] {
   return items.toSpliced(items.findLastIndex((other) => compare(other, item) < 0) + 1, 0, item);
 }
 
 type Compare<T> = (left: T, right: T) => number;
 
-/** By date, and on one by name. */
+/** Orders by date, then by hash. */
 function inOrder<T extends { readonly wallUs: number } | { readonly fromWallUs: number }>(
   nameOne: (one: T) => string,
 ): Compare<T> {
@@ -142,7 +140,7 @@ const ofSubscriptions = (pure: Pure): Compare<Subscription> =>
 const ofPayments = (pure: Pure): Compare<Payment> => inOrder((one) => nameOf(pure, 'payment', one));
 const ofSpendings = (pure: Pure): Compare<Spending> => inOrder((one) => nameOf(pure, 'spending', one));
 
-/** Where one decision brings several into force at once the one holds that was to come last. */
+/** If several tariffs take effect together, the one with the latest requested start wins. */
 function compareStarts(left: TariffInForce, right: TariffInForce): number {
   return (
     left.fromWallUs - right.fromWallUs ||
@@ -151,12 +149,12 @@ function compareStarts(left: TariffInForce, right: TariffInForce): number {
   );
 }
 
-/** Whether a tariff takes a decision: what was announced before operators began to decide together holds as it was announced. */
+/** Returns true if a tariff needs a vote. Tariffs announced before governance began do not. */
 export function isProposal({ fromWallUs, noticeUs }: Tariff, { sinceWallUs }: DecidedTariffs): boolean {
   return fromWallUs - noticeUs >= sinceWallUs;
 }
 
-/** One that does is in force only after it, and after notice from then on. */
+/** Returns the tariff with its start time. If it needs a vote, its notice period runs from the decision. */
 function start(pure: Pure, tariff: Tariff | null, decided: DecidedTariffs | null): TariffInForce[] {
   if (tariff === null) return [];
   const name = nameOf(pure, 'tariff', tariff);
@@ -174,7 +172,7 @@ function bySubscriber<T extends { readonly subscriber: Peer }>(items: readonly T
   return groups;
 }
 
-/** R2-7: each use once, by date and id. */
+/** Deduplicates usage records by id and sorts them by date, then id (R2-7). */
 export function joinUses(pure: Pure, uses: Iterable<Use>): Use[] {
   const byId = new Map<string, Use>();
   for (const use of uses) {
@@ -186,7 +184,7 @@ export function joinUses(pure: Pure, uses: Iterable<Use>): Use[] {
   );
 }
 
-/** Of two uses under one id: the one of less, then the lower hash, then, where two gateways say the same, the lower signature. */
+/** Picks one of two records with the same id: the smaller amount, then the lower hash, then the lower signature. */
 export function joinUse(pure: Pure, one: Use, other: Use): Use {
   const less = amountOf(one) - amountOf(other);
   if (less !== 0) return less < 0 ? one : other;
@@ -208,7 +206,7 @@ export function isEnding({ fromWallUs, untilWallUs }: Subscription): boolean {
   return untilWallUs <= fromWallUs + 1;
 }
 
-/** The one that began last takes the place of those before it, also once it has ended: so an account is closed. */
+/** Returns the active subscription. A later one replaces all earlier ones, even after it ends; this closes accounts. */
 export function subscriptionAt(
   { subscriptions }: Pick<Records, 'subscriptions'>,
   subscriber: Peer,

@@ -8,26 +8,26 @@ import type { DecidedTariffs } from '../../schema/config.ts';
 import { documentId, ledgerDocumentShape, type LedgerDocument } from './documents.ts';
 import { withDocument, type Records } from './records.ts';
 
-/** Documents of one message. */
+/** Maximum documents per message. */
 export const MAX_TOLD = 32;
-/** Operators that can wait for the disk at once. */
+/** Maximum submissions waiting for a disk write. */
 export const MAX_WAITING = 64;
 
 const waitingShape = record({
   to: replyAddressShape,
   faults: list(text(256), MAX_TOLD),
-  /** Documents that the disk has yet to confirm, each at its place; '': it has. */
+  /** For each submitted document, its hash while the write is pending, otherwise ''. */
   names: list(text(128), MAX_TOLD),
 });
 
-/** What a node has of the money of its cluster. There is nothing until an operator brings something. */
+/** A node's ledger state. It is created when the first document arrives. */
 export const ledgerShape = record({
   documents: table(documentId, shared(ledgerDocumentShape)),
-  /** Names of what the disk has yet to confirm, by the numbers under which it is asked. */
+  /** Hashes of documents with a pending write, by write id. */
   storing: table(integer, documentId),
   waiting: list(waitingShape, MAX_WAITING),
   news: newsShape,
-  /** By the steady clock: when it passes on what is new, and when it compares what it has with another node. */
+  /** Monotonic times of the next gossip and the next anti-entropy round. */
   nextPassUs: integer,
   nextRoundUs: integer,
   names: derived<NameSet | null>(),
@@ -53,7 +53,7 @@ export function ledgerOf(step: LedgerStep): Ledger {
   });
 }
 
-/** Takes in a document that is new and good. */
+/** Adds and persists a document, which must be new and valid. */
 export function putDocument(step: LedgerStep, name: string, document: LedgerDocument, isNews: boolean): void {
   const ledger = ledgerOf(step);
   ledger.names = withName(namesOf(ledger), name);

@@ -17,8 +17,8 @@ import { isProposal, isStatement, nameOfDocument, sortOf, subscriberOf, type Rec
 import { findTariffFault } from '../billing/tariffs.ts';
 
 /**
- * What is wrong with a document, whoever tells of it, or null. All who have it find the same, at any time: it takes the signatures of those
- * who have been operators in one of the terms.
+ * Validates a document from any source, and returns the error or null. The result does not depend on the clock: by
+ * default, signatures from the operators of any term, past or present, are accepted.
  */
 export function findDocumentFault(
   pure: Pure,
@@ -37,7 +37,7 @@ export function findDocumentFault(
     return 'it ends before it begins';
   const fault = spending === null ? null : findSpendingFault(spending);
   if (fault !== null) return fault;
-  // Any operator may propose a tariff on which all then vote.
+  // One operator's signature is enough for a tariff that goes to a vote.
   const isDecided = tariff !== null && decided !== null && isProposal(tariff, decided);
   const isEntry = takesOneSignature(document) || isDecided;
   const name = nameOfDocument(pure, document);
@@ -76,7 +76,7 @@ export function findReversalFault(
     : null;
 }
 
-/** R2-3, R2-4. */
+/** Checks that only rebates go to subscribers, and that reserved funds stay in the region (R2-3, R2-4). */
 export function findSpendingFault({ purpose, subscriber, isImport }: Spending): string | null {
   const name = PURPOSES[purpose];
   if ((name === 'rebate') !== (subscriber !== null))
@@ -85,7 +85,10 @@ export function findSpendingFault({ purpose, subscriber, isImport }: Spending): 
   return isImport && !mayLeave ? `what is spent on ${name} stays in the region` : null;
 }
 
-/** What is wrong with a document that an operator brings now: what has been taken is judged by no clock and no parameter any more. */
+/**
+ * Validates a newly submitted document. Checks that depend on the clock or on parameters run only here, so a document
+ * that one node has accepted stays valid for replication.
+ */
 export function findEntryFault(
   pure: Pure,
   { genesis, parameters, decided }: NodeConfig,
@@ -108,7 +111,7 @@ export function findEntryFault(
   return isExact(sum) ? null : 'the sum would be more than can be counted exactly';
 }
 
-/** Nobody has relied on another price before the first tariff: it takes as long as it takes to sign it. */
+/** Returns the submission deadline. The first tariff gets an extra hour for signing, since it replaces no price. */
 function announcedUntil({ fromWallUs, noticeUs }: Tariff, isFirst: boolean): number {
   return fromWallUs - noticeUs + (isFirst ? HOUR_US : 0);
 }

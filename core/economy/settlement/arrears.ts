@@ -5,25 +5,25 @@ import { smallestCoinOf } from '../billing/currencies.ts';
 import type { Arrears, Remittance, Statement } from './documents.ts';
 import { unsettledOf, type Held } from './state.ts';
 
-/** Whether a cluster still serves another that does not pay (R2-9). */
+/** Decides whether a peer cluster is overdue with its payments (R2-9). */
 
-/** The service of so many periods says how much trust there is. */
+/** Number of recent statements whose volume determines the tolerated debt. */
 const MEMORY = 12;
 
-/** What `right` owes `left` by a statement; less than 0: the other way round. */
+/** Returns the amount that `right` owes `left` under a statement. It is negative if `left` owes `right`. */
 export function debtOf({ leftMicros, rightMicros }: Statement): number {
   return leftMicros - rightMicros;
 }
 
-/** What is left of that. */
+/** Returns the unpaid part of that debt, with the same sign. */
 function unpaidOf(statement: Statement, remittance: Remittance | undefined): number {
   const debt = debtOf(statement);
   return debt - Math.sign(debt) * (remittance?.micros ?? 0);
 }
 
 /**
- * What the other side is in arrears with, or null. What it denies to have been given is no debt, and counts all the same: whoever signs
- * nothing would be served for ever.
+ * Returns the other cluster's arrears, or null. Service that the other cluster has not acknowledged also counts,
+ * because otherwise a cluster that signs no statements would be served for free indefinitely.
  */
 export function findArrears(
   held: Held,
@@ -34,7 +34,7 @@ export function findArrears(
   const { account, statements, remittances } = held;
   const { debtDueUs, debtNoticeUs, debtToleratedPpm } = parameters;
   const isLeft = own === account.left;
-  /** By the end of the period that it is for. */
+  /** Amounts owed, each dated at the end of its billing period. */
   const owed: { readonly endUs: number; readonly micros: number }[] = [];
   let served = 0;
   for (const statement of statements) {

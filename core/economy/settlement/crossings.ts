@@ -24,13 +24,14 @@ import {
 } from './state.ts';
 
 /**
- * A bridge enters what crosses the border of its cluster, and two bridges of the cluster have copies of all entries. They lie in batches that
- * only grow: of two copies the longer one has all that the other has.
+ * A crossing is a priced answer served between two clusters. A bridge records each crossing as an entry and replicates
+ * it to the cluster's two top-ranked bridges. Entries are stored in append-only batches, so the longer of two replicas
+ * of a batch contains the shorter.
  */
 
 export const ENTRIES = kindOf('REPLICATE', 9);
 export const ENTRIES_KEPT = kindOf('REPLICATE', 10);
-/** A bridge says which batches it has: whoever has others that it should have brings them. */
+/** Anti-entropy: a bridge lists its batches, and the receiver sends any that it should have but lacks. */
 export const ENTRIES_COMPARED = kindOf('DISCOVER', 13);
 
 export const entriesShape = record({ account: accountShape, name: crossingId, batch: batchShape });
@@ -41,15 +42,15 @@ const MAX_NAMES = 2_048;
 export const entriesComparedShape = record({ account: accountShape, kept: list(countedShape, MAX_NAMES) });
 export type EntriesCompared = Readonly<Of<typeof entriesComparedShape>>;
 
-/** Entries are written after so long, and those of so long are lost in a crash. */
+/** Write delay for entries. A crash loses at most this much. */
 const WRITE_US = SECOND_US;
-/** Batches that are brought at once, and until they are brought again to whoever says nothing. */
+/** Maximum batches sent at once. Unacknowledged batches are resent after AGAIN_US. */
 const MAX_BROUGHT = 16;
 const AGAIN_US = 5 * SECOND_US;
-/** Of one account; what crosses beyond that is not entered. */
+/** Maximum batches per account. Further crossings are not recorded. */
 const MAX_BATCHES = 1_024;
 
-/** The account, which is opened when the node first hears of it. */
+/** Returns the state of an account, creating it on first use. */
 export function openAccount(step: SettlementStep, account: Account): Held {
   const { now } = step;
   step.state ??= {
@@ -88,7 +89,7 @@ export function openAccount(step: SettlementStep, account: Account): Held {
   return held;
 }
 
-/** Enters an answer that has crossed, if it costs something. */
+/** Records a crossing, unless it is free. */
 export function enterCrossing(
   step: SettlementStep,
   request: AnsweredRequest,
@@ -106,7 +107,7 @@ export function enterCrossing(
   const held = openAccount(step, accountBetween(own, cluster, currency));
   if (held.batches.size >= MAX_BATCHES) return;
   const isLeft = server === held.account.left;
-  // What both sides know a request by, and its use.
+  // Both clusters derive the same id, which is a prefix of the usage record id.
   const id = nameOfRequest(step.node.pure, request).slice(0, 32);
   held.unwritten.push({ id, isLeft, micros, wallUs: step.now.wallUs });
   if (held.unwritten.length >= MAX_BATCH) writeEntries(step, held);
@@ -114,7 +115,7 @@ export function enterCrossing(
   step.state!.nextUs = Math.min(step.state!.nextUs, held.writeUs);
 }
 
-/** Batches grow until they are full: a month of few crossings is a few records. */
+/** Writes pending entries. They extend the current batch until it is full, which keeps the record count low. */
 export function writeEntries(step: SettlementStep, held: Held): void {
   const { unwritten } = held;
   held.unwritten = [];
@@ -127,13 +128,13 @@ export function writeEntries(step: SettlementStep, held: Held): void {
   for (const to of keepersOf(step, held)) planCopy(held, held.growing, to);
 }
 
-/** Has a batch brought to another bridge, at once. */
+/** Queues a batch to be sent to another bridge immediately. */
 function planCopy(held: Held, name: string, to: Peer): void {
   held.uncopied = held.uncopied.filter((one) => one.name !== name || one.to !== to);
   held.uncopied.push({ name, to, againUs: 0 });
 }
 
-/** Other bridges of the cluster that are to have copies of all entries. */
+/** Returns the other bridges of this cluster that must replicate every entry. */
 function keepersOf(step: SettlementStep, { account }: Held): readonly Peer[] {
   const { node } = step;
   return rankBridges(step, account, node.bridge!.agreements.own)
@@ -141,7 +142,7 @@ function keepersOf(step: SettlementStep, { account }: Held): readonly Peer[] {
     .filter((bridge) => bridge !== node.self);
 }
 
-/** Returns under which number the disk is asked to keep the batch. */
+/** Stores a batch and returns the write id. */
 function keepBatch(step: SettlementStep, held: Held, name: string, batch: Batch): number {
   held.batches.set(name, batch as Entry[]);
   held.unsettled = null;
@@ -158,7 +159,7 @@ export function keep(
   return step.keep(`${keyOf(account)}/${key}`, kept === null ? null : saved);
 }
 
-/** Brings copies to whoever is to have them, again and again until they say that they do. */
+/** Sends queued batches to other bridges, retrying until each is acknowledged. */
 export function bringEntries(step: SettlementStep, held: Held): void {
   const { account, batches } = held;
   held.uncopied = held.uncopied.filter(({ name }) => batches.has(name));
@@ -169,13 +170,13 @@ export function bringEntries(step: SettlementStep, held: Held): void {
   }
 }
 
-/** Another bridge has a copy. */
+/** Handles another bridge's acknowledgement of a batch. */
 export function noteCopy({ uncopied, batches }: Held, { name, count }: EntriesKept['kept'], by: Peer): void {
   const place = uncopied.findIndex((one) => one.name === name && one.to === by);
   if (place >= 0 && count >= (batches.get(name)?.length ?? 0)) uncopied.splice(place, 1);
 }
 
-/** Takes copies of what another bridge has entered. It hears of it when they are on the disk. */
+/** Stores a batch from another bridge, and acknowledges it once it is on disk. */
 export function takeEntries(
   step: SettlementStep,
   held: Held,
@@ -190,7 +191,7 @@ export function takeEntries(
   const kept = { name, count: batch.length };
   if (isLapsed || isKnown) step.send(ENTRIES_KEPT, from, { account, kept });
   else if (held.batches.size < 2 * MAX_BATCHES) {
-    // Whoever has lost its disk may have found a month empty of which it hears only now.
+    // After a disk loss, this bridge may have marked a month as idle before these entries arrived.
     held.idleWallUs = batch.reduce((least, { wallUs }) => Math.min(least, wallUs), held.idleWallUs);
     step.state!.copying.set(keepBatch(step, held, name, batch), { account, kept, to: from });
   }
@@ -204,7 +205,7 @@ export function compareEntriesWith(step: SettlementStep, { account, batches }: H
   });
 }
 
-/** Another bridge says what it has. It may have lost its disk, or may be new. */
+/** Queues the batches that another bridge lacks, e.g. because it is new or lost its disk. */
 export function completeEntries(
   step: SettlementStep,
   held: Held,
@@ -218,7 +219,10 @@ export function completeEntries(
   for (const name of lacks.map(([one]) => one).sort(compareTexts)) planCopy(held, name, from);
 }
 
-/** Forgets batches of which nothing is unsettled, or would be if the last statement were another. */
+/**
+ * Deletes batches whose entries have all expired or been settled. The last statement may still be replaced, so it does
+ * not count.
+ */
 export function dropBatches(step: SettlementStep, held: Held): void {
   const { account, statements, batches, settled } = held;
   const sinceUs = lapsedBeforeUs(held);

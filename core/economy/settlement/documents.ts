@@ -1,7 +1,7 @@
 import { added, flag, integer, list, peer, record, text, type Of } from '../../kernel/shape.ts';
 import { documentId } from '../ledger/documents.ts';
 
-/** What two clusters say to one another about what they have served (R2-9). `left` is the one whose genesis record has the lower hash. */
+/** Identifies the account between two clusters (R2-9). `left` is the cluster with the lower genesis hash. */
 
 const account = {
   left: documentId,
@@ -9,35 +9,35 @@ const account = {
   currency: text(8),
 };
 export const accountShape = record(account);
-/** Between two clusters there is one in each currency that their peerings have named. */
+/** Two clusters have one account for each currency that their peerings have used. */
 export type Account = Readonly<Of<typeof accountShape>>;
 
-/** Half a hash: long enough that nobody finds two requests with the same one. */
+/** Half of a hash, which is long enough to make collisions impractical. */
 export const crossingId = text(32);
 const itemShape = record({
   id: crossingId,
-  /** Whether `left` has served it. */
+  /** True if `left` served the request. */
   isLeft: flag,
   micros: integer,
 });
-/** An answer that has crossed the border, as both sides know it. */
+/** A crossing (an answer served between clusters), with the fields that both sides agree on. */
 export type Item = Readonly<Of<typeof itemShape>>;
-/** Items of one message, and of one record of a disk. */
+/** Maximum items per message and per disk record. */
 export const MAX_ITEMS = 256;
 export const itemsShape = list(itemShape, MAX_ITEMS);
 
 const statementTerms = {
   ...account,
-  /** From 1; there is one for each period, and none is ever made again. */
+  /** Sequence number, starting at 1. Each settled period has one statement. */
   number: integer,
-  /** The name of the one before, '' for the first. */
+  /** Hash of the previous statement, or '' for the first. */
   previous: documentId,
-  /** The end of the period, by the clock of `left`. */
+  /** End of the period, by the wall clock of `left`. */
   wallUs: integer,
-  /** What each side has served the other. */
+  /** The value that each side served to the other. */
   leftMicros: integer,
   rightMicros: integer,
-  /** How many items that is made of, by id, and a hash of them all. */
+  /** Number of items. `items` is the hash of all of them in id order. */
   count: integer,
   items: documentId,
 };
@@ -45,19 +45,19 @@ export const statementTermsShape = record(statementTerms);
 export type StatementTerms = Readonly<Of<typeof statementTermsShape>>;
 export const statementShape = record({
   ...statementTerms,
-  /** Of a bridge of `left`, and then of one of `right`. With the first alone it is an offer. */
+  /** A bridge of `left` signs first, then a bridge of `right`. A statement with one signature is an offer. */
   signatures: list(record({ bridge: peer, signature: text(256) }), 2),
 });
-/** What two clusters have served one another in a period, and agree on. */
+/** The agreed totals that two clusters served each other in one period. */
 export type Statement = Readonly<Of<typeof statementShape>>;
 
 const remittanceTerms = {
   ...account,
-  /** Of the statement whose debt is paid. */
+  /** Number of the statement being paid. */
   number: integer,
-  /** All that has come in for it so far. */
+  /** Total received for that statement so far. */
   micros: integer,
-  /** When the money came in, and what the bank calls it. */
+  /** Date of receipt. `reference` is the bank's reference. */
   wallUs: integer,
   reference: text(128),
 };
@@ -65,9 +65,9 @@ const remittanceTerms = {
 const revision = added(integer);
 export const remittanceTermsShape = record({ ...remittanceTerms, revision });
 export const remittanceShape = record({ ...remittanceTerms, operator: peer, signature: text(256), revision });
-/** The debt of a statement has been paid, or a part of it. An operator of the cluster that got the money says so. */
+/** Confirms full or partial payment of a statement. An operator of the creditor cluster signs it. */
 export type Remittance = Readonly<Of<typeof remittanceShape>>;
 
-/** What should have been paid by now, and from when on lifelines only are served if it is not. */
+/** The overdue amount, and the time from which the debtor is served only lifeline requests. */
 export const arrearsShape = record({ micros: integer, limitedWallUs: integer });
 export type Arrears = Of<typeof arrearsShape>;

@@ -18,30 +18,30 @@ import {
 } from './documents.ts';
 import { rankBridges, signerOf, unsettledOf, type Held, type Reading, type SettlementStep } from './state.ts';
 
-/** How bridges, and operators of both sides, are told what there is of an account. */
+/** Messages that report an account's state to the bridges and operators of both clusters. */
 
 export const SETTLEMENT_TOLD = kindOf('ANNOUNCE', 9);
 export const SETTLEMENT_ASKED = kindOf('DISCOVER', 12);
 export const SETTLEMENT_PAGE = kindOf('RESPONSE', 31);
 
-/** Of what has been paid so much is told at once; of more another part each time. */
+/** Maximum remittances per message. If there are more, each message carries a random sample. */
 const MAX_PAID = 24;
 export const settlementToldShape = record({
   account: accountShape,
-  /** The last that the sender has, or what it offers; null: there is none. */
+  /** The sender's latest statement or its offer. Null if it has neither. */
   statement: optional(statementShape),
   remittances: list(remittanceShape, MAX_PAID),
-  /** With what the other side is in arrears. */
+  /** The arrears of the sender's peer cluster. */
   arrears: optional(arrearsShape),
 });
 export type SettlementTold = Readonly<Of<typeof settlementToldShape>>;
 
 export const settlementAskedShape = record({
   account: accountShape,
-  /** Of which statement; 0: what the asked side has not settled, until then by its clock. */
+  /** Statement number. 0 requests the receiver's unsettled entries up to `untilWallUs`. */
   number: integer,
   untilWallUs: integer,
-  /** What comes after this id; '' from the first. */
+  /** Id of the last item already read, or '' for the first page. */
   after: crossingId,
 });
 export type SettlementAsked = Readonly<Of<typeof settlementAskedShape>>;
@@ -50,16 +50,16 @@ export const settlementPageShape = record({
   account: accountShape,
   number: integer,
   after: crossingId,
-  /** Null: there is none of that number. */
+  /** Null if no statement has that number. */
   statement: optional(statementShape),
-  /** What has been paid of it. */
+  /** The payment for that statement. */
   remittance: optional(remittanceShape),
   items: itemsShape,
   isLast: flag,
 });
 export type SettlementPage = Readonly<Of<typeof settlementPageShape>>;
 
-/** Whoever a peering has ended with has no session any more: the driver is told again where it listens. */
+/** After a peering ends there is no session with the other bridge, so the driver needs its address again. */
 function reach(step: SettlementStep, { left, right }: Account, to: Peer): void {
   const { node, out } = step;
   const { sessions, directory, agreements } = node.bridge!;
@@ -76,10 +76,10 @@ export function ask(step: SettlementStep, account: Account, reading: Reading): v
   step.send(SETTLEMENT_ASKED, from, { account, number, untilWallUs, after });
 }
 
-/** Tells another bridge what the node knows of an account: its last statement, or an offer, and what was paid or is to be. */
+/** Sends another bridge the latest statement or an offer, with remittances and arrears. */
 export function tell(step: SettlementStep, held: Held, to: Peer, offer: Statement | null = null): void {
   const { account, arrears } = held;
-  // What both have signed must not be forgotten by whoever tells of it.
+  // Do not announce a signed statement before it is on disk, or a crash could make this bridge forget it.
   if (held.writing > 0 && offer === null) return;
   reach(step, account, to);
   const paid = [...held.remittances.values()].sort((left, right) => left.number - right.number);
@@ -88,7 +88,7 @@ export function tell(step: SettlementStep, held: Held, to: Peer, offer: Statemen
   step.send(SETTLEMENT_TOLD, to, { account, statement, remittances, arrears });
 }
 
-/** Signers speak with the bridges of the other cluster. */
+/** Sends the account's state to the other cluster's bridges, if this node is its cluster's signer. */
 export function tellOtherSide(step: SettlementStep, held: Held): void {
   const { account } = held;
   const { own } = step.node.bridge!.agreements;
@@ -97,7 +97,7 @@ export function tellOtherSide(step: SettlementStep, held: Held): void {
     tell(step, held, to);
 }
 
-/** There is something new. */
+/** Announces a change to the bridges of both clusters. */
 export function tellAll(step: SettlementStep, held: Held): void {
   const { node } = step;
   for (const to of rankBridges(step, held.account, node.bridge!.agreements.own))
@@ -105,7 +105,7 @@ export function tellAll(step: SettlementStep, held: Held): void {
   tellOtherSide(step, held);
 }
 
-/** Answers whoever may know. Of an account that is not there it has nothing: nobody makes a node hold one by asking. */
+/** Replies to an authorised reader. An unknown account gets an empty page, so a query never creates state. */
 export function tellPage(
   step: SettlementStep,
   held: Held | undefined,
@@ -129,7 +129,7 @@ function findPart(
   if (held === undefined) return {};
   if (number === 0) return unsettledAfter(held, after, untilWallUs);
   const { statements, settled, remittances, offer } = held;
-  // Who forgets it in a crash may sign another of that number.
+  // Hide a statement until it is on disk. After a crash, this bridge could sign another with the same number.
   if (held.writing > 0 && number === statements.length) return {};
   if (offer?.statement.number !== number) {
     const told = { statement: statements[number - 1] ?? null, remittance: remittances.get(number) ?? null };
@@ -139,7 +139,7 @@ function findPart(
     offer.untilUs = Math.max(offer.untilUs, step.now.monoUs + READ_US);
   return { statement: offer.statement, ...findPage(offer.pages, after) };
 }
-/** Whoever is to sign an offer is given so long for each page. */
+/** Each page that the other signer reads keeps the offer alive for this long. */
 const READ_US = 30_000_000;
 
 type Found = Pick<SettlementPage, 'items' | 'isLast'>;

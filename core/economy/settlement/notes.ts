@@ -2,7 +2,7 @@ import { noteWhy } from '../../base/send.ts';
 import { nameOfOther } from './parties.ts';
 import type { Held, SettlementStep } from './state.ts';
 
-/** Tells the observer what has become of money between two clusters. */
+/** Reports a settlement event to the observer. */
 export function noteMoney(step: SettlementStep, held: Held, what: number, micros: number, why: string): void {
   const { node, out } = step;
   const amount = `${micros / 1_000_000} ${held.account.currency}`;

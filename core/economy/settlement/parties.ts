@@ -6,7 +6,7 @@ import { nameOf } from '../ledger/names.ts';
 import type { Account, Remittance, Statement } from './documents.ts';
 import type { SettlementStep } from './state.ts';
 
-/** Who speaks for a side of an account, and whose signatures count. */
+/** Access control and signature checks for accounts between clusters. */
 
 function recordOf({ bridge }: Node, cluster: string) {
   return bridge!.directory.entries.get(cluster)?.record;
@@ -29,12 +29,12 @@ export function isOwnBridge({ node }: SettlementStep, peer: Peer): boolean {
   return isBridgeOf(node, node.bridge!.agreements.own, peer);
 }
 
-/** Whether somebody may speak about an account: a bridge of one of its sides. */
+/** Returns true if the peer is a bridge of either cluster in the account. */
 export function isParty({ node }: SettlementStep, { left, right }: Account, peer: Peer): boolean {
   return isBridgeOf(node, left, peer) || isBridgeOf(node, right, peer);
 }
 
-/** Whether somebody may know what stands in it: operators may as well. */
+/** Returns true if the peer is a bridge or an operator of either cluster. */
 export function mayRead(step: SettlementStep, account: Account, peer: Peer): boolean {
   const { left, right } = account;
   const { node } = step;
@@ -42,8 +42,8 @@ export function mayRead(step: SettlementStep, account: Account, peer: Peer): boo
 }
 
 /**
- * Whether bridges of both sides have signed a statement. One that is no bridge any more may have signed an old one: then the word of another
- * bridge of the own cluster is enough.
+ * Returns true if bridges of both clusters signed a statement. An old statement's signer may no longer be a bridge, so
+ * that membership check is skipped when the sender is a bridge of this cluster.
  */
 export function isSignedByBoth(step: SettlementStep, statement: Statement, from: Peer): boolean {
   const { node } = step;
@@ -60,7 +60,7 @@ export function isSignedByBoth(step: SettlementStep, statement: Statement, from:
   );
 }
 
-/** What is wrong with the word that a debt has been paid, or null. */
+/** Validates a remittance. Returns the error, or null. */
 export function findRemittanceFault(
   { node }: SettlementStep,
   statements: readonly Statement[],
@@ -80,7 +80,7 @@ export function findRemittanceFault(
   return isSigned ? null : 'the operator has not signed it';
 }
 
-/** How the other cluster of an account calls itself. */
+/** Returns the display name of the other cluster in an account. */
 export function nameOfOther(node: Node, { left, right }: Account): string {
   const other = node.bridge!.agreements.own === left ? right : left;
   return recordOf(node, other)?.genesis.cluster ?? other.slice(0, 8);

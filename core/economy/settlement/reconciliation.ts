@@ -19,24 +19,23 @@ import {
 import { adopt, isWhole, nameOfLast, nameOfStatement, sumUp, undoLast } from './statements.ts';
 
 /**
- * How two clusters agree on what they have served one another in a period, once it is over (R2-9). Each has a signer, which is one of its
- * bridges.
- * 1. The signer of `left` reads the entries that `right` has not settled, and keeps those that it has as well.
- * 2. It makes a statement of them, signs it, and offers it to the signer of `right`.
- * 3. That one reads the items, finds each among its own entries, and signs as well.
- * 4. Both tell the other bridges of their clusters.
+ * Two clusters agree on a statement after each billing period (R2-9). One bridge of each is the signer.
+ * - The `left` signer reads the unsettled entries of `right` and keeps those that it also has.
+ * - It builds a statement from them, signs it and offers it to the `right` signer.
+ * - The `right` signer reads the items, checks each against its own entries, and countersigns.
+ * - Both signers announce the statement to the other bridges of their clusters.
  */
 
-/** After the end of a period: what was entered last is on its way to the signers. */
+/** Delay after the end of a period, so that the last entries can reach the signers. */
 const LATE_US = 5 * SECOND_US;
-/** Until somebody who is silent is asked again, and until an offer that nobody has read for so long is made anew. */
+/** Retry interval and retry limit for reads. An offer that goes unread for OFFER_US is rebuilt. */
 const AGAIN_US = 5 * SECOND_US;
 const TRIES = 4;
 const OFFER_US = 30 * SECOND_US;
-/** A period ends early when so much is unsettled: a statement has room for a little more. */
+/** A period ends early at this many unsettled entries, somewhat below the capacity of a statement. */
 const MANY = 50_000;
 
-/** Does what is next for an account. */
+/** Advances an account's reconciliation: retries a read, repeats an offer or starts a new statement. */
 export function reconcile(step: SettlementStep, held: Held): void {
   const { node, now } = step;
   const { account, offer } = held;
@@ -56,7 +55,7 @@ export function reconcile(step: SettlementStep, held: Held): void {
   if (untilWallUs !== null) read(step, held, other, { untilWallUs });
 }
 
-/** Asks again for what does not come, and in the end no more: whoever is to read something is told of it again. */
+/** Retries a timed-out read, and returns true after abandoning it. The next announcement restarts it. */
 function isGivenUp(step: SettlementStep, held: Held): boolean {
   const reading = held.reading!;
   const { monoUs } = step.now;
@@ -79,11 +78,11 @@ function isOf({ left, right, currency }: Account, other: Account): boolean {
   return left === other.left && right === other.right && currency === other.currency;
 }
 
-/** When the period ended that is to be settled, or null. */
+/** Returns the end of the period to settle next, or null if none is due. */
 function findPeriodEnd({ node, now }: SettlementStep, held: Held): number | null {
   const { parameters } = node.config;
   const lastUs = held.statements.at(-1)?.wallUs ?? 0;
-  // The clock may have been set back since.
+  // The wall clock may have been set back.
   held.idleWallUs = Math.min(held.idleWallUs, now.wallUs);
   const endUs = startOfMonth(parameters, monthOf(parameters, now.wallUs - LATE_US)) - 1;
   if (endUs > Math.max(lastUs, held.idleWallUs)) return endUs;
@@ -91,14 +90,14 @@ function findPeriodEnd({ node, now }: SettlementStep, held: Held): number | null
   return isFull && now.wallUs > lastUs ? now.wallUs : null;
 }
 
-/** When the month is over that may be settled next, by the steady clock. */
+/** Returns the monotonic time at which the next month can be settled. */
 export function nextPeriodUs({ node, now }: SettlementStep): number {
   const { parameters } = node.config;
   const nextWallUs = startOfMonth(parameters, monthOf(parameters, now.wallUs - LATE_US) + 1) + LATE_US;
   return now.monoUs + nextWallUs - now.wallUs;
 }
 
-/** Begins to read items: those of a statement, or with 0 for its number what the other side has not settled. */
+/** Starts a paged read of a statement's items, or of the other side's unsettled entries if `number` is 0. */
 function read(
   step: SettlementStep,
   held: Held,
@@ -110,7 +109,7 @@ function read(
   ask(step, held.account, held.reading);
 }
 
-/** Somebody brings what it was asked for, or a part of it. */
+/** Handles one page of the current read. */
 export function takePage(step: SettlementStep, held: Held, page: SettlementPage, from: Peer): void {
   const { reading } = held;
   const { number, after, items, isLast } = page;
@@ -132,7 +131,7 @@ export function takePage(step: SettlementStep, held: Held, page: SettlementPage,
   else if (page.statement !== null) judge(step, held, page.statement, reading);
 }
 
-/** Whether this side has entered the same, and not settled it. */
+/** Returns true if this side has a matching unsettled entry. */
 function hasEntry(held: Held, { id, isLeft, micros }: Item, untilWallUs: number): boolean {
   const entry: Entry | undefined = unsettledOf(held).entries.get(id);
   return (
@@ -140,7 +139,7 @@ function hasEntry(held: Held, { id, isLeft, micros }: Item, untilWallUs: number)
   );
 }
 
-/** Makes a statement of what both sides have. */
+/** Builds and signs a statement of the entries that both sides have. */
 function offer(
   step: SettlementStep,
   held: Held,
@@ -148,7 +147,7 @@ function offer(
   { heard, untilWallUs }: { heard: number; untilWallUs: number },
 ): void {
   const isOld = ({ wallUs }: Entry): boolean => wallUs <= untilWallUs;
-  // Where one side alone has something a statement about nothing says that a period has gone by.
+  // Skip the period only if neither side has entries. Otherwise even an empty statement marks it as elapsed.
   if (heard === 0 && ![...unsettledOf(held).entries.values()].some(isOld)) {
     held.idleWallUs = untilWallUs;
     return;
@@ -187,7 +186,7 @@ export function onSigned(step: SettlementStep, n: number, signature: string): vo
   }
 }
 
-/** Another bridge says which statement is its last, or offers one. Whoever knows less reads what it lacks. */
+/** Handles another bridge's latest statement or offer. The bridge that is behind fetches what it lacks. */
 export function hearStatement(step: SettlementStep, held: Held, statement: Statement, from: Peer): void {
   const { statements, reading, refused } = held;
   const count = statements.length;
@@ -204,7 +203,7 @@ export function hearStatement(step: SettlementStep, held: Held, statement: State
   } else if (name < lastName) read(step, held, from, { number: count });
 }
 
-/** Signs an offer, or takes a statement, of which all items have been read. */
+/** Countersigns an offer or adopts a signed statement, once all its items have been read. */
 function judge(step: SettlementStep, held: Held, statement: Statement, reading: Reading): void {
   const { statements } = held;
   const { from, items: pages, lastNumber } = reading;
@@ -218,19 +217,19 @@ function judge(step: SettlementStep, held: Held, statement: Statement, reading: 
     else held.refused = name;
     return;
   }
-  // Bridges forget the items of old statements: what has crossed until then has lapsed.
+  // Bridges discard the items of old statements, so those are accepted without items. Their entries have expired.
   const isTold = isWhole(step, statement, pages) || (pages.length === 0 && number <= lastNumber - PERIODS);
   if (!isTold || !isSignedByBoth(step, statement, from)) return;
   const isBetter = number === statements.length && name < lastName;
   if (isBetter || (isNext && previous === lastName)) adopt(step, held, statement, pages);
   else if (isNext && statements.length > 0) {
-    // Both sides have gone on from another than the last one here.
+    // The new statement does not extend this bridge's last one, so roll that one back and fetch its replacement.
     undoLast(step, held);
     read(step, held, from, { number: statements.length, lastNumber });
   }
 }
 
-/** Whether the signer of `right` agrees: it has entered all of that itself. */
+/** Returns true if this node is the `right` signer and has itself recorded every item of a valid offer. */
 function mayBeSigned(
   step: SettlementStep,
   held: Held,

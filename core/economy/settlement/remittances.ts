@@ -10,15 +10,15 @@ import { tellAll } from './messages.ts';
 import { findRemittanceFault } from './parties.ts';
 import { keyOf, type Held, type SettlementStep } from './state.ts';
 
-/** What is paid of what clusters owe one another, and what comes of it where nothing is (R2-9). */
+/** Payments between clusters, and the consequences of not paying (R2-9). */
 
-/** An operator says that another cluster has paid, and hears what is wrong with that, or ''. */
+/** An operator reports a payment from another cluster. The reply is an error, or '' on success. */
 export const REMITTANCE = kindOf('REQUEST', 12);
 export const REMITTANCE_TAKEN = kindOf('RESPONSE', 27);
 export const remittanceTakenShape = record({ fault: text(256) });
 export type RemittanceTaken = Readonly<Of<typeof remittanceTakenShape>>;
 
-/** Returns what is wrong with it, or null. */
+/** Validates, stores and announces a remittance. Returns the error, or null. */
 export function takeRemittance(step: SettlementStep, held: Held, remittance: Remittance): string | null {
   const { account, remittances, statements } = held;
   const { number, micros } = remittance;
@@ -52,7 +52,7 @@ export function bringRemittance(step: SettlementStep, remittance: Remittance): s
   return held === undefined ? 'this cluster has no such account' : takeRemittance(step, held, remittance);
 }
 
-/** Looks whether the other side has paid. */
+/** Recomputes the other cluster's arrears and whether it is limited to lifeline requests. */
 export function judgeArrears(step: SettlementStep, held: Held): void {
   const { node, now } = step;
   const wasLimited = held.isLimited;
@@ -62,7 +62,7 @@ export function judgeArrears(step: SettlementStep, held: Held): void {
     noteMoney(step, held, NOTE_LIMITED, held.arrears!.micros, 'should have been paid');
 }
 
-/** The other side says what this one should have paid; null: nothing. */
+/** Records the other cluster's notice of this cluster's arrears. Null means that there are none. */
 export function hearNotice(step: SettlementStep, held: Held, notice: Arrears | null): void {
   if (notice !== null && held.notice === null)
     noteMoney(step, held, NOTE_REMINDED, notice.micros, 'should have been paid');

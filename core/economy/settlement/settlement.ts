@@ -67,11 +67,11 @@ import {
 } from './state.ts';
 import { dropBroken } from './statements.ts';
 
-/** While something is under way the node looks after it this often, and it compares what it has with others in rounds. */
+/** Polling interval while work is pending. ROUND_US is the anti-entropy interval. */
 const STEP_US = SECOND_US;
 const ROUND_US = 20 * SECOND_US;
 
-/** The account that a message is about, if its sender has a say in it; otherwise the message is counted as refused. */
+/** Returns the account that a message concerns. If the sender is not entitled, counts a refusal and returns null. */
 function findHeld(step: SettlementStep, account: Account, { from }: Envelope): Held | null {
   const { node, state } = step;
   const { left, right, currency } = account;
@@ -85,12 +85,12 @@ function findHeld(step: SettlementStep, account: Account, { from }: Envelope): H
     isOwnBridge(step, from)
   )
     return openAccount(step, account);
-  // Others cannot make a bridge hold accounts in money that nobody has agreed on.
+  // Another cluster must not be able to create accounts in currencies that were never agreed.
   else countRefusal(node, REFUSAL_MISPLACED);
   return null;
 }
 
-/** R2-9: what clusters serve one another is settled between them, once. */
+/** The settlement feature: each answer served between two clusters is settled at most once (R2-9). */
 export const settlement: Feature<Settlement, Kept> = {
   name: 'settlement',
   state: settlementShape,
@@ -199,7 +199,7 @@ export const settlement: Feature<Settlement, Kept> = {
 };
 
 function restore(step: SettlementStep, _: string, kept: Kept): void {
-  // A node that has been a bridge may be none any more.
+  // The node may have lost its bridge role since it stored this record.
   if (step.node.bridge === null) return;
   const { account, batch, page, remittance, statement } = kept;
   const held = openAccount(step, account);
@@ -213,7 +213,7 @@ function restore(step: SettlementStep, _: string, kept: Kept): void {
 function resume(step: SettlementStep): void {
   const { bridge } = step.node;
   if (bridge === null) return;
-  // Whoever has lost its disk does not know what it has entered: others tell it.
+  // Open every priced account, so that a bridge that lost its disk recovers its entries by anti-entropy.
   for (const key of peeredKeys(bridge.agreements)) {
     const { price } = bridge.agreements.held.get(key)!.peering;
     if (price !== null) openAccount(step, accountBetween(bridge.agreements.own, key, price.currency));
@@ -227,7 +227,7 @@ function resume(step: SettlementStep): void {
   act(step);
 }
 
-/** All that is due. */
+/** Runs all due work and schedules the next wake-up. */
 function act(step: SettlementStep): void {
   const { node, now, state } = step;
   if (state === null || node.bridge === null) return;
@@ -245,7 +245,7 @@ function act(step: SettlementStep): void {
   }
 }
 
-/** When the time of notice ends, by the steady clock; then less is served at once. */
+/** Returns the monotonic time at which the notice period ends. If it has ended, applies the service limit. */
 function limitOf(step: SettlementStep, held: Held): number {
   const { now } = step;
   if (held.arrears === null || held.isLimited) return NEVER_US;

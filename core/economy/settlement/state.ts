@@ -29,76 +29,76 @@ import {
   type Statement,
 } from './documents.ts';
 
-/** An answer that has crossed the border, as a bridge has entered it. */
+/** A bridge's own record of a crossing (an answer served between clusters). */
 export const entryShape = record({
   id: crossingId,
   isLeft: flag,
   micros: integer,
-  /** When it crossed, by the clock of that bridge. */
+  /** Time of the crossing, by that bridge's wall clock. */
   wallUs: integer,
 });
 export type Entry = Of<typeof entryShape>;
-/** Entries are stored and copied by the batch. */
+/** Maximum entries per batch, the unit of storage and replication. */
 export const MAX_BATCH = 128;
 export const batchShape = list(entryShape, MAX_BATCH);
 export type Batch = readonly Entry[];
-/** So many entries of a batch: it only grows. */
+/** A batch's name and length. Batches are append-only, so the length identifies the version. */
 export const countedShape = record({ name: crossingId, count: upTo(MAX_BATCH) });
 
-/** Pages of items that one statement can have. */
+/** Maximum pages of items per statement. */
 export const MAX_PAGES = 256;
 const pagesShape = list(shared(itemsShape), MAX_PAGES);
-/** Centuries of months. */
+/** Enough for centuries of monthly statements. */
 const MAX_STATEMENTS = 4_096;
 
-/** Items that the node reads from another bridge, page by page. */
+/** A paged read of items from another bridge. */
 const readingShape = record({
   from: peer,
-  /** Of which statement; 0: what the other side has not settled. */
+  /** Statement number, or 0 for the other side's unsettled entries. */
   number: integer,
   untilWallUs: integer,
-  /** The last statement that both sides have signed, as far as this node has heard. */
+  /** Number of the latest fully signed statement that this node has heard of. */
   lastNumber: integer,
   items: list(shared(itemsShape), MAX_PAGES),
-  /** How many items have come, of which it may have kept fewer. */
+  /** Items received, including any that were discarded. */
   heard: integer,
-  /** The last id that has come, and when it has asked for more. */
+  /** The last id received. `askedUs` is the time of the last request. */
   after: crossingId,
   askedUs: integer,
   tries: integer,
 });
 export type Reading = Of<typeof readingShape>;
 
-/** What a bridge holds of one account. */
+/** A bridge's state for one account. */
 export const heldShape = record({
   account: shared(accountShape),
-  /** Entries of the last moment, and when they are written to the disk. */
+  /** Buffered entries, which are written at `writeUs`. */
   unwritten: list(shared(entryShape), MAX_BATCH),
   writeUs: integer,
-  /** The batch that new entries are added to, '' for none. */
+  /** Name of the batch that receives new entries, or ''. */
   growing: crossingId,
-  /** By name: all that is not settled, and what was settled last. */
+  /** Batches by name. They hold all unsettled entries and those in the latest statement. */
   batches: table(crossingId, shared(batchShape)),
-  /** Which batches other bridges of the cluster are to have, until they say that they do. */
+  /** Batches that other bridges of this cluster have not yet acknowledged. */
   uncopied: list(record({ name: crossingId, to: peer, againUs: integer }), 1 << 16),
-  /** What both sides have signed, from the first on. */
+  /** All statements signed by both sides, oldest first. */
   statements: list(shared(statementShape), MAX_STATEMENTS),
-  /** The items of the last of these, by number. */
+  /** Items of the most recent statements, by statement number. */
   settled: table(integer, pagesShape),
-  /** By the number of the statement. */
+  /** Keyed by statement number. */
   remittances: table(integer, shared(remittanceShape)),
   reading: optional(readingShape),
-  /** What this node has signed first, and the other side has yet to sign; forgotten after some silence. */
+  /** The statement that this node has offered for countersigning. It expires at `untilUs`. */
   offer: optional(
     record({ statement: shared(statementShape), pages: pagesShape, untilUs: integer, tellUs: integer }),
   ),
-  /** The name of the last offer that this node has not signed. */
+  /** Hash of the last offer that this node refused to sign. */
   refused: documentId,
-  /** Under which number the disk is to keep the last statement; 0: it is there. */
+  /** Write id of the last statement, or 0 once it is on disk. */
   writing: integer,
-  /** When the node last found nothing to settle, or first heard of the account, by its wall clock. */
+  /** Wall time up to which the node found nothing to settle. Initially the time at which it opened the account. */
   idleWallUs: integer,
-  /** With what the other side is in arrears, whether it is served lifelines only, and with what this side is by the word of the other. */
+  /** The other cluster's arrears. `isLimited`: it gets lifeline requests only. `notice`: the arrears it claims from us. */
   arrears: optional(arrearsShape),
   isLimited: flag,
   notice: optional(arrearsShape),
@@ -107,24 +107,24 @@ export const heldShape = record({
 export type Held = Of<typeof heldShape>;
 
 export const settlementShape = record({
-  /** By `keyOf`. */
+  /** Keyed by `keyOf`. */
   accounts: table(text(160), heldShape),
-  /** What KEYS signs, and which batches the disk is to keep for others, by the number under which they were asked. */
+  /** Pending signatures, and pending writes of other bridges' batches, by request id. */
   signing: table(integer, record({ statement: shared(statementShape), pages: pagesShape })),
   copying: table(integer, record({ account: shared(accountShape), kept: countedShape, to: peer })),
-  /** By the steady clock. */
+  /** Monotonic times. */
   nextUs: integer,
   nextRoundUs: integer,
 });
 export type Settlement = Of<typeof settlementShape>;
 export type SettlementStep = Step<Settlement>;
 
-/** One record of a disk: a batch, a statement, a page of its items, or that it is paid. */
+/** A disk record: a batch, a statement, a page of statement items or a remittance. */
 export const keptShape = record({
   account: accountShape,
   batch: optional(record({ name: crossingId, entries: batchShape })),
   statement: optional(statementShape),
-  /** Items of the statement of that number; pages are written in their order. */
+  /** One page of a statement's items. Pages are written in order. */
   page: optional(record({ statement: integer, items: itemsShape })),
   remittance: optional(remittanceShape),
 });
@@ -138,21 +138,21 @@ export function accountBetween(one: string, other: string, currency: string): Ac
   return one < other ? { left: one, right: other, currency } : { left: other, right: one, currency };
 }
 
-/** In an order that is the same at every node. */
+/** Returns the accounts in the same order on every node. */
 export function accountsOf({ accounts }: Settlement): Held[] {
   return [...accounts.keys()].sort(compareTexts).map((key) => accounts.get(key)!);
 }
 
-/** Entries that stand in no statement and have not lapsed: by id, and the ids in order. */
+/** Entries that are neither settled nor expired, by id, with the ids sorted. */
 export interface Unsettled {
   readonly entries: ReadonlyMap<string, Entry>;
   readonly ids: readonly string[];
 }
 
-/** Periods in which something can be settled: what only one side has then is nobody's debt any more. */
+/** An entry that is still unsettled after this many periods expires and is no longer owed. */
 export const PERIODS = 3;
 
-/** What has crossed before that has lapsed; also while the node reads the statements anew, and has the first of them. */
+/** Returns the time before which entries have expired. It covers statements that were fetched without items. */
 export function lapsedBeforeUs({ statements, settled }: Held): number {
   const isForgotten = ({ number, count }: Statement): boolean => count > 0 && !settled.get(number)?.length;
   const forgottenUs = statements.findLast(isForgotten)?.wallUs ?? -1;
@@ -179,7 +179,7 @@ function findUnsettled(held: Held): Unsettled {
   return { entries, ids: [...entries.keys()].sort(compareTexts) };
 }
 
-/** Two bridges may have had one request answered: what costs less counts. */
+/** If two bridges recorded the same request, the cheaper entry wins. */
 function compareEntries(left: Entry, right: Entry): number {
   return (
     left.micros - right.micros || Number(left.isLeft) - Number(right.isLeft) || left.wallUs - right.wallUs
@@ -192,14 +192,13 @@ export function nameOfBatch({ node }: SettlementStep, batch: Batch): string {
 
 const partShape = record({ before: text(128), items: itemsShape });
 
-/** The hash of all items of a statement. */
 export function hashItems({ node }: SettlementStep, pages: readonly (readonly Item[])[]): string {
   let before = '';
   for (const items of pages) before = hashDocument(node.pure, partShape, { before, items: items as Item[] });
   return before;
 }
 
-/** Bridges of a cluster by how they rank for an account: the first signs, and the second has copies of all as well. */
+/** Ranks a cluster's bridges for an account. The first is the signer, and the first two replicate all entries. */
 export function rankBridges({ node }: SettlementStep, { left, right }: Account, cluster: string): Peer[] {
   const { directory } = node.bridge!;
   const bridges = directory.entries.get(cluster)?.record.bridges ?? [];

@@ -6,15 +6,15 @@ import type { Item, Statement, StatementTerms } from './documents.ts';
 import { hashItems, PERIODS, type Held, type SettlementStep } from './state.ts';
 
 /**
- * The statements of an account, each of which names the one before. Signers that have lost their disks may leave two of one number behind: the
- * one with the lower hash counts, so that all bridges come to hold the same.
+ * An account's statements form a hash chain. A signer that lost its disk may sign a second statement with the same
+ * number. The lower hash then wins, so all bridges converge.
  */
 
 export function nameOfStatement({ node }: SettlementStep, statement: Statement): string {
   return nameOf(node.pure, 'statement', statement);
 }
 
-/** The name of the last statement; '' if there is none. */
+/** Returns the hash of the last statement, or '' if there is none. */
 export function nameOfLast(step: SettlementStep, { statements }: Held): string {
   const last = statements.at(-1);
   return last === undefined ? '' : nameOfStatement(step, last);
@@ -26,7 +26,7 @@ export function sumUp(items: readonly Item[]): Pick<StatementTerms, 'leftMicros'
   return { leftMicros: sum(true), rightMicros: sum(false), count: items.length };
 }
 
-/** Whether these are all items of a statement. */
+/** Returns true if the pages match the statement's count, totals and hash. */
 export function isWhole(step: SettlementStep, statement: Statement, pages: Item[][]): boolean {
   const { leftMicros, rightMicros, count } = sumUp(pages.flat());
   return (
@@ -37,7 +37,7 @@ export function isWhole(step: SettlementStep, statement: Statement, pages: Item[
   );
 }
 
-/** Takes what both sides have signed, as the next statement or in the place of the last. */
+/** Adopts a fully signed statement, either as the next one or as a replacement for the last. */
 export function adopt(step: SettlementStep, held: Held, statement: Statement, pages: Item[][]): void {
   const { account, statements, settled } = held;
   const { number } = statement;
@@ -58,11 +58,11 @@ export function adopt(step: SettlementStep, held: Held, statement: Statement, pa
     leftMicros + rightMicros,
     `for ${count} answers of statement ${number}`,
   );
-  // Others are told of it when it is on the disk.
+  // The statement is announced when this write completes.
   held.writing = keep(step, account, keyOfStatement(number), { statement });
 }
 
-/** Takes back the last statement: both sides have gone on from another. */
+/** Rolls back the last statement, because the chain has continued from a different one. */
 export function undoLast(step: SettlementStep, held: Held): void {
   const { account, statements } = held;
   const number = statements.length;
@@ -77,20 +77,23 @@ function forgetItems(step: SettlementStep, { account, settled }: Held, number: n
   settled.delete(number);
 }
 
-/** Of the last statements all items have to be there, or they would be settled again. What is not whole is asked of others. */
+/**
+ * After a restart, drops recent statements with missing items, so that they are fetched again. Without the items, their
+ * entries would be settled twice.
+ */
 export function dropBroken(step: SettlementStep, held: Held): void {
   const { settled, statements } = held;
   const isBroken = ({ number, items }: Statement): boolean =>
     number > statements.length - PERIODS && hashItems(step, settled.get(number) ?? []) !== items;
   const broken = statements.findIndex(isBroken);
   if (broken >= 0) held.statements = statements.slice(0, broken);
-  // From the disk, too: pages that stayed there would be read back among those of the next statement of that number.
+  // Delete the pages from disk too, or a restart would mix them with those of the replacement statement.
   for (const number of [...settled.keys()])
     if (number > held.statements.length) forgetItems(step, held, number);
   held.unsettled = null;
 }
 
-// A disk brings records back in the order of their keys.
+// Numbers are zero-padded because records are restored in key order.
 
 function keyOfStatement(number: number): string {
   return `statement/${String(number).padStart(6, '0')}`;

@@ -9,19 +9,19 @@ import { subscriptionAt } from '../ledger/records.ts';
 import { findTariff } from '../billing/tariffs.ts';
 import { gatewaysOf, keepersOf, recordsOfSubscriber, requestsOf, type Usage } from './state.ts';
 
-/** What a keeper can say of an account: it has all that it takes. */
+/** An account's status, as computed by a keeper (a gateway that stores the subscriber's usage records). */
 export interface Standing {
   readonly subscription: Subscription | null;
-  /** Null: a sum is beyond what can be counted exactly. */
+  /** Null on overflow. */
   readonly balanceMicros: number | null;
-  /** Others go first, but for lifelines, until what was charged before notice is paid. */
+  /** True if charges are overdue. The subscriber's requests then have lower priority, except for lifeline requests. */
   readonly isInArrears: boolean;
   readonly lifelinesLeft: number;
-  /** When the next day begins, with new ones. */
+  /** When the daily lifeline resets. */
   readonly nextDayWallUs: number;
 }
 
-/** How well what somebody asks now is protected (R2-5): as `rankRequest` finds, which counts it as well. Null: nobody pays here. */
+/** Returns the priority that `rankRequest` would assign, without counting a request (R2-5). Null without a tariff. */
 export function priorityAt(node: Node, subscriber: Peer, wallUs: number): Priority | null {
   const tariff = tariffAt(node, wallUs);
   if (tariff === null) return null;
@@ -32,7 +32,7 @@ export function priorityAt(node: Node, subscriber: Peer, wallUs: number): Priori
   return account.isInArrears ? ARREARS : PAID;
 }
 
-/** Who keeps an account. */
+/** Returns the gateways that store a subscriber's usage records. */
 export function findKeepers(node: Node, subscriber: Peer): Peer[] {
   return keepersOf({ node }, gatewaysOf({ node }), subscriber);
 }
