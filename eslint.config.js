@@ -95,16 +95,17 @@ const CORE_ROOMS = [
   ...['inference', 'requests', 'agents', 'directory', 'joining', 'feature', 'settings', 'governance'],
 ];
 
-function afterCoreRooms(files, rooms, ignores = []) {
-  const [regex, message] = [
-    `^\\.\\./(?!(${rooms.join('|')})/)`,
-    'a room of the core imports those before it',
-  ];
-  return {
-    files,
-    ignores,
-    rules: { '@typescript-eslint/no-restricted-imports': ['error', { patterns: [{ regex, message }] }] },
-  };
+/** Restricts a layer of the core to importing `rooms`. Each subfolder adds one `../`, so each depth has a rule. */
+function afterCoreRooms(room, rooms, ignores = []) {
+  return [0, 1, 2].map((depth) => {
+    const regex = `^(\\.\\./){${depth + 1}}(?!(${rooms.join('|')})/)`;
+    const patterns = [{ regex, message: 'a layer of the core may import only earlier layers' }];
+    return {
+      files: [`core/${room}/${'*/'.repeat(depth)}*.ts`],
+      ignores,
+      rules: { '@typescript-eslint/no-restricted-imports': ['error', { patterns }] },
+    };
+  });
 }
 
 /** Rooms of the other folders, in the same order. */
@@ -154,11 +155,11 @@ export default tseslint.config(
       ...noImports(noPackages, notFrom('sim|live|viz|cli|test|bench', 'core imports core only')),
     },
   },
-  ...CORE_ROOMS.map((room, i) => afterCoreRooms([`core/${room}/*.ts`], CORE_ROOMS.slice(0, i))),
-  afterCoreRooms(
-    ['core/*/*.ts'],
+  ...CORE_ROOMS.flatMap((room, i) => afterCoreRooms(room, CORE_ROOMS.slice(0, i))),
+  ...afterCoreRooms(
+    '*',
     CORE_ROOMS,
-    [...CORE_ROOMS, 'node'].map((room) => `core/${room}/*.ts`),
+    [...CORE_ROOMS, 'node'].map((room) => `core/${room}/**/*.ts`),
   ),
   {
     files: ['sim/**/*.ts'],

@@ -4,7 +4,7 @@
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import { Session } from 'node:inspector/promises';
-import { basename, dirname, join } from 'node:path';
+import { basename, join, sep } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { Command } from 'commander';
 import '../../cli/engine-flags.ts';
@@ -40,9 +40,10 @@ const seeds = parseSeeds(options.seeds) ?? command.error('--seeds takes a number
 const sources = readdirSync(join(ROOT, 'core'), { recursive: true, encoding: 'utf8' })
   .filter((file) => file.endsWith('.ts'))
   .sort();
-const folders = options.only?.map((folder) => basename(folder)) ?? [...new Set(sources.map(dirname))];
+const layerOf = (file: string): string => file.split(sep)[0];
+const folders = options.only?.map((folder) => basename(folder)) ?? [...new Set(sources.map(layerOf))];
 for (const folder of folders)
-  if (!sources.some((file) => dirname(file) === folder)) command.error(`core/ has no folder ${folder}`);
+  if (!sources.some((file) => layerOf(file) === folder)) command.error(`core/ has no folder ${folder}`);
 
 // V8 counts blocks only in code that it compiles after this call, so the simulator is imported later.
 const session = new Session();
@@ -58,7 +59,7 @@ session.disconnect();
 const { coverBranches } = await import('./branches.ts');
 const covered = folders.map((folder) => ({
   folder,
-  branches: sources.filter((file) => dirname(file) === folder).flatMap(reportFile),
+  branches: sources.filter((file) => layerOf(file) === folder).flatMap(reportFile),
 }));
 console.log(`\n${'folder'.padEnd(12)}  branches   untaken     taken`);
 for (const { folder, branches } of covered) if (branches.length > 0) printTotal(folder, branches);
