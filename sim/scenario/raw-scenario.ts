@@ -1,8 +1,6 @@
 import { readText } from './read-text.ts';
 import { parseSource } from './source.ts';
-import { loadScenarioText } from './load.ts';
 import { readResolved } from './resolved-file.ts';
-import type { ResolvedScenario } from './resolved.ts';
 import { ScenarioError } from './scenario-error.ts';
 
 /** A scenario as its own file says it, by section. What the file includes is not in it. */
@@ -16,15 +14,4 @@ export function readWritten(path: string): Written | null {
   const { source, problems } = parseSource(path, read.text);
   if (source === undefined) throw new ScenarioError(problems);
   return source.data;
-}
-
-/** What it comes to; null if something is wrong with it. `path` is where included files are relative to. */
-export function resolveWritten(written: Written, path: string): ResolvedScenario | null {
-  try {
-    // JSON is YAML, too.
-    return loadScenarioText(JSON.stringify(written), path);
-  } catch (error) {
-    if (error instanceof ScenarioError) return null;
-    throw error;
-  }
 }

@@ -1,10 +1,25 @@
-import { usualSwarm } from '../nemesis/nemesis.ts';
+import { FAULT_KINDS } from '../faults/fault-schema.ts';
 import type { Problems } from '../problems.ts';
 import type { StartKind } from '../resolved.ts';
 import type { ResolvedSwarm } from './resolved-swarm.ts';
 import type { Item } from '../sections.ts';
 import type { Swarm } from './swarm-schema.ts';
 import { formatDuration } from '../units.ts';
+
+/**
+ * Returns the default bounds of random faults. They start after 10% of the run, or at once if nodes start settled, and
+ * end at 60%, which leaves time to check recovery.
+ */
+export function usualSwarm(durationUs: number, start: StartKind = 'cold'): ResolvedSwarm {
+  return {
+    kinds: FAULT_KINDS,
+    most: 10,
+    fromUs: start === 'settled' ? 0 : Math.floor(durationUs / 10),
+    untilUs: Math.floor((durationUs * 6) / 10),
+    malice: 1,
+    orders: 8,
+  };
+}
 
 /** Bounds of what is drawn; null: nothing is. */
 export function resolveSwarm(

@@ -29,13 +29,13 @@ import { drawSettlings } from './settlings.ts';
 import { drawTrade, withTrade, type Trade } from './trade.ts';
 import type { FaultKind, ResolvedFault } from '../faults/resolved-faults.ts';
 import { MALICIOUS_ROLES, type MaliciousRole, type ResolvedMalice } from '../malice/resolved-malice.ts';
+import { usualSwarm } from '../malice/resolve-swarm.ts';
 import type {
   ResolvedCalm,
   ResolvedExpectations,
   ResolvedOrder,
   ResolvedScenario,
   ResolvedSwarm,
-  StartKind,
 } from '../resolved.ts';
 import { createRoots, drawKeyed, keyOfName } from '../../engine/seeds.ts';
 import { withVariant, type Variant } from './variants.ts';
@@ -77,26 +77,8 @@ export const DRAWN_KINDS = Object.keys(NEMESES) as FaultKind[];
 
 const DRAWN_ROLES = MALICIOUS_ROLES.filter((role) => !DOCUMENT_ROLES.includes(role));
 
-const MOST_FAULTS = 10;
-const MOST_ADVERSARIES = 1;
-const MOST_ORDERS = 8;
 const MOST_MOMENTS = 3;
 const HARMED_NODES = 4;
-
-/**
- * The bounds where a scenario says nothing else: after a tenth of the run, or at once where nodes begin settled, and over after six
- * tenths, so that there is time to see whether all that is owed comes.
- */
-export function usualSwarm(durationUs: number, start: StartKind = 'cold'): ResolvedSwarm {
-  return {
-    kinds: DRAWN_KINDS,
-    most: MOST_FAULTS,
-    fromUs: start === 'settled' ? 0 : Math.floor(durationUs / 10),
-    untilUs: Math.floor((durationUs * 6) / 10),
-    malice: MOST_ADVERSARIES,
-    orders: MOST_ORDERS,
-  };
-}
 
 /** The bounds of what is drawn over a scenario. */
 export function swarmOf({ swarm, durationUs, start }: ResolvedScenario): ResolvedSwarm {

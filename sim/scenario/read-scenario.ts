@@ -1,0 +1,153 @@
+import { existsSync, readdirSync } from 'node:fs';
+import { basename, dirname, isAbsolute, join, resolve } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { Problems } from './problems.ts';
+import { checkLibrary, resolveSections } from './resolve.ts';
+import { readText } from './read-text.ts';
+import type { ResolvedScenario } from './resolved.ts';
+import { readResolved } from './resolved-file.ts';
+import { ScenarioError } from './scenario-error.ts';
+import { didYouMean, nearestSpelling } from '../../core/kernel/did-you-mean.ts';
+import { LIBRARY_SECTIONS, MAX_INCLUDED } from './schema.ts';
+import { SectionReader } from './sections.ts';
+import { parseSource, Place, problemOfFile, type Source } from './source.ts';
+import { applySettings, type Setting } from './settings.ts';
+
+export interface LoadOptions {
+  /** Instead of the seed that the scenario names. */
+  readonly seed?: number;
+  /** Values instead of those that it has. */
+  readonly settings?: readonly Setting[];
+}
+
+/** Turns the `swarm` section of a freshly resolved scenario into explicit faults. */
+export type ExpandSwarm = (scenario: ResolvedScenario) => ResolvedScenario;
+
+/** Throws ScenarioError if the file cannot be read. */
+export function readScenarioFile(path: string): string {
+  const read = readText(path);
+  if ('problem' in read) throw new ScenarioError([read.problem]);
+  return read.text;
+}
+
+/**
+ * Parses, validates and resolves a scenario and the files that it includes. Errors call the text `path`, and included
+ * files are relative to it. Text that holds an already resolved scenario keeps its faults under any seed.
+ *
+ * Throws ScenarioError with every problem, sorted by file and line.
+ */
+export function resolveScenarioText(
+  text: string,
+  path: string,
+  { seed, settings = [] }: LoadOptions,
+  expandSwarm: ExpandSwarm,
+): ResolvedScenario {
+  const before = readResolved(text, path);
+  if (before !== null && settings.length > 0) {
+    const expected = 'the scenario as it was written';
+    throw new ScenarioError([
+      problemOfFile(path, 'nothing can be set in what was resolved before', expected),
+    ]);
+  }
+  if (before !== null) return seed === undefined ? before : { ...before, seed };
+  const parsed = parseSource(path, text);
+  const { source } = parsed;
+  if (source === undefined) throw new ScenarioError(parsed.problems);
+  if (isLibrary(source)) {
+    const expected = 'a scenario, which begins with "scenario:" and its name';
+    throw new ScenarioError([problemOfFile(path, 'this is a file for scenarios to include', expected)]);
+  }
+  const problems = new Problems();
+  const written = [source, ...readIncluded(source, problems)];
+  const [main, ...included] = applySettings(written, settings, problems);
+  for (const problem of parsed.problems) problems.push(problem);
+  problems.areNamesKnown = problems.list.length === 0;
+  const resolved = resolveSections(new SectionReader(main, included, problems), included, problems);
+  if (problems.list.length > 0) throw new ScenarioError(inOrder(problems, [...included, source]));
+  const seeded = seed === undefined ? resolved! : { ...resolved!, seed };
+  return seeded.swarm === undefined ? seeded : expandSwarm(seeded);
+}
+
+/** Returns true if the text is a valid library for scenarios to include. Throws ScenarioError if it is an invalid one. */
+export function checkIfLibrary(text: string, path: string): boolean {
+  if (readResolved(text, path) !== null) return false;
+  const { source, problems: duplicates } = parseSource(path, text);
+  if (source === undefined || !isLibrary(source)) return false;
+  const problems = new Problems();
+  for (const problem of duplicates) problems.push(problem);
+  checkLibrary(source, problems);
+  if (problems.list.length > 0) throw new ScenarioError(inOrder(problems, [source]));
+  return true;
+}
+
+function isLibrary({ data }: Source): boolean {
+  const keys = Object.keys(data).filter((key) => !key.startsWith('x-'));
+  return keys.length > 0 && keys.every((key) => (LIBRARY_SECTIONS as readonly string[]).includes(key));
+}
+
+function inOrder({ list }: Problems, sources: readonly Source[]): Problems['list'] {
+  const files = sources.map(({ file }) => file);
+  return [...list].sort(
+    (left, right) =>
+      files.indexOf(left.file) - files.indexOf(right.file) ||
+      left.line - right.line ||
+      left.column - right.column,
+  );
+}
+
+/** The files under `include`; one that cannot be read is a problem. */
+function readIncluded(main: Source, problems: Problems): Source[] {
+  const files = main.data['include'];
+  if (!Array.isArray(files)) return [];
+  const sources: Source[] = [];
+  files.slice(0, MAX_INCLUDED).forEach((name: unknown, i) => {
+    if (typeof name !== 'string') return;
+    const place = new Place(main, ['include', i]);
+    const path = findIncluded(main.file, name);
+    if (files.indexOf(name) < i) {
+      problems.add(place, `${name} is included a second time`, 'each file once');
+      return;
+    }
+    if (resolve(path) === resolve(main.file)) {
+      problems.add(place, 'this file includes itself', 'another file');
+      return;
+    }
+    const read = readText(path);
+    if ('problem' in read) {
+      const names = [...neighboursOf(path), ...neighboursOf(join(SHIPPED, name))];
+      const expected = `a file to include, YAML: beside ${basename(main.file)}, or one that comes with Watershed`;
+      problems.add(
+        place,
+        `${name}: ${read.problem.found}`,
+        expected,
+        didYouMean(nearestSpelling(name, names)),
+      );
+      return;
+    }
+    const parsed = parseSource(path, read.text);
+    if (parsed.source !== undefined) sources.push(parsed.source);
+    for (const problem of parsed.problems) problems.push(problem);
+  });
+  return sources;
+}
+
+/** The scenarios that come with Watershed lie beside its sources, and beside what is built of them. */
+const SHIPPED = ['../../scenarios', '../../../scenarios']
+  .map((folder) => fileURLToPath(new URL(folder, import.meta.url)))
+  .find((folder) => existsSync(folder))!;
+
+/** Beside the scenario; if there is none, among those that come with Watershed. */
+function findIncluded(main: string, name: string): string {
+  if (isAbsolute(name)) return name;
+  const beside = join(dirname(main), name);
+  const shipped = join(SHIPPED, name);
+  return !existsSync(beside) && existsSync(shipped) ? shipped : beside;
+}
+
+function neighboursOf(path: string): string[] {
+  try {
+    return readdirSync(dirname(path)).filter((name) => /\.ya?ml$/.test(name));
+  } catch {
+    return [];
+  }
+}
