@@ -1,9 +1,9 @@
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { runSeed } from '../sim/explore/fuzz.ts';
-import { drawStorm, underStorm } from '../sim/scenario/nemesis/nemesis.ts';
+import { drawStorm, underStorm } from '../sim/explore/generators/storm.ts';
 import type { ResolvedScenario } from '../sim/scenario/resolved.ts';
-import { loadScenario } from '../sim/scenario/load.ts';
+import { loadScenario } from '../sim/explore/load.ts';
 import { World } from '../sim/world/world.ts';
 import type { Figures } from './main.ts';
 

@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
-import { loadScenario } from '../sim/scenario/load.ts';
+import { loadScenario } from '../sim/explore/load.ts';
 import type { ResolvedScenario } from '../sim/scenario/resolved.ts';
 import { World } from '../sim/world/world.ts';
 import { wholeNumber } from './arguments.ts';

@@ -13,7 +13,7 @@ import { listModelsAt } from '../live/client/publisher.ts';
 import { FEATURE_COUNT, INPUT_NAME } from '../live/devices/embedding-model.ts';
 import { concat, encodeBytes, encodeInt, encodeString } from '../live/devices/onnx-writer.ts';
 import { startFederation } from '../live/pilot/federation.ts';
-import { loadScenarioText } from '../sim/scenario/load.ts';
+import { loadScenarioText } from '../sim/explore/load.ts';
 import type { Figures } from './main.ts';
 
 const MIB = 2 ** 20;

@@ -3,7 +3,7 @@ import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { Digest } from '../core/kernel/digest.ts';
 import { SECOND_US } from '../core/kernel/time.ts';
-import { loadScenario } from '../sim/scenario/load.ts';
+import { loadScenario } from '../sim/explore/load.ts';
 import { usualEconomy } from '../sim/scenario/resolve-economy.ts';
 import type { ResolvedScenario } from '../sim/scenario/resolved.ts';
 import { simulate, Simulation } from '../sim/explore/simulate.ts';

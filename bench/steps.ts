@@ -4,7 +4,7 @@ import { decodeEnvelope, Encoder } from '../core/node/codec.ts';
 import { KINDS, nameOfKind } from '../core/node/protocol.ts';
 import { receive, wake } from '../core/node/node.ts';
 import { cloneNode } from '../core/node/node-state.ts';
-import { loadScenario } from '../sim/scenario/load.ts';
+import { loadScenario } from '../sim/explore/load.ts';
 import { simulate } from '../sim/explore/simulate.ts';
 import type { World } from '../sim/world/world.ts';
 import type { Figures } from './main.ts';

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { startFederation, type Federation } from '../live/pilot/federation.ts';
-import { loadScenario } from '../sim/scenario/load.ts';
+import { loadScenario } from '../sim/explore/load.ts';
 import type { ResolvedFault, ResolvedScenario } from '../sim/scenario/resolved.ts';
 import { simulate } from '../sim/explore/simulate.ts';
 import { wholeNumber } from './arguments.ts';

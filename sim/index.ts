@@ -13,6 +13,6 @@ export { simulate, Simulation, type SimulationOptions } from './explore/simulate
 export { summarize, type Latencies, type Summary } from './record/summary.ts';
 export { VERSION } from '../core/node/version.ts';
 export { World, type Fate, type Watcher } from './world/world.ts';
-export { loadScenario, loadScenarioText } from './scenario/load.ts';
+export { loadScenario, loadScenarioText } from './explore/load.ts';
 export { formatProblems, ScenarioError, type Problem } from './scenario/scenario-error.ts';
 export { arbitraries, checkProperty, type CheckOptions } from './explore/property.ts';

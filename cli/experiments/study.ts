@@ -2,7 +2,7 @@ import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import { EXIT_CODES, type Verdict } from '../../sim/checks/checker.ts';
 import { hashScenario } from '../../sim/scenario/hash.ts';
-import { loadScenario } from '../../sim/scenario/load.ts';
+import { loadScenario } from '../../sim/explore/load.ts';
 import type { Choice, Setting } from '../../sim/scenario/settings.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
 import { partsByWorkers } from '../../sim/queue/runs.ts';

@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { RunFolder } from '../../sim/record/files.ts';
 import { EXIT_CODES } from '../../sim/checks/checker.ts';
-import { drawStorm, underStorm } from '../../sim/scenario/nemesis/nemesis.ts';
+import { drawStorm, underStorm } from '../../sim/explore/generators/storm.ts';
 import { headerOf } from '../../sim/record/recorder.ts';
 import { parseDuration } from '../../sim/scenario/units.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';

@@ -1,5 +1,5 @@
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
-import { loadScenarioOrLibrary } from '../../sim/scenario/load.ts';
+import { loadScenarioOrLibrary } from '../../sim/explore/load.ts';
 import { formatDuration } from '../../sim/scenario/units.ts';
 import { findSinglePoints } from '../../sim/base/topology.ts';
 import { findScenarioShareWarnings } from '../../sim/scenario/vote-shares.ts';

@@ -1,5 +1,5 @@
 import { USAGE } from './usage.ts';
-import { loadScenario } from '../../sim/scenario/load.ts';
+import { loadScenario } from '../../sim/explore/load.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
 import type { Setting } from '../../sim/scenario/settings.ts';
 import { formatProblems, ScenarioError } from '../../sim/scenario/scenario-error.ts';

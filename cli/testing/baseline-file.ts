@@ -2,10 +2,10 @@ import { mkdirSync, readFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { DEFAULT_PARAMETERS, type ParameterName } from '../../core/schema/parameters.ts';
 import { writeDurably } from '../../live/base/durable-file.ts';
-import { drawStorm, underStorm } from '../../sim/scenario/nemesis/nemesis.ts';
+import { drawStorm, underStorm } from '../../sim/explore/generators/storm.ts';
 import { hashScenario } from '../../sim/scenario/hash.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
-import type { Usual } from '../../sim/explore/usual.ts';
+import type { Usual } from '../../sim/explore/baseline.ts';
 
 /** Where it is kept what is usual for a scenario: beside it, in `usual/`. */
 export function usualPath(file: string): string {

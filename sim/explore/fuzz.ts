@@ -1,17 +1,11 @@
 import type { Verdict } from '../checks/checker.ts';
 import { unseenBranches } from '../checks/coverage.ts';
 import { takeFigures, type Figures } from '../record/figures.ts';
-import {
-  drawStorm,
-  underStorm,
-  type FaultKind,
-  type MaliciousRole,
-  type Storm,
-} from '../scenario/nemesis/nemesis.ts';
+import { drawStorm, underStorm, type FaultKind, type MaliciousRole, type Storm } from './generators/storm.ts';
 import { BudgetExceeded, eventBudgetOf } from '../base/run-limits.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 import { simulate } from './simulate.ts';
-import { FigureBook, type Unusual, type Usual } from './usual.ts';
+import { FigureBook, type Unusual, type Usual } from './baseline.ts';
 import type { Watcher } from '../world/watcher.ts';
 
 /** What one seed came to under its storm. Plain data: it crosses from worker to worker. */

@@ -1,13 +1,7 @@
 import fc from 'fast-check';
-import {
-  DRAWN_KINDS,
-  stormsOver,
-  underStorm,
-  type FaultKind,
-  type Storm,
-} from '../scenario/nemesis/nemesis.ts';
+import { DRAWN_KINDS, stormsOver, underStorm, type FaultKind, type Storm } from './generators/storm.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
-import { shrinkWhile } from './shrink.ts';
+import { shrinkWhile } from './shrinking/shrink-storm.ts';
 import { simulate, type Simulation } from './simulate.ts';
 
 /** Runs to look for a smaller storm. */

@@ -1,4 +1,4 @@
-import { settleCalm } from '../scenario/nemesis/calm.ts';
+import { settleCalm } from './generators/recovery-phase.ts';
 import { Checker, type Verdict } from '../checks/checker.ts';
 import { CheckerFirst } from '../checks/checker-first.ts';
 import { summarize, type Summary } from '../record/summary.ts';

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { printSummary } from '../../cli/simulation/report.ts';
 import { printStanding, type Standing } from '../../cli/simulation/outcomes.ts';
-import { loadScenario } from '../../sim/scenario/load.ts';
+import { loadScenario } from '../../sim/explore/load.ts';
 import { simulate } from '../../sim/explore/simulate.ts';
 import { summarize } from '../../sim/record/summary.ts';
 import { briefQuickstart } from '../determinism/brief-quickstart.ts';

@@ -10,7 +10,7 @@ import { examine } from '../../sim/conform/conform.ts';
 import { tellReport, type ConformanceReport } from '../../sim/conform/report.ts';
 import { putTesterBeside } from '../../sim/conform/simulated.ts';
 import type { Machine } from '../../sim/world/machine.ts';
-import { loadScenarioText } from '../../sim/scenario/load.ts';
+import { loadScenarioText } from '../../sim/explore/load.ts';
 import type { World } from '../../sim/world/world.ts';
 import { ended, evasive, nameless, ADVERSARIES } from './adversaries.ts';
 

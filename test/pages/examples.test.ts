@@ -18,7 +18,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parse, stringify } from 'yaml';
 import { program } from '../../cli/main.ts';
-import { loadScenario, loadScenarioText } from '../../sim/scenario/load.ts';
+import { loadScenario, loadScenarioText } from '../../sim/explore/load.ts';
 import { parseChoice } from '../../sim/scenario/settings.ts';
 import { simulate } from '../../sim/explore/simulate.ts';
 import { itLong } from '../long.ts';

@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
 import { program } from '../../cli/main.ts';
 import { startFederation } from '../../live/pilot/federation.ts';
-import { loadScenarioText } from '../../sim/scenario/load.ts';
+import { loadScenarioText } from '../../sim/explore/load.ts';
 import { makeFolder, removeFolder, sleep } from '../live/pilot.ts';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));

@@ -3,7 +3,7 @@ import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
 import { SEALED_AT_HOST } from '../../core/pods/replication/exports.ts';
 import { simulate } from '../../sim/index.ts';
-import { loadScenarioText } from '../../sim/scenario/load.ts';
+import { loadScenarioText } from '../../sim/explore/load.ts';
 
 const FILE = fileURLToPath(new URL('../../scenarios/own-data.yaml', import.meta.url));
 

@@ -1,9 +1,9 @@
 import { expect } from 'chai';
 import { OK } from '../../core/schema/outcomes.ts';
-import { settleCalm } from '../../sim/scenario/nemesis/calm.ts';
+import { settleCalm } from '../../sim/explore/generators/recovery-phase.ts';
 import { EXIT_CODES, type Verdict } from '../../sim/checks/checker.ts';
 import { runSeed } from '../../sim/explore/fuzz.ts';
-import { underStorm } from '../../sim/scenario/nemesis/nemesis.ts';
+import { underStorm } from '../../sim/explore/generators/storm.ts';
 import type { ResolvedExpectations } from '../../sim/scenario/resolved-expectations.ts';
 import type { ResolvedFault, ResolvedScenario } from '../../sim/scenario/resolved.ts';
 import { Simulation, simulate } from '../../sim/explore/simulate.ts';

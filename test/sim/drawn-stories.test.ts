@@ -1,12 +1,12 @@
 import { expect } from 'chai';
 import { SECOND_US } from '../../core/kernel/time.ts';
 import { WALL_EPOCH_US } from '../../sim/base/clocks.ts';
-import { loadScenario } from '../../sim/scenario/load.ts';
-import { withCatalogue } from '../../sim/scenario/nemesis/catalogues.ts';
-import { drawDeciding } from '../../sim/scenario/nemesis/deciding.ts';
-import { drawKeepers } from '../../sim/scenario/nemesis/keepers.ts';
-import { drawReleases } from '../../sim/scenario/nemesis/releases.ts';
-import { drawSettlings } from '../../sim/scenario/nemesis/settlings.ts';
+import { loadScenario } from '../../sim/explore/load.ts';
+import { withCatalogue } from '../../sim/explore/generators/models/catalogues.ts';
+import { drawDeciding } from '../../sim/explore/generators/governance/governance.ts';
+import { drawKeepers } from '../../sim/explore/generators/economy/account-keepers.ts';
+import { drawReleases } from '../../sim/explore/generators/models/releases.ts';
+import { drawSettlings } from '../../sim/explore/generators/economy/settlement-faults.ts';
 import { pricedRow } from './priced-row.ts';
 import { tinyScenario } from './tiny-scenario.ts';
 

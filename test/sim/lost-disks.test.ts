@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { loadScenario } from '../../sim/scenario/load.ts';
+import { loadScenario } from '../../sim/explore/load.ts';
 import type { ResolvedOrder } from '../../sim/scenario/orders/resolved-orders.ts';
 import type { ResolvedFault } from '../../sim/scenario/resolved.ts';
 import { simulate, type Simulation } from '../../sim/explore/simulate.ts';

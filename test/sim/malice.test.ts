@@ -13,7 +13,7 @@ import {
 } from '../../core/schema/kinds.ts';
 import { nameOfKind } from '../../core/node/protocol.ts';
 import { ERROR_CODES, OK } from '../../core/schema/outcomes.ts';
-import { loadScenarioText } from '../../sim/scenario/load.ts';
+import { loadScenarioText } from '../../sim/explore/load.ts';
 import type {
   MaliciousRole,
   ResolvedMalice,

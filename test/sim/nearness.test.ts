@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { fileURLToPath } from 'node:url';
 import { healthOf, reachKm } from '../../core/membership/health.ts';
-import { loadScenario } from '../../sim/scenario/load.ts';
+import { loadScenario } from '../../sim/explore/load.ts';
 import { simulate } from '../../sim/explore/simulate.ts';
 
 const STORY = fileURLToPath(new URL('../../scenarios/sovereign-pod.yaml', import.meta.url));

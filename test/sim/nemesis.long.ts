@@ -6,7 +6,7 @@ import {
   underStorm,
   type MaliciousRole,
   type Storm,
-} from '../../sim/scenario/nemesis/nemesis.ts';
+} from '../../sim/explore/generators/storm.ts';
 import { MALICIOUS_ROLES } from '../../sim/scenario/malice/resolved-malice.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
 import { simulate } from '../../sim/explore/simulate.ts';

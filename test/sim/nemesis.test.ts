@@ -8,17 +8,17 @@ import {
   stormsOver,
   underStorm,
   type MaliciousRole,
-} from '../../sim/scenario/nemesis/nemesis.ts';
-import { drawAbsence } from '../../sim/scenario/nemesis/absences.ts';
-import { PURPOSES } from '../../sim/scenario/nemesis/dice.ts';
+} from '../../sim/explore/generators/storm.ts';
+import { drawAbsence } from '../../sim/explore/generators/membership/absences.ts';
+import { PURPOSES } from '../../sim/explore/generators/random-streams.ts';
 import { MALICIOUS_ROLES } from '../../sim/scenario/malice/resolved-malice.ts';
 import { runSeed, runUnder } from '../../sim/explore/fuzz.ts';
 import { arbitraries, checkProperty } from '../../sim/explore/property.ts';
 import { ERROR_CODES } from '../../core/schema/outcomes.ts';
 import { tinyScenario, tinyAgents } from './tiny-scenario.ts';
-import { drawHabits } from '../../sim/scenario/nemesis/habits.ts';
-import { drawMorePods } from '../../sim/scenario/nemesis/more-pods.ts';
-import { drawPodTroubles } from '../../sim/scenario/nemesis/pod-troubles.ts';
+import { drawHabits } from '../../sim/explore/generators/workload/habits.ts';
+import { drawMorePods } from '../../sim/explore/generators/pods/extra-pods.ts';
+import { drawPodTroubles } from '../../sim/explore/generators/pods/targeted-faults.ts';
 import { findPolicyFault } from '../../core/schema/location-policy.ts';
 import { podScenario } from './pod-scenario.ts';
 import { itLong } from '../long.ts';

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { fileURLToPath } from 'node:url';
-import { drawStorm, underStorm } from '../../sim/scenario/nemesis/nemesis.ts';
-import { loadScenario } from '../../sim/scenario/load.ts';
+import { drawStorm, underStorm } from '../../sim/explore/generators/storm.ts';
+import { loadScenario } from '../../sim/explore/load.ts';
 import { ORDER_KINDS } from '../../sim/scenario/orders/order-schema.ts';
 import type { ResolvedOrder } from '../../sim/scenario/orders/resolved-orders.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';

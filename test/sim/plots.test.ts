@@ -1,8 +1,8 @@
 import { expect } from 'chai';
-import { loadScenario } from '../../sim/scenario/load.ts';
-import { withAccomplices } from '../../sim/scenario/nemesis/malice-nemeses.ts';
-import { drawPlots } from '../../sim/scenario/nemesis/plots.ts';
-import { withVariant, type Plot } from '../../sim/scenario/nemesis/variants.ts';
+import { loadScenario } from '../../sim/explore/load.ts';
+import { withAccomplices } from '../../sim/explore/generators/adversaries/roles.ts';
+import { drawPlots } from '../../sim/explore/generators/membership/plots.ts';
+import { withVariant, type Plot } from '../../sim/explore/generators/membership/variants.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
 
 const SEEDS = Array.from({ length: 60 }, (_, i) => i + 1);

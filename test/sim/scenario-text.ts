@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { loadScenarioText } from '../../sim/scenario/load.ts';
+import { loadScenarioText } from '../../sim/explore/load.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
 import { ScenarioError, type Problem } from '../../sim/scenario/scenario-error.ts';
 

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { fileURLToPath } from 'node:url';
-import { loadScenario } from '../../sim/scenario/load.ts';
+import { loadScenario } from '../../sim/explore/load.ts';
 import { simulate } from '../../sim/explore/simulate.ts';
 import { PINNED } from './pinned-scenarios.ts';
 

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { readdirSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import { loadScenario } from '../../sim/scenario/load.ts';
+import { loadScenario } from '../../sim/explore/load.ts';
 import { simulate } from '../../sim/explore/simulate.ts';
 import { LARGE, LARGEST } from './large-scenarios.ts';
 import { PINNED } from './pinned-scenarios.ts';

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
-import { drawStorm, type Storm } from '../../sim/scenario/nemesis/nemesis.ts';
-import { smallerStorms } from '../../sim/scenario/nemesis/smaller.ts';
-import { shrinkStorm, shrinkWhile } from '../../sim/explore/shrink.ts';
+import { drawStorm, type Storm } from '../../sim/explore/generators/storm.ts';
+import { smallerStorms } from '../../sim/explore/shrinking/smaller-storms.ts';
+import { shrinkStorm, shrinkWhile } from '../../sim/explore/shrinking/shrink-storm.ts';
 import { tinyScenario } from './tiny-scenario.ts';
 import { itLong } from '../long.ts';
 

@@ -1,8 +1,8 @@
 import { expect } from 'chai';
-import { DOCUMENT_ROLES } from '../../sim/scenario/nemesis/forgeries.ts';
-import { DRAWN_KINDS, drawStorm } from '../../sim/scenario/nemesis/nemesis.ts';
+import { DOCUMENT_ROLES } from '../../sim/explore/generators/adversaries/forgers.ts';
+import { DRAWN_KINDS, drawStorm } from '../../sim/explore/generators/storm.ts';
 import { hashScenario } from '../../sim/scenario/hash.ts';
-import { loadScenarioText } from '../../sim/scenario/load.ts';
+import { loadScenarioText } from '../../sim/explore/load.ts';
 import { simulate } from '../../sim/explore/simulate.ts';
 import { changed, load, problemsOf, SMALL } from './scenario-text.ts';
 

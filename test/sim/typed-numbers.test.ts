@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { loadScenarioText } from '../../sim/scenario/load.ts';
+import { loadScenarioText } from '../../sim/explore/load.ts';
 import { readCount } from '../../sim/scenario/numbers.ts';
 import { ScenarioError } from '../../sim/scenario/scenario-error.ts';
 import { parseChoice, type Setting } from '../../sim/scenario/settings.ts';

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { FigureBook } from '../../sim/explore/usual.ts';
+import { FigureBook } from '../../sim/explore/baseline.ts';
 
 /** A campaign whose runs took 100 to 119 ms, times a factor. */
 function campaignOf(runs: number, factor: number): FigureBook {

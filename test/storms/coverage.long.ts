@@ -3,7 +3,7 @@ import { readdirSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { unseenBranches } from '../../sim/checks/coverage.ts';
 import { runSeed } from '../../sim/explore/fuzz.ts';
-import { loadScenario, loadScenarioOrLibrary } from '../../sim/scenario/load.ts';
+import { loadScenario, loadScenarioOrLibrary } from '../../sim/explore/load.ts';
 import { simulate } from '../../sim/explore/simulate.ts';
 
 const FOLDER = fileURLToPath(new URL('../../scenarios/', import.meta.url));

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { DRAWN_KINDS } from '../../sim/scenario/nemesis/nemesis.ts';
+import { DRAWN_KINDS } from '../../sim/explore/generators/storm.ts';
 import { INVARIANTS } from '../../sim/scenario/resolved-expectations.ts';
 import { MALICIOUS_ROLES } from '../../sim/scenario/malice/resolved-malice.ts';
 import { StoriesReport, STORIES, stormStory } from './stories.ts';

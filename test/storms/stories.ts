@@ -5,8 +5,8 @@ import {
   underStorm,
   type FaultKind,
   type MaliciousRole,
-} from '../../sim/scenario/nemesis/nemesis.ts';
-import { loadScenario } from '../../sim/scenario/load.ts';
+} from '../../sim/explore/generators/storm.ts';
+import { loadScenario } from '../../sim/explore/load.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
 import { simulate } from '../../sim/explore/simulate.ts';
 

@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import type { Asker } from '../../../core/base/device-calls.ts';
 import { findAskers } from '../../../core/node/device-answers.ts';
 import { simulate } from '../../../sim/explore/simulate.ts';
-import { loadScenario } from '../../../sim/scenario/load.ts';
+import { loadScenario } from '../../../sim/explore/load.ts';
 import type { Watcher } from '../../../sim/world/world.ts';
 import { itLong } from '../../long.ts';
 

@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import type { PodHost } from '../../../core/pods/state.ts';
 import { Simulation } from '../../../sim/explore/simulate.ts';
 import type { ResolvedFault } from '../../../sim/scenario/faults/resolved-faults.ts';
-import { drawPodAbsences } from '../../../sim/scenario/nemesis/pod-absences.ts';
+import { drawPodAbsences } from '../../../sim/explore/generators/pods/long-absences.ts';
 import { HOME, podScenario } from '../pod-scenario.ts';
 
 const SECOND_US = 1_000_000;

@@ -1,0 +1,92 @@
+import fc from 'fast-check';
+import {
+  LIARS_ABOUT_REGIONS,
+  TYPE_OF_ROLE,
+  type MaliciousRole,
+  type ResolvedMalice,
+} from '../../../scenario/malice/resolved-malice.ts';
+import type { ResolvedScenario } from '../../../scenario/resolved.ts';
+import { diceFor } from '../random-streams.ts';
+import { momentOf, ppmOf, type Ground } from '../fault-targets.ts';
+import { takesPlots } from '../membership/plots.ts';
+
+/** One malicious node; null: nobody here could play the role. */
+export function malicesOf(role: MaliciousRole, ground: Ground): fc.Arbitrary<ResolvedMalice> | null {
+  const type = TYPE_OF_ROLE[role];
+  const fit = ground.nodes.filter(({ types }) => type === null || types.includes(type));
+  const regions = [...new Set(ground.clusters.map(({ region }) => region))];
+  const elsewhere = (own: string): string[] => regions.filter((region) => region !== own);
+  const liars = fit.filter(({ name, region, joinsUs, wantedModels = [] }) => {
+    if (LIARS_ABOUT_REGIONS.includes(role)) return elsewhere(region).length > 0;
+    if (role === 'double-teller' || role === 'key-thief') return ground.tellers.includes(name);
+    if (role === 'address-borrower') return joinsUs !== undefined;
+    if (role === 'consent-forger' && !ground.hasPodUsers) return false;
+    return role !== 'lying-holder' || wantedModels.length > 0;
+  });
+  if (liars.length === 0) return null;
+  // A manifest is said at boot, so whoever lies about itself does best to begin with it.
+  const isBorn = role === 'region-lying-host';
+  const fromUs = isBorn ? fc.constant(0) : fc.oneof(fc.constant(0), momentOf(ground));
+  return fc
+    .tuple(fc.constantFrom(...liars), fromUs, momentOf(ground), ppmOf(1_000_000, 100_000), fc.nat())
+    .map(([{ name, region }, begins, ends, sharePpm, word]) => {
+      const others = elsewhere(region);
+      return {
+        node: name,
+        as: role,
+        fromUs: begins,
+        untilUs: isBorn ? null : Math.max(begins + 1, ends),
+        sharePpm,
+        region: LIARS_ABOUT_REGIONS.includes(role) ? others[word % others.length] : '',
+      };
+    });
+}
+
+/** Those that forge, repeat and spread rumours. They do no harm as long as others check what they are told, however many they are. */
+const FORGERS: readonly MaliciousRole[] = [
+  ...(['forger', 'certificate-forger', 'address-borrower', 'rumour-monger'] as const),
+  ...(['record-forger', 'peering-forger', 'replaying-bridge'] as const),
+];
+const ALL_PPM = 1_000_000;
+/** Most nodes are to be honest, and judged. */
+const NODES_AN_ACCOMPLICE = 10;
+
+/**
+ * There are many roles, and each puts other checks to the test. Where there is an adversary, in a story that takes plots, one or two of
+ * those that forge come with it, from the start.
+ */
+export function withAccomplices(
+  scenario: ResolvedScenario,
+  drawn: readonly ResolvedMalice[],
+  seed: number,
+): ResolvedMalice[] {
+  const { nodes, vouches = [] } = scenario;
+  // Who vouches anyway is not captured: of two vouches of one key under one version any may hold, and nothing could be judged.
+  const malice = drawn.filter(
+    ({ as, node }) => as !== 'captured-voucher' || vouches.every(({ by }) => by !== node),
+  );
+  if (malice.length === 0 || !takesPlots(scenario)) return malice;
+  const draw = diceFor(seed, 'accomplices');
+  const most = Math.min(1 + draw(1), Math.floor(nodes.length / NODES_AN_ACCOMPLICE));
+  for (let i = 0; i < most; i++) {
+    const cast = FORGERS.filter((role) => malice.every(({ as }) => as !== role)).flatMap((role) => {
+      const type = TYPE_OF_ROLE[role];
+      const fit = nodes.filter(
+        ({ name, types, joinsUs }) =>
+          (type === null || types.includes(type)) &&
+          (role !== 'address-borrower' || joinsUs !== undefined) &&
+          malice.every(({ node }) => node !== name),
+      );
+      return fit.length === 0 ? [] : [{ as: role, node: fit[draw(fit.length - 1)].name }];
+    });
+    if (cast.length === 0) break;
+    malice.push({
+      ...cast[draw(cast.length - 1)],
+      fromUs: 0,
+      untilUs: null,
+      sharePpm: ALL_PPM / 4,
+      region: '',
+    });
+  }
+  return malice;
+}

@@ -1,0 +1,106 @@
+import { SECOND_US } from '../../../../core/kernel/time.ts';
+import type { Parameters } from '../../../../core/schema/parameters.ts';
+import type {
+  ResolvedPaying,
+  ResolvedPeering,
+  ResolvedPrice,
+  ResolvedScenario,
+} from '../../../scenario/resolved.ts';
+import type { ResolvedFault } from '../../../scenario/faults/resolved-faults.ts';
+import type { ResolvedOrder } from '../../../scenario/orders/resolved-orders.ts';
+import { diceFor } from '../random-streams.ts';
+
+/** What clusters ask one another for what they answer, and how they pay: the same in all peerings. */
+export interface Trade {
+  readonly price: ResolvedPrice;
+  readonly pays: readonly [ResolvedPaying, ResolvedPaying];
+}
+
+interface Traded {
+  readonly trade?: Trade;
+  readonly parameters?: Partial<Parameters>;
+  /** Prices that change. */
+  readonly orders?: readonly ResolvedOrder[];
+  /** Bridges of one cluster that do not hear one another. */
+  readonly faults?: readonly ResolvedFault[];
+}
+
+type Dice = (most: number) => number;
+
+const MOST_MICROS = 1_000_000;
+/** What was settled is known for three months, and has to be for longer than a request can be asked again. */
+const LEAST_MONTH_US = 30 * SECOND_US;
+const PERCENT_PPM = 10_000;
+
+/** Under a quarter of the seeds clusters pay one another by short months: at once, late, too little, or not before a time. */
+export function drawTrade(scenario: ResolvedScenario, seed: number): Traded {
+  const { peerings, parameters, durationUs } = scenario;
+  const { billingMonthUs } = parameters;
+  const isHasty = billingMonthUs > 0 && billingMonthUs < LEAST_MONTH_US;
+  const draw = diceFor(seed, 'trade');
+  if (peerings.some(({ price }) => price !== undefined)) return drawDispute(scenario, draw);
+  if (peerings.length === 0 || isHasty || draw(3) > 0) return {};
+  const monthUs = LEAST_MONTH_US + draw(30) * SECOND_US;
+  return {
+    trade: {
+      price: { currency: 'EUR', micros: [draw(MOST_MICROS), 1 + draw(MOST_MICROS)] },
+      pays: [drawPaying(durationUs, draw), drawPaying(durationUs, draw)],
+    },
+    parameters: {
+      // Where people pay their months are there already.
+      ...(billingMonthUs === 0 ? { billingMonthUs: monthUs } : {}),
+      debtDueUs: draw(30) * SECOND_US,
+      debtNoticeUs: draw(30) * SECOND_US,
+    },
+  };
+}
+
+function drawPaying(durationUs: number, draw: Dice): ResolvedPaying {
+  return {
+    afterUs: draw(1) * draw(60) * SECOND_US,
+    fromUs: draw(2) === 0 ? draw(durationUs / SECOND_US) * SECOND_US : 0,
+    sharePpm: draw(2) === 0 ? draw(100) * PERCENT_PPM : 100 * PERCENT_PPM,
+  };
+}
+
+/**
+ * Where clusters pay one another in the story they do not always agree on how much: prices change while answers are on their way, and the
+ * bridges of one side do not hear for months what the others have entered.
+ */
+function drawDispute({ peerings, nodes, durationUs }: ResolvedScenario, draw: Dice): Traded {
+  const untilUs = Math.floor(durationUs / 2);
+  const pays = [drawPaying(durationUs, draw), drawPaying(durationUs, draw)] as const;
+  const [{ price }] = peerings.filter((peering) => peering.price !== undefined);
+  const orders = peerings.flatMap(({ between, exports, maxInFlight, price: before }): ResolvedOrder[] =>
+    before === undefined || draw(1) === 0
+      ? []
+      : Array.from({ length: 1 + draw(3) }, () => ({
+          kind: 'peer',
+          atUs: draw(untilUs),
+          between,
+          exports,
+          untilUs: null,
+          maxInFlight,
+          price: { ...before, micros: [1 + draw(2 * MOST_MICROS), 1 + draw(2 * MOST_MICROS)] },
+        })),
+  );
+  const bridges = nodes.filter(({ types }) => types.includes('bridge'));
+  const deaf = bridges[draw(bridges.length - 1)];
+  const others = bridges.filter(({ name, cluster }) => cluster === deaf.cluster && name !== deaf.name);
+  const between = { from: [deaf.name], to: others.map(({ name }) => name), bothWays: true };
+  const span = { atUs: draw(Math.floor(untilUs / 3)), untilUs, ...between };
+  const faults: readonly ResolvedFault[] = [
+    [],
+    [{ kind: 'cut' as const, ...span }],
+    // Or what they say comes late, and half of it never.
+    [
+      { kind: 'loss' as const, ppm: 500_000, ...span },
+      { kind: 'delay' as const, addUs: SECOND_US + draw(SECOND_US), ...span },
+    ],
+  ][others.length === 0 ? 0 : draw(2)];
+  return { ...(draw(1) === 0 ? {} : { trade: { price: price!, pays } }), orders, faults };
+}
+
+export function withTrade(peerings: readonly ResolvedPeering[], trade: Trade): ResolvedPeering[] {
+  return peerings.map((peering) => ({ ...peering, ...trade }));
+}

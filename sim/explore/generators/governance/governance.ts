@@ -1,0 +1,264 @@
+import { MAX_CHANGES } from '../../../../core/governance/documents/documents.ts';
+import {
+  CLUSTER_TRACKS,
+  EMERGENCY_TRACK,
+  POLICY_TRACK,
+  type Track,
+} from '../../../../core/governance/rules/tracks.ts';
+import { MS_US, SECOND_US } from '../../../../core/kernel/time.ts';
+import { diceFor } from '../random-streams.ts';
+import { BEHAVIOURS, EXTRA_HABITS } from '../../../scenario/governance-schema.ts';
+import { FROM_US } from '../../../scenario/resolve-governance.ts';
+import { decidedUs, FOLLOWING } from '../../../scenario/resolve-scope.ts';
+import { trackFrom } from '../../../scenario/track-fields.ts';
+import type {
+  ResolvedGovernance,
+  ResolvedPeople,
+  ResolvedProposal,
+} from '../../../scenario/resolved-governance.ts';
+import type { ResolvedCluster, ResolvedNode, ResolvedScenario } from '../../../scenario/resolved.ts';
+import { drawProposal, speakersOf, trackFor, type Dice, type Stage } from './proposals.ts';
+import { COUNTED_US, drawEpisodes, drawThemes, type Themes } from './proposal-sequences.ts';
+
+/** By cluster, region or council: how its operators decide, and on what. */
+export type Deciding = Readonly<Record<string, ResolvedGovernance>>;
+
+const ALL_PPM = 1_000_000;
+const PERCENT_PPM = 10_000;
+const [SHORTEST_US, LONGEST_US] = [3 * SECOND_US, 20 * SECOND_US];
+/** So many ballots at least fit into a storm, one after the other: a decision often goes wrong by what was decided before. */
+const LEAST_BALLOTS = 5;
+/** Those that change a count come more often than the rest. */
+const DRAWN_BEHAVIOURS = [...BEHAVIOURS, 'delegating', 'delegating', 'captured', 'late'] as const;
+const MOST_PROPOSALS = 12;
+/**
+ * Operators decide on everything that they can, in ballots of seconds. Where the scenario has them decide they do so under every seed, and
+ * elsewhere under half of the seeds.
+ */
+export function drawDeciding(scenario: ResolvedScenario, untilUs: number): { readonly deciding?: Deciding } {
+  const draw = diceFor(scenario.seed, 'deciding');
+  const { clusters, assemblies = [], nodes } = scenario;
+  const isPlanned = clusters.some(({ governance }) => governance !== undefined);
+  const able = clusters.filter(
+    ({ operators, governance }) => (isPlanned ? governance : operators) !== undefined,
+  );
+  if (able.length === 0 || (!isPlanned && draw(1) === 0)) return {};
+  const deciding: Record<string, ResolvedGovernance> = {};
+  const themes = drawThemes(scenario, diceFor(scenario.seed, 'themes'));
+  for (const cluster of able) {
+    const governance = cluster.governance ?? usualGovernance(cluster, nodes);
+    if (governance === null) continue;
+    const own = nodes.filter((node) => node.cluster === cluster.name);
+    const members = cluster.operators?.count ?? 1;
+    deciding[cluster.name] = drawGovernance(
+      { scenario, governance, members, own, scope: 'cluster' },
+      themes,
+      { startUs: governance.fromUs, untilUs },
+      draw,
+    );
+  }
+  const followedUs = Math.max(0, ...Object.values(deciding).map(decidedUs)) + COUNTED_US;
+  for (const assembly of assemblies) {
+    const { name, scope, members } = assembly;
+    const homes = members.map(({ cluster }) => cluster);
+    const own = nodes.filter(({ cluster }) => homes.includes(cluster));
+    deciding[name] = drawGovernance(
+      { scenario, governance: assembly, members: members.length, own, scope },
+      themes,
+      { startUs: Math.min(assembly.fromUs, followedUs), untilUs },
+      draw,
+    );
+  }
+  const drawMove = diceFor(scenario.seed, 'moves');
+  const drawHabit = diceFor(scenario.seed, 'mixedHabits');
+  const moving = Object.entries(deciding).map(([name, one]) => [
+    name,
+    withMixedHabits(withMoves(one, drawMove), drawHabit),
+  ]);
+  return { deciding: Object.fromEntries(moving) };
+}
+
+/** That of a cluster of which the scenario says nothing; null: it has not a node for each operator. */
+function usualGovernance(
+  { name, operators }: ResolvedCluster,
+  nodes: readonly ResolvedNode[],
+): ResolvedGovernance | null {
+  const tellers = nodes
+    .filter(
+      ({ cluster, joinsUs, isAdmitted }) => cluster === name && joinsUs === undefined && isAdmitted !== false,
+    )
+    .map((node) => node.name)
+    .slice(0, operators!.count);
+  const rest = { fromUs: FROM_US, lookUs: 0, replaceUs: 0, tiresPpm: 0, people: [], proposals: [] };
+  return tellers.length < operators!.count ? null : { ...rest, tellers, tracks: CLUSTER_TRACKS };
+}
+
+function drawGovernance(
+  about: Omit<Stage, 'tracks' | 'names' | 'newcomers'>,
+  themes: Themes,
+  { startUs, untilUs }: { readonly startUs: number; readonly untilUs: number },
+  draw: Dice,
+): ResolvedGovernance {
+  const { members, scope } = about;
+  const isFollowing = themes.isUnited && scope === 'cluster';
+  const longestUs = isFollowing ? SHORTEST_US : Math.min(LONGEST_US, untilUs / LEAST_BALLOTS);
+  const ballotUs =
+    SHORTEST_US + draw(Math.ceil(Math.max(0, longestUs - SHORTEST_US) / SECOND_US)) * SECOND_US;
+  const governance = hasten(about.governance, startUs, themes.isHastened ? ballotUs : null);
+  // It takes nearly all seats, and much time, until the protocol is changed.
+  const isAmending =
+    scope.startsWith('council') &&
+    (themes.isProtocol || governance.proposals.some(({ changes }) => changes[0].what === 'protocol'));
+  // Whoever leads half-way seldom does at the end of a close ballot.
+  const swing = draw(3) === 0 ? { swing: ballotUs / 2, extension: ballotUs } : {};
+  const tracks = governance.tracks.map((track) => {
+    if (isFollowing) return trackFrom(track, { ballot: ballotUs });
+    if (isAmending && track === trackFor(governance.tracks, 'protocol'))
+      return trackFrom(track, { ballot: ballotUs, ...(themes.isHastened ? {} : { discussion: SECOND_US }) });
+    const isBrief = themes.isEmergency && track.name === EMERGENCY_TRACK;
+    const times = {
+      ...(track.swingUs > 0 ? swing : {}),
+      ...(isBrief ? { lasts: (1 + draw(2)) * ballotUs } : {}),
+    };
+    return drawTrack(trackFrom(track, { ballot: ballotUs, ...times }), draw);
+  });
+  const admitted = governance.proposals.flatMap(({ changes }) =>
+    changes.filter(({ what }) => what === 'admit-operator'),
+  );
+  // Nobody refers to what would come after the end.
+  const names: string[] = governance.proposals
+    .filter(({ name, atUs }) => name !== FOLLOWING && atUs < about.scenario.durationUs)
+    .map(({ name }) => name);
+  const stage: Stage = { ...about, governance, tracks, names, newcomers: admitted.length };
+  const fromUs = governance.fromUs + SECOND_US;
+  const drawn: ResolvedProposal[] = drawEpisodes(stage, themes, fromUs, draw);
+  const count = isFollowing ? draw(2) : Math.max(1, 3 + draw(MOST_PROPOSALS - 3) - drawn.length);
+  const lengthMs = Math.max(0, Math.floor((untilUs - fromUs) / MS_US));
+  // Now and then many at once, of one: others have to wait.
+  const [crowdMs, isCrowded] = [draw(lengthMs), draw(3) === 0];
+  const times = Array.from({ length: count }, () =>
+    isCrowded ? Math.min(lengthMs, crowdMs + draw(2_000)) : draw(lengthMs),
+  );
+  // No two at once: a story that is written down could have them in another order.
+  for (const [i, ms] of times.sort((left, right) => left - right).entries()) {
+    const proposal = drawProposal(stage, fromUs + (ms + i) * MS_US, isCrowded, draw);
+    if (proposal === null || (isFollowing && proposal.changes.some(({ what }) => what === 'join'))) continue;
+    drawn.push(proposal);
+    names.push(proposal.name);
+  }
+  const whats = new Set(
+    [...governance.proposals, ...drawn].flatMap(({ changes }) => changes.map(({ what }) => what)),
+  );
+  if (whats.has('protocol') && !whats.has('cluster'))
+    drawn.push({
+      atUs: fromUs,
+      by: 1,
+      name: 'storm-clusters',
+      track: POLICY_TRACK,
+      appeal: 10,
+      position: [0, 0],
+      changes: speakersOf(about.scenario).slice(0, MAX_CHANGES),
+      wantedBy: [],
+      unwantedBy: [],
+    });
+  const operators = members + stage.newcomers;
+  return {
+    ...governance,
+    lookUs: Math.max(SECOND_US, Math.floor(ballotUs / 4)),
+    replaceUs: Math.floor(ballotUs / 2),
+    tiresPpm: draw(3) === 0 ? draw(20) * PERCENT_PPM : 0,
+    tracks,
+    people: [
+      ...governance.people,
+      ...drawPeople(operators, draw).slice(0, isFollowing ? 0 : isAmending ? 1 : operators),
+    ],
+    proposals: [...governance.proposals, ...drawn].toSorted((left, right) => left.atUs - right.atUs),
+  };
+}
+
+/**
+ * They begin at another time, with what they planned to propose first. With ballots of another length all else comes in proportion, or a short run
+ * would be over before it; but for tariffs, which have dates of their own.
+ */
+function hasten(
+  governance: ResolvedGovernance,
+  startUs: number,
+  ballotUs: number | null,
+): ResolvedGovernance {
+  const { fromUs, tracks, proposals } = governance;
+  const plannedUs = Math.max(...tracks.map((track) => track.ballotUs));
+  const timeOf = ({ atUs, changes }: ResolvedProposal): number => {
+    if (atUs === fromUs) return startUs;
+    if (ballotUs === null || changes.some(({ what }) => what === 'tariff')) return atUs;
+    return Math.min(atUs, startUs + Math.ceil((((atUs - fromUs) / MS_US) * ballotUs) / plannedUs) * MS_US);
+  };
+  return {
+    ...governance,
+    fromUs: startUs,
+    proposals: proposals.map((one) => ({ ...one, atUs: timeOf(one) })),
+  };
+}
+
+/** Now and then other windows and shares. */
+function drawTrack(scaled: Track, draw: Dice): Track {
+  const rarely = <T>(value: T, usual: T): T => (draw(4) === 0 ? value : usual);
+  return {
+    ...scaled,
+    discussionUs: rarely(draw(5) * SECOND_US, scaled.discussionUs),
+    quorumPpm: rarely(draw(100) * PERCENT_PPM, scaled.quorumPpm),
+    yesPpm: rarely(draw(70) * PERCENT_PPM, scaled.yesPpm),
+    passUnheardPpm: rarely(Math.max(scaled.passPpm, (70 + draw(30)) * PERCENT_PPM), scaled.passUnheardPpm),
+    endsEarly: rarely(!scaled.endsEarly, scaled.endsEarly),
+    swingUs: rarely(draw(5) * SECOND_US, scaled.swingUs),
+    timelockUs: rarely(draw(10) * SECOND_US, scaled.timelockUs),
+    lastsUs: rarely((5 + draw(55)) * SECOND_US, scaled.lastsUs),
+    probationUs: rarely(draw(30) * SECOND_US, scaled.probationUs),
+  };
+}
+
+/** In half of the cases one of them has another node count for it now and then, also when there is nothing else to decide. */
+function withMoves(governance: ResolvedGovernance, draw: Dice): ResolvedGovernance {
+  const { people, tellers } = governance;
+  const [number, movesUs] = [1 + draw(tellers.length - 1), (8 + draw(20)) * SECOND_US];
+  if (draw(1) === 0) return governance;
+  const honest: ResolvedPeople = { operators: [number], are: 'honest', votesPpm: ALL_PPM };
+  const own = people.findLast(({ operators }) => operators.includes(number)) ?? honest;
+  const all = own === honest ? [...people, honest] : people;
+  return { ...governance, people: all.map((one) => (one === own ? { ...one, movesUs } : one)) };
+}
+
+/** Gives each group of operators each further habit with a probability of one in four. */
+function withMixedHabits(governance: ResolvedGovernance, draw: Dice): ResolvedGovernance {
+  const people = governance.people.map((one) => {
+    const also = EXTRA_HABITS.filter((habit) => draw(3) === 0 && habit !== one.are);
+    return also.length === 0 ? one : Object.assign({}, one, { also });
+  });
+  return { ...governance, people };
+}
+
+/** A third of them are not honest, or not always there; now and then half of them delegate, so that there are chains and circles. */
+function drawPeople(operators: number, draw: Dice): ResolvedPeople[] {
+  const isDelegated = draw(4) === 0;
+  return Array.from({ length: operators }, (_, i) => i + 1).flatMap((number): ResolvedPeople[] => {
+    const [are, whom, votes, seconds] = [
+      isDelegated ? 'delegating' : DRAWN_BEHAVIOURS[draw(DRAWN_BEHAVIOURS.length - 1)],
+      1 + draw(operators - 1),
+      draw(4),
+      draw(20),
+    ];
+    if (draw(isDelegated ? 1 : 2) > 0) return [];
+    const other = ['delegating', 'bribed', 'sybils'].includes(are) ? { whom } : {};
+    return [
+      {
+        operators: are === 'colluding' ? [...new Set([whom, number])] : [number],
+        are,
+        ...other,
+        votesPpm: Math.min(ALL_PPM, (are === 'delegating' ? 2 * votes : 4 + 2 * votes) * 10 * PERCENT_PPM),
+        ...(are === 'bribed' ? { pays: 1 } : {}),
+        ...(are === 'spamming' ? { everyUs: (5 + seconds) * SECOND_US } : {}),
+        ...(are === 'delegating' && votes % 2 === 0 ? { everyUs: (3 + (seconds >> 1)) * SECOND_US } : {}),
+        ...(seconds > 10 ? { commentsPpm: 50 * PERCENT_PPM } : {}),
+      },
+    ];
+  });
+}

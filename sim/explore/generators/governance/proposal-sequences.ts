@@ -1,0 +1,147 @@
+import type { ChangeName } from '../../../../core/governance/rules/changes.ts';
+import { regionsOf } from '../../../../core/governance/rules/scopes.ts';
+import { EMERGENCY_TRACK, type Track } from '../../../../core/governance/rules/tracks.ts';
+import { SECOND_US } from '../../../../core/kernel/time.ts';
+import { APPEAL } from '../../../scenario/resolve-proposals.ts';
+import type { ResolvedChange, ResolvedProposal } from '../../../scenario/resolved-governance.ts';
+import type { ResolvedScenario } from '../../../scenario/resolved.ts';
+import { CAPABLE, drawChanges, trackFor, type Dice, type Stage } from './proposals.ts';
+
+/**
+ * Proposals that build on one another: drawn one by one they would hardly ever come in that order, and in time. An emergency measure and its
+ * ratification; an election, a recall and another election; a change of the protocol with all that is declared of it.
+ */
+export interface Themes {
+  /** What the story plans comes as much sooner as ballots are shorter. */
+  readonly isHastened: boolean;
+  /** Clusters do little but follow their regions and their council, which decide nothing unless nearly all of them do. */
+  readonly isUnited: boolean;
+  readonly isEmergency: boolean;
+  readonly isElection: boolean;
+  readonly isProtocol: boolean;
+}
+
+/** What a story is about comes under most seeds, as it plans it or otherwise, and the rest under some. */
+export function drawThemes({ clusters, assemblies = [] }: ResolvedScenario, draw: Dice): Themes {
+  const planned = [...clusters.map(({ governance }) => governance), ...assemblies].flatMap(
+    (one) => one?.proposals ?? [],
+  );
+  const whats = planned.flatMap(({ changes }) => changes.map(({ what }) => what));
+  const isHastened = draw(2) === 0;
+  const comes = (isPlanned: boolean): boolean => draw(4) < (isPlanned && !isHastened ? 5 : 1);
+  return {
+    isHastened,
+    isUnited: draw(5) > 0 && assemblies.length > 0,
+    isEmergency: comes(planned.some(({ track }) => track === EMERGENCY_TRACK)),
+    isElection: comes(whats.includes('stand')),
+    isProtocol: comes(whats.includes('protocol')) && assemblies.some(({ name }) => name === 'council'),
+  };
+}
+
+/** Tellers have counted so long after a ballot. */
+export const COUNTED_US = 2 * SECOND_US;
+
+/** A proposal that all want. */
+type Step = readonly [atUs: number, by: number, track: Track | undefined, changes: ResolvedChange[]];
+
+/** In order of time. */
+export function drawEpisodes(stage: Stage, themes: Themes, fromUs: number, draw: Dice): ResolvedProposal[] {
+  const { scope, scenario } = stage;
+  const episodes = {
+    measure: themes.isEmergency ? drawMeasure(stage, fromUs + draw(8 * SECOND_US), draw) : [],
+    seats: themes.isElection && scope.startsWith('region ') ? drawSeats(stage, fromUs, draw) : [],
+    protocol: themes.isProtocol ? drawProtocol(stage, fromUs, draw) : [],
+  };
+  const proposals = Object.entries(episodes).flatMap(([name, steps]) =>
+    steps.flatMap(([atUs, by, track, changes], i): ResolvedProposal[] => {
+      if (track === undefined || changes.length === 0 || atUs >= scenario.durationUs) return [];
+      const opinions = { appeal: APPEAL, position: [0, 0] as const, wantedBy: [], unwantedBy: [] };
+      return [{ atUs, by, name: `storm-${name}-${i + 1}`, track: track.name, changes, ...opinions }];
+    }),
+  );
+  return proposals.sort((left, right) => left.atUs - right.atUs);
+}
+
+function changeOf(what: ChangeName, name: string, value: number | null = null): ResolvedChange[] {
+  return [{ what, name, value }];
+}
+
+function lengthOf(track: Track | undefined): number {
+  return (track?.discussionUs ?? 0) + (track?.ballotUs ?? 0) + COUNTED_US;
+}
+
+/** The ratification is proposed while the measure holds, and is counted before or after that has run out. */
+function drawMeasure(stage: Stage, atUs: number, draw: Dice): Step[] {
+  const { tracks, members } = stage;
+  const track = tracks.find(({ name }) => name === EMERGENCY_TRACK);
+  const changes =
+    track === undefined ? [] : drawChanges(stage, track, ['export', 'peering', 'parameter', 'limit'], draw);
+  if (track === undefined || changes.length === 0) return [];
+  const confirming = tracks.findLast((one) => trackFor([one], 'confirm') !== undefined);
+  const laterUs = atUs + track.ballotUs + draw(Math.min(track.lastsUs, 30 * SECOND_US));
+  return [
+    [atUs, 1 + draw(members - 1), track, changes],
+    [laterUs, 1 + draw(members - 1), confirming, changeOf('confirm', 'storm-measure-1')],
+  ];
+}
+
+function drawSeats({ tracks, members, scope }: Stage, fromUs: number, draw: Dice): Step[] {
+  const [electing, recalling] = [trackFor(tracks, 'stand'), trackFor(tracks, 'recall')];
+  const standing = Array.from({ length: Math.min(members, 8) }, (_, i) => ({
+    ...changeOf('stand', '')[0],
+    operator: i + 1,
+  }));
+  const recall = (): ResolvedChange[] => changeOf('recall', `${regionsOf(scope)[0]}.${1 + draw(2)}`);
+  let atUs = fromUs + draw(3 * SECOND_US);
+  const steps: Step[] = [[atUs, 1 + draw(members - 1), electing, standing]];
+  // A region with no more operators than seats has nobody to put in the place of another.
+  for (let i = members > 3 ? 1 + draw(2) : 0; i > 0; i--) {
+    atUs += lengthOf(electing) + draw(5 * SECOND_US);
+    const by = 1 + draw(members - 1);
+    steps.push(
+      steps.length > 1 && draw(1) === 0 ? [atUs, by, electing, standing] : [atUs, by, recalling, recall()],
+    );
+  }
+  return steps;
+}
+
+/** Several object, and give in one after the other, or do not; programs are named by one operator or by two. */
+function drawProtocol({ tracks, members, scope }: Stage, fromUs: number, draw: Dice): Step[] {
+  const [name] = CAPABLE;
+  const anybody = (): number => 1 + draw(members - 1);
+  if (scope === 'cluster') {
+    const track = trackFor(tracks, 'ready');
+    const atUs = fromUs + draw(10 * SECOND_US);
+    const again: Step = [
+      atUs + lengthOf(track) + draw(20 * SECOND_US),
+      anybody(),
+      track,
+      changeOf('ready', name, 0),
+    ];
+    return draw(7) === 0
+      ? []
+      : [[atUs, anybody(), track, changeOf('ready', name, 1)], ...(draw(5) === 0 ? [again] : [])];
+  }
+  const track = trackFor(tracks, 'protocol');
+  if (track === undefined) return [];
+  const signedUs = fromUs + lengthOf(track);
+  const steps: Step[] = [[fromUs + draw(SECOND_US), anybody(), track, changeOf('protocol', name, 1)]];
+  const first = anybody();
+  for (const [i, by] of [first, draw(2) === 0 ? first : anybody(), anybody()].slice(0, 2 + draw(1)).entries())
+    steps.push([
+      signedUs + draw(5 * SECOND_US),
+      by,
+      track,
+      changeOf('implementation', `${name} program-${i + 1}`, 1),
+    ]);
+  for (let i = [0, 1, 2, 2][draw(3)]; i > 0; i--) {
+    const by = anybody();
+    // Now and then too late, or a second time.
+    let atUs = signedUs + draw(draw(3) === 0 ? 2 * track.timelockUs : SECOND_US);
+    for (const value of [1, 0, 1].slice(0, [1, 2, 2, 2, 2, 3][draw(5)])) {
+      steps.push([atUs, by, track, changeOf('objection', name, value)]);
+      atUs += 2 * COUNTED_US + draw(4 * SECOND_US);
+    }
+  }
+  return steps;
+}

@@ -1,0 +1,73 @@
+import type {
+  ResolvedComputer,
+  ResolvedCosts,
+  ResolvedNode,
+  ResolvedScenario,
+} from '../../scenario/resolved.ts';
+import { createRoots, drawKeyed } from '../../engine/seeds.ts';
+
+/** On what nodes run under a storm, as far as the scenario does not say so itself. */
+export interface Hardware {
+  readonly startsWithinUs?: number;
+  readonly computers?: readonly ResolvedComputer[];
+  /** Of every node. */
+  readonly costs?: ResolvedCosts;
+  /** How much of all that is said arrives twice. */
+  readonly duplicatePpm?: number;
+  /** How many jobs every node takes: few, so that queues fill. */
+  readonly room?: Pick<ResolvedNode, 'slots' | 'queueLimit'>;
+}
+
+/** Words of chance are told apart by these. */
+const [STARTS, COMPUTERS, COSTS, ROOM, DOUBLES] = [401, 402, 403, 404, 405];
+/** Each is drawn under one seed in so many. */
+const ONE_IN = 4;
+
+const MOST_APART_US = 5_000_000;
+/** What was measured live is below these. */
+const MOST_MESSAGE_US = 1_500;
+const MOST_REQUEST_US = 5_000;
+const MOST_FRAMING_BYTES = 500;
+/** So many nodes find room on one core for what members say to one another, with costs as above. */
+const MOST_TOGETHER = 8;
+const MOST_CORES = 4;
+const MOST_DOUBLED_PERCENT = 10;
+const FEW_SLOTS = 2;
+const SHORT_QUEUE = 3;
+
+export function drawHardware(scenario: ResolvedScenario, seed: number): Hardware {
+  const { nemesis } = createRoots(seed);
+  /** From 0 to `most`. */
+  const draw = (about: number, what: number, most: number): number =>
+    Math.floor((drawKeyed(nemesis, about, what) * (most + 1)) / 4294967296);
+  const isDrawn = (about: number): boolean => draw(about, 0, ONE_IN - 1) === 0;
+  const { startsWithinUs, computers, nodes, clusters, network } = scenario;
+  const own = nodes.filter(
+    ({ cluster }) => cluster === clusters[draw(COMPUTERS, 1, clusters.length - 1)].name,
+  );
+  const firstTogether = draw(COMPUTERS, 2, Math.max(0, own.length - MOST_TOGETHER));
+  const together: ResolvedComputer = {
+    nodes: own.slice(firstTogether, firstTogether + MOST_TOGETHER).map(({ name }) => name),
+    cores: 1 + draw(COMPUTERS, 3, MOST_CORES - 1),
+    models: draw(COMPUTERS, 4, 1) === 0 ? 'cpu' : 'gpu',
+  };
+  const costs: ResolvedCosts = {
+    messageUs: draw(COSTS, 1, MOST_MESSAGE_US),
+    requestUs: draw(COSTS, 2, MOST_REQUEST_US),
+    framingBytes: draw(COSTS, 3, MOST_FRAMING_BYTES),
+  };
+  const saysCosts = nodes.some((node) => node.costs !== undefined);
+  return {
+    ...(startsWithinUs === undefined && isDrawn(STARTS)
+      ? { startsWithinUs: 1 + draw(STARTS, 1, MOST_APART_US - 1) }
+      : {}),
+    ...(computers === undefined && isDrawn(COMPUTERS) ? { computers: [together] } : {}),
+    ...(!saysCosts && isDrawn(COSTS) ? { costs } : {}),
+    ...(network.duplicatePpm === 0 && isDrawn(DOUBLES)
+      ? { duplicatePpm: 10_000 * (1 + draw(DOUBLES, 1, MOST_DOUBLED_PERCENT - 1)) }
+      : {}),
+    ...(isDrawn(ROOM)
+      ? { room: { slots: 1 + draw(ROOM, 1, FEW_SLOTS - 1), queueLimit: draw(ROOM, 2, SHORT_QUEUE) } }
+      : {}),
+  };
+}

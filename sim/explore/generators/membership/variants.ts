@@ -1,0 +1,60 @@
+import type { ResolvedCluster, ResolvedNode, ResolvedScenario } from '../../../scenario/resolved.ts';
+import type { Storm } from '../storm.ts';
+
+export type GroupChange = Partial<
+  Pick<ResolvedNode, 'joinsUs' | 'leavesUs' | 'approvedAfterUs' | 'claimedTrust' | 'attestedTrust'>
+>;
+export type ClusterChange = Pick<ResolvedCluster, 'operators' | 'auditors' | 'detector'>;
+
+/** What is otherwise than in the story: when nodes come and what they are worth, how clusters are run, and all who vouch and audit. */
+export interface Variant extends Pick<ResolvedScenario, 'vouches' | 'audits'> {
+  /** By the name of a group of nodes, as `france/helper`. */
+  readonly groups?: Readonly<Record<string, GroupChange>>;
+  readonly clusters?: Readonly<Record<string, ClusterChange>>;
+}
+
+/** A part of a storm, with all that it takes to come about. */
+export type Plot = Partial<Pick<Storm, 'variant' | 'faults' | 'orders' | 'malice' | 'parameters'>>;
+
+export function groupOf({ name }: ResolvedNode): string {
+  return name.slice(0, name.lastIndexOf('-'));
+}
+
+export function withVariant(scenario: ResolvedScenario, variant: Variant | undefined): ResolvedScenario {
+  if (variant === undefined) return scenario;
+  const { groups = {}, clusters = {}, ...documents } = variant;
+  return {
+    ...scenario,
+    ...documents,
+    nodes: scenario.nodes.map((node) =>
+      groupOf(node) in groups ? Object.assign({}, node, groups[groupOf(node)]) : node,
+    ),
+    clusters: scenario.clusters.map((one) =>
+      one.name in clusters ? Object.assign({}, one, clusters[one.name]) : one,
+    ),
+  };
+}
+
+/** Two as one. Where both change the same, the later holds. */
+export function joinPlots(one: Plot, other: Plot): Plot {
+  const isVaried = one.variant !== undefined || other.variant !== undefined;
+  const joined = <T>(left: Readonly<Record<string, T>> = {}, right: Readonly<Record<string, T>> = {}) => ({
+    ...left,
+    ...Object.fromEntries(
+      Object.entries(right).map(([name, change]) => [name, { ...left[name], ...change }]),
+    ),
+  });
+  const variant = {
+    ...one.variant,
+    ...other.variant,
+    groups: joined(one.variant?.groups, other.variant?.groups),
+    clusters: joined(one.variant?.clusters, other.variant?.clusters),
+  };
+  return {
+    ...(isVaried ? { variant } : {}),
+    faults: [...(one.faults ?? []), ...(other.faults ?? [])],
+    orders: [...(one.orders ?? []), ...(other.orders ?? [])],
+    malice: other.malice ?? one.malice ?? [],
+    parameters: { ...one.parameters, ...other.parameters },
+  };
+}

@@ -1,0 +1,149 @@
+import { SECOND_US } from '../../../../core/kernel/time.ts';
+import type { ResolvedFault } from '../../../scenario/faults/resolved-faults.ts';
+import type { ResolvedNode, ResolvedScenario } from '../../../scenario/resolved.ts';
+import type { ResolvedAudit } from '../../../scenario/trust/resolved-audits.ts';
+import type { ResolvedVouch } from '../../../scenario/trust/resolved-vouches.ts';
+import { drawMoment, drawOne, drawSome, drawUs, type Chance } from '../sampling.ts';
+import { groupOf, type Plot } from './variants.ts';
+
+const [EXPERIMENTAL, PEER, COMMUNITY, VERIFIED] = [1, 2, 3, 4];
+const PERCENT_PPM = 10_000;
+const ALL_PPM = 1_000_000;
+const MOST_VOUCHERS = 4;
+const MOST_SUBJECTS = 5;
+
+/** Under a fifth of the seeds a group of nodes that bring or serve requests is worth less than it claims, or claims less than it is worth. */
+export function drawOtherTrust({ nodes }: ResolvedScenario, chance: Chance): Plot {
+  const able = nodes.filter(({ types }) =>
+    types.some((type) => ['gateway', 'bridge', 'compute'].includes(type)),
+  );
+  if (able.length === 0 || chance.draw(4) > 0) return {};
+  const group = drawOne(chance, [...new Set(able.map(groupOf))]);
+  const low = EXPERIMENTAL + chance.draw(1);
+  const [claimedTrust, attestedTrust] = chance.draw(3) === 0 ? [low, VERIFIED] : [VERIFIED, low];
+  return { variant: { groups: { [group]: { claimedTrust, attestedTrust } } } };
+}
+
+/**
+ * Where some claim more than is attested, under a third of the seeds others vouch for them and audit them, and under most where that is what
+ * the story is about. Days are seconds then: nodes rise, and fall by a word that runs out, is taken back or is given to too many.
+ */
+export function drawVouching(scenario: ResolvedScenario, chance: Chance): Plot {
+  const { nodes, clusters, vouches: planned = [], audits = [], malice = [] } = scenario;
+  const { draw } = chance;
+  const hopeful = nodes.filter(({ claimedTrust, attestedTrust }) => claimedTrust > attestedTrust);
+  if (hopeful.length === 0 || (planned.length > 0 ? draw(4) === 0 : draw(2) > 0)) return {};
+  const { cluster } = drawOne(chance, hopeful);
+  const own = nodes.filter(
+    (node) => node.cluster === cluster && malice.every((one) => one.node !== node.name),
+  );
+  const near = own.filter((node) => hopeful.includes(node));
+  // Of each group one at least: those who are many would crowd the others out.
+  const firsts = near.filter((node, i) => i === 0 || groupOf(near[i - 1]) !== groupOf(node));
+  const subjects = drawSome(chance, [...new Set([...firsts, ...drawSome(chance, near, 2)])], MOST_SUBJECTS);
+  const rooted = own.filter(({ attestedTrust }) => attestedTrust >= COMMUNITY);
+  const vouchers = [...new Set([...drawSome(chance, rooted, MOST_VOUCHERS), ...subjects.slice(0, 1)])];
+  const vouches = vouchers.flatMap((by) =>
+    [...new Set([...subjects, drawOne(chance, vouchers)])].flatMap((subject) => {
+      const isPlanned = planned.some((one) => one.by === by.name && one.subject === subject.name);
+      return by === subject || isPlanned || draw(2) === 0 ? [] : [drawVouch(by, subject, chance)];
+    }),
+  );
+  const { auditors = ['auditor'] } = clusters.find(({ name }) => name === cluster)!;
+  const audited = subjects.filter(() => draw(1) === 0).map((node) => drawAudit(node, auditors[0], chance));
+  return {
+    variant: {
+      ...(planned.length + vouches.length === 0 ? {} : { vouches: [...planned, ...vouches] }),
+      ...(audits.length + audited.length === 0 ? {} : { audits: [...audits, ...audited] }),
+      clusters: { [cluster]: { auditors } },
+    },
+    parameters: {
+      risePeerUs: drawUs(chance, 2, 6),
+      riseCommunityUs: drawUs(chance, 6, 12),
+      peerUptimePpm: (60 + draw(35)) * PERCENT_PPM,
+      communityUptimePpm: (80 + draw(19)) * PERCENT_PPM,
+      maxVouches: 2 + draw(3),
+      communityVouches: 1 + draw(2),
+      communityControllers: 1 + draw(1),
+      levelUs: drawUs(chance, 6, 15),
+      conductSaveUs: drawUs(chance, 2, 8),
+    },
+    faults: drawMishaps(own, vouches, chance),
+  };
+}
+
+/** Half of them from the start, so that somebody has risen by the time that others end. */
+function drawDates(chance: Chance): readonly [fromUs: number, endUs: number] {
+  const fromUs = chance.draw(1) * drawMoment(chance);
+  return [fromUs, Math.max(fromUs, drawMoment(chance)) + drawUs(chance, 1, 10)];
+}
+
+function drawVouch(by: ResolvedNode, subject: ResolvedNode, chance: Chance): ResolvedVouch {
+  const [fromUs, endUs] = drawDates(chance);
+  const end = chance.draw(3);
+  const level = chance.draw(3) === 0 ? PEER : COMMUNITY;
+  const ends = { untilUs: end === 0 ? endUs : null, withdrawnUs: end === 1 ? endUs : null };
+  return { by: by.name, subject: subject.name, level, fromUs, ...ends };
+}
+
+/** Half of them have one flaw. */
+function drawAudit({ name }: ResolvedNode, auditor: string, chance: Chance): ResolvedAudit {
+  const [fromUs, endUs] = drawDates(chance);
+  const untilUs = endUs + chance.draw(1) * 60 * SECOND_US;
+  const sound = { by: auditor, subject: name, promisedPpm: 999_000, disclosure: 'accounts', fromUs, untilUs };
+  const flaws = [{ by: 'anybody' }, { promisedPpm: 990_000 }, { disclosure: '' }];
+  return { ...sound, ...(chance.draw(1) === 0 ? {} : drawOne(chance, flaws)) };
+}
+
+/** All index nodes start anew at once; and a voucher or an index node is cut off for the moment in which a vouch is taken back. */
+function drawMishaps(
+  own: readonly ResolvedNode[],
+  vouches: readonly ResolvedVouch[],
+  chance: Chance,
+): ResolvedFault[] {
+  const indexes = own.filter(({ types }) => types.includes('index')).map(({ name }) => name);
+  const withdrawn = vouches.filter(({ withdrawnUs }) => withdrawnUs !== null);
+  if (indexes.length === 0) return [];
+  const faults: ResolvedFault[] = [];
+  if (chance.draw(2) === 0) faults.push({ kind: 'restart', atUs: drawMoment(chance), nodes: indexes });
+  if (withdrawn.length === 0 || chance.draw(1) === 0) return faults;
+  const { by, withdrawnUs } = drawOne(chance, withdrawn);
+  const sides = { from: [drawOne(chance, [by, ...indexes])], to: [own[0].cluster], bothWays: true };
+  return [
+    ...faults,
+    { kind: 'cut', atUs: withdrawnUs! - SECOND_US / 2, untilUs: withdrawnUs! + 2 * SECOND_US, ...sides },
+  ];
+}
+
+/**
+ * A node announces itself when it starts, and has two faces only then. Under an eighth of the seeds one does, and under a quarter where some
+ * vouch: one of those. Then it is away until it is struck off, comes back with one face, and others start anew meanwhile.
+ */
+export function drawEquivocation({ nodes, vouches = [] }: ResolvedScenario, chance: Chance): Plot {
+  const involved = nodes.filter(({ name }) =>
+    vouches.some(({ by, subject }) => name === by || name === subject),
+  );
+  const among = (involved.length > 0 ? involved : nodes).filter(({ joinsUs }) => joinsUs === undefined);
+  if (among.length === 0 || chance.draw(involved.length > 0 ? 3 : 7) > 0) return {};
+  const { name, cluster } = drawOne(chance, among);
+  const others = nodes.filter((node) => node.cluster === cluster && node.name !== name);
+  const indexes = others.filter(({ types }) => types.includes('index'));
+  if (indexes.length === 0) return {};
+  const atUs = chance.fromUs + SECOND_US;
+  const awayUs = atUs + drawUs(chance, 3, 8);
+  const backUs = awayUs + drawUs(chance, 6, 10);
+  const faults: ResolvedFault[] = [
+    { kind: 'crash', atUs: awayUs, untilUs: backUs, nodes: [name] },
+    {
+      kind: 'crash',
+      atUs: awayUs - SECOND_US,
+      untilUs: backUs - SECOND_US / 2,
+      nodes: [drawOne(chance, others).name],
+    },
+    { kind: 'restart', atUs: atUs + drawUs(chance, 1, 12), nodes: [drawOne(chance, indexes).name] },
+  ];
+  return {
+    malice: [{ node: name, as: 'equivocator', fromUs: 0, untilUs: awayUs, sharePpm: ALL_PPM, region: '' }],
+    faults: [{ kind: 'restart', atUs, nodes: [name] }, ...faults.filter(() => chance.draw(2) > 0)],
+  };
+}

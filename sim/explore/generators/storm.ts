@@ -1,0 +1,390 @@
+import fc from 'fast-check';
+import type { Parameters } from '../../../core/schema/parameters.ts';
+import { drawAbsence } from './membership/absences.ts';
+import { settleCalm } from './recovery-phase.ts';
+import { BROKEN_PROMISES } from './suspended-invariants.ts';
+import { drawBeginning, type Beginning } from './run-length.ts';
+import { withCatalogue, type Catalogue } from './models/catalogues.ts';
+import { drawCountings } from './governance/consensus-faults.ts';
+import { drawDeciding, type Deciding } from './governance/governance.ts';
+import { drawDivision } from './membership/partitions.ts';
+import { drawHabits, type Habits } from './workload/habits.ts';
+import { drawFewPlaces } from './pods/required-regions.ts';
+import { DOCUMENT_ROLES, withForgers } from './adversaries/forgers.ts';
+import { groundOf, type Draw, type Focus, type Ground } from './fault-targets.ts';
+import { drawHardware, type Hardware } from './hardware.ts';
+import { drawKeepers, withGateways, type Keepers } from './economy/account-keepers.ts';
+import { LINK_NEMESES } from './faults/link-faults.ts';
+import { drawLoneStart } from './membership/isolated-restarts.ts';
+import { drawLostHosts } from './pods/host-failures.ts';
+import { malicesOf, withAccomplices } from './adversaries/roles.ts';
+import { drawFullDisks, drawMoney, withMoney, type Economies } from './economy/billing.ts';
+import { NODE_NEMESES } from './faults/node-faults.ts';
+import { ordersOver } from './workload/orders.ts';
+import { drawOwnHarm } from './faults/planned-faults.ts';
+import { drawParameters } from './parameters.ts';
+import { drawPlots } from './membership/plots.ts';
+import { drawReleases } from './models/releases.ts';
+import { drawSettlings } from './economy/settlement-faults.ts';
+import { drawTrade, withTrade, type Trade } from './economy/trade.ts';
+import type { FaultKind, ResolvedFault } from '../../scenario/faults/resolved-faults.ts';
+import {
+  MALICIOUS_ROLES,
+  type MaliciousRole,
+  type ResolvedMalice,
+} from '../../scenario/malice/resolved-malice.ts';
+import { usualSwarm } from '../../scenario/malice/resolve-swarm.ts';
+import type {
+  ResolvedCalm,
+  ResolvedExpectations,
+  ResolvedOrder,
+  ResolvedScenario,
+  ResolvedSwarm,
+} from '../../scenario/resolved.ts';
+import { createRoots, drawKeyed, keyOfName } from '../../engine/seeds.ts';
+import { withVariant, type Variant } from './membership/variants.ts';
+import { drawMorePods, withMorePods, type MorePods } from './pods/extra-pods.ts';
+import { drawPodAbsences } from './pods/long-absences.ts';
+import { drawPodTroubles } from './pods/targeted-faults.ts';
+
+export type { FaultKind, MaliciousRole };
+
+/**
+ * Who chooses harms. Each kind of fault and each malicious role has one arbitrary, from which seeds draw storms and
+ * testers' properties draw cases. What is drawn is explicit harm, as a scenario would write it.
+ */
+export interface Storm extends Partial<Beginning>, Hardware, Habits, Pick<Keepers, 'gateways'> {
+  /** In order of time. */
+  readonly faults: readonly ResolvedFault[];
+  readonly malice: readonly ResolvedMalice[];
+  /** All that people order besides what they do anyway, planned or drawn; absent: what the scenario plans. */
+  readonly orders?: readonly ResolvedOrder[];
+  readonly trade?: Trade;
+  /** Faults and orders may name them. */
+  readonly morePods?: MorePods;
+  /** Numbers of the protocol that are others than in the scenario; absent: none. */
+  readonly parameters?: Partial<Parameters>;
+  /** How operators decide, and on what; absent: as the scenario plans. */
+  readonly deciding?: Deciding;
+  /** Absent: people pay as the scenario says. */
+  readonly economies?: Economies;
+  /** Absent: nodes and clusters are as the scenario says. */
+  readonly variant?: Variant;
+  /** Absent: models are as the scenario says. */
+  readonly catalogue?: Catalogue;
+}
+
+/** How each kind of fault is drawn. */
+export const NEMESES: Readonly<Record<FaultKind, Draw>> = { ...LINK_NEMESES, ...NODE_NEMESES };
+
+export const DRAWN_KINDS = Object.keys(NEMESES) as FaultKind[];
+
+const DRAWN_ROLES = MALICIOUS_ROLES.filter((role) => !DOCUMENT_ROLES.includes(role));
+
+const MOST_MOMENTS = 3;
+const HARMED_NODES = 4;
+
+/** The bounds of what is drawn over a scenario. */
+export function swarmOf({ swarm, durationUs, start }: ResolvedScenario): ResolvedSwarm {
+  return swarm ?? usualSwarm(durationUs, start);
+}
+
+/** Storms over a scenario, of these kinds and roles only. */
+export function stormsOver(
+  scenario: ResolvedScenario,
+  kinds: readonly FaultKind[] = swarmOf(scenario).kinds,
+  roles: readonly MaliciousRole[] = DRAWN_ROLES,
+): fc.Arbitrary<Storm> {
+  const swarm = swarmOf(scenario);
+  return stormsOn(groundOf(scenario, swarm), swarm, kinds, roles);
+}
+
+function stormsOn(
+  ground: Ground,
+  { most, malice }: ResolvedSwarm,
+  kinds: readonly FaultKind[],
+  roles: readonly MaliciousRole[],
+): fc.Arbitrary<Storm> {
+  return fc
+    .record({ faults: faultsOver(ground, kinds, most), malice: maliceOver(ground, roles, malice) })
+    .map(({ faults, malice }) => ({ faults, malice }));
+}
+
+function faultsOver(
+  ground: Ground,
+  kinds: readonly FaultKind[],
+  most: number,
+): fc.Arbitrary<ResolvedFault[]> {
+  const drawn = kinds.flatMap((kind) => NEMESES[kind](ground) ?? []);
+  if (drawn.length === 0) return fc.constant([]);
+  return fc
+    .array(fc.oneof(...drawn), { maxLength: most, size: 'max' })
+    .map((misfortunes) =>
+      keepAssumptions(misfortunes.flat().slice(0, most)).toSorted((left, right) => left.atUs - right.atUs),
+    );
+}
+
+function maliceOver(
+  ground: Ground,
+  roles: readonly MaliciousRole[],
+  most: number,
+): fc.Arbitrary<ResolvedMalice[]> {
+  const drawn = roles.flatMap((role) => malicesOf(role, ground) ?? []);
+  if (drawn.length === 0) return fc.constant([]);
+  return fc.uniqueArray(fc.oneof(...drawn), { maxLength: most, size: 'max', selector: ({ node }) => node });
+}
+
+/** What each fault keeps to and all of them together would not: the wall clock of a node is harmed once at most. */
+function keepAssumptions(faults: readonly ResolvedFault[]): ResolvedFault[] {
+  const harmed = new Set<string>();
+  return faults.filter((fault) => {
+    if (fault.kind !== 'clock') return true;
+    if (fault.nodes.some((name) => harmed.has(name))) return false;
+    for (const name of fault.nodes) harmed.add(name);
+    return true;
+  });
+}
+
+/** Words of chance of a storm are told apart by these. */
+const ORDERS = 201;
+const PARAMETERS = 202;
+const FOCUS = 203;
+
+/** Those that a seed draws from: about half are left out altogether, so that rare mixtures come up too. */
+function drawHalf<T extends string>(names: readonly T[], seed: number): T[] {
+  const { nemesis } = createRoots(seed);
+  const half = names.filter((name) => drawKeyed(nemesis, keyOfName(name), 0) < 0x80000000);
+  if (half.length > 0 || names.length === 0) return half;
+  return [names[drawKeyed(nemesis, 0, 1) % names.length]];
+}
+
+export function drawKinds(seed: number, kinds: readonly FaultKind[] = DRAWN_KINDS): FaultKind[] {
+  return drawHalf(kinds, seed);
+}
+
+export function drawRoles(seed: number): MaliciousRole[] {
+  return drawHalf(DRAWN_ROLES, seed);
+}
+
+/** The storm of a seed, how the scenario begins under it, and on what it runs. */
+export function drawStorm(scenario: ResolvedScenario, seed: number): Storm {
+  const { faults: lostUses, ...keepers } = drawKeepers(scenario, seed);
+  const beginning = { ...drawBeginning(scenario, seed), ...keepers };
+  const morePods = drawMorePods(scenario, beginning, seed);
+  const shorter = withGateways({ ...withMorePods(scenario, morePods), ...beginning }, keepers.gateways);
+  const { catalogue, askHabits, ...releases } = drawReleases(shorter, swarmOf(shorter), seed);
+  const told = withCatalogue(shorter, catalogue);
+  const money = drawMoney(told, seed);
+  const plots = drawPlots(told, swarmOf(told), seed, money.economies !== undefined);
+  const begun = withVariant(told, plots.variant);
+  const troubles = drawPodTroubles(begun, seed);
+  const away = drawPodAbsences(begun, seed);
+  const storm = drawOver(begun, seed);
+  const own = drawOwnHarm(scenario, seed);
+  const lost = drawLostHosts(begun, swarmOf(begun), seed);
+  const places = drawFewPlaces(begun, swarmOf(begun), seed);
+  const rules = { ...scenario.parameters, ...money.parameters };
+  const traded = drawTrade({ ...begun, parameters: rules }, seed);
+  const { faults: settling, ...crowd } = drawSettlings({ ...begun, parameters: rules }, swarmOf(begun), seed);
+  const deciders = { ...begun, seed, clusters: withMoney(begun.clusters, money.economies) };
+  const decided = drawDeciding(deciders, swarmOf(begun).untilUs);
+  const counting = drawCountings(deciders, decided.deciding ?? {}, swarmOf(begun));
+  const absence = drawAbsence(begun, swarmOf(begun), seed);
+  // What is planned for after the end of a shorter run cannot be written.
+  const planned = own.faults.filter(({ atUs }) => atUs < beginning.durationUs);
+  const others = [
+    ...planned,
+    ...storm.faults,
+    ...lost,
+    ...places.faults,
+    ...troubles.faults,
+    ...away.faults,
+    ...counting,
+    ...releases.faults,
+    ...lostUses,
+    ...settling,
+    ...(traded.faults ?? []),
+    ...absence.faults,
+    ...(plots.faults ?? []),
+    ...drawDivision(begun, swarmOf(begun), seed),
+    ...drawFullDisks(begun, seed),
+  ];
+  const faults = keepAssumptions([...others, ...drawLoneStart(begun, swarmOf(begun), seed, others)]);
+  const orders = [
+    ...(storm.orders ?? []),
+    ...places.orders,
+    ...troubles.orders,
+    ...away.orders,
+    ...(traded.orders ?? []),
+    ...absence.orders,
+  ];
+  const malice = withAccomplices(
+    begun,
+    [plots.malice ?? [], own.malice, storm.malice].find(({ length }) => length > 0) ?? [],
+    seed,
+  );
+  return {
+    ...storm,
+    ...(traded.trade === undefined ? {} : { trade: traded.trade }),
+    orders: [...orders, ...(plots.orders ?? []), ...releases.orders].toSorted(
+      (left, right) => left.atUs - right.atUs,
+    ),
+    faults: faults.toSorted((left, right) => left.atUs - right.atUs),
+    malice: withForgers(
+      { ...deciders, ...decideBy(deciders, decided.deciding ?? {}) },
+      swarmOf(begun),
+      malice,
+    ),
+    ...(plots.variant === undefined ? {} : { variant: plots.variant }),
+    ...beginning,
+    ...drawHardware(scenario, seed),
+    ...(catalogue === undefined ? {} : { catalogue }),
+    ...(askHabits === undefined ? {} : { askHabits }),
+    ...crowd,
+    morePods,
+    ...drawHabits(withMorePods(scenario, morePods), seed),
+    ...decided,
+    ...money,
+    parameters: {
+      ...storm.parameters,
+      ...plots.parameters,
+      ...releases.parameters,
+      ...places.parameters,
+      ...troubles.parameters,
+      ...away.parameters,
+      ...traded.parameters,
+      ...money.parameters,
+    },
+  };
+}
+
+/** For half of the seeds, harm and orders meet within seconds, on few nodes. */
+function drawFocus({ nodes, fromUs, untilUs }: Ground, root: number): Focus | undefined {
+  if (drawKeyed(root, 0, 0) < 0x80000000) return undefined;
+  const momentsUs = Array.from({ length: 1 + (drawKeyed(root, 0, 1) % MOST_MOMENTS) }, (_, i) =>
+    Math.floor(fromUs + (drawKeyed(root, 1, i) / 4294967296) * (untilUs - fromUs)),
+  );
+  const harmed = Array.from(
+    { length: HARMED_NODES },
+    (_, i) => nodes[drawKeyed(root, 2, i) % nodes.length].name,
+  );
+  return { momentsUs, nodes: harmed };
+}
+
+function drawOver(scenario: ResolvedScenario, seed: number): Storm {
+  const swarm = swarmOf(scenario);
+  const { nemesis } = createRoots(seed);
+  const everywhere = groundOf(scenario, swarm);
+  const focus = drawFocus(everywhere, drawKeyed(nemesis, FOCUS, 0));
+  const ground = focus === undefined ? everywhere : { ...everywhere, focus };
+  const storms = stormsOn(ground, swarm, drawKinds(seed, swarm.kinds), drawRoles(seed));
+  const { orders: planned = [] } = scenario;
+  const drawn = drawOrders(scenario, ground, drawKeyed(nemesis, ORDERS, 0));
+  const orders = [...planned, ...drawn].toSorted((left, right) => left.atUs - right.atUs);
+  // fast-check takes 32 bits for a seed.
+  const parameters = drawParameters(drawKeyed(nemesis, PARAMETERS, 0));
+  return { ...fc.sample(storms, { seed: nemesis, numRuns: 1 })[0], orders, parameters };
+}
+
+function drawOrders(scenario: ResolvedScenario, ground: Ground, seed: number): ResolvedOrder[] {
+  return fc.sample(ordersOver(scenario, ground, swarmOf(scenario)), { seed, numRuns: 1 })[0];
+}
+
+/** The scenario with what its swarm draws by its seed, besides what it plans. */
+export function withSwarm(scenario: ResolvedScenario): ResolvedScenario {
+  const { faults, malice, orders = [] } = drawOver(scenario, scenario.seed);
+  const planned = scenario.malice ?? [];
+  const free = malice.filter(({ node }) => planned.every((other) => other.node !== node));
+  const adversaries = [...planned, ...free];
+  return {
+    ...scenario,
+    faults: [...scenario.faults, ...faults].toSorted((left, right) => left.atUs - right.atUs),
+    ...(adversaries.length === 0 ? {} : { malice: adversaries }),
+    ...(orders.length === 0 ? {} : { orders }),
+    expectations: suspended(scenario.expectations, { faults, malice: free }),
+  };
+}
+
+/** After the storm a core that is drawn must be well again within a minute, or by the end of the run. */
+const DRAWN_CALM: ResolvedCalm = { fromUs: null, withinUs: 60_000_000, clusters: null, settled: null };
+
+/** The scenario with harm of another's choosing, judged by what must hold in any weather, and calm after it. */
+export function underStorm(
+  story: ResolvedScenario,
+  { variant, catalogue, gateways, morePods, ...storm }: Storm,
+): ResolvedScenario {
+  const staffed = withGateways(withMorePods(story, morePods), gateways);
+  const scenario = withVariant(withCatalogue(staffed, catalogue), variant);
+  const { suspends } = scenario.expectations;
+  const expectations = {
+    okAtLeastPpm: 0,
+    sometimes: [],
+    never: [],
+    ...(suspends === undefined ? {} : { suspends }),
+  };
+  const parameters = { ...scenario.parameters, ...storm.parameters };
+  const { costs, room, duplicatePpm, askHabits, podHabits, agentHabits, economies, ...rest } = storm;
+  const { deciding, trade, streaming, ...others } = rest;
+  const asking = { ...askHabits, ...(streaming === undefined ? {} : { streaming }) };
+  const isOther = costs !== undefined || room !== undefined;
+  const nodes = isOther
+    ? scenario.nodes.map((node) => Object.assign({}, node, costs === undefined ? {} : { costs }, room))
+    : scenario.nodes;
+  const clusters = withMoney(scenario.clusters, economies);
+  const judged = {
+    ...scenario,
+    clusters,
+    ...others,
+    nodes,
+    ...(duplicatePpm === undefined ? {} : { network: { ...scenario.network, duplicatePpm } }),
+    ...(trade === undefined ? {} : { peerings: withTrade(scenario.peerings, trade) }),
+    workloads: scenario.workloads.map((group) => ({ ...group, ...asking })),
+    ...(deciding === undefined ? {} : decideBy({ ...scenario, clusters }, deciding)),
+    ...(podHabits === undefined ? {} : { pods: scenario.pods!.map((group) => ({ ...group, ...podHabits })) }),
+    ...(agentHabits === undefined
+      ? {}
+      : { agents: scenario.agents!.map((group) => ({ ...group, ...agentHabits })) }),
+    parameters,
+    expectations: suspended(expectations, storm),
+  };
+  return settleCalm(
+    { ...judged, ...withoutLate(judged), calm: scenario.calm ?? DRAWN_CALM },
+    scenario.calm === undefined,
+  );
+}
+
+/** A storm may be shorter than the story. While the run goes on for what is still owed nobody begins anything new. */
+function withoutLate(scenario: ResolvedScenario): Partial<ResolvedScenario> {
+  const { durationUs, workloads, pods, agents, orders, rollouts } = scenario;
+  const stop = <Group extends { readonly untilUs: number }>(group: Group): Group =>
+    group.untilUs > durationUs ? { ...group, untilUs: durationUs } : group;
+  return {
+    workloads: workloads.map(stop),
+    ...(pods === undefined ? {} : { pods: pods.map(stop) }),
+    ...(agents === undefined ? {} : { agents: agents.map(stop) }),
+    ...(orders === undefined ? {} : { orders: orders.filter(({ atUs }) => atUs < durationUs) }),
+    ...(rollouts === undefined ? {} : { rollouts: rollouts.filter(({ atUs }) => atUs < durationUs) }),
+  };
+}
+
+function decideBy(
+  { clusters, assemblies }: ResolvedScenario,
+  deciding: Deciding,
+): Pick<ResolvedScenario, 'clusters' | 'assemblies'> {
+  return {
+    clusters: clusters.map((one) =>
+      one.name in deciding ? { ...one, governance: deciding[one.name] } : one,
+    ),
+    ...(assemblies === undefined
+      ? {}
+      : { assemblies: assemblies.map((one) => ({ ...one, ...deciding[one.name] })) }),
+  };
+}
+
+/** Without the promises that such harm is known to break. */
+function suspended(expectations: ResolvedExpectations, { faults, malice }: Storm): ResolvedExpectations {
+  const harms = [...faults.map(({ kind }) => kind), ...malice.map(({ as }) => as)];
+  const broken = harms.flatMap((harm) => BROKEN_PROMISES[harm] ?? []);
+  if (broken.length === 0) return expectations;
+  return { ...expectations, suspends: [...new Set([...(expectations.suspends ?? []), ...broken])] };
+}

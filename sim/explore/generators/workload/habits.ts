@@ -1,0 +1,129 @@
+import { SECOND_US } from '../../../../core/kernel/time.ts';
+import { LEAST_PEOPLE } from '../../../scenario/pods/resolve-pods.ts';
+import type { AgentHabits } from '../../../scenario/agents/resolved-agents.ts';
+import type { PodHabits, ResolvedConsent } from '../../../scenario/pods/resolved-pods.ts';
+import type { ResolvedScenario, ResolvedStreaming, ResolvedWorkload } from '../../../scenario/resolved.ts';
+import { createRoots, drawKeyed } from '../../../engine/seeds.ts';
+import { diceFor, PURPOSES } from '../random-streams.ts';
+
+/** What people do under a storm, whichever group they are of. */
+export interface Habits {
+  readonly askHabits?: Pick<ResolvedWorkload, 'meanGapUs' | 'deadlineUs'>;
+  readonly streaming?: ResolvedStreaming;
+  readonly podHabits?: PodHabits;
+  readonly agentHabits?: AgentHabits;
+}
+
+const ALL_PPM = 1_000_000;
+const PERCENT_PPM = 10_000;
+/** So much of what people do at most is to use pods of others. */
+const MOST_VISITS_PPM = 300_000;
+
+/** Between two requests of a group where people are in a hurry: half of what the most eager leave, at the least. */
+const ASK_GAPS_US = [250_000, 500_000, 1_000_000, 2_000_000, 4_000_000, 8_000_000];
+/** How long they wait for an answer. */
+const [SHORTEST_US, LONGEST_US] = [2_000_000, 10_000_000];
+/** Between two agents, where there are to be so many that they wait for one another: three times as many as a scenario has, or one in 20 s. */
+const GAPS_US = [600_000, 1_000_000, 2_500_000, 5_000_000, 10_000_000];
+const MOST_TIMES = 3;
+/** The shortest makes cancellations race with their requests. */
+const CANCEL_WITHIN_US = [5_000, 500_000, 3_000_000, 10_000_000];
+
+/**
+ * Under two of three seeds people have every right over their data and use it often: they leave it to others to authorise, say no all the
+ * same, authorise few uses and short times, write again as soon as they have written, while others read, and by two devices of which neither knows what the other has done.
+ */
+export function drawHabits(scenario: ResolvedScenario, seed: number): Habits {
+  const agentHabits = {
+    ...drawAgentHabits(scenario, seed),
+    ...drawAgentBudgets(scenario, seed),
+    ...drawResultEncryption(scenario, seed),
+  };
+  return {
+    ...drawPodHabits(scenario, seed),
+    ...(Object.keys(agentHabits).length === 0 ? {} : { agentHabits }),
+    ...drawAskHabits(scenario, seed),
+    ...drawStreaming(scenario, seed),
+  };
+}
+
+/** Under a third of the seeds most answers are streamed, many requests are cancelled and a few are invalid, so faults hit streams midway. */
+function drawStreaming({ workloads }: ResolvedScenario, seed: number): Habits {
+  const draw = diceFor(seed, 'streams');
+  if (workloads.length === 0 || draw(2) > 0) return {};
+  const streaming = {
+    streamedPpm: (50 + draw(50)) * PERCENT_PPM,
+    cancelledPpm: draw(50) * PERCENT_PPM,
+    cancelWithinUs: CANCEL_WITHIN_US[draw(CANCEL_WITHIN_US.length - 1)],
+    invalidPpm: draw(10) * PERCENT_PPM,
+  };
+  return { streaming };
+}
+
+/** Under a quarter of the seeds everybody asks often and waits for seconds only: queues fill, and many a deadline passes while somebody is at work. */
+function drawAskHabits({ workloads }: ResolvedScenario, seed: number): Habits {
+  const draw = diceFor(seed, 'asks');
+  if (workloads.length === 0 || draw(3) > 0) return {};
+  const leastUs = Math.min(...workloads.map((group) => group.meanGapUs)) / 2;
+  const meanGapUs = ASK_GAPS_US.find((gapUs) => gapUs >= leastUs);
+  if (meanGapUs === undefined) return {};
+  const deadlineUs = SHORTEST_US + draw((LONGEST_US - SHORTEST_US) / SECOND_US) * SECOND_US;
+  return { askHabits: { meanGapUs, deadlineUs } };
+}
+
+/** In half of the seeds, agents that read pods encrypt their results, and so may read encrypted pods too. */
+function drawResultEncryption({ agents = [] }: ResolvedScenario, seed: number): AgentHabits {
+  const readsPods = agents.some(({ pods = 0 }) => pods > 0);
+  return readsPods && diceFor(seed, 'agentResults')(1) === 0 ? { encryptResults: true } : {};
+}
+
+/** Under half of the seeds people begin agents so often that steps wait for one another, and half of them change their minds. */
+function drawAgentHabits({ agents = [] }: ResolvedScenario, seed: number): AgentHabits {
+  const { nemesis } = createRoots(seed);
+  if (agents.length === 0 || drawKeyed(nemesis, PURPOSES.agents, 0) % 2 > 0) return {};
+  if (agents.some(({ unaskedPpm }) => unaskedPpm > ALL_PPM / 2)) return {};
+  const leastUs = Math.min(...agents.map((group) => group.meanGapUs)) / MOST_TIMES;
+  const meanGapUs = GAPS_US.find((gapUs) => gapUs >= leastUs) ?? 2 * GAPS_US[GAPS_US.length - 1];
+  const stoppedPpm = (drawKeyed(nemesis, PURPOSES.agents, 1) % 40) * PERCENT_PPM;
+  return { meanGapUs, stoppedPpm, revokedPpm: ALL_PPM / 2 - stoppedPpm };
+}
+
+/** Under a quarter of the seeds agents have just the tokens for some of their steps, or one less, and under another seconds for all. */
+function drawAgentBudgets({ agents = [] }: ResolvedScenario, seed: number): AgentHabits {
+  const draw = diceFor(seed, 'agentBudgets');
+  const what = draw(3);
+  if (agents.length === 0 || what > 1) return {};
+  if (what === 0) return { budgetUs: (2 + draw(10)) * SECOND_US };
+  const [{ steps, contextTokens, maxTokens }] = agents;
+  return { budgetTokens: Math.max(0, (1 + draw(steps.length - 1)) * (contextTokens + maxTokens) - draw(1)) };
+}
+
+function drawPodHabits({ pods = [] }: ResolvedScenario, seed: number): Habits {
+  const draw = diceFor(seed, 'habits');
+  const sharePpm = (mostPercent: number): number => draw(mostPercent) * PERCENT_PPM;
+  if (pods.length === 0 || draw(2) === 0) return {};
+  const shares = pods.map(
+    ({ readsPpm, deletesPpm, rulesPpm, intrusionsPpm }) => readsPpm + deletesPpm + rulesPpm + intrusionsPpm,
+  );
+  // Somebody has to write, too.
+  const visitsPpm = Math.min(MOST_VISITS_PPM, Math.floor((ALL_PPM - Math.max(...shares)) / 2));
+  const hasThird = pods.every(({ people }) => people >= LEAST_PEOPLE);
+  const consent: ResolvedConsent = {
+    clarifiedPpm: sharePpm(10),
+    rejectedPpm: sharePpm(10),
+    modifiedPpm: sharePpm(10),
+    deferredPpm: sharePpm(10),
+    standingPpm: sharePpm(25),
+    delegatedPpm: hasThird ? sharePpm(25) : 0,
+    emergencyPpm: hasThird ? sharePpm(10) : 0,
+    withdrawnPpm: sharePpm(40),
+    withinUs: (2 + draw(18)) * SECOND_US,
+    vetoedPpm: sharePpm(60),
+    ...(draw(2) === 0 ? { uses: 1 + draw(3) } : {}),
+    ...(draw(2) === 0 ? { lastsUs: (10 + draw(30)) * SECOND_US } : {}),
+  };
+  const [secondDevicePpm, againPpm, meanwhilePpm] = [sharePpm(50), sharePpm(60), sharePpm(60)];
+  const intrusionsPpm = Math.min(sharePpm(10), Math.floor(visitsPpm / 2));
+  const others = { visitsPpm, intrusionsPpm, secondDevicePpm, againPpm, meanwhilePpm };
+  return { podHabits: { ...others, consent } };
+}

@@ -1,0 +1,318 @@
+import fc from 'fast-check';
+import { findPolicyFault, type DataLocationPolicy } from '../../../../core/schema/location-policy.ts';
+import type { OrderKind, ResolvedOrder } from '../../../scenario/orders/resolved-orders.ts';
+import type { ResolvedNode, ResolvedScenario, ResolvedSwarm } from '../../../scenario/resolved.ts';
+import { drawSettings } from '../parameters.ts';
+import { momentOf, MS_US, type Ground } from '../fault-targets.ts';
+
+/** Orders that belong together: one, or one and what takes it back. */
+type Episode = readonly ResolvedOrder[];
+/** How a kind of order is drawn; null: there is nobody here to give it, or nothing that it could be about. */
+type DrawOrder = (scenario: ResolvedScenario, ground: Ground) => fc.Arbitrary<Episode> | null;
+
+const MOST_LATER_MS = 30_000;
+
+/** Half of the time it is taken back: the nodes are told what the scenario says. */
+const set: DrawOrder = (scenario, ground) =>
+  fc.tuple(momentOf(ground), someOf(ground.nodes, 3), fc.nat()).map(([atUs, nodes, seed]) => {
+    const parameters = drawSettings(seed);
+    const order: ResolvedOrder = { kind: 'set', atUs, nodes: nodes.map(({ name }) => name), parameters };
+    if (seed % 2 === 0) return [order];
+    const before = Object.entries(scenario.parameters).filter(([name]) => name in parameters);
+    const backUs = Math.min(atUs + (seed % MOST_LATER_MS) * MS_US, ground.untilUs);
+    return [order, { ...order, atUs: backUs, parameters: Object.fromEntries(before) }];
+  });
+
+/** Some of them, mostly one. */
+function someOf<T>(items: readonly T[], most: number): fc.Arbitrary<T[]> {
+  return fc.shuffledSubarray([...items], { minLength: 1, maxLength: Math.min(most, items.length) });
+}
+
+/** When something is ordered, and when it is taken back, if it is. */
+function timesOf(
+  ground: Ground,
+  isAlwaysBack = false,
+): fc.Arbitrary<{ atUs: number; backUs: number | null }> {
+  return fc
+    .tuple(momentOf(ground), fc.integer({ min: 0, max: MOST_LATER_MS }), fc.nat(3))
+    .map(([atUs, laterMs, word]) => ({
+      atUs,
+      backUs: word > 0 || isAlwaysBack ? Math.min(atUs + laterMs * MS_US, ground.untilUs) : null,
+    }));
+}
+
+/** A node that leaves comes back: for good only those go who are to go in the scenario. */
+const leave: DrawOrder = (_, ground) =>
+  fc.tuple(timesOf(ground, true), fc.constantFrom(...ground.nodes)).map(([{ atUs, backUs }, { name }]) => [
+    { kind: 'leave', atUs, nodes: [name] },
+    { kind: 'join', atUs: backUs!, nodes: [name] },
+  ]);
+
+const join: DrawOrder = (_, ground) =>
+  fc
+    .tuple(momentOf(ground), someOf(ground.nodes.filter(isThere), 3))
+    .map(([atUs, nodes]) => [{ kind: 'join', atUs, nodes: nodes.map(({ name }) => name) }]);
+
+function isThere({ joinsUs, isAdmitted }: ResolvedNode): boolean {
+  return joinsUs === undefined && isAdmitted !== false;
+}
+
+/** Pairs of clusters that have bridges. */
+function pairsOf({ clusters, nodes }: ResolvedScenario): (readonly [string, string])[] {
+  const able = clusters
+    .map(({ name }) => name)
+    .filter((name) => nodes.some(({ cluster, types }) => cluster === name && types.includes('bridge')));
+  return able.flatMap((left) =>
+    able.filter((right) => right !== left).map((right) => [left, right] as const),
+  );
+}
+
+function peerOf(scenario: ResolvedScenario, { untilUs: latestUs }: Ground) {
+  const models = scenario.models.map(({ name }) => name);
+  const exports = fc.oneof(fc.constant(['*']), fc.subarray(models));
+  const untilUs = fc.option(fc.nat(latestUs), { freq: 1 });
+  return fc.record({
+    exports: fc.tuple(exports, exports),
+    untilUs,
+    maxInFlight: fc.option(fc.integer({ min: 1, max: 5 })),
+  });
+}
+
+const peer: DrawOrder = (scenario, ground) => {
+  const pairs = pairsOf(scenario);
+  if (pairs.length === 0) return null;
+  return fc
+    .tuple(momentOf(ground), fc.constantFrom(...pairs), peerOf(scenario, ground))
+    .map(([atUs, between, terms]) => [{ kind: 'peer', atUs, between, ...terms }]);
+};
+
+/** Those whose peering is withdrawn may agree anew. */
+const unpeer: DrawOrder = (scenario, ground) => {
+  const pairs = pairsOf(scenario).filter(([left, right]) =>
+    scenario.peerings.some(({ between }) => between.includes(left) && between.includes(right)),
+  );
+  if (pairs.length === 0) return null;
+  return fc
+    .tuple(timesOf(ground), fc.constantFrom(...pairs), peerOf(scenario, ground))
+    .map(([{ atUs, backUs }, between, terms]) => {
+      const withdrawal: ResolvedOrder = { kind: 'unpeer', atUs, between };
+      return backUs === null ? [withdrawal] : [withdrawal, { kind: 'peer', atUs: backUs, between, ...terms }];
+    });
+};
+
+/** Nodes that have or follow a model that moves, with it. */
+function followersOf({ models, nodes }: ResolvedScenario): { node: string; model: string }[] {
+  return models.flatMap(({ name, moves }) =>
+    moves === undefined
+      ? []
+      : nodes
+          .filter(({ wantedModels = [] }) => wantedModels.includes(name))
+          .map((node) => ({ node: node.name, model: name })),
+  );
+}
+
+const onModel =
+  (kind: 'pull' | 'check' | 'update'): DrawOrder =>
+  (scenario, ground) => {
+    const followers = followersOf(scenario);
+    if (followers.length === 0) return null;
+    // Now and then it is told to somebody who cannot have it.
+    const anybody = ground.nodes.map(({ name }) => ({ node: name, model: followers[0].model }));
+    const told = fc.oneof(
+      { weight: 3, arbitrary: fc.constantFrom(...followers) },
+      { weight: 1, arbitrary: fc.constantFrom(...anybody) },
+    );
+    return fc
+      .tuple(momentOf(ground), told)
+      .map(([atUs, { node, model }]) => [{ kind, atUs, nodes: [node], model }]);
+  };
+
+const remove: DrawOrder = (scenario, ground) => {
+  const followers = followersOf(scenario);
+  if (followers.length === 0) return null;
+  return fc
+    .tuple(timesOf(ground), fc.constantFrom(...followers))
+    .map(([{ atUs, backUs }, { node, model }]) => {
+      const order = { nodes: [node], model };
+      const removal: ResolvedOrder = { kind: 'remove', atUs, ...order };
+      return backUs === null ? [removal] : [removal, { kind: 'pull', atUs: backUs, ...order }];
+    });
+};
+
+function versionsOf({ models }: ResolvedScenario): { model: string; version: number }[] {
+  return models.flatMap(({ name, moves }) =>
+    (moves?.versions ?? []).map((_, i) => ({ model: name, version: i + 1 })),
+  );
+}
+
+const release: DrawOrder = (scenario, ground) => {
+  const versions = versionsOf(scenario);
+  if (versions.length === 0) return null;
+  return fc
+    .tuple(momentOf(ground), fc.constantFrom(...versions))
+    .map(([atUs, version]) => [{ kind: 'release', atUs, ...version }]);
+};
+
+const recall: DrawOrder = (scenario, ground) => {
+  const versions = versionsOf(scenario);
+  if (versions.length === 0) return null;
+  return fc
+    .tuple(momentOf(ground), fc.constantFrom(...versions), fc.nat(20_000))
+    .map(([atUs, version, afterMs]) => [{ kind: 'recall', atUs, ...version, afterUs: afterMs * MS_US }]);
+};
+
+/** By cluster, what its pods are called, and where they are at home. */
+export function podsOf({ pods = [] }: ResolvedScenario): { name: string; cluster: string; home: string }[] {
+  const groups = pods.flatMap(
+    (group) => Array(group.people * group.each).fill(group) as (typeof pods)[number][],
+  );
+  return groups.map(({ cluster, homeRegion }, i) => ({ name: `p${i + 1}`, cluster, home: homeRegion }));
+}
+
+/** Policies that some place satisfies, among them those that forbid a region where copies lie. */
+function policiesFor(
+  { nodes }: ResolvedScenario,
+  cluster: string,
+  home: string,
+): fc.Arbitrary<DataLocationPolicy> {
+  const hosts = nodes.filter((node) => node.cluster === cluster && node.podStorage !== null);
+  const regions = [...new Set([...hosts.map(({ region }) => region), home])];
+  const wide = home.split('/')[0];
+  return fc
+    .record({
+      allowedRegions: fc.oneof(fc.constant<string[]>([wide]), fc.subarray(regions)),
+      requiredRegion: fc.option(fc.constantFrom(...regions), { freq: 1 }),
+      crossBorderAllowed: fc.boolean(),
+      encryptionRequired: fc.nat(3).map((word) => word === 0),
+      retention: fc.record({
+        maxDays: fc.option(fc.integer({ min: 1, max: 100 }), { freq: 1 }),
+        legalHold: fc.nat(3).map((word) => word === 0),
+      }),
+    })
+    .filter((policy) => findPolicyFault(home, policy) === null);
+}
+
+const setPolicy: DrawOrder = (scenario, ground) => {
+  const pods = podsOf(scenario);
+  if (pods.length === 0) return null;
+  return fc
+    .constantFrom(...pods)
+    .chain(({ name, cluster, home }) =>
+      fc.tuple(
+        momentOf(ground),
+        fc.constant([name]),
+        policiesFor(scenario, cluster, home),
+        fc.nat(1),
+        fc.nat(MOST_LATER_MS),
+      ),
+    )
+    .map(([atUs, named, policy, word, laterMs]) => {
+      const order: ResolvedOrder = { kind: 'setPolicy', atUs, pods: named, policy };
+      if (!policy.retention.legalHold || word === 0) return [order];
+      // What is held nobody may delete, whomever they ask.
+      const laterUs = Math.min(atUs + laterMs * MS_US, ground.untilUs);
+      return [order, { kind: 'deletePods', atUs: laterUs, pods: named }];
+    });
+};
+
+const onPods =
+  (kind: 'deletePods' | 'takeReceipts', most: number): DrawOrder =>
+  (scenario, ground) => {
+    const pods = podsOf(scenario).map(({ name }) => name);
+    if (pods.length === 0) return null;
+    return fc
+      .tuple(momentOf(ground), someOf(pods, most))
+      .map(([atUs, named]) => [{ kind, atUs, pods: named }]);
+  };
+
+/** What has been authorised since is taken back, too, if it is withdrawn once more. */
+const withdrawConsents: DrawOrder = (scenario, ground) => {
+  const pods = podsOf(scenario).map(({ name }) => name);
+  if (pods.length === 0) return null;
+  return fc.tuple(timesOf(ground), someOf(pods, 5)).map(([{ atUs, backUs }, named]) => {
+    const order: ResolvedOrder = { kind: 'withdrawConsents', atUs, pods: named };
+    return backUs === null ? [order] : [order, { ...order, atUs: backUs }];
+  });
+};
+
+const inClusters =
+  (
+    kind: 'stopAgents' | 'revokeAgents' | 'askAgents' | 'listClusters',
+    isFit: (scenario: ResolvedScenario, cluster: string) => boolean,
+  ): DrawOrder =>
+  (scenario, ground) => {
+    const fit = scenario.clusters.map(({ name }) => name).filter((name) => isFit(scenario, name));
+    if (fit.length === 0) return null;
+    return fc.tuple(momentOf(ground), someOf(fit, 2)).map(([atUs, clusters]) => [{ kind, atUs, clusters }]);
+  };
+
+const hasAgents = ({ agents = [] }: ResolvedScenario, name: string): boolean =>
+  agents.some(({ cluster }) => cluster === name);
+const hasGateway = ({ nodes }: ResolvedScenario, name: string): boolean =>
+  nodes.some(({ cluster, types }) => cluster === name && types.includes('gateway'));
+
+export const ORDER_NEMESES: Readonly<Record<OrderKind, DrawOrder>> = {
+  ...{ join, leave, set, peer, unpeer, remove, release, recall, setPolicy, withdrawConsents },
+  pull: onModel('pull'),
+  check: onModel('check'),
+  update: onModel('update'),
+  deletePods: onPods('deletePods', 2),
+  // Only useful after a long absence, so pod-absences.ts draws it.
+  releasePods: () => null,
+  takeReceipts: onPods('takeReceipts', 5),
+  stopAgents: inClusters('stopAgents', hasAgents),
+  revokeAgents: inClusters('revokeAgents', hasAgents),
+  askAgents: inClusters('askAgents', hasAgents),
+  listClusters: inClusters('listClusters', hasGateway),
+};
+
+/** What takes many steps at many nodes is ordered so many times as often as the rest. */
+const WEIGHTS: Readonly<Partial<Record<OrderKind, number>>> = {
+  leave: 4,
+  setPolicy: 2,
+  deletePods: 2,
+  peer: 2,
+  release: 2,
+};
+
+/** Now and then the same is ordered again, soon after or at once. */
+function repeated(episode: fc.Arbitrary<Episode>): fc.Arbitrary<Episode> {
+  return fc
+    .tuple(episode, fc.nat(4), fc.nat(2_000))
+    .map(([orders, word, soonMs]) =>
+      word === 0
+        ? [...orders, { ...orders[0], atUs: orders[0].atUs + (soonMs % 2) * soonMs * MS_US }]
+        : orders,
+    );
+}
+
+/** What people order in a storm, in order of time. A quarter of the time all at once, so that orders contradict one another. */
+export function ordersOver(
+  scenario: ResolvedScenario,
+  ground: Ground,
+  { orders: most = 0 }: ResolvedSwarm,
+): fc.Arbitrary<ResolvedOrder[]> {
+  const drawn = (Object.entries(ORDER_NEMESES) as [OrderKind, DrawOrder][]).flatMap(([kind, draw]) => {
+    const arbitrary = draw(scenario, ground);
+    return arbitrary === null ? [] : [{ weight: WEIGHTS[kind] ?? 1, arbitrary }];
+  });
+  if (drawn.length === 0 || most === 0) return fc.constant([]);
+  return fc
+    .tuple(
+      fc.array(repeated(fc.oneof(...drawn)), { maxLength: most, size: 'max' }),
+      fc.nat(3),
+      momentOf(ground),
+    )
+    .map(([episodes, word, atUs]) => {
+      const whole: ResolvedOrder[] = [];
+      for (const episode of episodes) {
+        // What takes an order back comes with it, or a node would stay away for good.
+        if (whole.length + episode.length > most) break;
+        const laterUs = word === 0 ? atUs - episode[0].atUs : 0;
+        whole.push(
+          ...episode.map((order) => ({ ...order, atUs: Math.min(order.atUs + laterUs, ground.untilUs) })),
+        );
+      }
+      return whole.toSorted((left, right) => left.atUs - right.atUs);
+    });
+}

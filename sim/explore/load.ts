@@ -1,0 +1,43 @@
+/** Loads scenarios for running: `sim/scenario/` resolves the file, and the generators expand its `swarm` section. */
+import { withSwarm } from './generators/storm.ts';
+import {
+  checkIfLibrary,
+  readScenarioFile,
+  resolveScenarioText,
+  type LoadOptions,
+} from '../scenario/read-scenario.ts';
+import type { ResolvedScenario } from '../scenario/resolved.ts';
+import { ScenarioError } from '../scenario/scenario-error.ts';
+import type { Written } from './written.ts';
+
+export type { LoadOptions };
+
+/**
+ * Reads and resolves a scenario file and the files that it includes. The seed decides which faults a `swarm` section
+ * adds. Throws ScenarioError with every problem, sorted by file and line.
+ */
+export function loadScenario(path: string, options: LoadOptions = {}): ResolvedScenario {
+  return loadScenarioText(readScenarioFile(path), path, options);
+}
+
+/** Like `loadScenario`, for text. Errors call the text `path`, and included files are relative to it. */
+export function loadScenarioText(text: string, path: string, options: LoadOptions = {}): ResolvedScenario {
+  return resolveScenarioText(text, path, options, withSwarm);
+}
+
+/** Like `loadScenario`, but returns null for a valid library, which is a file for scenarios to include. */
+export function loadScenarioOrLibrary(path: string): ResolvedScenario | null {
+  const text = readScenarioFile(path);
+  return checkIfLibrary(text, path) ? null : loadScenarioText(text, path);
+}
+
+/** Resolves parsed YAML, or returns null if it is invalid. Included files are relative to `path`. */
+export function resolveWritten(written: Written, path: string): ResolvedScenario | null {
+  try {
+    // JSON is valid YAML.
+    return loadScenarioText(JSON.stringify(written), path);
+  } catch (error) {
+    if (error instanceof ScenarioError) return null;
+    throw error;
+  }
+}

@@ -1,0 +1,231 @@
+import { fewerOf } from './smaller-storms.ts';
+import { parseDuration, parseGap } from '../../scenario/units.ts';
+import { writeDuration } from '../../scenario/write-quantities.ts';
+import type { Written } from '../../scenario/raw-scenario.ts';
+import { shorten } from './write-storm.ts';
+
+type Fields = Readonly<Record<string, unknown>>;
+type Smaller = (written: Written) => Iterable<Written>;
+
+/** Ways to make a story smaller, those that save most of a run first. Each yields the smallest first; not all that they yield is a scenario. */
+export const SMALLER: readonly Smaller[] = [
+  withoutTime,
+  withoutSections,
+  withoutEntries,
+  withoutClusters,
+  withoutNodes,
+  withFewerPeople,
+  withLessHarm,
+];
+
+/** What people do, order and suffer, and what is expected of it: each of these sections may be missing. */
+const EVENTS = ['faults', 'malice', 'orders', 'users', 'agents', 'pods', 'rollouts', 'vouches', 'audits'];
+const LISTS = [...EVENTS, 'peerings', 'computers'];
+
+function* withoutTime(written: Written): Generator<Written> {
+  const untilUs = parseDuration(String(written['duration']))!;
+  for (const share of [0.1, 0.25, 0.5, 0.75, 0.9]) {
+    const wholeUs = Math.ceil((untilUs * share) / 1_000_000) * 1_000_000;
+    if (wholeUs < untilUs) yield shorten(written, wholeUs);
+  }
+}
+
+function* withoutSections(written: Written): Generator<Written> {
+  const there = [
+    'parameters',
+    'start',
+    'startsWithin',
+    'calm',
+    'computers',
+    'governance',
+    'economy',
+    ...EVENTS,
+  ].filter((name) => written[name] !== undefined);
+  for (const fewer of fewerOf(there))
+    yield pick(written, (name) => !there.includes(name) || fewer.includes(name));
+}
+
+function* withoutEntries(written: Written): Generator<Written> {
+  for (const section of LISTS) {
+    const entries = written[section];
+    if (!Array.isArray(entries)) continue;
+    for (const fewer of fewerOf(entries, 1)) yield { ...written, [section]: fewer };
+  }
+  const parameters = (written['parameters'] ?? {}) as Fields;
+  for (const fewer of fewerOf(Object.entries(parameters), 1))
+    yield { ...written, parameters: Object.fromEntries(fewer) };
+}
+
+function* withoutClusters(written: Written): Generator<Written> {
+  const clusters = written['clusters'] as Fields;
+  const names = Object.keys(clusters);
+  for (const fewer of fewerOf(names, 1)) {
+    const gone = names.filter((name) => !fewer.includes(name));
+    yield without(
+      written,
+      gone,
+      pick(clusters, (name) => fewer.includes(name)),
+    );
+  }
+}
+
+function* withoutNodes(written: Written): Generator<Written> {
+  const clusters = written['clusters'] as Readonly<Record<string, Fields>>;
+  for (const [cluster, fields] of Object.entries(clusters)) {
+    const nodes = fields['nodes'] as Fields;
+    const withNodes = (fewer: Fields, gone: readonly string[]): Written =>
+      without(written, gone, { ...clusters, [cluster]: { ...fields, nodes: fewer } });
+    const groups = Object.keys(nodes);
+    for (const left of fewerOf(groups, 1)) {
+      const gone = groups.filter((group) => !left.includes(group)).map((group) => `${cluster}/${group}`);
+      yield withNodes(
+        pick(nodes, (group) => left.includes(group)),
+        gone,
+      );
+    }
+    for (const [group, written] of Object.entries(nodes)) {
+      const count = typeof written === 'number' ? written : Number((written as Fields)['count'] ?? 1);
+      for (const fewer of smallerCounts(count)) {
+        const gone = Array.from({ length: count - fewer }, (_, i) => `${cluster}/${group}-${fewer + i + 1}`);
+        const smaller = typeof written === 'number' ? fewer : { ...(written as Fields), count: fewer };
+        yield withNodes({ ...nodes, [group]: smaller }, gone);
+      }
+    }
+  }
+}
+
+function* withFewerPeople(written: Written): Generator<Written> {
+  for (const section of ['users', 'agents', 'pods']) {
+    const entries = written[section];
+    if (!Array.isArray(entries)) continue;
+    for (const [i, entry] of (entries as Fields[]).entries()) {
+      const changed = (fields: Fields): Written => ({
+        ...written,
+        [section]: entries.with(i, { ...entry, ...fields }) as unknown,
+      });
+      for (const field of ['people', 'each'])
+        for (const fewer of smallerCounts(Number(entry[field] ?? 1))) yield changed({ [field]: fewer });
+      const gapUs = parseGap(String(entry['rate'])) ?? Infinity;
+      for (const [rate, everyUs] of RATES) if (everyUs > gapUs) yield changed({ rate });
+      yield* listsOf(entry).map(([field, fewer]) => changed({ [field]: fewer }));
+    }
+  }
+}
+
+/** From rare to often. */
+const RATES = [
+  ['1/min', 60e6],
+  ['6/min', 10e6],
+  ['30/min', 2e6],
+  ['2/s', 0.5e6],
+  ['10/s', 0.1e6],
+] as const;
+
+/** The same harm, shorter, steadier, and on less. */
+function* withLessHarm(written: Written): Generator<Written> {
+  for (const section of ['faults', 'malice', 'orders']) {
+    const entries = written[section];
+    if (!Array.isArray(entries)) continue;
+    for (const [i, entry] of (entries as Fields[]).entries()) {
+      const changed = (fields: Fields): Written => ({
+        ...written,
+        [section]: entries.with(i, fields) as unknown,
+      });
+      for (const field of ['flap', 'mustFire', 'name', 'share', 'from', 'until'])
+        if (entry[field] !== undefined) yield changed(pick(entry, (name) => name !== field));
+      for (const [field, value] of Object.entries(entry)) {
+        if (field === 'for' || field === 'at')
+          for (const rounder of rounderTimes(String(value))) yield changed({ ...entry, [field]: rounder });
+        else if (typeof value === 'object' && value !== null && !Array.isArray(value))
+          for (const [inner, fewer] of listsOf(value as Fields))
+            yield changed({ ...entry, [field]: { ...value, [inner]: fewer } });
+      }
+      for (const [field, fewer] of listsOf(entry)) yield changed({ ...entry, [field]: fewer });
+    }
+  }
+}
+
+type Path = readonly string[];
+
+/** Whatever else may perhaps be left out, the largest first: where it stands. */
+export function wordsOf(value: unknown, path: Path = []): Path[] {
+  if (typeof value !== 'object' || value === null) return [];
+  return Object.entries(value).flatMap(([key, inner]: [string, unknown]) => [
+    [...path, key],
+    ...wordsOf(inner, [...path, key]),
+  ]);
+}
+
+/** The same without what stands there; as it is if there is nothing. */
+export function withoutWord<T>(value: T, [key, ...rest]: Path): T {
+  if (typeof value !== 'object' || value === null || !(key in value)) return value;
+  const inner = (value as Fields)[key];
+  if (Array.isArray(value))
+    return (
+      rest.length === 0 ? value.toSpliced(Number(key), 1) : value.with(Number(key), withoutWord(inner, rest))
+    ) as T;
+  if (rest.length === 0) return pick(value as Fields, (other) => other !== key) as T;
+  return { ...value, [key]: withoutWord(inner, rest) };
+}
+
+/** Fields with a list of words in them, each with shorter ones. */
+function listsOf(fields: Fields): [string, unknown[]][] {
+  return Object.entries(fields).flatMap(([field, value]) =>
+    Array.isArray(value) && field !== 'between' && value.length > 1
+      ? [...fewerOf(value as unknown[], 1)].map((fewer): [string, unknown[]] => [field, fewer])
+      : [],
+  );
+}
+
+function smallerCounts(count: number): number[] {
+  return [...new Set([1, Math.floor(count / 2), count - 1])].filter((fewer) => fewer >= 1 && fewer < count);
+}
+
+/** Shorter times that are easier to read. */
+function rounderTimes(text: string): string[] {
+  const us = parseDuration(text) ?? 0;
+  const shorter = [1_000_000, 10_000_000, Math.floor(us / 2_000_000) * 1_000_000];
+  const rounded = [10_000_000, 1_000_000, 100_000].map((unit) => Math.floor(us / unit) * unit);
+  return [...new Set([...shorter, ...rounded])].filter((one) => one > 0 && one < us).map(writeDuration);
+}
+
+/** The story with these clusters, and without those nodes wherever they are named. */
+function without(written: Written, gone: readonly string[], clusters: Fields): Written {
+  const isGone = (word: string): boolean =>
+    gone.some((name) => word.startsWith(name) && /^(\/.*|-\d+)?$/.test(word.slice(name.length)));
+  const rest = Object.entries(written).flatMap(([section, value]): [string, unknown][] => {
+    if (!LISTS.includes(section) && section !== 'calm') return [[section, value]];
+    const left = prune(value, isGone, section);
+    return left === undefined ? [] : [[section, left]];
+  });
+  const kept = Object.entries(clusters).map(([name, fields]): [string, unknown] => {
+    const { seedClusters, ...others } = fields as Fields;
+    const seeds = prune(seedClusters, isGone, 'seedClusters');
+    return [name, seeds === undefined ? others : { ...others, seedClusters: seeds }];
+  });
+  return { ...Object.fromEntries(rest), clusters: Object.fromEntries(kept) };
+}
+
+/** Lists under these names are two sides: without one there is no other. */
+const SIDES = ['between', 'unpeer', 'peering'];
+
+/** A value without some words; undefined if nothing is left of it that has a sense. `name` is that of the field it stands in. */
+function prune(value: unknown, isGone: (word: string) => boolean, name: string): unknown {
+  if (typeof value === 'string') return isGone(value) ? undefined : value;
+  if (Array.isArray(value)) {
+    const inner = name === 'peerings' ? 'peering' : 'item';
+    const left = value.map((item) => prune(item, isGone, inner)).filter((item) => item !== undefined);
+    const isWhole = left.length === value.length;
+    return left.length === 0 || (SIDES.includes(name) && !isWhole) ? undefined : left;
+  }
+  if (typeof value !== 'object' || value === null) return value;
+  const fields = Object.entries(value).map(([key, inner]): [string, unknown] => [
+    key,
+    prune(inner, isGone, key),
+  ]);
+  return fields.some(([, inner]) => inner === undefined) ? undefined : Object.fromEntries(fields);
+}
+
+function pick(fields: Fields, isKept: (name: string) => boolean): Record<string, unknown> {
+  return Object.fromEntries(Object.entries(fields).filter(([name]) => isKept(name)));
+}

@@ -1,0 +1,85 @@
+import type { ResolvedFault } from '../../scenario/faults/resolved-faults.ts';
+import type { ResolvedOrder } from '../../scenario/orders/resolved-orders.ts';
+import type { Storm } from '../generators/storm.ts';
+
+/** A run is that long at least. */
+const LEAST_US = 1_000_000;
+
+/** Storms a little smaller than one, the smallest first: it works on explicit harm, whoever has chosen it. */
+export function* smallerStorms(storm: Storm): Generator<Storm> {
+  const { faults, malice, orders = [], parameters = {}, durationUs = 0 } = storm;
+  // A short run makes all that follows quick.
+  if (durationUs > LEAST_US) yield { ...storm, durationUs: Math.max(LEAST_US, Math.floor(durationUs / 2)) };
+  for (const field of [
+    'start',
+    'startsWithinUs',
+    'computers',
+    'costs',
+    'room',
+    'duplicatePpm',
+    'askHabits',
+    'streaming',
+    'podHabits',
+    'agentHabits',
+    'deciding',
+    'trade',
+    'economies',
+    'variant',
+    'morePods',
+    'catalogue',
+    'gateways',
+  ] as const)
+    if (storm[field] !== undefined) yield without(storm, field);
+  for (const fewer of fewerOf(malice)) yield { ...storm, malice: fewer };
+  for (const fewer of fewerOf(orders)) yield { ...storm, orders: fewer };
+  for (const fewer of fewerOf(Object.entries(parameters)))
+    yield { ...storm, parameters: Object.fromEntries(fewer) };
+  for (const fewer of fewerOf(faults)) yield { ...storm, faults: fewer };
+  for (const [i, order] of orders.entries()) {
+    for (const smaller of smallerOrders(order)) yield { ...storm, orders: orders.with(i, smaller) };
+  }
+  for (const [i, fault] of faults.entries()) {
+    for (const smaller of smallerFaults(fault)) yield { ...storm, faults: faults.with(i, smaller) };
+  }
+}
+
+/** The same order, to fewer. */
+function* smallerOrders(order: ResolvedOrder): Generator<ResolvedOrder> {
+  if ('nodes' in order) for (const nodes of fewerOf(order.nodes, 1)) yield { ...order, nodes };
+  if ('pods' in order) for (const pods of fewerOf(order.pods, 1)) yield { ...order, pods };
+  if ('clusters' in order) for (const clusters of fewerOf(order.clusters, 1)) yield { ...order, clusters };
+}
+
+/** A list without a part of it: all, half, a quarter, and so on to one at a time. */
+export function* fewerOf<T>(items: readonly T[], least = 0): Generator<T[]> {
+  for (let size = items.length; size >= 1; size = Math.floor(size / 2)) {
+    for (let from = 0; from < items.length; from += size) {
+      const fewer = items.toSpliced(from, size);
+      if (fewer.length >= least) yield fewer;
+    }
+  }
+}
+
+/** The same fault, steadier, on less, and for a shorter time. */
+function* smallerFaults(fault: ResolvedFault): Generator<ResolvedFault> {
+  if ('flap' in fault) yield without(fault, 'flap');
+  if ('more' in fault) yield without(fault, 'more');
+  if ('nodes' in fault) {
+    for (const nodes of fewerOf(fault.nodes, 1)) yield { ...fault, nodes };
+  }
+  if ('from' in fault) {
+    for (const from of fewerOf(fault.from, 1)) yield { ...fault, from };
+    for (const to of fewerOf(fault.to, 1)) yield { ...fault, to };
+    if (fault.bothWays) yield { ...fault, bothWays: false };
+  }
+  if ('only' in fault && fault.only !== undefined) {
+    for (const only of fewerOf(fault.only, 1)) yield { ...fault, only };
+  }
+  if (!('untilUs' in fault) || fault.untilUs === null) return;
+  const lengthUs = fault.untilUs - fault.atUs;
+  if (lengthUs > 1_000) yield { ...fault, untilUs: fault.atUs + Math.floor(lengthUs / 2) };
+}
+
+export function without<T extends object>(whole: T, field: string): T {
+  return Object.fromEntries(Object.entries(whole).filter(([name]) => name !== field)) as T;
+}

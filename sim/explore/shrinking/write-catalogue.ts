@@ -1,0 +1,70 @@
+import type { Catalogue } from '../generators/models/catalogues.ts';
+import { groupOf } from '../generators/membership/variants.ts';
+import { withOfGroups } from '../../scenario/places/write-computers.ts';
+import type { ResolvedModel, ResolvedNode } from '../../scenario/resolved.ts';
+import { writeDuration, writeShare, writeSize } from '../../scenario/write-quantities.ts';
+import type { Written } from '../../scenario/raw-scenario.ts';
+
+/**
+ * The sections of a story that say what a model is like, who has it and who asks for it, with this instead.
+ * @param nodes as they are with the catalogue
+ */
+export function writeCatalogue(
+  written: Written,
+  catalogue: Catalogue,
+  nodes: readonly ResolvedNode[],
+): Written {
+  const { model, twin, disks } = catalogue;
+  const all = twin === undefined ? [model] : [model, twin];
+  const clusters = withOfGroups(written['clusters'], nodes, (node) => ({
+    ...(twin === undefined ? {} : writeHeld(node)),
+    ...(groupOf(node) in disks ? { modelDisk: writeSize(disks[groupOf(node)]) } : {}),
+  }));
+  const users = (written['users'] as Written[] | undefined)?.map((group) => ({
+    ...group,
+    asks: (group['asks'] as Written[]).flatMap((ask) =>
+      ask['model'] === model.name ? all.map(({ name }) => ({ ...ask, model: name })) : [ask],
+    ),
+  }));
+  return {
+    models: {
+      ...(written['models'] as Written),
+      ...Object.fromEntries(all.map((one) => [one.name, writeModel(one)])),
+    },
+    clusters,
+    ...(users === undefined ? {} : { users }),
+  };
+}
+
+function writeHeld({ stockedModels = [], wantedModels, publishedModels }: ResolvedNode): Written {
+  const follows = wantedModels?.filter((name) => !stockedModels.includes(name));
+  return {
+    ...(follows === undefined ? {} : { models: stockedModels, follows }),
+    ...(publishedModels === undefined ? {} : { publishes: publishedModels }),
+  };
+}
+
+function writeModel(model: ResolvedModel): Written {
+  const { requiredMemoryBytes, readTokensPerSecond, writeTokensPerSecond, requestUs, moves, source, file } =
+    model;
+  const { chunkBytes, licence, purpose, regions, keptIn, versions } = moves!;
+  return {
+    ...(purpose === '' ? {} : { about: purpose }),
+    ...(licence === '' ? {} : { licence }),
+    ...(source === undefined ? {} : { source }),
+    ...(file === undefined ? {} : { file }),
+    memory: writeSize(requiredMemoryBytes),
+    reads: readTokensPerSecond,
+    writes: writeTokensPerSecond,
+    ...(requestUs === undefined ? {} : { perRequest: writeDuration(requestUs) }),
+    size: writeSize(versions[0].sizeBytes),
+    chunk: writeSize(chunkBytes),
+    regions,
+    keptIn,
+    versions: versions.map(({ sizeBytes, slowPpm, failsPpm }) => ({
+      size: writeSize(sizeBytes),
+      slow: writeShare(slowPpm),
+      fails: writeShare(failsPpm),
+    })),
+  };
+}

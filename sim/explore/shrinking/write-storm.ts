@@ -1,0 +1,201 @@
+import { underStorm, type Storm } from '../generators/storm.ts';
+import { parseDuration } from '../../scenario/units.ts';
+import { agentsStopUs } from '../../scenario/agents/resolve-agents.ts';
+import { podsStopUs } from '../../scenario/pods/resolve-pods.ts';
+import { usersStopUs } from '../../scenario/resolve-users.ts';
+import type { ResolvedScenario } from '../../scenario/resolved.ts';
+import { writeFault, writeMalice, type Harmed } from '../../scenario/faults/write-faults.ts';
+import { writeOrder, writeParameters } from '../../scenario/orders/write-orders.ts';
+import {
+  writeAgentHabits,
+  writeAskHabits,
+  writeOwners,
+  writePodHabits,
+  writePodHost,
+} from '../../scenario/pods/write-pods.ts';
+import { withOfAll, withOfGroups, writeComputer } from '../../scenario/places/write-computers.ts';
+import { writeCatalogue } from './write-catalogue.ts';
+import { withEconomies } from '../../scenario/write-economy.ts';
+import { withGovernance } from '../../scenario/write-governance.ts';
+import { writeDuration, writeShare } from '../../scenario/write-quantities.ts';
+import { writePeering } from '../../scenario/places/write-peerings.ts';
+import { writeVariant } from './write-variant.ts';
+import type { Written } from '../../scenario/raw-scenario.ts';
+import { ODD_HOST, withMorePods, type MorePods } from '../generators/pods/extra-pods.ts';
+
+type Entry = Readonly<Record<string, unknown>>;
+
+/**
+ * A scenario under a storm, written so that it says all of that itself: nothing is drawn any more.
+ * @param scenario what `written` comes to, with the seed of the storm
+ */
+export function writeUnderStorm(plain: Written, scenario: ResolvedScenario, storm: Storm): Written {
+  const written = writeMorePods(plain, storm.morePods);
+  const { durationUs, start, calm, expectations, nodes, peerings, orders = [] } = underStorm(scenario, storm);
+  const { faults, malice } = storm;
+  const { startsWithinUs, computers, costs, room, duplicatePpm } = storm;
+  const { askHabits, streaming, podHabits, agentHabits, economies } = storm;
+  const story: Record<string, unknown> = {
+    ...written,
+    ...(storm.deciding === undefined ? {} : withGovernance(written, storm.deciding)),
+  };
+  delete story['swarm'];
+  if (storm.variant !== undefined) Object.assign(story, writeVariant(story, storm.variant));
+  if (duplicatePpm !== undefined)
+    story['network'] = { ...(written['network'] as Entry), duplicate: writeShare(duplicatePpm) };
+  if (storm.trade !== undefined) story['peerings'] = peerings.map(writePeering);
+  if (askHabits !== undefined)
+    story['users'] = (written['users'] as Entry[]).map((group) => ({
+      // Those who do not say until when they ask stop by the deadline that they had.
+      until: writeDuration(USUAL_END['users']!(group, scenario.durationUs)),
+      ...group,
+      ...writeAskHabits(askHabits),
+    }));
+  if (streaming !== undefined)
+    story['users'] = (story['users'] as Entry[]).map((group) => ({
+      ...group,
+      streamed: writeShare(streaming.streamedPpm),
+      cancelled: writeShare(streaming.cancelledPpm),
+      cancelWithin: writeDuration(streaming.cancelWithinUs),
+      invalid: writeShare(streaming.invalidPpm),
+    }));
+  if (storm.catalogue !== undefined) Object.assign(story, writeCatalogue(story, storm.catalogue, nodes));
+  if (storm.gateways !== undefined)
+    story['clusters'] = withOfGroups(story['clusters'], nodes, ({ types }) => ({ types }));
+  if (agentHabits !== undefined)
+    story['agents'] = (written['agents'] as Entry[]).map((group) => ({
+      until: writeDuration(USUAL_END['agents']!(group, scenario.durationUs)),
+      ...group,
+      ...writeAgentHabits(agentHabits),
+    }));
+  if (podHabits !== undefined)
+    story['pods'] = (written['pods'] as Entry[]).map((group) => ({ ...group, ...writePodHabits(podHabits) }));
+  if (economies !== undefined) {
+    Object.assign(story, withEconomies(story, economies));
+    delete story['economy'];
+  }
+  const { suspends } = expectations;
+  const core = calm!.settled!.core.length === nodes.length ? 'all' : calm!.clusters;
+  const short = shorten(story, durationUs);
+  return {
+    ...short,
+    seed: scenario.seed,
+    ...(start === undefined ? {} : { start }),
+    ...(startsWithinUs === undefined ? {} : { startsWithin: writeDuration(startsWithinUs) }),
+    ...(computers === undefined ? {} : { computers: computers.map(writeComputer) }),
+    ...(costs === undefined && room === undefined
+      ? {}
+      : { clusters: withOfAll(short['clusters'], { costs, room }) }),
+    ...writeHarm({ ...withMorePods(scenario, storm.morePods), faults, malice, orders }),
+    expect: { never: [], ...(suspends === undefined ? {} : { suspends }) },
+    calm: { at: writeDuration(calm!.fromUs!), core, within: writeDuration(calm!.withinUs) },
+    parameters: { ...(written['parameters'] as Entry), ...writeParameters(storm.parameters ?? {}) },
+  };
+}
+
+function writeMorePods(written: Written, { owners, host }: MorePods = {}): Written {
+  const more: Record<string, unknown> = { ...written };
+  if (owners !== undefined) more['pods'] = [...(written['pods'] as Entry[]), writeOwners(owners)];
+  if (host === undefined) return more;
+  const clusters = written['clusters'] as Readonly<Record<string, Entry>>;
+  const own = clusters[host.cluster];
+  const nodes = { ...(own['nodes'] as Entry), [ODD_HOST]: writePodHost(host) };
+  return { ...more, clusters: { ...clusters, [host.cluster]: { ...own, nodes } } };
+}
+
+/** The sections that say what harm comes and what is ordered. Nodes are named one by one, unless `harmed` are given. */
+export function writeHarm(
+  { faults, malice = [], orders = [], pods }: ResolvedScenario,
+  harmed: Harmed = { nodes: [] },
+): Written {
+  return {
+    faults: faults.flatMap((fault) => writeFault(fault, harmed)),
+    malice: malice.map((one) => writeMalice(one)),
+    orders: orders.map((order) => writeOrder(order, { ...harmed, ...(pods === undefined ? {} : { pods }) })),
+  };
+}
+
+/** When people stop who are not told to, by section. */
+const USUAL_END: Readonly<Record<string, (entry: Entry, durationUs: number) => number>> = {
+  users: ({ deadline }, durationUs) => usersStopUs(durationUs, usOf(deadline) ?? undefined),
+  agents: ({ time }, durationUs) => agentsStopUs(durationUs, usOf(time) ?? undefined),
+  pods: (_, durationUs) => podsStopUs(durationUs),
+};
+
+/** The same story up to some time. People go on as long as they did, and what would come later is left out. */
+export function shorten(written: Written, untilUs: number): Written {
+  const beforeUs = usOf(written['duration']) ?? untilUs;
+  const shorter: Record<string, unknown> = { ...written, duration: writeDuration(untilUs) };
+  const isOver = (value: unknown): boolean => (usOf(value) ?? 0) >= untilUs;
+  for (const section of ['faults', 'malice', 'orders', 'rollouts', 'peerings']) {
+    const entries = written[section];
+    if (Array.isArray(entries))
+      shorter[section] = entries.filter((entry: Entry) => !isOver(entry['at']) && !isOver(entry['from']));
+  }
+  /** How a cluster decides and what people pay there, without what is planned for later. */
+  const withoutLate = (fields: Entry): Entry => ({
+    ...fields,
+    ...('governance' in fields
+      ? { governance: withProposals(fields['governance'], ({ at }) => !isOver(at)) }
+      : {}),
+    ...('economy' in fields ? { economy: withPlans(fields['economy'] as Entry, isOver) } : {}),
+  });
+  Object.assign(shorter, withoutLate(shorter));
+  shorter['clusters'] = Object.fromEntries(
+    Object.entries(written['clusters'] as Readonly<Record<string, Entry>>).map(([name, cluster]) => [
+      name,
+      withoutLate(cluster),
+    ]),
+  );
+  for (const [section, usualEnd] of Object.entries(USUAL_END)) {
+    const entries = written[section];
+    if (!Array.isArray(entries)) continue;
+    shorter[section] = entries.flatMap((entry: Entry) => {
+      const endUs = Math.min(usOf(entry['until']) ?? usualEnd(entry, beforeUs), untilUs);
+      return (usOf(entry['from']) ?? 10_000_000) >= endUs ? [] : [{ ...entry, until: writeDuration(endUs) }];
+    });
+  }
+  const calm = written['calm'] as Entry | undefined;
+  if (calm === undefined) return shorter;
+  const atUs = usOf(calm['at']);
+  const withinUs = Math.min(usOf(calm['within']) ?? 60_000_000, untilUs - (atUs ?? 0));
+  if (withinUs <= 0) delete shorter['calm'];
+  else if (atUs !== null) shorter['calm'] = { ...calm, within: writeDuration(withinUs) };
+  return shorter;
+}
+
+/** How operators decide, with some of what they propose, in a cluster and in regions and a council. */
+function withProposals(governance: unknown, isKept: (proposal: Entry) => boolean): unknown {
+  if (typeof governance !== 'object' || governance === null) return governance;
+  const within = (value: unknown): unknown =>
+    typeof value === 'object' && value !== null
+      ? Object.fromEntries(Object.entries(value).map(([name, one]) => [name, withProposals(one, isKept)]))
+      : value;
+  const { proposals, regions, council } = governance as Entry;
+  return {
+    ...governance,
+    ...(Array.isArray(proposals) ? { proposals: (proposals as Entry[]).filter(isKept) } : {}),
+    ...(regions === undefined ? {} : { regions: within(regions) }),
+    ...(council === undefined ? {} : { council: withProposals(council, isKept) }),
+  };
+}
+
+/** What people pay, with those later tariffs and payments of operators whose time comes. */
+function withPlans(economy: Entry, isOver: (value: unknown) => boolean): Entry {
+  const { tariffs, spending } = economy;
+  return {
+    ...economy,
+    ...(tariffs === undefined
+      ? {}
+      : {
+          tariffs: Object.fromEntries(
+            Object.entries(tariffs as Entry).filter(([, tariff]) => !isOver((tariff as Entry)['from'])),
+          ),
+        }),
+    ...(Array.isArray(spending) ? { spending: spending.filter((one: Entry) => !isOver(one['at'])) } : {}),
+  };
+}
+
+function usOf(value: unknown): number | null {
+  return typeof value === 'string' ? parseDuration(value) : null;
+}
