@@ -1,11 +1,12 @@
 import type { Now } from '../../core/kernel/time.ts';
 
-/** The two clocks of a machine may part by so much between two readings without its having slept. */
+/** If the wall clock gains more than this on the monotonic clock between readings, the machine was suspended. */
 const MOST_APART_MS = 50;
 
 /**
- * The clocks of one boot. The steady one of the machine stands still while that sleeps, and leases run out elsewhere: so what the calendar
- * has gone further counts as time that has gone by. It does, too, when somebody sets the calendar forward: then what runs out does so early.
+ * The monotonic and wall clocks of one boot. The system's monotonic clock stops during suspend while leases keep
+ * expiring on other nodes, so any gain of the wall clock is added to it. Setting the wall clock forward therefore makes
+ * leases expire early.
  */
 export class Clocks {
   private startedMs = performance.now();

@@ -18,21 +18,18 @@ const NO_FOLDER_SYNC = new Set(['EPERM', 'EACCES', 'EISDIR', 'EBADF', 'EINVAL', 
 
 let written = 0;
 
-/** Whether there was no room for what was to be written: on the disk, in the share of it, or in a file as large as files may be. */
+/** Returns true if a write failed on a full disk, a disk quota or the file size limit. */
 export function isFull(error: unknown): boolean {
   const { code } = error as NodeJS.ErrnoException;
   return code === 'ENOSPC' || code === 'EDQUOT' || code === 'EFBIG';
 }
 
-/**
- * Replaces a file so that a crash at any moment leaves the old bytes or the new ones, and that once this returns the
- * new ones survive a loss of power: written aside, synced, renamed, and the folder synced.
- */
+/** Replaces a file atomically and durably: writes a temporary file, syncs it, renames it and syncs the folder. */
 export function writeDurably(
   path: string,
   content: string | Uint8Array,
   mode = 0o644,
-  /** Called when the new bytes are on disk, and not in their place yet. */
+  /** Called after the temporary file is synced and before it is renamed. */
   beforeMoved: (aside: string) => void = () => undefined,
 ): void {
   moveInPlace(path, content, mode, (aside) => {
@@ -41,7 +38,7 @@ export function writeDurably(
   });
 }
 
-/** The same for a file that is not to be replaced. False: there is one already, which stays as it is. */
+/** Like `writeDurably`, but returns false and changes nothing if the file exists. */
 export function writeOnceDurably(path: string, content: string | Uint8Array, mode = 0o644): boolean {
   let isWritten = false;
   moveInPlace(path, content, mode, (aside) => {
@@ -85,8 +82,8 @@ function moveInPlace(
 }
 
 /**
- * Makes a folder, and those that it lies in, which survive a loss of power: each is an entry of another, which has to be synced (fsync(2)). One
- * by one, since mkdir by `recursive` tries for ever in /proc.
+ * Creates a folder and its parents, and syncs each parent so that the new entry survives a power failure. It creates
+ * one level at a time because a recursive mkdir loops forever in /proc.
  */
 export function makeFolderDurably(path: string, mode = 0o777): void {
   const isFolder = (): boolean => statSync(path, { throwIfNoEntry: false })?.isDirectory() === true;
@@ -96,7 +93,7 @@ export function makeFolderDurably(path: string, mode = 0o777): void {
   try {
     mkdirSync(path, { mode });
   } catch (error) {
-    // Else another process was faster.
+    // Another process may have created the folder first.
     if (!isFolder()) throw error;
   }
   syncFolder(parent);

@@ -1,4 +1,4 @@
-/** One request over HTTP, and all of its answer. What is given up is silence: a slow connection may take as long as it needs. */
+/** An HTTP request with an idle timeout. A slow transfer may take any time as long as data keeps arriving. */
 
 export interface Answer {
   readonly ok: boolean;
@@ -9,18 +9,18 @@ export interface Answer {
 }
 
 export interface Patience {
-  /** Nothing may be heard for so long, in ms. */
+  /** Idle timeout. */
   readonly silentMs: number;
-  /** Of the answer. */
+  /** Size limit of the response body. */
   readonly maxBytes?: number;
   /** Receives the body of a successful response as it arrives. */
   readonly onData?: ((data: Uint8Array) => void) | undefined;
 }
 
-/** No answer came, or not all of one. */
+/** The response was missing or incomplete. */
 export class ExchangeFault extends Error {
   override readonly name = 'ExchangeFault';
-  /** Nobody listens there: the request was heard by no one. */
+  /** The connection was refused, so the server never received the request. */
   readonly isRefused: boolean;
 
   constructor(message: string, isRefused = false) {
@@ -29,10 +29,7 @@ export class ExchangeFault extends Error {
   }
 }
 
-/**
- * What is sent gets so many bytes a ms at least, 128 kbit/s. How far it has come cannot be seen: the system takes megabytes at once and sends
- * them when it can.
- */
+/** Minimum upload rate in bytes per ms (128 kbit/s). Upload progress is invisible because the OS buffers megabytes. */
 const LEAST_RATE = 16;
 
 /** Throws ExchangeFault. */
@@ -69,7 +66,7 @@ export async function exchange(
   }
 }
 
-/** `fetch` says “fetch failed” or “terminated”, and the reason below that; of several addresses, only in a code. */
+/** Extracts the real reason, which `fetch` hides in the cause (only in its code, if it tried several addresses). */
 function faultOf({ message, cause }: Error): ExchangeFault {
   const { message: reason = '', code = '' } = (cause ?? {}) as NodeJS.ErrnoException;
   if (code === 'ECONNREFUSED') return new ExchangeFault(reason || 'nobody listens there', true);

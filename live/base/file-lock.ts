@@ -1,12 +1,12 @@
-/** Processes of one machine that change the same file take turns. */
+/** A blocking lock for short updates of a file that several local processes share. */
 import { randomUUID } from 'node:crypto';
 import { closeSync, openSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 
-/** Nobody has a lock for longer who has not stopped in the middle, in ms. */
+/** A lock that is older than this belongs to a stalled process. */
 const STALE_MS = 10_000;
 const PAUSE_MS = 20;
 
-/** Calls `act` while no other process does so under the same lock. A lock is taken from a process that is no more, or has had it for too long. */
+/** Runs `act` while holding the lock. A lock is broken if its holder has exited or has held it for too long. */
 export function underLock<T>(path: string, act: () => T): T {
   const own = `${process.pid} ${randomUUID()}`;
   while (!createLock(path, own, 0o600)) if (!breakStale(path)) pause();
@@ -51,7 +51,7 @@ function breakStale(path: string): boolean {
   } catch {
     return true;
   }
-  // Another was quicker to break it, and this is the lock of whoever came next.
+  // If another process broke the stale lock first, we moved a valid new lock and must restore it.
   if (readLock(aside) !== holder && readLock(path) === null) renameSync(aside, path);
   else rmSync(aside, { force: true });
   return true;
@@ -71,7 +71,6 @@ function ageOf(path: string): number {
   return Date.now() - (statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? 0);
 }
 
-/** Whether a process with this id is running. */
 export function isAlive(pid: number): boolean {
   if (!Number.isSafeInteger(pid) || pid <= 0) return false;
   try {

@@ -3,9 +3,9 @@ import { resolve } from 'node:path';
 import { makeFolderDurably } from './durable-file.ts';
 import { createLock, isAlive, readLock } from './file-lock.ts';
 
-/** Whoever has a folder touches its lock so often. */
+/** How often the holder updates the lock's modification time. */
 const TOUCH_MS = 500;
-/** A lock that nobody has touched for so long is of nobody. */
+/** A lock that has not been updated for this long is abandoned. */
 const WATCH_MS = 5_000;
 const PAUSE_MS = 50;
 /**
@@ -18,9 +18,10 @@ const NO_PROC = '\n';
 const held = new Set<string>();
 
 /**
- * Makes the folder if need be and takes it for this process: two federations in one folder would count each other's
- * boots and speak with one key. Returns what gives it back; throws while another process that is alive holds it.
- * @param watchMs how long to watch a lock for updates if its holder cannot be identified: in another container, or without /proc
+ * Creates a folder if needed, locks it for this process, and returns the unlock function. Throws if a running process
+ * holds the lock. Two federations in one folder would share keys and boot counters.
+ * @param watchMs how long to watch a lock for updates if its holder cannot be identified: in another container, or
+ * without /proc
  */
 export function lockFolder(folder: string, watchMs = WATCH_MS): () => void {
   makeFolderDurably(folder);
@@ -30,7 +31,7 @@ export function lockFolder(folder: string, watchMs = WATCH_MS): () => void {
     const holder = readLock(path);
     if (holder === null) continue;
     if (holder === '') {
-      // Its holder is about to write it, or lost power before it reached the disk.
+      // The lock is empty: its holder is about to write it, or lost power before it reached the disk.
       if (isTouched(path, watchMs)) continue;
     } else {
       const [pid, , space] = holder.trim().split(' ');
@@ -51,7 +52,7 @@ function keepTouching(path: string, own: string): () => void {
     try {
       utimesSync(path, new Date(), new Date());
     } catch {
-      // Whoever has taken the lock away has the folder.
+      // Another process removed the lock and now owns the folder.
     }
   }, TOUCH_MS);
   timer.unref();
@@ -62,7 +63,7 @@ function keepTouching(path: string, own: string): () => void {
   };
 }
 
-/** Whether somebody touches a file within so long. Dates are compared with one another only: each machine has its own clock. */
+/** Returns true if the file's mtime changes in time. It never compares with the local clock, which may be skewed. */
 function isTouched(path: string, withinMs: number): boolean {
   const dateOf = (): number | undefined => statSync(path, { throwIfNoEntry: false })?.mtimeMs;
   const before = dateOf();
@@ -74,21 +75,21 @@ function isTouched(path: string, withinMs: number): boolean {
   return false;
 }
 
-/** Whether the process that a lock describes still runs: in a container that starts again, another soon has its number. */
+/** Returns true if the lock's holder still runs. The pid is not enough, because restarted containers reuse pids. */
 function isHolder(holder: string, path: string, watchMs: number): boolean {
   const [pid, started] = holder.split(' ');
   if (!isAlive(Number(pid))) return false;
   // Without /proc, an unrelated process may have reused the id. Only the holder touches the lock.
   if (holder.endsWith(NO_PROC)) return held.has(path) || isTouched(path, watchMs);
-  // Locks of earlier versions have the number alone, or no container.
+  // Locks of earlier versions contain only the pid, or lack the pid namespace.
   if (started === undefined) return Number(pid) !== process.pid;
   return describeProcess(Number(pid)).startsWith(holder);
 }
 
-/** Its number and, where the system tells it, when it was started, in ticks since which boot of the machine, and in which container. */
+/** Returns the pid and, if /proc exists, the start time in ticks, the boot id and the pid namespace. */
 function describeProcess(pid: number): string {
   try {
-    // The name of the program stands in brackets, and may hold anything; the start is the 20th field after it.
+    // The program name is in parentheses and may contain anything. The start time is the 20th field after it.
     const fields = readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ').at(-1)!.split(' ');
     return `${pid} ${fields[19]}@${findBoot()} ${findSpace()}`;
   } catch {
@@ -100,7 +101,7 @@ function findBoot(): string {
   return readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim();
 }
 
-/** Processes are numbered by boot of a machine and by container: only those with the same numbers can be looked up here. */
+/** Identifies this boot and pid namespace. Only pids from the same namespace can be looked up. */
 function findSpace(): string | undefined {
   try {
     return `${findBoot()}/${readlinkSync('/proc/self/ns/pid')}`;

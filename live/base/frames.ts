@@ -1,12 +1,13 @@
 /**
- * Why no frame can be said again: whoever hears over a connection gives a nonce when it opens, and every frame is signed with that
- * nonce and its place in the order. Said again over the same connection it has an old place, over another the signature is not right.
+ * Replay protection: the receiver sends a nonce when a connection opens, and each frame's signature covers that nonce
+ * and a sequence number. A replayed frame has an old number on the same connection, and an invalid signature on any
+ * other.
  */
 import { randomBytes } from 'node:crypto';
 
 const NONCE_BYTES = 32;
 
-/** Where a frame stands: over which connection, and as the how-manieth. */
+/** A frame's position: the connection's nonce and the sequence number. */
 export interface FramePlace {
   readonly nonce: Uint8Array;
   readonly n: number;
@@ -21,26 +22,26 @@ export type FrameArguments = [
   run: Uint8Array,
 ];
 
-/** A content on its way in a frame: its bytes, a token, or nothing where the receiver has been brought it before. */
+/** A content in a frame: its bytes, a download token, or null if the receiver already has it. */
 export type Carried = Uint8Array | string | null;
 
-/** What stands in a frame for a content: how many of the bytes that follow are its own, a token, or nothing. */
+/** A content's descriptor in a frame: its length in the payload, a download token, or null. */
 export type Mark = number | string | null;
 
-/** What is to be said, to be signed when it is known where it stands. */
+/** An outgoing message. It is signed once its sequence number is known. */
 export interface Parcel {
   readonly bytes: Uint8Array;
   readonly contents: Carried[];
 }
 
-/** Contents as they go in a frame, in one run of bytes: socket.io breaks off a connection over which more than ten pieces come at once. */
+/** Concatenates a frame's contents, because socket.io drops a connection on more than ten binary attachments. */
 export function joinContents(contents: readonly Carried[]): [marks: Mark[], run: Uint8Array] {
   const pieces = contents.filter((content) => content instanceof Uint8Array);
   const marks = contents.map((content) => (content instanceof Uint8Array ? content.length : content));
   return [marks, pieces.length === 1 ? pieces[0]! : Buffer.concat(pieces)];
 }
 
-/** The contents of a frame, each with bytes of its own; null if it is no such frame. */
+/** Splits a frame's payload into separate buffers. Returns null if the frame is malformed. */
 export function splitContents(marks: unknown, run: unknown): unknown[] | null {
   if (!Array.isArray(marks) || !(run instanceof Uint8Array)) return null;
   let at = 0;
@@ -55,7 +56,7 @@ export function splitContents(marks: unknown, run: unknown): unknown[] | null {
   return areLengths && at === run.length ? contents : null;
 }
 
-/** The speaking end of a connection. */
+/** The sending end of a connection. */
 export class Speaker {
   private readonly nonce: Uint8Array;
   private n = 0;
@@ -69,7 +70,7 @@ export class Speaker {
   }
 }
 
-/** The hearing end of a connection. */
+/** The receiving end of a connection. */
 export class Hearer {
   readonly nonce: Uint8Array = randomBytes(NONCE_BYTES);
   private last = 0;
@@ -78,7 +79,7 @@ export class Hearer {
     return { nonce: this.nonce, n };
   }
 
-  /** False if a frame with this place, or a later one, has been heard. */
+  /** Returns false if a frame with this or a later sequence number was already received. */
   admits(n: number): boolean {
     if (n <= this.last) return false;
     this.last = n;
@@ -86,7 +87,7 @@ export class Hearer {
   }
 }
 
-/** A nonce as the other side sent it, as bytes or in hexadecimal digits, or null if it is none. */
+/** Parses a nonce from bytes or hexadecimal digits. Returns null if it is invalid. */
 export function readNonce(sent: unknown): Uint8Array | null {
   const bytes = typeof sent === 'string' ? Buffer.from(sent, 'hex') : sent;
   return bytes instanceof Uint8Array && bytes.length === NONCE_BYTES ? bytes : null;

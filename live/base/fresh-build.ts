@@ -1,35 +1,32 @@
-/**
- * Run from sources, nodes and their threads are started from what was compiled, which takes a third of the time; but only if that is of
- * these very sources.
- */
+/** When running from source, starts nodes and threads from an up-to-date build, which is three times faster. */
 import { createHash } from 'node:crypto';
 import { readFileSync, statSync, writeFileSync } from 'node:fs';
 
-/** Where `npm run build` puts what it compiles. */
+/** Output folder of `npm run build`. */
 const BUILD = new URL('../../dist/', import.meta.url);
 
-/** Each source of a build, by its path from there, with the SHA-256 of what was compiled. */
+/** The SHA-256 of each compiled source file, by path relative to the build. */
 type Sources = Readonly<Record<string, string>>;
 
 const NOTE = 'sources.json';
 
-/** Notes in a build that was compiled just now of which sources it is; not of those that were changed since it `began`. */
+/** Records the source hashes of a new build. Files modified after `beganMs` are recorded as stale. */
 export function noteSources(build: URL, beganMs: number): void {
   const info = readFileSync(new URL('build.tsbuildinfo', build), 'utf8');
   const { fileNames } = JSON.parse(info) as { readonly fileNames: readonly string[] };
   const sources: Record<string, string> = {};
   for (const name of fileNames) {
-    // Declarations are those of packages, which change with the lock file only, and most of the list.
+    // Declaration files make up most of the list. They belong to packages and change only with the lock file.
     if (/\.d\.[cm]?ts$/.test(name)) continue;
     const file = new URL(name, build);
-    // File systems tell the time some milliseconds late.
+    // File timestamps lag by a few milliseconds.
     const isSettled = statSync(file).mtimeMs < beganMs - 20;
     sources[name] = isSettled ? hashSource(file) : 'changed while it was compiled';
   }
   writeFileSync(new URL(NOTE, build), JSON.stringify(sources));
 }
 
-/** Whether each source that a build was compiled from is still what it was then. False if there is no build. */
+/** Returns true if the build exists and none of its sources has changed. */
 export function isFresh(build: URL): boolean {
   try {
     const sources = JSON.parse(readFileSync(new URL(NOTE, build), 'utf8')) as Sources;
@@ -45,14 +42,13 @@ function hashSource(file: URL): string {
 
 let known: boolean | null = null;
 
-/** The same of this checkout's build; looked up once in a process. */
 function isBuildFresh(): boolean {
   return (known ??= isFresh(BUILD));
 }
 
 /**
- * Where a program of `live/` lies that is to be a process or a thread of its own, as `pilot/node-process`. The compiler rewrites imports
- * from .ts to .js, but not URLs.
+ * Returns the URL of a process or thread entry point in `live/`, e.g. `pilot/node-process`. The compiler rewrites
+ * imports from .ts to .js, but not URLs.
  */
 export function findProgram(name: string): URL {
   if (!import.meta.url.endsWith('.ts')) return new URL(`../${name}.js`, import.meta.url);

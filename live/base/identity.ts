@@ -1,9 +1,7 @@
 /**
- * Who a node is: its root key, and the pure functions on ids, hashes and signatures that its steps are lent.
- *
- * An id is the hash of a public key, so whoever is shown a key can tell whether it is that of an id. Every signature
- * therefore travels with the key that made it: documents and frames of nodes never heard of before can be checked, and no
- * table of keys need be kept or agreed upon.
+ * Node identity: the root key, and the id, hash and signature functions that the core uses. An id is the hash of a
+ * public key, and every signature carries its key. A node can therefore verify documents and frames from unknown nodes
+ * without a shared key table.
  */
 import {
   createHash,
@@ -22,22 +20,22 @@ import type { FramePlace } from './frames.ts';
 
 const KEY_FILE = 'key.pem';
 const USER_FOLDER = 'user';
-/** Told apart, so that no signature on a document can be taken for one on a frame of the transport. */
+/** Domain separation: a signature of one kind is never valid as another kind. */
 const DOCUMENT_DOMAIN = Buffer.from('watershed document\0');
 const FRAME_DOMAIN = Buffer.from('watershed frame\0');
 const HELLO_DOMAIN = Buffer.from('watershed hello\0');
 const REQUEST_DOMAIN = Buffer.from('watershed request\0');
-/** Ids that a node gives numbers to at most; whoever names more is refused. Strangers may name so many of them. */
+/** Size limit of a node's id table, and the part of it that unauthorised peers may fill. */
 export const MAX_PEERS = 65_536;
 export const MAX_STRANGERS = 16_384;
-/** Public keys that are held ready for the next signature; the one that was used longest ago makes room. */
+/** Size of the LRU cache of parsed public keys. */
 const MAX_KEYS_READY = 4_096;
-/** Between a signature and the public key that made it, in base64 and base64url. */
+/** Separates a signature (base64) from its public key (base64url). */
 const KEY_MARK = '.';
 /** 32 bytes in base64url. */
 const PUBLIC_KEY = /^[A-Za-z0-9_-]{43}$/;
 
-/** A root key. The private half stays in this record and in its file, mode 0600. */
+/** A root key. The private key is stored only here and in its file, which has mode 0600. */
 export interface Identity {
   /** SHA-256 of the raw public key, 64 hexadecimal digits (R4-3). */
   readonly id: string;
@@ -46,31 +44,30 @@ export interface Identity {
   readonly privateKey: KeyObject;
 }
 
-/** What everyone may know of a node, an attestor, an operator or the user of a gateway. */
+/** Public information about a node, attestor, operator or gateway user. */
 export interface RosterEntry {
   readonly id: string;
   readonly name: string;
-  /** The cluster it belongs to. */
   readonly cluster: string;
   readonly publicKey: string;
 }
 
-/** The key of whoever asks through a gateway over HTTP, in the folder of the gateway: one user for each gateway. */
+/** Opens the key of a gateway's default user, on whose behalf the gateway sends unsigned HTTP requests. */
 export function openUser(gatewayFolder: string): Identity {
   return openIdentity(join(gatewayFolder, USER_FOLDER));
 }
 
-/** The id of whoever runs a node, inside its process. */
+/** Returns the id of a node's in-process operator console. */
 export function idOfConsole(nodeId: string): string {
   return hashBytes(`console of ${nodeId}`);
 }
 
-/** Names by id, for people. */
+/** Returns display names by id. */
 export function namesOf(roster: readonly RosterEntry[]): Map<string, string> {
   return new Map(roster.map(({ id, name }) => [id, name]));
 }
 
-/** There is no key where one is to be, or what lies there is none. */
+/** A key file is missing or invalid. */
 export class KeyFault extends Error {
   override readonly name = 'KeyFault';
 }
@@ -80,14 +77,14 @@ export function openIdentity(folder: string): Identity {
   const path = join(folder, KEY_FILE);
   if (!existsSync(path)) {
     makeFolderDurably(folder, 0o700);
-    // Another process may have been quicker: then its key is the one.
+    // If another process creates the key first, its key is used.
     const pem = makePrivateKey().export({ type: 'pkcs8', format: 'pem' });
     writeOnceDurably(path, pem, 0o600);
   }
   return readIdentity(folder);
 }
 
-/** Reads the root key of a folder. Throws KeyFault if there is none: for whoever is somebody already. */
+/** Reads an existing root key. Throws KeyFault if the folder has none. */
 export function readIdentity(folder: string): Identity {
   const path = join(folder, KEY_FILE);
   if (!existsSync(path)) throw new KeyFault(`${folder}: there is no ${KEY_FILE} in this folder`);
@@ -98,7 +95,7 @@ export function hasIdentity(folder: string): boolean {
   return existsSync(join(folder, KEY_FILE));
 }
 
-/** Of somebody who is nobody in particular: it is written nowhere. */
+/** Creates a temporary identity that is never stored. */
 export function passingIdentity(): Identity {
   return identityOf(makePrivateKey());
 }
@@ -118,7 +115,7 @@ function readPrivateKey(path: string): KeyObject {
   try {
     key = createPrivateKey(pem);
   } catch {
-    // What the library says of it helps nobody.
+    // The library's message is unhelpful, so a clearer one is thrown below.
   }
   if (key?.asymmetricKeyType !== 'ed25519')
     throw new KeyFault(`${path}: a private Ed25519 key is expected, as PEM, without a passphrase`);
@@ -139,7 +136,7 @@ export function signHash(identity: Identity, hash: string): string {
   return sign(null, message, identity.privateKey).toString('base64') + KEY_MARK + identity.publicKey;
 }
 
-/** Signs the bytes of an envelope for its place on the way to another node: 64 bytes. */
+/** Signs an envelope together with its position on the connection. Returns 64 bytes. */
 export function signFrame(identity: Identity, place: FramePlace, bytes: Uint8Array): Buffer {
   return sign(null, frameMessage(place, bytes), identity.privateKey);
 }
@@ -150,7 +147,7 @@ function frameMessage({ nonce, n }: FramePlace, bytes: Uint8Array): Buffer {
   return Buffer.concat([FRAME_DOMAIN, nonce, order, bytes]);
 }
 
-/** Answers a challenge: that this is the key of whoever listens at the address. */
+/** Signs a challenge to prove that this key belongs to the node at the address. */
 export function signHello(identity: Identity, challenge: Uint8Array, address: string): Buffer {
   return sign(null, helloMessage(challenge, address), identity.privateKey);
 }
@@ -159,7 +156,7 @@ function helloMessage(challenge: Uint8Array, address: string): Buffer {
   return Buffer.concat([HELLO_DOMAIN, challenge, Buffer.from(address)]);
 }
 
-/** Signs what somebody asks over HTTP: 64 bytes. */
+/** Signs an HTTP request. Returns 64 bytes. */
 export function signRequest(identity: Identity, text: string): Buffer {
   return sign(null, requestMessage(text), identity.privateKey);
 }
@@ -168,21 +165,20 @@ function requestMessage(text: string): Buffer {
   return Buffer.concat([REQUEST_DOMAIN, Buffer.from(text)]);
 }
 
-/** More ids were named than a node gives numbers to. */
 export class PeerTableFull extends Error {
   override readonly name = 'PeerTableFull';
 }
 
-/** Numbers for ids, in the order in which they are met. */
+/** Assigns peer numbers to ids in order of first appearance. */
 export class LiveIds implements Pure {
   private readonly ids: string[] = [];
   private readonly ranks: number[] = [];
   private readonly numbers = new Map<string, Peer>();
   private readonly onRoster = new Set<string>();
-  /** By public key, the one used last at the end. */
+  /** Parsed keys by public key, least recently used first. */
   private readonly keys = new Map<string, KeyObject>();
   private strangers = 0;
-  /** The same numbers, for reading what strangers say: beyond their share of the table nothing new that they name is taken. */
+  /** The same table, for decoding messages from unauthorised peers. It rejects new ids beyond their quota. */
   readonly forStrangers: Ids = {
     idOf: (peer) => this.idOf(peer),
     rank: (peer) => this.rank(peer),
@@ -204,12 +200,12 @@ export class LiveIds implements Pure {
     return id;
   }
 
-  /** Every id that has a number, in the order of these. */
+  /** All known ids, ordered by peer number. */
   get all(): string[] {
     return this.ids.slice();
   }
 
-  /** Throws PeerTableFull when an id is new and the table is at its bound. */
+  /** Throws PeerTableFull if the id is new and the table is full. */
   peerOf(id: string): Peer {
     const known = this.numbers.get(id);
     if (known !== undefined) return known;
@@ -248,7 +244,7 @@ export class LiveIds implements Pure {
     return this.check(publicKey, requestMessage(text), signature);
   }
 
-  /** The number of an id, or null if it was never named. */
+  /** Returns the peer number of an id, or null if the id is unknown. */
   find(id: string): Peer | null {
     return this.numbers.get(id) ?? null;
   }

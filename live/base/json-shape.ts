@@ -1,4 +1,4 @@
-/** Values of the core's shapes as JSON, with names or ids in place of a driver's numbers for peers. */
+/** Converts a value of a core shape to JSON, replacing peer numbers with names or ids. */
 import { isUtf8 } from 'node:buffer';
 import type { Ids, Peer } from '../../core/kernel/peers.ts';
 import type { Ref, Shape } from '../../core/kernel/shape.ts';
@@ -31,12 +31,12 @@ function write(shape: Shape, value: unknown, nameOf: (peer: Peer) => string): un
   }
 }
 
-/** What a file says is not what was expected there. */
+/** JSON input does not have the expected structure. */
 export class JsonFault extends Error {
   override readonly name = 'JsonFault';
 }
 
-/** Reads JSON that came as bytes. Throws JsonFault, calling it `what`, if it is none, or not in UTF-8: other letters would be misread. */
+/** Parses UTF-8 JSON. Throws JsonFault, naming the input as `what`, on bad syntax or another encoding. */
 export function parseJson(bytes: Uint8Array, what: string): unknown {
   if (!isUtf8(bytes)) throw new JsonFault(`${what} is not in UTF-8`);
   try {
@@ -46,7 +46,7 @@ export function parseJson(bytes: Uint8Array, what: string): unknown {
   }
 }
 
-/** Reads what `toJson` wrote with ids for names. Throws JsonFault, naming the place. */
+/** Parses the output of `toJson`, in which peers are ids. Throws JsonFault with the path of the bad field. */
 export function fromJson<T>(shape: Shape<T>, json: unknown, ids: Ids, place: string): T {
   return read(shape as Shape, json, ids, place) as T;
 }

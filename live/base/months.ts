@@ -1,9 +1,9 @@
-/** Months by which people are billed, as they write them: `2026-12`; where a month has another length, by its number. */
+/** Billing months are written as `2026-12`, or as a plain number if the cluster has a custom month length. */
 import type { Billing } from '../../core/economy/billing/calendar.ts';
 
 const CALENDAR = /^(\d{4})-(0[1-9]|1[0-2])$/;
 
-/** Null: that is none. */
+/** Returns null if the text is not a month. */
 export function readMonth({ billingMonthUs }: Billing, text: string): number | null {
   if (billingMonthUs > 0) return /^\d{1,12}$/.test(text) ? Number(text) : null;
   const [, year, month] = CALENDAR.exec(text) ?? [];

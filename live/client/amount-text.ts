@@ -1,4 +1,4 @@
-/** Amounts of money as people type and read them, in millionths. */
+/** Parses and formats amounts of money, which are stored in millionths of a currency unit. */
 import { DECIMALS, parseAmount, splitAmount } from '../../sim/scenario/amounts.ts';
 import { isAmbiguous } from '../../sim/scenario/numbers.ts';
 
@@ -10,7 +10,7 @@ export function readAmount(text: string, currency: string): number {
   return parseAmount(text, currency).micros;
 }
 
-/** `1,234.50 EUR`: two decimals, or as many as there are; never so that it could be read as another amount. */
+/** Formats an amount as `1,234.50 EUR`, with at least two decimals. Adds a zero if the result would be ambiguous. */
 export function sayAmount(micros: number, currency: string): string {
   const [whole = '', fraction = ''] = decimalOf(Math.abs(micros)).split('.');
   const isDoubtful = isAmbiguous(`${whole}.${fraction}`);
@@ -23,7 +23,7 @@ export function groupDigits(whole: string): string {
   return whole.replace(/\B(?=(\d{3})+$)/g, ',');
 }
 
-/** Without thousands, for programs: `-1234.50`. */
+/** Formats an amount for programs, without grouping: `-1234.50`. */
 export function decimalOf(micros: number): string {
   const digits = String(Math.abs(micros)).padStart(DECIMALS + 1, '0');
   const fraction = digits.slice(-DECIMALS).replace(/0{1,4}$/, '');

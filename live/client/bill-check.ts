@@ -1,4 +1,4 @@
-/** Whoever has receipts and the tariff works out a bill alone, and compares it with what the cluster says (R2-8). */
+/** Recomputes a bill from receipts and tariffs, and compares it with the cluster's bill (R2-8). */
 import { billOf, type Bill } from '../../core/economy/billing/bill.ts';
 import {
   paymentShape,
@@ -17,7 +17,7 @@ import { fieldsOf, fromJson, JsonFault } from '../base/json-shape.ts';
 import { readReceipt } from './receipts.ts';
 import { NO_LEDGER_DOCUMENT, readToldMoney, type ToldMoney } from './ledger-client.ts';
 
-/** What a cluster says that one use has cost. */
+/** The cluster's charge for one usage record. */
 export interface ToldLine {
   readonly id: string;
   readonly wallUs: number;
@@ -32,7 +32,7 @@ export interface ToldBill {
   readonly lines: readonly ToldLine[];
 }
 
-/** As `/v1/bill` and `/v1/receipts` answer, and `receipts --export` writes. */
+/** An account, as returned by `/v1/bill` and `/v1/receipts` and written by `receipts --export`. */
 export interface ToldAccount extends ToldMoney {
   readonly subscriber: Peer;
   readonly subscriptions: readonly Subscription[];
@@ -81,24 +81,24 @@ function readBill(json: unknown, place: string): ToldBill {
   return { month, fixedMicros, micros, lines: read } as ToldBill;
 }
 
-/** Something that a person works out otherwise than the cluster says. */
+/** A line on which the recomputed bill and the cluster's bill differ. */
 export interface Difference {
   readonly wallUs: number;
   readonly what: 'no receipt' | 'not billed' | 'tokens' | 'price';
-  /** As the person has it, and as the cluster says; null: there is none. */
+  /** The recomputed line and the cluster's line, each null if absent. */
   readonly own: ToldLine | null;
   readonly told: ToldLine | null;
 }
 
 export interface CheckedBill {
   readonly month: number;
-  /** Null: a sum is beyond what can be counted exactly. */
+  /** Null if a sum is too large to compute exactly. */
   readonly own: Bill | null;
   readonly told: ToldBill | null;
   readonly differences: readonly Difference[];
 }
 
-/** Works out the bill of a month from receipts, by tariffs that may come from elsewhere. */
+/** Recomputes a month's bill from receipts. The tariffs may come from an independent source. */
 export function checkBill(
   ids: LiveIds,
   account: ToldAccount,
@@ -108,7 +108,7 @@ export function checkBill(
 ): CheckedBill {
   const { subscriber, subscriptions, billing } = account;
   const documents = subscriptions.map((subscription) => ({ ...NO_LEDGER_DOCUMENT, subscription }));
-  // Nobody is handed a receipt at the end of a day: of pods counts what their hosts have signed.
+  // Subscribers get no receipts for daily storage, so the records signed by pod hosts are used.
   const stored = account.receipts.filter(isOfPod);
   const own = [...receipts.filter((one) => !isOfPod(one)), ...stored].filter(
     (one) => one.subscriber === subscriber,

@@ -1,4 +1,4 @@
-/** A program with a key of its own that speaks with one node and listens nowhere: an operator's console, or a publisher. */
+/** A client, such as an operator's console or a publisher, that sends signed envelopes to one node. */
 import { io, type Socket } from 'socket.io-client';
 import { decodeEnvelope, Encoder } from '../../core/node/codec.ts';
 import { Envelope } from '../../core/kernel/envelope.ts';
@@ -18,22 +18,22 @@ export class CallFailed extends Error {
   override readonly name = 'CallFailed';
 }
 
-/** What a node says of itself to whoever asks over HTTP. */
+/** The description of a node that `/v1/node` returns. */
 export interface NodeCard {
   readonly name: string;
   readonly id: string;
   readonly cluster: string;
   readonly region: string;
   readonly types: readonly string[];
-  /** Of its boot, as the core knows it; 0: an earlier release does not say. */
+  /** 0 if the node runs an earlier release that does not report it. */
   readonly bootNumber: number;
-  /** Names of the models that are installed on it. */
+  /** Names of the installed models. */
   readonly models: readonly string[];
 }
 
 export class Caller {
   readonly identity: Identity;
-  /** Numbers of ids, as this program gives them. */
+  /** This client's table of peer numbers. */
   readonly ids: LiveIds;
   readonly url: string;
   readonly card: NodeCard;
@@ -44,7 +44,7 @@ export class Caller {
   private readonly timers = new Set<NodeJS.Timeout>();
   private nextN = 1;
 
-  /** Rejects if nobody answers at the address. */
+  /** Rejects if no node responds at the address. */
   static async open(address: string, identity: Identity, ids = new LiveIds([])): Promise<Caller> {
     const card = await readCard(address);
     const url = urlOf(address).href;
@@ -87,7 +87,7 @@ export class Caller {
     socket.on('envelope', (...frame: unknown[]) => this.hear(frame));
   }
 
-  /** Says what has no answer. */
+  /** Sends a message without waiting for a reply. */
   say(kind: number, body: unknown, contents: Carried[] = []): number {
     const envelope = new Envelope();
     const n = this.nextN++;
@@ -104,7 +104,7 @@ export class Caller {
     return n;
   }
 
-  /** The body of the answer. Rejects with what the node refuses, or if it says nothing in time. */
+  /** Sends a request and resolves to the reply's body. Rejects on refusal or timeout. */
   ask<T>(
     kind: number,
     body: unknown,
@@ -132,7 +132,7 @@ export class Caller {
     });
   }
 
-  /** What has not been answered is waited for no longer, and never ends. */
+  /** Disconnects. Pending requests never settle. */
   close(): void {
     for (const timer of this.timers) clearTimeout(timer);
     this.socket.disconnect();
@@ -150,7 +150,7 @@ export class Caller {
   }
 }
 
-/** Who the node at an address says that it is. Rejects if none answers there. */
+/** Fetches a node's description. Rejects if no node responds. */
 export async function readCard(address: string): Promise<NodeCard> {
   const answer = await readFrom(address, '/v1/node');
   const { manifest, bootNumber = 0 } = answer as { manifest?: NodeCard; bootNumber?: number };
@@ -169,7 +169,7 @@ export async function readCard(address: string): Promise<NodeCard> {
   };
 }
 
-/** What a node answers to whoever asks over HTTP. Rejects if none answers, or with something else than JSON. */
+/** Fetches JSON from a node. Rejects if the node is unreachable or the response is not JSON. */
 export async function readFrom(address: string, path: string): Promise<Record<string, unknown>> {
   const answer = await fetchFrom(address, path, { signal: AbortSignal.timeout(CONNECT_MS) });
   try {
@@ -179,7 +179,7 @@ export async function readFrom(address: string, path: string): Promise<Record<st
   }
 }
 
-/** As `fetch`; rejects in words if nobody answers. */
+/** Like `fetch`, but rejects with a readable CallFailed. */
 export async function fetchFrom(address: string, path: string, init: RequestInit): Promise<Response> {
   try {
     return await fetch(new URL(path, urlOf(address)), init);

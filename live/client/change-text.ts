@@ -1,4 +1,4 @@
-/** What a proposal would change, and the numbers of tracks, as people write and read them. */
+/** Parses and formats the changes in a proposal and the settings of voting tracks. */
 import {
   CHANGES,
   numberOfChange,
@@ -24,7 +24,7 @@ function unitOf(name: string): Unit {
   return name === 'endsEarly' ? 'flag' : 'count';
 }
 
-/** What is typed for each unit; null: that is none. */
+/** A parser for each unit. It returns null for invalid text. */
 const READERS: Record<Unit, { readonly expected: string; read(text: string): number | null }> = {
   us: { expected: DURATION.expected, read: (text) => parseQuantity(DURATION, text) },
   ppm: { expected: SHARE.expected, read: (text) => parseQuantity(SHARE, text) },
@@ -49,7 +49,7 @@ export function sayNumber(value: number, unit: Unit): string {
 export function sayDuration(us: number): string {
   if (us === NEVER_US) return 'for good';
   if (us >= DAY_US && us % DAY_US === 0) return `${us / DAY_US}d`;
-  // Fractions of a second come of proportions, and nobody minds them.
+  // Long durations are rounded, because their fractions of a second only result from scaling.
   return formatDuration(us > 10 * SECOND_US ? Math.round(us / SECOND_US) * SECOND_US : us);
 }
 
@@ -57,7 +57,7 @@ function wordOfField(field: string): string {
   return Object.entries(TRACK_FIELDS).find(([, name]) => name === field)?.[0] ?? field;
 }
 
-/** `policy.ballot=3d`: which field of which track, and what it is to be. Throws RangeError. */
+/** Parses a track setting such as `policy.ballot=3d`. Throws RangeError. */
 export function readTrackRule(text: string): { track: string; word: string; field: string; value: number } {
   const [, track, word, value] = /^([^.=]+)\.([^.=]+)=(.+)$/.exec(text) ?? [];
   if (track === undefined || word === undefined || value === undefined)
@@ -79,7 +79,7 @@ export function hintOf(word: string, known: readonly string[]): string {
   return near === null ? `; there are ${known.join(', ')}` : `: do you mean ${near}?`;
 }
 
-/** `heartbeat` for heartbeatUs, as scenarios have it. */
+/** Returns a parameter's scenario key, e.g. `heartbeat` for heartbeatUs. */
 export function wordOfParameter(name: string): string {
   return name.replace(/(Us|Ppm)$/, '');
 }
@@ -92,7 +92,7 @@ function changeOf(what: ChangeName, fields: Partial<Change>): Change {
   return { what: numberOfChange(what), name: '', value: null, subject: null, teller: null, ...fields };
 }
 
-/** An operator to be, as it has written itself down. */
+/** The application of a prospective operator. */
 export interface Candidate {
   readonly name: string;
   readonly operator: string;
@@ -100,7 +100,7 @@ export interface Candidate {
   readonly boot: number;
 }
 
-/** What somebody wants changed, as typed. */
+/** The requested changes, as typed on the command line. */
 export interface WantedChanges {
   readonly set?: readonly string[];
   readonly admit?: readonly Candidate[];
@@ -159,7 +159,7 @@ function readParameter(text: string): Change {
       `there is no parameter ${word}${near === null ? '; settings --all lists them' : `: do you mean ${near}?`}`,
     );
   }
-  // As each node was configured.
+  // `default` restores each node's configured value.
   if (value === 'default') return changeOf('parameter', { name });
   return changeOf('parameter', { name, value: readNumber(value, PARAMETERS[name].unit, word) });
 }
@@ -177,7 +177,7 @@ function splitAt(text: string, example: string): [string, string] {
   return [text.slice(0, at), text.slice(at + 1)];
 }
 
-/** What a change sets something to. */
+/** Formats the new value of a change. */
 export function sayValue({ what, name, value }: Change): string {
   const change = CHANGES[what]!;
   if (value === null) return 'as it was configured';
@@ -186,7 +186,7 @@ export function sayValue({ what, name, value }: Change): string {
   return change === 'threshold' ? String(value) : value === 1 ? 'on' : 'off';
 }
 
-/** What a change does, in words. */
+/** Describes a change for display. */
 export function sayChange(change: Change, log: DecisionLog): string {
   const { what, name, value, subject, teller } = change;
   const whom = subject === null ? '' : name || log.callOperator(subject);

@@ -1,4 +1,4 @@
-/** The charter of a cluster while its operators sign it: a file that goes round, or one at each of them. */
+/** A charter that is collecting signatures. Operators pass one file around, or sign copies that are merged later. */
 import { NO_DOCUMENT } from '../../core/governance/documents/archive.ts';
 import { CLUSTER, documentShape, type Charter } from '../../core/governance/documents/documents.ts';
 import { nameOf } from '../../core/governance/documents/hashes.ts';
@@ -20,10 +20,10 @@ import { DecisionLog, readDocument } from './decision-log.ts';
 export class CharterDraft {
   readonly log: DecisionLog;
   readonly charter: Charter;
-  /** What the file says besides. */
+  /** The file's other fields. */
   private readonly told: Record<string, unknown>;
 
-  /** @param told what a node has said of a cluster without a charter, or the file. Throws JsonFault if there is none in it. */
+  /** @param told a node's decision log or a draft file. Throws JsonFault if neither it nor `charter` gives a charter. */
   constructor(told: unknown, ids: LiveIds, what: string, charter?: Charter) {
     this.told = fieldsOf(told, what);
     this.log = new DecisionLog(told, ids, what);
@@ -34,7 +34,7 @@ export class CharterDraft {
     this.charter = found;
   }
 
-  /** One that nobody has signed. `tellers` count for operators, in the order of these. @param log what was read from `told` */
+  /** Creates an unsigned draft. `tellers` holds each operator's validator, in operator order, and `log` is `told` parsed. */
   static draft(
     told: Record<string, unknown>,
     { ids, genesis: founding, wallUs }: DecisionLog,
@@ -54,7 +54,7 @@ export class CharterDraft {
     return new CharterDraft({ format: 1, node, wallMs, genesis, ...more }, ids, 'answer', charter);
   }
 
-  /** Operators who have really signed it. */
+  /** Operators with a valid signature. */
   get signers(): Peer[] {
     const { ids, genesis } = this.log;
     return genesis.operators.filter((operator) =>
@@ -68,7 +68,7 @@ export class CharterDraft {
     return this.signers.length === this.log.genesis.operators.length;
   }
 
-  /** Throws RangeError for whoever is none of its operators. */
+  /** Throws RangeError if the key does not belong to a founding operator. */
   signedBy(identity: Identity): CharterDraft {
     const { ids, genesis } = this.log;
     const operator = ids.peerOf(identity.id);
@@ -77,7 +77,7 @@ export class CharterDraft {
     return this.with([{ operator, signature: signHash(identity, this.name) }]);
   }
 
-  /** With what others have signed in files of their own. Throws RangeError if that is another charter. */
+  /** Merges the signatures from another copy. Throws RangeError if that copy is a different charter. */
   join(other: CharterDraft, what: string): CharterDraft {
     if (other.name !== this.name)
       throw new RangeError(`${what} is another charter: all sign copies of one file`);
@@ -104,7 +104,7 @@ export class CharterDraft {
   }
 }
 
-/** The usual tracks with ballots of another length, if one is given, and with rules as `policy.quorum=40%`. Throws RangeError. */
+/** Returns the default tracks, with an optional ballot duration and rules such as `policy.quorum=40%`. */
 export function tracksWith(ballot: number | undefined, rules: readonly string[]): Track[] {
   const names = CLUSTER_TRACKS.map(({ name }) => name);
   const said = rules.map(readTrackRule);

@@ -1,4 +1,4 @@
-/** A tester's way to a live node: keys of its own, envelopes over sockets, and nothing that the node does not tell anybody. */
+/** Connects the conformance tester to a live node, using its own keys and only the node's public interfaces. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { createServer, type Server } from 'node:http';
 import { isIPv6, type AddressInfo } from 'node:net';
@@ -20,22 +20,22 @@ import { CallFailed, readFrom } from './caller.ts';
 import { DecisionLog } from './decision-log.ts';
 
 export interface ConformTarget {
-  /** Where the node under test listens: `host:port`, or a URL. */
+  /** Address of the node under test: `host:port` or a URL. */
   readonly address: string;
-  /** Under which name or address of this machine the node can call back. */
+  /** The name or address at which the node can reach this machine. */
   readonly host: string;
-  /** Folders with the keys of operators who take part, and of a publisher whom the node knows. */
+  /** Key folders of participating operators, and of a publisher that the node trusts. */
   readonly operators: readonly string[];
   readonly publisher: string | null;
 }
 
-/** An answer may be there at once. */
+/** Polling interval. It is short because replies can be immediate. */
 const LOOK_US = 10_000;
-/** What is said over one connection is heard in the order in which it was said. */
+/** Time allowed for delivery. It can be short because a connection delivers messages in order. */
 const HEARD_US = 100_000;
 const SILENT_MS = 30_000;
 
-/** It cannot even be spoken with. */
+/** The tester cannot communicate with the node. */
 export class ConformError extends Error {
   override readonly name = 'ConformError';
 }
@@ -46,10 +46,10 @@ export interface LiveWire extends Wire {
   close(): Promise<void>;
 }
 
-/** @throws ConformError if nobody proves to listen there, or a port cannot be had */
+/** @throws ConformError if no node authenticates at the address, or the tester cannot open a port */
 export async function openLiveWire(target: ConformTarget): Promise<LiveWire> {
   const { address, host } = target;
-  // A folder without a key is told before anybody is asked.
+  // Read the keys first, so that a missing key is reported before any network access.
   const operatorKeys = target.operators.map(readIdentity);
   const publisher = target.publisher === null ? null : readIdentity(target.publisher);
   const ids = new LiveIds([]);
@@ -58,7 +58,7 @@ export async function openLiveWire(target: ConformTarget): Promise<LiveWire> {
   const { id, url } = found;
   const known = await readOperators(url);
   const isOperator = (key: Identity): boolean => known?.includes(key.id) ?? true;
-  // A key that is named twice signs once.
+  // A key that is listed twice signs once.
   const hands = new Map(operatorKeys.filter(isOperator).map((key) => [key.id, key]));
   const folder = mkdtempSync(join(tmpdir(), 'watershed-tester-'));
   const contents = new Contents();
@@ -105,7 +105,7 @@ export async function openLiveWire(target: ConformTarget): Promise<LiveWire> {
   };
 }
 
-/** If none come, the reason stands in their place and fails the check: the test goes on, so that the test node leaves. */
+/** On failure, returns the error text. That fails the check but lets the test continue and remove its test node. */
 async function readMetrics(url: string): Promise<string> {
   try {
     const { bytes } = await exchange(new URL('/metrics', url).href, {}, { silentMs: SILENT_MS });
@@ -116,7 +116,7 @@ async function readMetrics(url: string): Promise<string> {
   }
 }
 
-/** Ids of those who admit nodes there; null if the node does not say, which the protocol does not ask of it. */
+/** Returns the ids of the cluster's operators, or null if the node does not list them, which is optional. */
 async function readOperators(url: string): Promise<string[] | null> {
   try {
     const { authority, ids } = new DecisionLog(await readFrom(url, '/v1/decisions'), new LiveIds([]), url);
@@ -127,12 +127,12 @@ async function readOperators(url: string): Promise<string[] | null> {
   }
 }
 
-/** Readable, and other for each seed. */
+/** Returns readable text that differs for each seed. */
 function makeText(sizeBytes: number, seed: number): Buffer {
   return Buffer.from(`conformance ${seed} `.padEnd(sizeBytes, 'water ').slice(0, sizeBytes));
 }
 
-/** The least graph that an accelerator loads, made so long by what it says of itself. */
+/** Returns the smallest graph that an accelerator loads, padded to size through its description. */
 function makeModel(version: number, sizeBytes: number): Uint8Array {
   const shape = ['batch', FEATURE_COUNT];
   const encode = (description: string): Uint8Array =>
@@ -145,7 +145,7 @@ function makeModel(version: number, sizeBytes: number): Uint8Array {
       nodes: [{ name: 'squash', operator: 'Tanh', inputs: [INPUT_NAME], outputs: ['output'] }],
     });
   const text = makeText(sizeBytes, version).toString();
-  // All else takes as many bytes whatever the text is, but for how its length is written.
+  // The overhead is constant, apart from the encoded length of the text.
   const rest = encode(text).length - sizeBytes;
   return encode(text.slice(0, sizeBytes - rest));
 }
@@ -171,7 +171,7 @@ function operatorOver(mouth: LiveMouth, target: number): Operator {
   };
 }
 
-/** Who speaks with the key of an identity; with `host` it can be called back, too. */
+/** An endpoint that signs messages with one identity. Given a `host`, it also accepts connections. */
 class LiveMouth implements Mouth {
   readonly peer: number;
   readonly address: string;

@@ -1,4 +1,4 @@
-/** What operators of a cluster have decided and have yet to decide: read from a node or a file, and checked as nodes check it. */
+/** A cluster's decisions and open proposals, read from a node or a file and verified by the same rules as on a node. */
 import { tariffShape, type Tariff } from '../../core/economy/ledger/documents.ts';
 import { nameOf as nameOfEntry } from '../../core/economy/ledger/names.ts';
 import { NO_DOCUMENT, openArchive, type Archive } from '../../core/governance/documents/archive.ts';
@@ -21,29 +21,29 @@ import type { LiveIds } from '../base/identity.ts';
 import { fieldsOf, fromJson, JsonFault } from '../base/json-shape.ts';
 import { findNamed } from './name-matching.ts';
 
-/** An entry of the chain, and the chain as it was before. */
+/** A decision, with the state of the log before it. */
 export interface DecidedStep {
   readonly height: number;
   readonly decision: Decision;
   readonly before: Chain;
 }
 
-/** A document that does not hold, and why. */
+/** An invalid document and the reason. */
 export interface LogFault {
   readonly what: string;
   readonly reason: string;
 }
 
-/** Letters of a proposal's name that people type: as many as tell it from all others, and no fewer. */
+/** Minimum length of an abbreviated proposal hash. */
 const LEAST_LETTERS = 4;
 
 export class DecisionLog {
   readonly ids: LiveIds;
-  /** Who has told it, and when by its clock. */
+  /** The node that supplied the log, and its wall clock at that time. */
   readonly node: string;
   readonly wallUs: number;
   readonly genesis: Genesis;
-  /** Null: the operators have no charter yet. */
+  /** Null if the cluster has no charter yet. */
   readonly archive: Archive | null = null;
   readonly steps: readonly DecidedStep[] = [];
   readonly faults: readonly LogFault[];
@@ -51,7 +51,7 @@ export class DecisionLog {
   readonly tariffs = new Map<string, { readonly tariff: Tariff; readonly fromWallUs: number | null }>();
   private readonly names: Readonly<Record<string, unknown>>;
 
-  /** Throws JsonFault if that is not what nodes tell and files hold. */
+  /** Throws JsonFault if the JSON is not a decision log. */
   constructor(json: unknown, ids: LiveIds, what: string) {
     const { format, node, wallMs, genesis, names, documents, tariffs } = fieldsOf(json, what);
     if (format !== 1 || !Array.isArray(documents) || typeof wallMs !== 'number')
@@ -81,7 +81,7 @@ export class DecisionLog {
     this.steps = this.stepsOf(this.archive);
   }
 
-  /** By the rules by which a node takes them, which check all signatures and count again. */
+  /** Applies the documents as a node does, verifying all signatures and recounting the votes. */
   private takeAll(archive: Archive, documents: readonly GovernanceDocument[]): LogFault[] {
     const keeper = {
       ...{ pure: this.ids, archive, keep: () => undefined },
@@ -90,7 +90,7 @@ export class DecisionLog {
     const isFirst = ({ decision, proposal }: GovernanceDocument): boolean =>
       decision !== null || proposal !== null;
     const others = documents.filter(({ charter }) => charter === null);
-    // What others are about comes before them.
+    // Decisions and proposals go first, because other documents refer to them.
     return [...others.filter(isFirst), ...others.filter((one) => !isFirst(one))].flatMap((document) => {
       const reason = takeDocument(keeper, document);
       return reason === null ? [] : [{ what: describeSort(document), reason }];
@@ -106,28 +106,28 @@ export class DecisionLog {
     });
   }
 
-  /** Who admits nodes by now, and how many it takes: as the genesis record says, until operators decide otherwise. */
+  /** The current operators and admission threshold: the genesis record as amended by decisions. */
   get authority(): Genesis {
     if (this.archive === null) return this.genesis;
     const { terms, removedNodes } = findInForce(this.archive.chain, this.wallUs);
     return succeedGenesis(this.genesis, terms, removedNodes);
   }
 
-  /** What is to be decided, by name. */
+  /** Open proposals with their hashes, oldest first. */
   get proposals(): [name: string, proposal: Proposal][] {
     return [...(this.archive?.open ?? [])]
       .flatMap(([name, { proposal }]): [string, Proposal][] => (proposal === null ? [] : [[name, proposal]]))
       .sort(([, left], [, right]) => left.wallUs - right.wallUs);
   }
 
-  /** Entries after one that contradict each other, by name: neither is in force until operators have chosen. */
+  /** Conflicting decisions at the same height, with their hashes. None takes effect until the operators choose one. */
   get rivals(): [name: string, decision: Decision][] {
     if (this.archive === null) return [];
     const rivals = rivalsOf(this.archive);
     return rivals.length < 2 ? [] : rivals.map((one) => [nameOf(this.ids, 'entry', one.entry), one]);
   }
 
-  /** As many letters of the name of a proposal as tell it from all others. */
+  /** Returns the shortest unique prefix of a proposal's hash. */
   shortNameOf(name: string): string {
     const others = [...this.proposals.map(([one]) => one), ...(this.archive?.chain.outcomes.keys() ?? [])];
     let letters = LEAST_LETTERS;
@@ -143,7 +143,7 @@ export class DecisionLog {
     return callOperator(this, operator);
   }
 
-  /** By number or name. */
+  /** Finds an operator by number or name. */
   findOperator(word: string): Peer | undefined {
     const { operators } = this;
     // Reversed, so that the earliest operator of that name is found.
@@ -153,7 +153,7 @@ export class DecisionLog {
     );
   }
 
-  /** As whoever has told this calls it. */
+  /** Returns the node's name according to the supplier of the log. */
   callNode(node: Peer): string {
     const id = this.ids.idOf(node);
     const name = this.names[id];
@@ -161,7 +161,7 @@ export class DecisionLog {
   }
 }
 
-/** All who are or have been operators, in the order in which they came. */
+/** Returns all current and former operators, in order of admission. */
 function operatorsOf({ genesis, archive }: Pick<DecisionLog, 'genesis' | 'archive'>): Peer[] {
   const admitted = (archive?.chain.effects ?? [])
     .filter(({ change }) => CHANGES[change.what] === 'admit-operator')
@@ -170,7 +170,7 @@ function operatorsOf({ genesis, archive }: Pick<DecisionLog, 'genesis' | 'archiv
   return [...new Set([...genesis.operators, ...admitted])];
 }
 
-/** `operator 2`; or the name under which somebody was admitted. */
+/** Returns the name under which an operator was admitted, or a label such as `operator 2`. */
 export function callOperator(
   known: Pick<DecisionLog, 'ids' | 'genesis' | 'archive'>,
   operator: Peer,
@@ -187,7 +187,7 @@ export function readDocument(json: unknown, ids: LiveIds, place: string): Govern
   return fromJson(documentShape, { ...NO_DOCUMENT, ...fieldsOf(json, place) }, ids, place);
 }
 
-/** What a fault is about. */
+/** Names a document in an error report. */
 function describeSort(document: GovernanceDocument): string {
   const { decision } = document;
   if (decision !== null) return `decision ${decision.entry.height}`;

@@ -1,15 +1,15 @@
-/** Asks gateways over HTTP in a name of one's own: one after the other, until one has done it or said that it will not. */
+/** Sends a signed HTTP request to each gateway in turn, until one succeeds or refuses definitively. */
 import { ALLOWS_NOTHING } from '../../core/schema/location-policy.ts';
 import { exchange, ExchangeFault, type Answer, type Patience } from '../base/exchange.ts';
 import { authorize, MAX_CLOCK_ERROR_MS } from '../base/signed-request.ts';
 import { hashBytes, type Identity } from '../base/identity.ts';
 import { fieldsOf } from '../base/json-shape.ts';
 
-/** Why something was not done, as a gateway says it; or that none was heard. */
+/** A gateway refused the request, or no gateway responded. */
 export class GatewayRefused extends Error {
   override readonly name = 'GatewayRefused';
   readonly code: string;
-  /** It surely was not done and will not be. */
+  /** True if the request certainly had no effect and never will. */
   readonly definite: boolean;
   readonly retryable: boolean;
   readonly retryAfterMs: number;
@@ -46,34 +46,34 @@ export interface Call {
   readonly path: string;
   readonly body?: Uint8Array;
   readonly headers?: Readonly<Record<string, string>>;
-  /** What is for one gateway alone. */
+  /** Headers that differ by gateway. */
   readonly headersFor?: (gateway: Gateway) => Readonly<Record<string, string>>;
-  /** The Idempotency-Key; whatever changes something has one, so that asking again does no harm. */
+  /** The Idempotency-Key. Every mutating request has one, so that retries are safe. */
   readonly key?: string;
-  /** So long gateways are asked again and again, in ms. */
+  /** Total time allowed for retries. */
   readonly patienceMs: number;
-  /** How long a gateway is to wait for what is asked at most, in ms. Default 10,000. */
+  /** How long a gateway may wait for the result. Default 10,000. */
   readonly waitMs?: number;
-  /** A gateway that was too busy says so again to the same key, even once it has room. */
+  /** True if a gateway caches OVERLOADED under the idempotency key, so that retrying there cannot succeed. */
   readonly isRefusalCached?: boolean;
   /** Receives the response's body as it arrives. After the first data, the call is never retried. */
   readonly onData?: (data: Uint8Array) => void;
-  /** Why a gateway is not to be asked, or null. */
+  /** Returns a reason to skip a gateway, or null. */
   readonly findFault?: (gateway: Gateway) => string | null;
 }
 
 const DEFAULT_WAIT_MS = 10_000;
 const MAX_WAIT_MS = 60_000;
-/** For the way there and back, and for what a gateway does after its time is over. */
+/** Allowance for the round trip and for the gateway's work after its own timeout. */
 const WAY_MS = 5_000;
 const PAUSE_MS = 500;
-/** Where nobody at all listens nobody is waited for longer: a node that starts again is there by then. */
+/** Retry limit when no gateway is reachable at all. It is long enough for a node to restart. */
 const ABSENT_MS = 8_000;
-/** What another gateway, or the same in a moment, may do. */
+/** Transient errors, which are worth retrying. */
 const FOR_A_MOMENT: readonly string[] = ['NOT_READY', 'OVERLOADED', 'UNKNOWN_OUTCOME', 'UNREACHABLE'];
 const NOT_A_NODE = 'NOT_A_NODE';
 
-/** Each request counts once, so the same question at the same moment is another one, whoever asks it in this program. */
+/** Gateways reject replays, so each request of this process gets a distinct expiry time to make it unique. */
 let lastUntilMs = 0;
 
 export class GatewayCalls {
@@ -87,8 +87,8 @@ export class GatewayCalls {
   }
 
   /**
-   * Resolves to the body of the answer. Rejects with GatewayRefused: what the last gateway said, of those that were asked. One that may not
-   * do it where it lies does not end it: another may.
+   * Resolves to the response body, or rejects with the most informative GatewayRefused. If a gateway's location forbids
+   * the request, the next gateway is tried.
    */
   async ask(call: Call): Promise<Uint8Array> {
     const endMs = performance.now() + call.patienceMs;
@@ -114,7 +114,7 @@ export class GatewayCalls {
         }
       }
       const lastMs = isAnybodyThere ? endMs : Math.min(endMs, absentMs);
-      // A gateway that can do it only after the time is up, as with a full disk, is not asked again.
+      // Do not retry if the gateway's retry delay, e.g. for a full disk, ends after our deadline.
       const soonestMs = performance.now() + Math.max(PAUSE_MS, last.retryAfterMs);
       const isInVain = call.isRefusalCached === true && last.code === 'OVERLOADED' && !isDoubtful;
       if (isInVain || !FOR_A_MOMENT.includes(last.code) || soonestMs > lastMs)
@@ -123,7 +123,7 @@ export class GatewayCalls {
     }
   }
 
-  /** Which gateway is the first of those that answer. Rejects with GatewayRefused if none does. */
+  /** Returns the first gateway that responds. Rejects with GatewayRefused if none does. */
   async first(withinMs: number): Promise<Gateway> {
     let last = GatewayRefused.definitely('NO_GATEWAY', 'no gateway was named');
     for (const url of this.urls) {
@@ -172,15 +172,15 @@ export class GatewayCalls {
       },
     );
     if (ok) return answer;
-    // Another node may listen there by now.
+    // A different node may now be listening at this URL.
     if (status === 401) this.known.delete(url);
     const refusal = refusalOf(gateway, answer);
-    // Who only looks changes nothing.
+    // A GET has no effect, so its failure is always definite.
     if (call.method !== 'GET' || refusal.definite) throw refusal;
     throw new GatewayRefused({ ...refusal, detail: refusal.message, definite: true });
   }
 
-  /** Who listens there, and in which region: asked once. */
+  /** Fetches and caches the gateway's identity and region. */
   private async meet(url: string, withinMs: number): Promise<Gateway> {
     const met = this.known.get(url);
     if (met !== undefined) return met;
@@ -201,12 +201,12 @@ export class GatewayCalls {
   }
 }
 
-/** Another gateway may do it. */
+/** Returns true if the refusal is specific to this gateway, so that another may succeed. */
 function isOfPlace({ code, message }: GatewayRefused): boolean {
   return code === 'ELSEWHERE' || code === NOT_A_NODE || message.includes(ALLOWS_NOTHING);
 }
 
-/** Of two refusals the one that says more: what was asked of nobody, or of one that may not, is told only if there is nothing else. */
+/** Picks the more informative refusal. Unreachable or ineligible gateways are reported only as a last resort. */
 function worse(last: GatewayRefused, next: GatewayRefused): GatewayRefused {
   if (last.code === 'NO_GATEWAY' || last.code === NOT_A_NODE) return next;
   if (isOfPlace(next)) return last;
@@ -225,7 +225,7 @@ async function reach(
     if (!(error instanceof ExchangeFault)) throw error;
     throw new GatewayRefused({
       code: 'UNREACHABLE',
-      // It may have been heard, and the answer lost; unless nothing was asked for but to look, or nobody listens there.
+      // The request may have been executed and its response lost, unless it was a GET or the connection was refused.
       definite: request.method === 'GET' || error.isRefused,
       retryable: true,
       retryAfterMs: 0,
@@ -234,7 +234,7 @@ async function reach(
   }
 }
 
-/** Null: what is answered is not what a node says of itself. */
+/** Returns null if the response is not a node description. */
 function gatewayOf(url: string, answer: Uint8Array): Gateway | null {
   try {
     const { name, manifest } = fieldsOf(JSON.parse(Buffer.from(answer).toString('utf8')), url);
@@ -250,7 +250,7 @@ export function refusalOf({ name }: Pick<Gateway, 'name'>, answer: Uint8Array): 
   try {
     said = fieldsOf(JSON.parse(Buffer.from(answer).toString('utf8')), 'answer');
   } catch {
-    // What is no answer of a gateway is told as it came.
+    // Report a non-JSON response verbatim.
     said = { code: 'NO_ANSWER', detail: Buffer.from(answer).toString('utf8').slice(0, 200) };
   }
   return new GatewayRefused({

@@ -1,4 +1,4 @@
-/** The money of a cluster as its gateways tell it: read over HTTP, or from a file that holds such an answer. */
+/** Reads a cluster's ledger from its gateways, or from a saved response. */
 import type { Transaction } from '../../core/economy/billing/bookkeeping.ts';
 import type { Billing } from '../../core/economy/billing/calendar.ts';
 import {
@@ -21,12 +21,12 @@ export const NO_LEDGER_DOCUMENT: LedgerDocument = {
   ...{ tariff: null, subscription: null, payment: null, spending: null, reversal: null },
 };
 
-/** What every answer about money begins with. */
+/** The fields that all billing responses share. */
 export interface ToldMoney {
   readonly node: string;
   readonly wallUs: number;
   readonly cluster: string;
-  /** The hash of its genesis record. */
+  /** The hash of the cluster's genesis record. */
   readonly genesis: string;
   readonly billing: Billing;
   readonly tariffs: readonly TariffInForce[];
@@ -53,21 +53,21 @@ export function readToldMoney(json: unknown, ids: Ids, place: string): ToldMoney
   };
 }
 
-/** In which a cluster counts; '' as long as it has no tariff. */
+/** Returns the cluster's currency, or '' if it has no tariff yet. */
 export function currencyOf({ tariffs }: Pick<ToldMoney, 'tariffs'>): string {
   return tariffs.at(-1)?.tariff.currency ?? '';
 }
 
 export interface ToldLedger extends ToldMoney {
-  /** What `readToldMoney` reads, as it came. */
+  /** The raw JSON that `readToldMoney` parses. */
   readonly prices: object;
   readonly balances: Readonly<Record<string, number>> | null;
-  /** Told to operators alone; null: whoever has asked is none. */
+  /** Null unless the caller is an operator. */
   readonly records: Records | null;
   /** All documents by name, including reversed entries and proposed tariffs. Empty unless an operator asks. */
   readonly documents: ReadonlyMap<string, LedgerDocument>;
   readonly bills: readonly Transaction[];
-  /** Gateways that have not answered. */
+  /** Gateways that did not respond. */
   readonly silent: readonly string[];
 }
 
@@ -77,7 +77,10 @@ async function readOne(urls: readonly string[], identity: Identity): Promise<Rec
   return fieldsOf(JSON.parse(Buffer.from(answer).toString('utf8')), 'answer');
 }
 
-/** Asks the first gateway of a cluster that answers, and for operators, who are told bills, all others, too. Rejects with CallFailed. */
+/**
+ * Reads the ledger from the first gateway that responds. For an operator, it also collects the bills from all other
+ * gateways. Rejects with CallFailed.
+ */
 export async function readLedger(
   urls: readonly string[],
   identity: Identity,
@@ -115,7 +118,7 @@ export async function readLedger(
     .map((one, i) => readLedgerDocument(one, ids, `answer: documents[${i}]`));
   const byName = new Map(documents.map((document) => [nameOfDocument(ids, document), document]));
   const records = { ...gather(ids, byName.values()), tariffs: money.tariffs };
-  // Bills of the running month are dated when a gateway tells of them, and others do so later than the first.
+  // Each gateway dates the current month's bills at the time of its response, so use the latest time.
   const wallUs = Math.max(...all.map((answer) => Math.floor(Number(answer['wallMs'])) * 1_000));
   return { ...told, wallUs, records, documents: byName, bills: joinBills(all), silent };
 }
@@ -124,7 +127,7 @@ export function readLedgerDocument(json: unknown, ids: Ids, place: string): Ledg
   return fromJson(ledgerDocumentShape, { ...NO_LEDGER_DOCUMENT, ...fieldsOf(json, place) }, ids, place);
 }
 
-/** An account has two keepers, of which one may not have heard of the last uses yet. */
+/** Two gateways store each account and one may lack the latest usage, so the larger bill is used. */
 function joinBills(answers: readonly Record<string, unknown>[]): Transaction[] {
   const bills = new Map<string, Transaction>();
   for (const bill of answers.flatMap(({ bills: told }) => told as Transaction[])) {

@@ -1,4 +1,4 @@
-/** What an operator of a cluster signs, with a key that stays where it is, and brings to a node, which spreads it. */
+/** Signs an operator's governance documents locally and submits them to a node, which distributes them. */
 import { documentOf, KNOWN } from '../../core/governance/documents/archive.ts';
 import type { Chain } from '../../core/governance/log/chain.ts';
 import { findChangeFault } from '../../core/governance/rules/change-validation.ts';
@@ -18,19 +18,19 @@ export class Operator {
   private readonly caller: Caller;
   private readonly log: DecisionLog;
 
-  /** @param log read with the numbers of `caller` */
+  /** @param log must have been parsed with the id table of `caller` */
   constructor(caller: Caller, log: DecisionLog) {
     this.caller = caller;
     this.log = log;
     this.peer = caller.ids.peerOf(caller.identity.id);
   }
 
-  /** By the rules that are in force. Rejects without a charter, and for whoever is no operator. */
+  /** The current decision log. Throws if the cluster has no charter or the key is not an operator's. */
   get chain(): Chain {
     const { archive, genesis } = this.log;
     if (archive === null)
       throw new CallFailed(`${genesis.cluster} has no charter yet: watershed charter FILE drafts one`);
-    // A removal that waited for a timelock is in the chain's own rules only from its next entry on.
+    // A removal with a timelock appears in the log's own rules only after the next entry, so check both.
     const isSeated = archive.chain.rules.seats.some(({ operator }) => operator === this.peer);
     if (!isSeated || !this.log.authority.operators.includes(this.peer))
       throw new CallFailed(`this key is of no operator of ${genesis.cluster}: operators are ${this.names}`);
@@ -41,7 +41,7 @@ export class Operator {
     return this.log.authority.operators.map((operator) => this.log.callOperator(operator)).join(', ');
   }
 
-  /** The first track that decides all of it is taken, unless one is named. */
+  /** Submits a proposal on the named track, or else on the first track that covers all its changes. */
   async propose(
     title: string,
     changes: Change[],
@@ -50,7 +50,7 @@ export class Operator {
     const { chain } = this;
     const terms = {
       ...{ chain: chain.id, author: this.peer, track: this.findTrack(changes, track).name, title, changes },
-      // By the clock of the node, which others have set right: this machine's may be wrong by hours.
+      // Use the node's clock, which is checked against its peers. The local clock may be hours off.
       wallUs: this.log.wallUs,
     };
     const proposal = { ...terms, signature: this.sign('proposal', terms) };
@@ -82,19 +82,19 @@ export class Operator {
     );
   }
 
-  /** One ballot an operator: a second that says something else would count for nobody, and is not signed. Returns false if the node had it already. */
+  /** Casts a vote, and returns false if the node already had it. Two conflicting ballots of one operator are both void. */
   vote(proposal: string, choice: number[]): Promise<boolean> {
     const terms = { proposal, operator: this.peer, choice };
     return this.bring({ ballot: { ...terms, signature: this.sign('ballot', terms) } });
   }
 
-  /** It counts for nothing, and is shown beside the proposal. */
+  /** Adds a comment, which is displayed with the proposal and does not affect the vote. */
   async comment(proposal: string, text: string): Promise<void> {
     const terms = { proposal, operator: this.peer, wallUs: this.log.wallUs, text };
     await this.bring({ comment: { ...terms, signature: this.sign('comment', terms) } });
   }
 
-  /** Who votes where this operator does not; null: nobody. */
+  /** Sets the delegate who votes when this operator does not. Null removes the delegation. */
   async delegate(to: Peer | null): Promise<void> {
     const known = this.all('delegation').map(({ version }) => version);
     const terms = { chain: this.chain.id, operator: this.peer, to, version: this.nextVersion(known) };
@@ -111,7 +111,7 @@ export class Operator {
     return latest?.teller === this.caller.ids.peerOf(id) && latest.boot === bootNumber;
   }
 
-  /** Another node counts for this operator from the next entry on. */
+  /** Appoints this operator's validator (teller), effective from the next entry. */
   async appoint({ id, bootNumber }: NodeCard): Promise<void> {
     const { appointed } = this.chain;
     const known = [...this.all('appointment'), ...appointed.values()].map(({ version }) => version);
@@ -122,13 +122,13 @@ export class Operator {
     await this.bring({ appointment: { ...terms, signature: this.sign('appointment', terms) } });
   }
 
-  /** Of two entries after one this is to stand. Returns false if the node had this choice already. */
+  /** Chooses one of two conflicting entries. Returns false if the node already had this choice. */
   async settle(entry: string): Promise<boolean> {
     const terms = { chain: this.chain.id, height: this.chain.height + 1, entry, operator: this.peer };
     return this.bring({ resolution: { ...terms, signature: this.sign('resolution', terms) } });
   }
 
-  /** A date, so that what was signed at another machine, and has not come here, is older. */
+  /** Versions are timestamps, so that they also supersede documents signed elsewhere that have not arrived yet. */
   private nextVersion(known: readonly number[]): number {
     return Math.max(Math.floor(this.log.wallUs / 1_000), ...known.map((version) => version + 1));
   }
@@ -146,7 +146,7 @@ export class Operator {
   }
 }
 
-/** Rejects with what the node says is wrong with it. Returns false if the node had the document already. */
+/** Submits a document, and returns false if the node already had it. Rejects with the node's reason if it is invalid. */
 export async function bringDocument(caller: Caller, document: Partial<GovernanceDocument>): Promise<boolean> {
   const documents = [documentOf(document)];
   const { faults } = await caller.ask<Taken>(GOVERNANCE_BROUGHT, { documents }, GOVERNANCE_TAKEN);

@@ -1,4 +1,4 @@
-/** Agents of somebody with a key and pods (R4-6): signs what they will do and what they are given, and asks a gateway for it over HTTP. */
+/** Client for a pod owner's agents (R4-6). It signs plans and consents, and submits them to a gateway over HTTP. */
 import { randomUUID } from 'node:crypto';
 import { planShape } from '../../core/schema/agent-plan.ts';
 import { proposedHash } from '../../core/consent/consent-hashes.ts';
@@ -9,7 +9,7 @@ import { signPlan, type SignedPlan } from '../http/agent-documents.ts';
 import { GatewayCalls, GatewayRefused, type Call } from './gateway-calls.ts';
 import type { PodOwner } from './pod-owner.ts';
 
-/** How an agent does, as a gateway says it. */
+/** An agent's status, as reported by a gateway. */
 export interface AgentTold {
   readonly agent: string;
   readonly state: string;
@@ -22,29 +22,29 @@ export interface AgentTold {
   readonly leftMs: number;
 }
 
-/** What one of its steps was given. */
+/** A pod that one of the agent's steps read. */
 export interface AgentUse {
-  /** From 1. */
+  /** 1-based. */
   readonly step: number;
   readonly pod: { readonly owner: string; readonly number: number };
-  /** The hash of the proposal to which the pod's owner has consented: receipts name it, and it can be withdrawn. */
+  /** The hash of the proposal to which the owner consented. It identifies the consent in receipts and withdrawals. */
   readonly consent: string;
 }
 
 export interface AgentLook extends AgentTold {
-  /** What each step has made; null where that could not be had just now. */
+  /** The result of each step, or null if it is currently unavailable. */
   readonly results: readonly unknown[];
   readonly used: readonly AgentUse[];
 }
 
 export interface AgentBegun extends AgentTold {
-  /** The consent under which it is given pods, as `AgentUse` names it; null: it is given none. */
+  /** The consent that gives the agent access to pods, as in `AgentUse`. Null if it reads no pods. */
   readonly consent: string | null;
 }
 
 export interface AgentList {
   readonly agents: readonly AgentTold[];
-  /** Hosts and gateways that have not answered: they may know more. */
+  /** Hosts and gateways that did not respond, so the list may be incomplete. */
   readonly silent: readonly string[];
 }
 
@@ -56,7 +56,7 @@ export class PodAgents {
   private readonly all: GatewayCalls;
   private readonly gateways: readonly { readonly url: string; readonly calls: GatewayCalls }[];
 
-  /** @param gateways URLs of gateways, in the order in which they are asked: each knows the agents of its own cluster */
+  /** @param gateways URLs in order of preference. Each gateway knows only its own cluster's agents. */
   constructor(owner: PodOwner, gateways: readonly string[]) {
     this.owner = owner;
     this.all = new GatewayCalls(owner.identity, gateways);
@@ -64,15 +64,15 @@ export class PodAgents {
   }
 
   /**
-   * Has an agent begun that does what `order` says, in the form of `POST /v1/agents`, with numbers of pods of the owner's at its steps.
-   * The owner has read it, and opens both locks: of the plan, and of each pod for just that plan. Throws GatewayRefused.
+   * Starts an agent. `order` has the format of `POST /v1/agents`, and its steps may name the owner's pods by number.
+   * Signs both consent locks for the plan, and for each pod's use by this plan. Throws GatewayRefused.
    */
   async begin(order: unknown, key: string = randomUUID()): Promise<AgentBegun> {
     const plan = await this.sign(order);
     return this.send(plan, key);
   }
 
-  /** What is signed of an order, and the texts that go with it. */
+  /** Signs an order, and returns the plan with its texts. */
   async sign(order: unknown): Promise<SignedPlan> {
     const { ids, identity, peer } = this.owner;
     const { region } = await this.all.first(LOOK_MS);
@@ -86,7 +86,7 @@ export class PodAgents {
     return signPlan(ids, identity, peer, asked, logs);
   }
 
-  /** Has a gateway begin what was signed. What one may have begun no other is asked for: it would be begun twice. */
+  /** Submits a signed plan. After an unknown outcome no other gateway is tried, because the agent could start twice. */
   async send({ plan, texts, salt }: SignedPlan, key: string = randomUUID()): Promise<AgentBegun> {
     const body = Buffer.from(JSON.stringify({ plan: this.owner.toJson(planShape, plan), texts, salt }));
     const call = { method: 'POST', path: '/v1/agents', body, key } as const;
@@ -99,7 +99,7 @@ export class PodAgents {
     return { ...(told as AgentTold), consent };
   }
 
-  /** All that act for the owner in the clusters of these gateways, and who has not answered. */
+  /** Lists the owner's agents in the clusters of these gateways. */
   async list(): Promise<AgentList> {
     const agents = new Map<string, AgentTold>();
     const silent = new Set<string>();
@@ -131,25 +131,25 @@ export class PodAgents {
     return { ...look, results };
   }
 
-  /** No further step of it begins, and what is at work is not used; `isRevoked`: because the owner does not consent any more. */
+  /** Stops an agent and discards its running step. `isRevoked` means that the owner withdrew consent. */
   stop(agent: string, isRevoked = false): Promise<AgentTold> {
     const path = `/v1/agents/${agent}?revoke=${isRevoked}`;
     return this.askOfOne('DELETE', path) as Promise<AgentTold>;
   }
 
-  /** Of an agent of one cluster the gateways of others know nothing. */
+  /** Finds the gateway that knows the agent. Gateways of other clusters return NOT_FOUND. */
   private askOfOne(method: 'GET' | 'DELETE', path: string): Promise<unknown> {
     const key = method === 'GET' ? {} : { key: randomUUID() };
     const isElsewhere = ({ code }: GatewayRefused): boolean => code === 'NOT_FOUND' || code === 'UNREACHABLE';
     return this.askUntil({ method, path, patienceMs: LOOK_MS, ...key }, isElsewhere);
   }
 
-  /** Asks one gateway after the other while what is refused is to be asked of the next, too. */
+  /** Tries each gateway in turn for as long as `isForNext` accepts the refusal. */
   private async askUntil(call: Call, isForNext: (refused: GatewayRefused) => boolean): Promise<unknown> {
     let first: GatewayRefused | null = null;
     for (const { calls } of this.gateways) {
       try {
-        // Who cannot be met is passed over at once.
+        // Skip an unreachable gateway without retrying.
         await calls.first(LOOK_MS);
         return readJson(await calls.ask(call));
       } catch (error) {

@@ -1,16 +1,16 @@
-/** How an owner has sealed what lies open in a pod (R6.1-4): hosts open and seal nothing, so it is written anew. */
+/** Encrypts an existing plaintext pod (R6.1-4). Hosts never encrypt or decrypt, so the owner rewrites the contents. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { PodPolicy } from '../../core/schema/pod-terms.ts';
 import type { Vector } from '../../core/schema/pod-version.ts';
 import { GatewayRefused, type PodOwner } from './pod-owner.ts';
 
-/** A host that holds a pod no more has let go of it by then, after some rounds of repair. */
+/** Time for a few repair rounds, after which former hosts have dropped their replicas. */
 const STRAY_MS = 25_000;
 const LOOK_MS = 1_000;
 
 /**
- * Waits for the open copies of a pod that was just sealed to go: a legal hold would keep them where they are, even in a region that is
- * forbidden by now. Resolves to the hosts that still have one.
+ * Waits until the plaintext replicas of a newly encrypted pod are gone, and resolves to the hosts that still have one.
+ * A legal hold would otherwise pin them in place, even in a region that is now forbidden.
  */
 export async function awaitSealed(owner: PodOwner, number: number): Promise<string[]> {
   for (const endMs = performance.now() + STRAY_MS; ; await sleep(LOOK_MS)) {
@@ -20,8 +20,8 @@ export async function awaitSealed(owner: PodOwner, number: number): Promise<stri
 }
 
 /**
- * Writes what a pod holds once more, under a policy that asks for encryption: the open contents give way to that. Returns the context of
- * what is written next. The policy itself is set afterwards.
+ * Rewrites a pod's contents under a policy that requires encryption, which supersedes the plaintext version. Returns
+ * the version vector for the next write. The caller sets the policy afterwards.
  */
 export async function sealContents(owner: PodOwner, policy: PodPolicy): Promise<Vector> {
   const { versions, vector } = await owner.read(policy.terms.number);

@@ -1,4 +1,4 @@
-/** Who has used a pod, as its owner keeps it beside the key: hosts hold receipts until they are here, and no longer (R6.2-1). */
+/** The owner's local access log of each pod. Hosts store receipts only until the owner has collected them (R6.2-1). */
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { receiptShape, type Receipt } from '../../core/schema/pod-records.ts';
@@ -8,20 +8,20 @@ import { underLock } from '../base/file-lock.ts';
 import { JsonFault } from '../base/json-shape.ts';
 import { GatewayRefused, type PodDescription, type PodOwner } from './pod-owner.ts';
 
-/** Half of what hosts hold of one reader who reads alone. */
+/** Half the number of receipts that hosts store for a single reader. */
 export const MANY_USES = 64;
 
 export class PodLog {
   private readonly folder: string;
   private readonly owner: PodOwner;
 
-  /** @param folder the owner's, where the key and the records of pods are */
+  /** @param folder the owner's folder, which holds the key and the pod records */
   constructor(folder: string, owner: PodOwner) {
     this.folder = folder;
     this.owner = owner;
   }
 
-  /** Every use of a pod that was taken over here, oldest first. Throws JsonFault, naming the line, if the file is no such log. */
+  /** Returns the collected receipts of a pod, oldest first. Throws JsonFault with the line number if the file is corrupt. */
   read(number: number): Receipt[] {
     const path = this.pathOf(number);
     if (!existsSync(path)) return [];
@@ -37,7 +37,7 @@ export class PodLog {
     });
   }
 
-  /** Adds what is not there yet, and returns all: it is on disk then. */
+  /** Durably stores the receipts that are new, and returns all receipts. */
   keep(number: number, receipts: readonly Receipt[]): Receipt[] {
     if (receipts.length === 0) return this.read(number);
     const path = this.pathOf(number);
@@ -52,7 +52,7 @@ export class PodLog {
     });
   }
 
-  /** How many uses hosts have let go of that are not here: another device of the owner's has taken them over. */
+  /** Counts the receipts that another of the owner's devices collected, and that hosts have since dropped. */
   countElsewhere(number: number, { taken }: PodDescription): number {
     const known = this.read(number);
     const isOf = (one: Dot, dot: Dot): boolean =>
@@ -62,7 +62,7 @@ export class PodLog {
     return taken.reduce((sum, one) => sum + one.n - countHere(one), 0);
   }
 
-  /** Takes over what hosts hold, if that is much: before they refuse more. If it cannot be done now there will be another time. */
+  /** Collects receipts once there are many, before hosts start to refuse reads. A refusal is ignored until the next call. */
   async makeRoom(number: number): Promise<void> {
     try {
       const told = await this.owner.look(number);
@@ -74,7 +74,7 @@ export class PodLog {
     }
   }
 
-  /** A host whose disk has lost a receipt may give its number to another. */
+  /** Returns a unique key. The dot is not enough, because a host that lost a receipt may reuse its number. */
   private nameOf({ dot, asker, askerBoot, n }: Receipt): string {
     const [host, by] = [dot.host, asker].map((peer) => this.owner.ids.idOf(peer));
     return `${host} ${dot.epoch} ${dot.n} ${by} ${askerBoot} ${n}`;

@@ -1,4 +1,4 @@
-/** Somebody with a key and pods (§6): signs what is wanted of them, and asks gateways for it over HTTP. The key stays here. */
+/** Client for a pod owner. It signs pod operations locally and sends them to gateways over HTTP. */
 import { randomUUID } from 'node:crypto';
 import type { Peer } from '../../core/kernel/peers.ts';
 import type { Shape } from '../../core/kernel/shape.ts';
@@ -60,12 +60,12 @@ export { versionsBeginning } from './pod-responses.ts';
 export type { KnownPod, PodContents, PodDeletionState, PodDescription, PodPlace } from './pod-responses.ts';
 
 export interface PodOwnerOptions {
-  /** How long nobody gives up, in ms; 1 to 60,000. Default 20,000. */
+  /** Total time allowed for retries, from 1 to 60,000. Default 20,000. */
   readonly patienceMs?: number;
 }
 
 const DEFAULT_PATIENCE_MS = 20_000;
-/** So long a gateway that was let may have contents opened, if the clock here is right. */
+/** How long a gateway's permission to decrypt a pod lasts, by the local clock. */
 const OPEN_FOR_MS = MAX_CLOCK_ERROR_MS + 60_000;
 const MAX_CONTENTS_BYTES = 64 * 4 * 1024 * 1024;
 
@@ -77,7 +77,7 @@ export class PodOwner {
   private readonly places: PodPlaces;
   private readonly patienceMs: number;
 
-  /** @param gateways URLs of gateways, in the order in which they are asked */
+  /** @param gateways gateway URLs, in order of preference */
   constructor(identity: Identity, gateways: readonly string[], options: PodOwnerOptions = {}) {
     this.identity = identity;
     this.peer = this.ids.peerOf(identity.id);
@@ -94,7 +94,7 @@ export class PodOwner {
     return podIdOf(this.ids, this.ids.peerOf(owner), number);
   }
 
-  /** Signs a policy: a pod begins with version 1, and each change has a higher one. Throws GatewayRefused if none such can hold. */
+  /** Signs a policy. Versions start at 1 and increase with each change. Throws GatewayRefused if the policy is invalid. */
   signPolicy(
     number: number,
     version: number,
@@ -111,8 +111,8 @@ export class PodOwner {
   }
 
   /**
-   * Begins a pod, or changes its policy: resolves when no pod host can act on another any more, to the names of those that have not
-   * confirmed it and may still have a copy.
+   * Creates a pod or changes its policy. Resolves once no pod host can act on an older policy, to the names of hosts
+   * that have not confirmed and may still have a replica.
    */
   async setPolicy(policy: PodPolicy, key: string = randomUUID()): Promise<readonly string[]> {
     const body = JSON.stringify(this.toJson(podPolicyShape, policy));
@@ -127,8 +127,8 @@ export class PodOwner {
   }
 
   /**
-   * Writes a version that comes after all that `context` has seen. Under the same key it is written once, however often it is asked
-   * for. The bytes go to no gateway that lies where the policy allows nothing.
+   * Writes a version that supersedes all versions in `context`. Retries with the same key write only once. The data is
+   * never sent to a gateway in a region that the policy forbids.
    */
   async write(
     policy: PodPolicy,
@@ -159,8 +159,8 @@ export class PodOwner {
   }
 
   /**
-   * What it holds, with the bytes. Whoever reads another's pod brings the consent of its owner.
-   * @param which `all`: for its owner, also what was written over and is kept by a legal hold
+   * Reads a pod's contents. Reading another person's pod requires the owner's `permission`.
+   * @param which `all` lets the owner also read overwritten versions that a legal hold retains
    */
   async read(
     number: number,
@@ -175,7 +175,7 @@ export class PodOwner {
       headersFor: (gateway) => (owner === this.id ? this.openingHeader(number, gateway) : {}),
       patienceMs: this.patienceMs,
     });
-    // It is in memory already: a gateway may say as much of the versions as there is to say.
+    // The response is already in memory, so the header needs no size limit of its own.
     const { head, content } = await readParcel(
       chunksOf(answer),
       MAX_CONTENTS_BYTES,
@@ -194,7 +194,7 @@ export class PodOwner {
     return { policy, versions: onePerWrite(read), vector, receiptCount: Number(count ?? receipts.length) };
   }
 
-  /** Which versions a pod has, under which policy, and who else has read it. */
+  /** Returns a pod's versions, policy and access receipts, without the contents. */
   async look(
     number: number,
     owner = this.id,
@@ -212,14 +212,14 @@ export class PodOwner {
     return { ...described, versions: onePerWrite(described.versions) };
   }
 
-  /** Deletes a pod for good; asked again it tells how far that has come. Waits for a certificate at most `waitMs`. */
+  /** Deletes a pod permanently, and waits up to `waitMs` for the certificate. Repeating the call reports the progress. */
   async remove(number: number, waitMs = 5_000): Promise<PodDeletionState> {
     const signature = signHash(this.identity, deletionHash(this.ids, this.peer, number));
     const { said, names } = await this.sayJson(records.podDeletedBody, {
       method: 'PUT',
       path: `${this.pathOf(number)}/deletion`,
       body: Buffer.from(JSON.stringify({ signature })),
-      // Each time it is asked anew how far it is.
+      // A new key for each call avoids a cached progress report.
       key: randomUUID(),
       patienceMs: Math.max(waitMs, this.patienceMs),
       waitMs,
@@ -232,22 +232,20 @@ export class PodOwner {
     return { ...state, missing: missing.map(nameOf), by: nameOf(by) };
   }
 
-  /** Asks every pod host of the cluster what it has of a pod. */
+  /** Asks every pod host in the cluster about its replica of a pod. */
   where(number: number): Promise<PodPlace[]> {
     return this.places.of(this.pathOf(number));
   }
 
-  /**
-   * The owner's pods, as the pod hosts of the cluster know them: of what they say only what the owner has signed counts. Throws
-   * GatewayRefused if none of them answers.
-   */
+  /** Lists the owner's pods. Only data signed by the owner is trusted. Throws GatewayRefused if no pod host responds. */
   pods(): Promise<KnownPod[]> {
     return this.places.pods();
   }
 
   /**
-   * Both locks opened beforehand for somebody to read a pod for a purpose, until then (R6.2-4): to be given to the reader.
-   * @param log what is known of consent to uses of the pod: what was withdrawn at another device must not count against it
+   * Signs a standing consent (both locks) for a reader to read a pod for one purpose until a given time (R6.2-4). The
+   * owner hands the result to the reader.
+   * @param log the pod's consent log, so that earlier withdrawals from other devices do not void the new consent
    */
   consentTo(
     number: number,
@@ -277,7 +275,7 @@ export class PodOwner {
     };
   }
 
-  /** What this person goes by who reads under what an owner has allowed beforehand, through gateways of these regions. */
+  /** Turns an owner's standing consent into this reader's permission to read through gateways in these regions. */
   readingUnder(pattern: Pattern, regions: readonly string[]): Permission {
     const { purpose, pods, untilWallUs } = pattern.terms;
     const terms = {
@@ -288,20 +286,17 @@ export class PodOwner {
     return { proposal, pattern, understood: null, decided: null } as Permission;
   }
 
-  /**
-   * Takes back one authorisation, by its hash, or all that was given until now, at whichever device; resolves when no host can act
-   * on it any more.
-   */
+  /** Withdraws one authorisation by hash, or by default all that any device has granted. Resolves once no host can act on them. */
   async withdraw(number: number, target = ''): Promise<records.PodConsented> {
     if (target !== '') return this.say(number, { withdrawals: [this.signWithdrawal(number, target)] });
     for (let after = 0; ;) {
       const everything = this.signWithdrawal(number, EVERYTHING, after + 1);
-      // Pod hosts of an earlier release go by the date alone.
+      // Pod hosts of an earlier release use only the timestamp.
       const told = { all: this.signWithdrawal(number, ''), withdrawals: [everything] };
       const said = await this.say(number, told);
       const isLast = said.book.withdrawals.some(({ signature }) => signature === everything.signature);
       if (isLast) return said;
-      // Something was withdrawn before under a higher number, and may have been granted anew since.
+      // An earlier withdrawal has a higher number, and consent may have been granted since. Retry above that number.
       after = revokedTo(said.book);
     }
   }
@@ -312,7 +307,7 @@ export class PodOwner {
     return { ...said, signature };
   }
 
-  /** What pod hosts know of consent to uses of a pod; nothing if it has not begun, or if none answers. */
+  /** Fetches a pod's consent log. The log is empty if the pod does not exist or no host responds. */
   async consentOf(number: number, onSilence = (): void => undefined): Promise<ConsentLog> {
     try {
       return (await this.say(number, {})).book;
@@ -323,7 +318,7 @@ export class PodOwner {
     }
   }
 
-  /** Says something of consent to uses of a pod; resolves, with how it stands, when it is in force (R6.2-4). */
+  /** Adds entries to a pod's consent log. Resolves to the resulting log once they are in force (R6.2-4). */
   async say(
     number: number,
     told: Partial<ConsentLog>,
@@ -342,7 +337,7 @@ export class PodOwner {
     return said;
   }
 
-  /** Has hosts let go of the receipts that `look` has told of: whoever asks for that has them on disk. Resolves when it is in force. */
+  /** Tells hosts to drop the receipts that `look` returned. The caller must have stored them durably first. */
   async takeOver(number: number, { taken, receipts }: PodDescription): Promise<void> {
     if (receipts.length > 0) await this.say(number, {}, this.id, takenWith(this.ids, taken, receipts));
   }
@@ -355,7 +350,7 @@ export class PodOwner {
     return fromJson(shape, json, this.ids, place);
   }
 
-  /** Both locks opened for a gateway to seal and to open a pod, for the time that it takes (R6.1-4). */
+  /** Signs a short-lived consent (both locks) for a gateway to encrypt and decrypt a pod (R6.1-4). */
   private openingHeader(number: number, gateway: Gateway): Record<string, string> {
     const proposal = openingHash(this.ids, this.podId(number), this.ids.peerOf(gateway.id));
     const untilWallUs = (Date.now() + OPEN_FOR_MS) * 1_000;

@@ -1,4 +1,4 @@
-/** What an owner remembers of pods, beside the key: what they are called, under which policy they are, and what was seen of them. */
+/** The owner's local list of pods, stored next to the key: their names, policies and last seen versions. */
 import { randomBytes } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -18,15 +18,15 @@ const recordsShape = record({
   format: integer,
   pods: list(
     record({
-      /** By which its owner calls it; nobody else is told. */
+      /** The owner's private name for the pod, which is never sent. */
       name: text(256),
       number: integer,
       policy: podPolicyShape,
-      /** What the owner has seen: the context of what is written next. */
+      /** The versions that the owner has seen, used as the context of the next write. */
       vector: vectorShape,
-      /** A federation has said that the policy is in force. */
+      /** True once a federation has confirmed that the policy is in force. */
       isBegun: flag,
-      /** When it was certified that it is gone from every pod host; 0: it is not. */
+      /** When deletion from all pod hosts was certified, or 0. */
       goneWallUs: integer,
     }),
     MAX_PODS,
@@ -34,13 +34,13 @@ const recordsShape = record({
 });
 export type RecordedPod = Of<typeof recordsShape>['pods'][number];
 
-/** Commands at several terminals have the same records: whatever is changed is read anew, and written before anybody else reads it. */
+/** Several commands may run at once, so every change rereads and rewrites the file under a lock. */
 export class PodRecords {
   private noted: RecordedPod[];
   private readonly path: string;
   private readonly owner: PodOwner;
 
-  /** Throws JsonFault, naming the place, if what lies in the folder holds no such records. */
+  /** Throws JsonFault if the file in the folder is invalid. */
   constructor(folder: string, owner: PodOwner) {
     this.path = join(folder, RECORDS_FILE);
     this.owner = owner;
@@ -51,12 +51,12 @@ export class PodRecords {
     return this.noted;
   }
 
-  /** Of pods that were called so the one that is not gone, or the last that was. */
+  /** Returns the existing pod with this name, or else the last deleted one. */
   lookUp(name: string): RecordedPod | undefined {
     return this.living(name) ?? findNamed(this.noted, name, (pod) => pod.name);
   }
 
-  /** The same; throws GatewayRefused if there is none. */
+  /** Like `lookUp`, but throws GatewayRefused if there is no such pod. */
   find(name: string): RecordedPod {
     const found = this.lookUp(name);
     if (found !== undefined) return found;
@@ -69,8 +69,8 @@ export class PodRecords {
   }
 
   /**
-   * Notes a pod that is about to begin, before any host hears of it: whoever asks again, as nobody knows what came of it, asks for the
-   * same pod. Throws GatewayRefused if another is called so.
+   * Records a new pod before any host is contacted, so that a retry after an unknown outcome creates the same pod.
+   * Throws GatewayRefused if the name is taken.
    */
   begin(
     name: string,
@@ -81,7 +81,7 @@ export class PodRecords {
       if (known?.isBegun === true)
         throw GatewayRefused.definitely('NAME_TAKEN', `a pod is called ${name} already`);
       if (known === undefined) {
-        // A number that tells nothing.
+        // A random number reveals nothing about the pod.
         const policy = sign(randomBytes(6).readUIntBE(0, 6), null);
         return { pod: this.note(name, policy, false), isNew: true };
       }
@@ -94,7 +94,6 @@ export class PodRecords {
     return this.change(() => this.note(name, policy, true));
   }
 
-  /** Changes what is noted of a pod. */
   update(number: number, changed: Partial<RecordedPod>): void {
     this.change(() => {
       const pod = this.noted.find((one) => one.number === number);
@@ -102,7 +101,7 @@ export class PodRecords {
     });
   }
 
-  /** It surely never began. */
+  /** Removes a pod whose creation definitely failed. */
   forget(number: number): void {
     this.change(() => (this.noted = this.noted.filter((pod) => pod.number !== number)));
   }
@@ -120,8 +119,8 @@ export class PodRecords {
   }
 
   /**
-   * Takes over what pod hosts know: pods that have begun at another device, which have no name here and get one, and policies that were
-   * set there, and pods that live here though they are gone from another cluster. Returns the numbers of those that are deleted.
+   * Merges in the pod hosts' view: pods created on another device (which get a generated name), newer policies, and
+   * pods that exist in this cluster but were deleted from another. Returns the numbers of deleted pods.
    */
   heed(known: readonly KnownPod[]): ReadonlySet<number> {
     const isNews = ({ number, policy }: KnownPod): boolean => {
@@ -167,7 +166,7 @@ export class PodRecords {
       throw new JsonFault(
         `${this.path}: format ${FORMAT} is known here, found ${JSON.stringify(format) ?? 'none'}`,
       );
-    // In format 1 whatever was noted had begun, and nothing was noted of its end.
+    // Format 1 listed only created pods, and did not record deletions.
     const completed =
       format === 1 && Array.isArray(pods)
         ? pods.map((pod, i) => ({

@@ -1,4 +1,4 @@
-/** What pod hosts of a cluster say to an owner, each for itself: which pods they know, and what lies on their disks. */
+/** Queries each pod host in a cluster directly for an owner's pods and replicas. */
 import type { Peer } from '../../core/kernel/peers.ts';
 import { findPodPolicyFault, isDeletionSigned } from '../../core/schema/pod-documents.ts';
 import { podPolicyShape, type PodPolicy } from '../../core/schema/pod-terms.ts';
@@ -7,10 +7,10 @@ import type { Identity, LiveIds } from '../base/identity.ts';
 import { fromJson } from '../base/json-shape.ts';
 import type { CopyTold, KnownPod, PageTold, PodPlace, PodTold } from './pod-responses.ts';
 
-/** A host that has not said by then what it has is told of as silent, in ms. */
+/** Timeout for each host. */
 const LOOK_MS = 2_000;
 
-/** Null: it does not answer. */
+/** `told` is null if the host did not respond. */
 interface HostTold<T> {
   readonly host: string;
   readonly told: T | null;
@@ -23,7 +23,7 @@ export class PodPlaces {
   private readonly gateways: GatewayCalls;
   private readonly patienceMs: number;
 
-  /** @param gateways who is asked which pod hosts there are */
+  /** @param gateways used to list the pod hosts */
   constructor(identity: Identity, ids: LiveIds, gateways: GatewayCalls, patienceMs: number) {
     this.identity = identity;
     this.ids = ids;
@@ -32,7 +32,7 @@ export class PodPlaces {
     this.patienceMs = patienceMs;
   }
 
-  /** What every pod host has on its disk of a pod. */
+  /** Returns the state of a pod's replica on every pod host. */
   async of(pod: string): Promise<PodPlace[]> {
     const said = await this.askHosts<CopyTold>(`${pod}/copy`);
     return said.map(({ host, told }) => {
@@ -50,7 +50,7 @@ export class PodPlaces {
     });
   }
 
-  /** All pods of the owner. Of what hosts say only what the owner has signed counts. Throws GatewayRefused if none answers. */
+  /** Lists the owner's pods. Only data signed by the owner is trusted. Throws GatewayRefused if no host responds. */
   async pods(): Promise<KnownPod[]> {
     const known = new Map<number, KnownPod>();
     for (let from = 0; from < Infinity;) {
@@ -60,10 +60,10 @@ export class PodPlaces {
       for (const told of pages.flatMap(({ pods }) => pods)) {
         const pod = this.readTold(told);
         const other = pod === null ? undefined : known.get(pod.number);
-        // A deletion beats every policy, and a later policy the earlier ones.
+        // A deletion overrides every policy, and a newer policy overrides older ones.
         if (pod !== null && (other === undefined || rankOf(pod) > rankOf(other))) known.set(pod.number, pod);
       }
-      // Hosts may know of different pods: the next page begins where the first of them has stopped. Hosts of an earlier release tell all at once.
+      // Hosts may know different pods, so continue from the lowest cursor. Hosts of an earlier release do not paginate.
       from = Math.min(...pages.map(({ next }) => (next !== undefined && next > from ? next : Infinity)));
     }
     return [...known.values()].sort((left, right) => left.number - right.number);

@@ -1,65 +1,64 @@
-/** What gateways and pod hosts tell an owner of a pod. */
+/** The responses that gateways and pod hosts send to a pod's owner. */
 import type { PodPolicy } from '../../core/schema/pod-terms.ts';
 import type { Receipt } from '../../core/schema/pod-records.ts';
 import type { Vector, Version } from '../../core/schema/pod-version.ts';
 
-/** What a pod holds: one version, or several that were written without knowledge of each other (R6.1-6). */
+/** A pod's contents: one version, or several concurrent ones (R6.1-6). */
 export interface PodContents {
   readonly policy: PodPolicy;
   readonly versions: readonly (Version & { readonly bytes: Uint8Array })[];
-  /** What whoever has read this has seen: the context of what is written next. */
+  /** The version vector to pass as the context of the next write. */
   readonly vector: Vector;
-  /** To its owner: how many receipts hosts hold of it. */
+  /** The number of receipts that hosts store. Only the owner receives it. */
   readonly receiptCount: number;
 }
 
-/** The same without the bytes; to its owner also the receipts of what others have done with it (R6.2-1). */
+/** A pod's metadata. The owner also receives the receipts of other people's access (R6.2-1). */
 export interface PodDescription {
   readonly pod: string;
   readonly policy: PodPolicy;
   readonly versions: readonly Version[];
   readonly vector: Vector;
   readonly receipts: readonly Receipt[];
-  /** Up to where the owner has taken receipts over: hosts hold them no more. */
+  /** The receipts that the owner has collected, and that hosts no longer store. */
   readonly taken: Vector;
-  /** Of nodes, by id. */
+  /** Node names by id. */
   readonly names: Readonly<Record<string, string>>;
 }
 
 export interface PodWriting {
-  /** The context of what is written next. */
+  /** The version vector to pass as the context of the next write. */
   readonly vector: Vector;
   readonly isFragile: boolean;
   readonly primary: string;
 }
 
-/** How far a deletion has come. */
 export interface PodDeletionState {
   readonly pod: string;
   readonly isCertified: boolean;
   /** Names of pod hosts that have not confirmed. */
   readonly missing: readonly string[];
-  /** Who certifies, when (µs, wall), and with what signature. */
+  /** The certifying node, the wall time and the signature. */
   readonly by: string;
   readonly atWallUs: number;
   readonly signature: string;
 }
 
-/** A pod that hosts know of: under which policy it is, or null if it is deleted. */
+/** A pod that hosts know. Its policy is null if it was deleted. */
 export interface KnownPod {
   readonly number: number;
   readonly policy: PodPolicy | null;
 }
 
-/** What a pod host says to have on its disk of a pod. */
+/** A pod host's report on its replica of a pod. */
 export interface PodPlace {
   readonly host: string;
-  /** It has not answered, and nothing is known. */
+  /** True if the host did not respond, in which case the other fields are meaningless. */
   readonly isSilent: boolean;
   readonly region: string;
-  /** How large each version is that lies there, in bytes. */
+  /** The size of each stored version in bytes. */
   readonly sizes: readonly number[];
-  /** Whether something lies there that can be read without a key. */
+  /** True if any stored version is plaintext. */
   readonly isOpen: boolean;
   readonly policyVersion: number;
   readonly isDeleted: boolean;
@@ -67,16 +66,16 @@ export interface PodPlace {
   readonly isQuarantined?: true;
 }
 
-/** What hosts say of a pod on their disk, and of pods that they know. */
+/** A host's response about one replica. */
 export interface CopyTold {
   readonly region: string;
-  /** Hosts of an earlier release do not say whether a version is sealed. */
+  /** Hosts of an earlier release omit `isSealed` (encrypted). */
   readonly versions: readonly { readonly sizeBytes: number; readonly isSealed?: boolean }[];
   readonly policyVersion: number;
   readonly isDeleted: boolean;
   readonly isQuarantined?: true;
 }
-/** Pods of an owner; `next` is where the next page begins, if there is one. */
+/** One page of an owner's pods. `next` is the cursor of the next page, if any. */
 export interface PageTold {
   readonly pods: readonly PodTold[];
   readonly next?: number;
@@ -87,7 +86,7 @@ export interface PodTold {
   readonly deletion: string | null;
 }
 
-/** The versions whose hash begins so, one for each content: between equal ones nobody could choose. */
+/** Returns the versions whose hash starts with a prefix, one for each distinct content. */
 export function versionsBeginning({ versions }: PodContents, beginning: string): PodContents['versions'] {
   const meant = versions.filter(({ content }) => content.hash.startsWith(beginning));
   return [...new Map(meant.map((version) => [version.content.hash, version])).values()];

@@ -28,13 +28,13 @@ import { hashBytes, signHash } from '../base/identity.ts';
 import type { ListedModel } from '../http/models-http.ts';
 import type { PackedModel } from '../models/model-files.ts';
 
-/** Until a node must have taken in what it was told, and between two looks. */
+/** How long to wait for a node to list an update, and the polling interval. */
 const LISTED_MS = 5_000;
 const LOOK_MS = 50;
 
-/** What a publisher says of a version besides what its file says. */
+/** The metadata that a publisher supplies for a version. */
 export type Description = Omit<EntryTerms, 'publisher' | 'sizeBytes' | 'chunkBytes' | 'pages'> & {
-  /** Bytes of a chunk, above 1 MiB and at most 4 MiB, which it is by default. */
+  /** Chunk size: more than 1 MiB and at most 4 MiB (the default). */
   readonly chunkBytes?: number;
 };
 
@@ -51,7 +51,7 @@ type OnProgress = (doneBytes: number, totalBytes: number) => void;
 export class Publisher {
   private readonly caller: Caller;
 
-  /** Speaks through a connection that was opened with the publisher's key. */
+  /** @param caller a connection that was opened with the publisher's key */
   constructor(caller: Caller) {
     this.caller = caller;
   }
@@ -105,7 +105,7 @@ export class Publisher {
     }
   }
 
-  /** Nodes are to run this version; `before` is what the channel says by now. */
+  /** Points the stable channel at a version. `before` is the channel's current state. */
   point(
     name: string,
     id: string,
@@ -119,14 +119,14 @@ export class Publisher {
     this.tell({ channels: [channel] });
   }
 
-  /** Nobody is to run this version from then on. */
+  /** Withdraws a version, so that no node runs it after the given time. */
   withdraw(id: string, untilWallUs: number): void {
     const { ids, identity } = this.caller;
     const terms = { id, publisher: ids.peerOf(identity.id), untilWallUs };
     this.tell({ withdrawals: [{ ...terms, signature: signHash(identity, withdrawalHash(ids, terms)) }] });
   }
 
-  /** Waits until the node lists the version; and points at it, if it is to. */
+  /** Waits until the node lists the version and, if `isPointed`, shows it as the stable version. */
   async listed(name: string, id: string, isPointed: boolean): Promise<ListedModel> {
     const endMs = performance.now() + LISTED_MS;
     for (;;) {
@@ -139,7 +139,7 @@ export class Publisher {
     }
   }
 
-  /** Waits until the node lists the version as withdrawn, by `untilMs` at the latest. Resolves to that date: of several the earliest counts. */
+  /** Waits until the node lists a withdrawal dated `untilMs` or earlier. Resolves to the earliest withdrawal date. */
   async withdrawn(name: string, id: string, untilMs = Infinity): Promise<string> {
     const endMs = performance.now() + LISTED_MS;
     for (;;) {
@@ -155,7 +155,6 @@ export class Publisher {
     }
   }
 
-  /** What the node knows of models. */
   async list(): Promise<readonly ListedModel[]> {
     return listModelsAt(this.caller.url);
   }
@@ -171,7 +170,7 @@ export class Publisher {
     const response = await fetchFrom(url, pathOf(content), {
       method: 'PUT',
       headers: { authorization, 'content-type': 'application/octet-stream' },
-      // A view of a buffer that is used again: it is sent before this returns.
+      // Copy the bytes, because the caller reuses their buffer.
       body: Uint8Array.from(bytes),
     });
     if (response.status === 204) return;
@@ -179,7 +178,7 @@ export class Publisher {
     throw new CallFailed(`${card.name} does not take a chunk: ${detail ?? response.status}`);
   }
 
-  /** Says that a list of chunks has been brought; those that are small come with it. */
+  /** Announces that a page of chunks has been uploaded. Small chunks are sent inline. */
   private async stock({ entry, chunks }: Release, page: number, small: Uint8Array[]): Promise<void> {
     const listed = chunks.slice(page * MAX_PAGE, (page + 1) * MAX_PAGE);
     const body: Stock = {
@@ -188,14 +187,13 @@ export class Publisher {
       hashes: { hashes: listed.map(({ hash }) => hash) },
       chunks: listed as Ref[],
     };
-    // Of contents that are equal one is enough, as for whoever unpacks them.
+    // Identical chunks are sent once, which is what the receiver expects.
     const different = [...new Map(listed.map((content) => [content.hash, content])).values()];
     const carried = different.map((content) => (isApart(MODEL_STOCK, content) ? null : small.shift()!));
     await this.caller.ask<Holder>(MODEL_STOCK, body, HOLDER, carried);
   }
 }
 
-/** What a node knows of models. */
 export async function listModelsAt(url: string): Promise<readonly ListedModel[]> {
   const { models, detail } = await readFrom(url, '/v1/models');
   if (!Array.isArray(models)) throw new CallFailed(`${url}: ${String(detail ?? 'it lists no models')}`);

@@ -1,4 +1,4 @@
-/** Receipts that a subscriber got with answers, beside its key: what it has to show, whatever the cluster says. */
+/** A subscriber's local copies of the receipts that came with answers. They are evidence independent of the cluster. */
 import { appendFileSync, existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { useShape, type Use } from '../../core/economy/ledger/documents.ts';
@@ -13,13 +13,13 @@ export class Receipts {
   private readonly path: string;
   private readonly ids: LiveIds;
 
-  /** @param genesis of the cluster whose account they are about: somebody may have one in another as well */
+  /** @param genesis the cluster's genesis hash, because a subscriber may have accounts in several clusters */
   constructor(folder: string, genesis: string, ids: LiveIds) {
     this.path = join(folder, `receipts-${genesis.slice(0, 8)}.jsonl`);
     this.ids = ids;
   }
 
-  /** Each once, by date. The last line may be cut off: its answer was lost with it. */
+  /** Returns the distinct receipts by date. A truncated last line is ignored, because its answer was lost too. */
   all(): Use[] {
     if (!existsSync(this.path)) return [];
     const lines = readFileSync(this.path, 'utf8').split('\n');
@@ -38,7 +38,7 @@ export class Receipts {
 
   private readOne(line: string, number: number): Use {
     const place = `${this.path}, line ${number}`;
-    // What was appended after a line that was cut off stands in the same line.
+    // A receipt that was appended after a truncated line shares that line.
     const last = line.slice(Math.max(0, line.lastIndexOf(RECEIPT_START)));
     try {
       return readReceipt(JSON.parse(last), this.ids, place);
@@ -48,7 +48,7 @@ export class Receipts {
   }
 }
 
-/** Throws JsonFault unless a gateway has signed it as it stands. */
+/** Parses a receipt. Throws JsonFault if the gateway's signature is invalid. */
 export function readReceipt(json: unknown, ids: LiveIds, place: string): Use {
   const use = fromJson(useShape, json, ids, place) as Use;
   if (ids.verify(use.gateway, nameOf(ids, 'use', use), use.signature)) return use;

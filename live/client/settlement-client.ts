@@ -1,4 +1,4 @@
-/** What a cluster and its neighbours owe and have paid one another, as its bridges tell operators (R2-9). */
+/** Reads the debts and payments between a cluster and its neighbours from its bridges (R2-9). */
 import type { Identity } from '../base/identity.ts';
 import type { ToldSettlement } from '../http/settlements-http.ts';
 import { CallFailed } from './caller.ts';
@@ -6,14 +6,14 @@ import { GatewayCalls, GatewayRefused } from './gateway-calls.ts';
 
 const PATIENCE_MS = 5_000;
 
-/** All that has been paid of one statement. */
+/** The total paid on one statement. */
 export interface Transfer {
   /** The other cluster. */
   readonly cluster: string;
   readonly statement: number;
-  /** What came in; below 0: what went out. */
+  /** Positive if received, negative if paid. */
   readonly micros: number;
-  /** Date and reference are those of the last part: bridges keep no others. */
+  /** The date and reference are those of the last instalment. Bridges store no others. */
   readonly wallUs: number;
   readonly reference: string;
 }
@@ -37,7 +37,7 @@ export function transfersOf({ cluster, statements }: ToldSettlement): Transfer[]
   });
 }
 
-/** Those in one currency, which is all that books can hold. Rejects with CallFailed. */
+/** Returns the transfers in one currency, because a ledger has only one. Rejects with CallFailed. */
 export async function readTransfers(
   bridges: readonly string[],
   identity: Identity,

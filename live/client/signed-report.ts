@@ -1,10 +1,10 @@
-/** Reports of conformance, signed with the key of whoever has tested: anybody can see that nobody has changed them since. */
+/** Conformance reports, signed by the tester so that anyone can detect later changes. */
 import type { ConformanceReport } from '../../sim/conform/report.ts';
 import { hashBytes, LiveIds, signHash, type Identity } from '../base/identity.ts';
 
 export interface SignedReport {
   readonly report: ConformanceReport;
-  /** The id of the tester: the hash of its public key, which the signature brings along. */
+  /** The tester's id: the hash of the public key that the signature carries. */
   readonly tester: string;
   readonly signature: string;
 }
@@ -13,7 +13,7 @@ export function signReport(report: ConformanceReport, tester: Identity): SignedR
   return { report, tester: tester.id, signature: signHash(tester, hashOf(report)) };
 }
 
-/** What is wrong with a text that should be a signed report, or the report. */
+/** Parses and verifies a signed report. */
 export function readSignedReport(
   text: string,
 ): { readonly fault: string } | { readonly fault: null; readonly signed: SignedReport } {
@@ -32,7 +32,7 @@ export function readSignedReport(
   return { fault: null, signed: signed as SignedReport };
 }
 
-/** JSON keeps the order of fields, so a report that was read is written as it was. */
+/** JSON preserves field order, so a parsed report serialises to the same text. */
 function hashOf(report: ConformanceReport): string {
   return hashBytes(`watershed conformance report\n${JSON.stringify(report)}`);
 }

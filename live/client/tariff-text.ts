@@ -1,4 +1,4 @@
-/** Tariffs as operators write them, on a line or in a file, in the words of `economy` in scenarios, and as people read them. */
+/** Parses and formats tariffs. Options and files use the keys of `economy` in scenarios. */
 import { MAX_BLOCKS, type Tariff } from '../../core/economy/ledger/documents.ts';
 import { NEVER_US } from '../../core/kernel/time.ts';
 import { CURRENCY_CODE, splitAmount } from '../../sim/scenario/amounts.ts';
@@ -7,12 +7,12 @@ import { CURRENCY, FIRST } from '../../sim/scenario/resolve-economy.ts';
 import { parseQuantity, SHARE } from '../../sim/scenario/units.ts';
 import { groupDigits, readAmount, sayAmount } from './amount-text.ts';
 
-/** What a tariff is to be; what is not said stays as it is. */
+/** The requested tariff terms. Omitted terms keep their current values. */
 export interface WantedTariff {
   readonly currency?: string;
   readonly fixed?: string;
   readonly lifeline?: string;
-  /** `100000=0.002EUR`: up to so many tokens; the last has its price alone. */
+  /** Price blocks such as `100000=0.002EUR`, which applies up to 100,000 tokens. The last block has only a price. */
   readonly block?: readonly string[];
   readonly storage?: string;
   readonly renewal?: string;
@@ -132,7 +132,7 @@ export function isSamePrices(one: Prices, other: Prices): boolean {
   return describeTariff(one).join('\n') === describeTariff(other).join('\n');
 }
 
-/** What use costs, a line each. */
+/** Describes a tariff, one price per line. */
 export function describeTariff(tariff: Prices): string[] {
   const { currency, fixedMicros, lifelineRequests, blocks, renewalPpm, jobsPpm, levyPpm } = tariff;
   const { storageMicros } = tariff;
