@@ -5,7 +5,7 @@ import { SIGN, STORE } from '../schema/kinds.ts';
 import type { Node } from './node.ts';
 import { send } from './send.ts';
 
-/** The parts of a node that have its disk store something, or KEYS sign it: the answer goes to whoever asked. */
+/** A subsystem that calls the disk or the KEYS device. The device's reply is routed back to that subsystem. */
 export type Asker =
   | 'affiliation'
   | 'agents'
@@ -16,12 +16,12 @@ export type Asker =
   | 'models'
   | 'pods';
 
-/** Has the disk store all of it or nothing. Returns the number of the question. */
+/** Asks the disk to apply the writes atomically. Returns the sequence number of the call. */
 export function store(node: Node, out: Outbox, asker: Asker, writes: readonly DiskWrite[]): number {
   return noteAsker(node, asker, send(node, out, STORE, DISK, { writes }));
 }
 
-/** Has KEYS sign a hash with the key of the node. Returns the number of the question. */
+/** Asks the KEYS device to sign a hash with the node's key. Returns the sequence number of the call. */
 export function sign(node: Node, out: Outbox, asker: Asker, hash: string): number {
   return noteAsker(node, asker, send(node, out, SIGN, KEYS, { hash }));
 }
@@ -32,7 +32,7 @@ function noteAsker(node: Node, asker: Asker, n: number): number {
   return n;
 }
 
-/** Who has asked what a device answers; null: nobody in this boot, or nobody who waits. A device answers once. */
+/** Removes and returns the subsystem that awaits this device reply, or null if none from this boot does. */
 export function takeAsker(node: Node, { n, originBoot }: Envelope): Asker | null {
   const asker = node.askers?.get(n);
   if (asker === undefined || originBoot !== node.bootCount) return null;

@@ -9,19 +9,19 @@ import { added, integer, list, optional, own, peer, record, shared, type Of } fr
 
 const MAX_ASKERS = 8;
 
-/** How a request ended, kept for its duplicates (R5.3-3). Replaced, and never changed. */
+/** The outcome of a request, cached to answer duplicates (R5.3-3). Entries are immutable. */
 const cachedOutcomeShape = shared(
   record({
     key: integer,
     origin: peer,
     originBoot: integer,
     n: integer,
-    /** Who asked, and may be told again. */
+    /** The callers that may receive this outcome again. */
     askers: list(peer, MAX_ASKERS),
     answer: optional(shared(answerShape)),
     refused: optional(shared(refusedShape)),
     agent: optional(shared(agentStateShape)),
-    /** If a stream had begun: the attempt that received it. Only that attempt is told the outcome again (R5.3-5). */
+    /** The attempt that received the stream, if one began. Only that attempt gets the cached outcome (R5.3-5). */
     streamAttempt: added(integer),
   }),
 );
@@ -40,10 +40,7 @@ interface RequestId {
   readonly n: number;
 }
 
-/**
- * Keeps an outcome for as long as duplicates may arrive, and drops the oldest when full. The first outcome stays:
- * everybody who asked for the same is told the same.
- */
+/** Caches an outcome for `rememberUs`, evicting the oldest if full. A later outcome never replaces the first one. */
 export function cacheOutcome(
   cache: DuplicateCache,
   now: Now,
@@ -67,7 +64,6 @@ export function cacheOutcome(
   }
 }
 
-/** How the request ended, if that is still remembered. */
 export function findCachedOutcome(
   cache: DuplicateCache,
   now: Now,

@@ -5,29 +5,29 @@ import type { Presence } from './presence.ts';
 import type { Asker } from './device-calls.ts';
 
 /**
- * What every part of a node may read. Each room above this one adds its own state in a `node.ts`, and does not see the
- * rooms after it. `core/node/node-state.ts` has all of it.
+ * The node state that every layer may read. This folder also has the primitives for sending messages, calling devices
+ * and counting rejected input.
+ *
+ * Each higher layer extends this interface in its own `node.ts`, and cannot see the layers above it.
+ * `core/node/node-state.ts` defines the complete state.
  */
 export interface Node {
   readonly self: Peer;
-  /** What its operator has given it at boot. */
+  /** The configuration that the operator supplied at boot. */
   readonly given: NodeConfig;
-  /** What it goes by: the same, but for what features have changed since. */
+  /** The effective configuration: `given` plus the changes that features have made since boot. */
   readonly config: NodeConfig;
   readonly pure: Pure;
   readonly bootCount: number;
-  /** Numbers the requests that this node opens itself. */
+  /** The next sequence number for a request that this node originates. */
   nextN: number;
   readonly epoch: number;
   readonly manifestVersion: number;
-  /** Its own, of its manifest. */
+  /** The node's signature over its manifest. */
   readonly signature: string;
   readonly random: RandomState;
   readonly presence: Presence;
   refusals: number[];
-  /**
-   * Which part of the node waits for which answer of a device, by the number of the question; null: none does. Derived
-   * from the rest of the state.
-   */
+  /** Maps each pending device call to the subsystem that made it; null if none is pending. Derived state. */
   askers: Map<number, Asker> | null;
 }

@@ -2,17 +2,17 @@ import { derived, integer, record, upTo, type Of } from '../kernel/shape.ts';
 import { NEVER_US } from '../kernel/time.ts';
 import type { Beat } from '../schema/kinds.ts';
 
-/** How a node makes itself known to the index nodes of its cluster: heartbeats, and its manifest when asked for. */
+/** The state of a node's heartbeats and trust reports to the index nodes of its cluster. */
 export const presenceShape = record({
   nextBeatUs: integer,
   beats: integer,
-  /** The body of its last heartbeat, sent again for as long as it is true. */
+  /** The body of the last heartbeat, reused while it is still accurate. */
   said: derived<Beat | null>(),
-  /** Which of the node's own attestations count in its cluster, a bit each. */
+  /** A bit mask of the node's own attestations that are valid in its cluster. */
   valid: upTo(255),
-  /** How many of its vouches and audits it has said. */
+  /** The number of its vouches and audits that the node has reported. */
   vouched: integer,
-  /** What an index node last said that it is worth, and how long that holds, by the steady clock. */
+  /** The trust level that an index node last reported for this node, and its expiry on the monotonic clock. */
   toldLevel: upTo(4),
   toldUntilUs: integer,
 });

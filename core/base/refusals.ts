@@ -1,31 +1,31 @@
 import type { Node } from './node.ts';
 
-/** Why a node did not take something in. Each input that is refused is counted once, in `node.refusals`, a place a reason. */
+/** The reasons for rejecting input. `node.refusals` has one counter per reason, and each rejection is counted once. */
 export const REFUSALS = [
-  /** What only members say to one another, of one who is none. */
+  /** A non-member sent a message that only members may send. */
   'of no member',
-  /** It came to a node that belongs to no cluster. */
+  /** The receiving node belongs to no cluster. */
   'this node is no member',
-  /** It claims an admission that does not hold, or orders what only others may. */
+  /** The sender's admission is invalid, or the sender is not authorised to give this command. */
   'not admitted',
-  /** Whoever it names has not signed it, or has not said it. */
+  /** The claimed author did not sign or send the message. */
   'forged',
-  /** It is there already, and not of whoever brings it now. */
+  /** The item already exists and belongs to a different sender. */
   'replayed',
-  /** It contradicts itself, or what it is about. */
+  /** The message is inconsistent with itself or with the object that it refers to. */
   'malformed',
   'unknown operation',
-  /** It is none for the roles of this node, or not from whoever says such things. */
+  /** The message does not match the role of the receiver or of the sender. */
   'not for this node',
-  /** What only a device may say, of another node. */
+  /** Another node sent a message that only a device may send. */
   'of no device',
-  /** Nothing waits for it, or not any more. */
+  /** No pending operation is waiting for this message. */
   'too late',
   'starting',
   'no room',
-  /** It crosses a border that no peering opens. */
+  /** The message comes from a cluster that has no peering with this one. */
   'no peering',
-  /** Whoever asks to be let in cannot be reached where it says that it listens. */
+  /** The applicant is unreachable at its advertised address. */
   'not reached',
 ] as const;
 
@@ -44,7 +44,7 @@ export const REFUSAL_FULL = 11;
 export const REFUSAL_UNPEERED = 12;
 export const REFUSAL_UNREACHED = 13;
 
-/** Of nodes that have refused nothing, which are nearly all: it is replaced when one is counted. */
+/** Zero counters, shared by all nodes that have rejected nothing. A node copies them on its first rejection. */
 export const NO_REFUSALS: number[] = REFUSALS.map(() => 0);
 
 export function countRefusal(node: Pick<Node, 'refusals'>, reason: number): void {

@@ -2,7 +2,7 @@ import type { Envelope, Outbox } from '../kernel/envelope.ts';
 import type { Node } from './node.ts';
 import { integer, peer, record, type Of } from '../kernel/shape.ts';
 
-/** Whom an answer is owed, under which request. */
+/** The recipient and request id of a deferred reply. */
 export const replyAddressShape = record({
   to: peer,
   origin: peer,
@@ -17,7 +17,6 @@ export function replyAddressOf({ from, origin, originBoot, n, attempt }: Envelop
   return { to: from, origin, originBoot, n, attempt };
 }
 
-/** Answers what was asked some time ago. */
 export function replyTo(
   node: Node,
   out: Outbox,

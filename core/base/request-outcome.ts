@@ -5,18 +5,16 @@ import { reply } from './send.ts';
 import type { AgentState } from '../schema/agent-plan.ts';
 import { isRetryable, type ErrorCode } from '../schema/outcomes.ts';
 
-/** How a search ended. Its asker gets an ANSWER, a REFUSED, or the state of the agent that it wanted to begin. */
+/** The result of a request: an answer, a refusal, or the state of the agent that the request started. */
 export type Outcome =
   | { readonly answer: Answer; readonly refused: null; readonly agent: null }
   | { readonly answer: null; readonly refused: Refused; readonly agent: null }
   | { readonly answer: null; readonly refused: null; readonly agent: AgentState };
 
-/** Answers whoever sent `envelope` with the outcome of the request. */
 export function replyOutcome(node: Node, out: Outbox, envelope: Envelope, outcome: Outcome): void {
   reply(node, out, envelope, kindOfOutcome(outcome), bodyOf(outcome));
 }
 
-/** What an outcome is told by. */
 export function kindOfOutcome({ answer, agent }: Outcome): number {
   return answer !== null ? ANSWER : agent !== null ? AGENT_STATE : REFUSED;
 }
@@ -35,5 +33,5 @@ export function refusal(
   return { answer: null, refused: { code, detail, struck, retryAfterUs: waitUs }, agent: null };
 }
 
-/** What a refusal advises when nobody knows better. */
+/** The minimum retry delay that a retryable refusal recommends. */
 const RETRY_AFTER_US = 1_000_000;

@@ -12,23 +12,23 @@ import {
 } from '../schema/kinds.ts';
 import type { Node } from './node.ts';
 
-/** All of an envelope that an answer to it needs. */
+/** The envelope fields that are needed to reply. */
 export type Asked = Pick<Envelope, 'from' | 'origin' | 'originBoot' | 'n' | 'attempt'>;
 
-/** Answers whoever sent `envelope`, under the same request id and attempt. */
+/** Replies to the sender of `envelope`, with the same request id and attempt. */
 export function reply(node: Node, out: Outbox, envelope: Asked, kind: number, body: unknown): void {
   const { from, origin, originBoot, n, attempt } = envelope;
   out.send(kind, node.self, from, origin, originBoot, n, attempt, body);
 }
 
-/** Says something of the node's own accord. Returns the number under which it does, and under which it is answered. */
+/** Sends a message under a new request id. Returns its sequence number, which any reply will carry. */
 export function send(node: Node, out: Outbox, kind: number, to: Peer, body: unknown): number {
   const n = node.nextN++;
   out.send(kind, node.self, to, node.self, node.bootCount, n, 0, body);
   return n;
 }
 
-/** Tells the observer what happened to a peer, on account of `envelope` or of nothing but time. */
+/** Reports an event about a peer to the observer. `envelope` is the cause, or null if a timer caused the event. */
 export function note(node: Node, out: Outbox, envelope: Envelope | null, what: number, about: Peer): void {
   const body: Noted = { note: what, model: '', chosen: about, stage: 0, code: 0, struck: [], why: '' };
   sendNote(node, out, envelope ?? { origin: node.self, originBoot: node.bootCount, n: 0, attempt: 0 }, body);
@@ -41,7 +41,7 @@ interface RequestId {
   readonly attempt: number;
 }
 
-/** Tells the observer how a request goes. */
+/** Reports the progress of a request to the observer. */
 export function noteRequest(
   node: Node,
   out: Outbox,
@@ -65,12 +65,12 @@ export function noteRequest(
   sendNote(node, out, request, body);
 }
 
-/** R3-1: tells the observer of the only one of its kind. */
+/** Reports that `about` is the only node of its type, and so a single point of failure (R3-1). */
 export function noteAlone(node: Node, out: Outbox, about: Peer, kind: string): void {
   noteNamed(node, out, NOTE_ALONE, about, kind);
 }
 
-/** Tells the observer that there is a cluster of that name, on the word of `teller`. */
+/** Reports that this node learned of `cluster` from the peer `teller`. */
 export function noteDiscovered(node: Node, out: Outbox, teller: Peer, cluster: string): void {
   noteNamed(node, out, NOTE_DISCOVERED, teller, cluster);
 }
@@ -80,16 +80,13 @@ function noteNamed(node: Node, out: Outbox, what: number, about: Peer, name: str
   noteRequest(node, out, id, what, name.slice(0, 128), about, 0, 0, []);
 }
 
-/** R8.1-3: tells the observer what a node is worth by now, and why. */
+/** Reports a node's current trust level and the reason for it (R8.1-3). */
 export function noteLevel(node: Node, out: Outbox, about: Peer, level: number, why: string): void {
   const id = { origin: node.self, originBoot: node.bootCount, n: 0, attempt: 0 };
   noteRequest(node, out, id, NOTE_LEVEL, why.slice(0, 120), about, 0, level, []);
 }
 
-/**
- * Tells the observer why this node did something with `subject` (a pod, a model or a member): the reason in words, the
- * peer that it chose or heard it from, and the alternatives.
- */
+/** Reports a decision about a pod, model or member, with its reason, the peer involved and the rejected alternatives. */
 export function noteWhy(
   node: Node,
   out: Outbox,

@@ -13,24 +13,24 @@ import { otherIndexNodes, rowOf, sendEvidence, sendRows } from './registry.ts';
 import { send } from '../base/send.ts';
 
 /**
- * Anti-entropy between the index nodes of a cluster (R3-2). One opens with what each part of its directory sums up to; the other
- * answers, for the parts that differ, with who it holds there in which version; the first sends what it holds newer and
- * asks for what it does not. Nobody decides: both take the join.
+ * Anti-entropy between the index nodes of a cluster (R3-2).
+ *
+ * The initiator sends a checksum per rank range. For each range that differs, the responder lists its nodes and their
+ * versions. The initiator then sends its newer entries and requests those that it lacks. Both sides apply a CRDT merge.
  */
 
-/** Envelopes of one answer at most; what is left over waits for the next exchange, which begins elsewhere. */
+/** The maximum number of envelopes per response. The next exchange starts at a random range and covers the rest. */
 const MAX_CHUNKS = 256;
 
 export function startExchange(node: Node, index: IndexNode, now: Now): void {
-  // At once: an index node that comes back knows nobody.
+  // Start immediately, because a restarted index node has an empty directory.
   index.nextExchangeUs = otherIndexNodes(node).length === 0 ? NEVER_US : now.monoUs + 1;
 }
 
 export function onExchangeAlarm(node: Node, index: IndexNode, now: Now, out: Outbox): void {
   if (now.monoUs < index.nextExchangeUs) return;
   const { exchangeUs, exchangeFanout } = node.config.parameters;
-  // A little early by a random amount, so that index nodes that start together do not always exchange at the same
-  // moment.
+  // Add jitter, so that index nodes that start together do not stay synchronised.
   const early = drawBelow(node.random, Math.max(1, Math.min(exchangeUs >> 3, 1 << 20)));
   index.nextExchangeUs = now.monoUs + exchangeUs - early;
   const sums: number[] = [];
@@ -50,7 +50,7 @@ export function onDirectory(node: Node, index: IndexNode, now: Now, out: Outbox,
   if (body.wanted.length > 0) sendWanted(node, index, now, out, envelope.from, body.wanted);
 }
 
-/** Names whom this node holds in the parts that differ. */
+/** Lists this node's entries in each range whose checksum differs. */
 function answerOpening(
   node: Node,
   { directory }: IndexNode,
@@ -87,7 +87,7 @@ function answerOpening(
   }
 }
 
-/** Sends what is newer here, and asks for what is newer there. */
+/** Sends the entries that are newer here, and requests those that are newer on the other node. */
 function compareHeld(
   node: Node,
   index: IndexNode,
@@ -125,10 +125,10 @@ function compareHeld(
   if (wanted.length > 0) sendPart(node, out, to, { sums: [], fromRank: 0, untilRank: 0, held: [], wanted });
 }
 
-/** One version, and not the same announcement: each needs what the other has. */
+/** The versions are equal but the announcements differ, so each side needs the other's entry. */
 const DIFFERENT = 0.5;
 
-/** Who holds the newer: below zero they, above zero we, 0 both the same. */
+/** Returns a negative number if the remote entry is newer, a positive one if ours is, 0 if equal, or `DIFFERENT`. */
 function orderOf(directory: Directory, slot: number, theirs: Held): number {
   const order = compareVersions(directory.at(slot).version, theirs.version);
   if (order !== 0) return order;
@@ -166,7 +166,7 @@ function heldAt(directory: Directory, slot: number): Held {
   };
 }
 
-/** The slots of each part, in the order of ranks. */
+/** Returns the slots of each rank range, sorted by rank. */
 function slotsByPart(node: Node, directory: Directory): number[][] {
   const parts: number[][] = Array.from({ length: PARTS }, () => []);
   for (const slot of directory.slots()) parts[partOf(node.pure.rank(directory.peerAt(slot)))].push(slot);

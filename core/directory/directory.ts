@@ -9,20 +9,19 @@ import { loadShape, hasType, type Load, type Manifest, type ManifestVersion } fr
 import { PeerPlaces } from './peer-slots.ts';
 import { grown, RankedSlots } from './ranked-slots.ts';
 
-/** Flags of a slot. */
+/** Slot flags. */
 const QUARANTINED = 1;
-/** The word of its load is not that of the load that it has now. */
+/** The load has changed since its hash in `loadWords` was computed. */
 const STALE = 2;
-/** Only others have told of it, and of no attestation that counts: they may have left it out. */
+/** The entry was relayed without any valid attestation. The relaying node may have stripped the attestations. */
 const UNATTESTED = 4;
 
-/** Ranks are divided into so many equal parts, and each has a sum of its own of what is held there. */
+/** The rank space is split into this many equal ranges, each with its own anti-entropy checksum. */
 export const PARTS = 32;
 const RANKS_PER_PART = 2 ** 52 / PARTS;
 
 type Ranks = Pick<Ids, 'rank'>;
 
-/** One node of the cluster, as the directory holds it. */
 export interface Member {
   readonly manifest: Manifest;
   readonly version: ManifestVersion;
@@ -32,35 +31,37 @@ export interface Member {
 }
 
 /**
- * The nodes of a cluster as an index node knows them, in columns: a member of a thousand costs about 60 bytes, its manifest and its
- * load apart, which are bodies that came and are shared. Who offers a model and who is a bridge are kept as lists in the
- * order of ranks, changed as members change. No slot number is ever seen from outside in an order of its own.
+ * An index node's table of the nodes in its cluster.
+ *
+ * The table is columnar. An entry costs about 60 bytes plus its manifest and load, which are shared message bodies. The
+ * lists of model providers and bridges are sorted by rank and updated incrementally. Slot order depends on history, so
+ * it must never affect behaviour.
  */
 export class Directory implements Own {
   size = 0;
-  /** Of a free slot the next one. */
+  /** The peer in each slot. For a free slot, the index of the next free slot. */
   private peers = new Int32Array(0);
   private announced: (Announcement | null)[] = [];
   private loads: (Load | null)[] = [];
   private heardUs = new Float64Array(0);
-  /** Two words a slot: who it is and what exactly was announced. */
+  /** A two-word fingerprint per slot, of the node's identity and its announcement. */
   private prints = new Int32Array(0);
-  /** A word a slot that stands for its load in the canonical hash, unless it is stale. */
+  /** The cached hash of each slot's load, for the state digest. Invalid while the STALE flag is set. */
   private loadWords = new Int32Array(0);
   private flags = new Uint8Array(0);
   private valid = new Uint8Array(0);
   private firstFree = -1;
   private used = 0;
   private places = new PeerPlaces();
-  /** Compute nodes by model: who has it installed, and who only says that it would fit. */
+  /** Compute nodes by model: `offering` nodes have it installed, and `fitting` nodes only declare support for it. */
   private offering = new Map<string, RankedSlots>();
   private fitting = new Map<string, RankedSlots>();
   private bridges = new RankedSlots();
-  /** Two words a part: the sum of the prints there, quarantine included. */
+  /** A two-word checksum per rank range: the sum of its fingerprints, including quarantine status. */
   private sums = new Int32Array(2 * PARTS);
   private readonly peerOf = (slot: number): Peer => this.peerAt(slot);
 
-  /** The slot of a peer, or −1. */
+  /** Returns the slot of a peer, or −1. */
   slotOf(peer: Peer): number {
     return this.places.find(peer, this.peerOf);
   }
@@ -74,19 +75,18 @@ export class Directory implements Own {
     return slot < 0 ? undefined : this.memberAt(slot);
   }
 
-  /** All members, in an order that means nothing. */
+  /** Returns all members, in arbitrary order. */
   members(): Member[] {
     return this.slots().map((slot) => this.memberAt(slot));
   }
 
-  /** All slots in use, in an order that means nothing. */
+  /** Returns all occupied slots, in arbitrary order. */
   slots(): number[] {
     const slots: number[] = [];
     for (let slot = 0; slot < this.used; slot++) if (this.announced[slot] !== null) slots.push(slot);
     return slots;
   }
 
-  /** What the member in a slot announced, with all that is needed to pass it on. */
   at(slot: number): Announcement {
     const announced = this.announced[slot];
     assert(announced !== null && announced !== undefined, 'only slots in use are asked about');
@@ -109,7 +109,7 @@ export class Directory implements Own {
     return (this.flags[slot] & QUARANTINED) !== 0;
   }
 
-  /** Whether the member itself is to be asked for its attestations. */
+  /** Returns true if the attestations must be requested from the member itself. */
   isUnattestedAt(slot: number): boolean {
     return (this.flags[slot] & UNATTESTED) !== 0;
   }
@@ -119,12 +119,11 @@ export class Directory implements Own {
     else this.flags[slot] &= ~UNATTESTED;
   }
 
-  /** Which of its attestations count here, a bit each. */
+  /** Returns a bit mask of the member's attestations that are valid in this cluster. */
   validAt(slot: number): number {
     return this.valid[slot];
   }
 
-  /** The two words that stand for exactly this announcement. */
   printHighAt(slot: number): number {
     return this.prints[2 * slot];
   }
@@ -141,7 +140,7 @@ export class Directory implements Own {
     return this.sums[2 * part + 1];
   }
 
-  /** Lists a node, or takes over what it announces now. */
+  /** Inserts a node, or replaces its announcement. Returns its slot. */
   put(ids: Ranks, announced: Announcement, hash: string, valid: number, heardUs: number): number {
     const peer = announced.manifest.id;
     let slot = this.slotOf(peer);
@@ -153,7 +152,7 @@ export class Directory implements Own {
     } else {
       this.unlist(ids, slot);
       this.addSum(ids, slot, -1);
-      // Copied: a heartbeat that brings the same reference is taken to be of the same version, too.
+      // Copy the load, because `onBeat` assumes that an identical load reference implies the same manifest version.
       const load = this.loads[slot];
       if (load !== null) this.loads[slot] = { ...load };
     }
@@ -169,11 +168,11 @@ export class Directory implements Own {
     return slot;
   }
 
-  /** A member has been heard; what it says of its load may be new. */
+  /** Records when a member was last heard from, and its load if one is given. */
   hear(ids: Ranks, slot: number, load: Load | null, heardUs: number): void {
     this.heardUs[slot] = heardUs;
     const before = this.loads[slot];
-    // Nearly all say what they said before.
+    // Fast path: most heartbeats repeat the previous load.
     if (load === null || load === before) return;
     const isSame = before !== null && isEqual(before.installedModels, load.installedModels);
     if (!isSame) this.unlist(ids, slot);
@@ -182,7 +181,7 @@ export class Directory implements Own {
     if (!isSame) this.list(ids, slot);
   }
 
-  /** Never offered again, as long as it is listed. */
+  /** Excludes a member from all lookups for as long as it stays in the directory. */
   quarantine(ids: Ranks, slot: number): void {
     if (this.isQuarantinedAt(slot)) return;
     this.unlist(ids, slot);
@@ -204,12 +203,12 @@ export class Directory implements Own {
     this.size--;
   }
 
-  /** Who has a model installed. */
+  /** Returns the nodes that have the model installed. */
   offeringOf(model: string): RankedSlots {
     return this.offering.get(model) ?? NONE;
   }
 
-  /** Who only says that it would fit (R4-5). */
+  /** Returns the nodes that declare support for the model but have not installed it (R4-5). */
   fittingOf(model: string): RankedSlots {
     return this.fitting.get(model) ?? NONE;
   }
@@ -218,7 +217,7 @@ export class Directory implements Own {
     return this.bridges;
   }
 
-  /** What anybody here has installed, sorted. */
+  /** Returns the sorted names of all models that are installed in the cluster. */
   modelsOffered(): string[] {
     return [...this.offering.keys()].sort((left, right) => (left < right ? -1 : 1));
   }
@@ -244,7 +243,7 @@ export class Directory implements Own {
     return copy;
   }
 
-  /** A sum over the members. Loads, which are long, are hashed again only if they have changed. */
+  /** Adds an order-independent hash of the members to `digest`. Only changed loads are rehashed. */
   fold(digest: Digest, rank: (peer: Peer) => number): void {
     const { prints, flags, valid, heardUs, announced } = this;
     const sum = new Digest();
@@ -282,7 +281,7 @@ export class Directory implements Own {
     };
   }
 
-  /** Takes a slot into the lists that it belongs to; quarantined ones belong to none. */
+  /** Adds a slot to the model and bridge lists, unless it is quarantined. */
   private list(ids: Ranks, slot: number): void {
     this.visitLists(ids, slot, true);
   }
@@ -347,20 +346,16 @@ export class Directory implements Own {
 
 const NONE = new RankedSlots();
 
-/** In which part of the ranks a rank lies. */
 export function partOf(rank: number): number {
   return Math.floor(rank / RANKS_PER_PART);
 }
 
-/** The ranks of a part: from the first, until before the first of the next. */
+/** Returns the half-open range of ranks in a part. */
 export function ranksOfPart(part: number): { fromRank: number; untilRank: number } {
   return { fromRank: part * RANKS_PER_PART, untilRank: (part + 1) * RANKS_PER_PART };
 }
 
-/**
- * Stands for one announcement of one node, its attestations included. What anybody can show to differ is compared by full
- * hashes; this only says where to look.
- */
+/** Returns a fingerprint of an announcement and its attestations. It only locates differences; proofs use full hashes. */
 export function fingerprintOf(
   ids: Ranks,
   { manifest, version, attestations }: Announcement,
@@ -394,7 +389,7 @@ function isEqual(left: readonly string[], right: readonly string[]): boolean {
   return left === right || (left.length === right.length && left.every((text, i) => text === right[i]));
 }
 
-/** The upper half of the number of 64 bits that takes (high, low) back. */
+/** Returns the upper word of the 64-bit negation of (high, low). */
 function negatedHigh(high: number, low: number): number {
   return (~high + (low === 0 ? 1 : 0)) | 0;
 }

@@ -7,7 +7,7 @@ import type { Node } from './node.ts';
 import { BEAT, beatBody, type Beat } from '../schema/kinds.ts';
 import { sayWhatIsDue } from './trust-reports.ts';
 
-/** The heartbeats of a node to the index nodes of its cluster. */
+/** Sends a heartbeat to every index node of the cluster, if one is due. */
 export function onPresenceAlarm(node: Node, now: Now, out: Outbox): void {
   if (now.monoUs < node.presence.nextBeatUs) return;
   beat(node, now, out);

@@ -33,21 +33,28 @@ import { EXPERIMENTAL } from '../trust/attestation.ts';
 import { bringingOf, mayDo, type Operation } from '../trust/permissions.ts';
 import { standingLogShape } from '../trust/standing-log.ts';
 
-/** Service discovery for one cluster (§4.1): who is in it, what it offers, how busy it is. */
+/**
+ * Service discovery for one cluster: its nodes, their models and their load.
+ *
+ * Every node sends heartbeats to the index nodes (`heartbeat.ts`). An index node validates announcements
+ * (`registry.ts`), stores them in a `Directory` and answers lookups (this file). Index nodes converge by anti-entropy
+ * (`anti-entropy.ts`), compute trust levels (`trust-reports.ts`), and save the little that cannot be relearned
+ * (`persistence.ts`).
+ */
 export const indexNodeShape = record({
   directory: own(() => new Directory()),
-  /** Who has signed two bodies under one version, and both of them (R4-3). It outlives the place in the directory. */
+  /** Proofs that a node signed two manifests with the same version (R4-3). A proof outlives the directory entry. */
   evidence: table(peer, shared(evidenceShape)),
-  /** Whose news is to be passed on to other index nodes, and how often it still may be. */
+  /** The nodes whose announcements await forwarding to other index nodes, with the remaining hop counts. */
   pending: table(peer, integer),
   nextSweepUs: integer,
   nextExchangeUs: integer,
   nextPassUs: integer,
-  /** Until then it has hardly heard of anybody, and says so instead of saying that there is nobody. */
+  /** The end of the warm-up period. Until then, lookups get NOT_READY instead of a misleading empty result. */
   warmAtUs: integer,
-  /** Whether it has told of what its cluster has only one of, which it does once. */
+  /** True once this node has reported the node types of which the cluster has only one. */
   isSurveyed: flag,
-  /** What it knows of who vouches for whom; null until somebody has (R8.1-3). */
+  /** The known vouches and audits; null until there are any (R8.1-3). */
   book: optional(standingLogShape),
   keepsakes: keepsakesShape,
 });
@@ -80,7 +87,7 @@ export function nextIndexAlarm({ nextSweepUs, nextExchangeUs, nextPassUs }: Inde
   return Math.min(nextSweepUs, nextExchangeUs, nextPassUs);
 }
 
-/** A node announces itself to some index nodes; these tell the others (R5.2-3). */
+/** Handles an announcement. A node announces itself to a few index nodes, which forward it to the rest (R5.2-3). */
 export function onManifest(node: Node, index: IndexNode, now: Now, out: Outbox, envelope: Envelope): void {
   const announced = envelope.body as Announcement;
   const { id } = announced.manifest;
@@ -101,7 +108,7 @@ export function onBeat(node: Node, index: IndexNode, now: Now, out: Outbox, enve
   const { directory } = index;
   const slot = directory.slotOf(envelope.from);
   const isUnattested = slot >= 0 && directory.isUnattestedAt(slot);
-  // Nearly all say what they said last.
+  // Fast path: most heartbeats repeat the previous load.
   if (slot >= 0 && !isUnattested && directory.loadAt(slot) === load) {
     directory.hear(node.pure, slot, null, now.monoUs);
     return;
@@ -111,7 +118,7 @@ export function onBeat(node: Node, index: IndexNode, now: Now, out: Outbox, enve
   if (order === 0) directory.hear(node.pure, slot, load, now.monoUs);
 }
 
-/** R3-3: an empty answer is an answer, and comes at once. One that has just started has none to give yet. */
+/** Answers a lookup immediately, even if the result is empty (R3-3). During warm-up the answer is NOT_READY. */
 export function onFind(node: Node, index: IndexNode, now: Now, out: Outbox, envelope: Envelope): void {
   const find = envelope.body as Find;
   const { directory } = index;
@@ -130,7 +137,7 @@ export function onFind(node: Node, index: IndexNode, now: Now, out: Outbox, enve
   });
 }
 
-/** R8.1-2: who brings requests that are no tests must be worth it, or is told of nobody. */
+/** Returns a refusal during warm-up, or if the caller's trust level is too low for this kind of request (R8.1-2). */
 function findFault(
   index: IndexNode,
   now: Now,
@@ -147,8 +154,10 @@ function findFault(
 }
 
 /**
- * The first heartbeat after a start only has a node asked who it is; what it has installed is told by the second, which may come when the time
- * to listen is over. Who is sent away for want of that would take it for final.
+ * Returns NOT_READY if a node that supports the model has not reported its installed models yet.
+ *
+ * After a restart, a node's first heartbeat only triggers a request for its manifest. The second one brings the load
+ * and may arrive after warm-up. A caller would treat an empty result in between as final.
  */
 function findUnheard(
   node: Node,
@@ -164,7 +173,7 @@ function findUnheard(
   return null;
 }
 
-/** What a bridge may tell other clusters that this one offers. */
+/** Tells a bridge which models this cluster offers, so that it can advertise them to other clusters. */
 export function onFindOffers(node: Node, index: IndexNode, now: Now, out: Outbox, envelope: Envelope): void {
   if (now.monoUs < index.warmAtUs) return;
   reply(node, out, envelope, OFFERED, { models: index.directory.modelsOffered().slice(0, MAX_MODELS) });
@@ -186,10 +195,10 @@ export function onIndexAlarm(node: Node, index: IndexNode, now: Now, out: Outbox
   if (!index.isSurveyed && now.monoUs >= index.warmAtUs + SURVEY_AFTER_US) surveyTypes(node, index, out);
 }
 
-/** By then whoever starts with it has been heard. */
+/** The delay after warm-up by which all nodes that started with this one have sent a heartbeat. */
 const SURVEY_AFTER_US = 5_000_000;
 
-/** R3-1: start-up tells of each type that the cluster has only one node of. */
+/** Reports each node type of which the cluster has exactly one node (R3-1). */
 function surveyTypes(node: Node, index: IndexNode, out: Outbox): void {
   index.isSurveyed = true;
   const { directory } = index;
@@ -206,9 +215,10 @@ function surveyTypes(node: Node, index: IndexNode, out: Outbox): void {
 }
 
 /**
- * At most 32 of those who offer a model, from a random start in the order of ranks, so that all get their turn. Who would
- * pass the asker's filters comes first: filters before scores (R3-4), or in a large cluster all of the 32 might be of no
- * use to it. Room that is left goes to others, so that the asker can say why they were rejected (R5.3-1).
+ * Returns at most 32 providers of a model, starting at a random rank to spread the load.
+ *
+ * Nodes that pass the caller's filters come first (R3-4). Otherwise all 32 could be useless to the caller in a large
+ * cluster. Ineligible nodes fill any remaining places, so that the caller can report why they were rejected (R5.3-1).
  */
 function chooseCandidates(node: Node, index: IndexNode, now: Now, find: Find): Candidate[] {
   const { directory } = index;
@@ -244,14 +254,14 @@ function chooseBridges(node: Node, index: IndexNode, now: Now, bringing: Operati
   return bridges;
 }
 
-/** Visits a list round once, until `visit` says that it is enough. */
+/** Visits each slot once from a random start, until `visit` returns false. */
 function visitFromRandom(node: Node, slots: RankedSlots, visit: (slot: number) => boolean): void {
   const start = slots.size > 1 ? drawBelow(node.random, slots.size) : 0;
   for (let i = start; i < slots.size; i++) if (!visit(slots.at(i))) return;
   for (let i = 0; i < start; i++) if (!visit(slots.at(i))) return;
 }
 
-/** Whether the asker would not reject it, as far as can be seen from here. */
+/** Returns true if the node would pass the caller's filters, as far as this index node knows. */
 function isEligible(
   index: IndexNode,
   now: Now,
@@ -284,7 +294,7 @@ function candidateAt(index: IndexNode, now: Now, slot: number, model: string, is
   };
 }
 
-/** A node that has announced itself and not yet said how it is: no room is known of. */
+/** The load assumed for a node that has not reported one yet: no free capacity. */
 const NO_LOAD: Load = {
   running: 0,
   queued: 0,

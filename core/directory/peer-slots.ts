@@ -1,15 +1,14 @@
 import { mixWord } from '../kernel/rng.ts';
 import type { Peer } from '../kernel/peers.ts';
 
-/** Who lies in a slot. */
 export type PeerOfSlot = (slot: number) => Peer;
 
-/** Finds the slot of a peer: open addressing over nothing but slots, four bytes each, at most three quarters full. */
+/** A hash index from peer to slot. It uses linear probing, four bytes per bucket, and a load factor of at most 3/4. */
 export class PeerPlaces {
-  /** Slot + 1; 0 is free. */
+  /** Each bucket holds a slot number plus one, or 0 if it is empty. */
   private places = new Int32Array(0);
 
-  /** The slot of a peer, or −1. */
+  /** Returns the slot of a peer, or −1. */
   find(peer: Peer, peerOf: PeerOfSlot): number {
     const mask = this.places.length - 1;
     if (mask < 0) return -1;
@@ -19,17 +18,14 @@ export class PeerPlaces {
     }
   }
 
-  /**
-   * Takes in a peer that is not there yet.
-   * @param slots all slots in use, this one included
-   */
+  /** Inserts a peer that is not present. `slots` must return all occupied slots, including the new one. */
   add(slot: number, slots: () => readonly number[], size: number, peerOf: PeerOfSlot): void {
     if (4 * size <= 3 * this.places.length) return this.place(slot, peerOf(slot));
     this.places = new Int32Array(Math.max(16, 2 * this.places.length));
     for (const other of slots()) this.place(other, peerOf(other));
   }
 
-  /** Closes the gap: whoever stands behind it and would rather stand before it moves up. */
+  /** Removes a peer by backward-shift deletion. */
   remove(peer: Peer, peerOf: PeerOfSlot): void {
     const { places } = this;
     const mask = places.length - 1;

@@ -11,15 +11,16 @@ import { createStandingLog, type StandingLog } from '../trust/standing-log.ts';
 import { conductKey, evidenceKey, MAX_CONDUCT_PAGE, MAX_CONDUCT_PAGES } from '../schema/index-records.ts';
 
 /**
- * What an index node keeps on disk: proofs of equivocation at once (R4-3), since the culprit would be listed again
- * after a crash; and from time to time how nodes behaved that somebody vouches for (R8.1-3), since that takes days to
- * observe.
+ * The state of an index node's disk writes.
+ *
+ * Proofs of equivocation are saved immediately, because a crash would otherwise lift the quarantine (R4-3). The
+ * observed uptime (conduct) of vouched-for nodes is saved periodically, because it takes days to measure (R8.1-3).
  */
 export const keepsakesShape = record({
-  /** Whose evidence has come or gone since it was last on disk; and of whom it is being written. */
+  /** The nodes whose evidence has changed since the last write (`unsaved`) or is being written now (`flying`). */
   unsaved: list(peer, 65_536),
   flying: list(peer, MAX_DISK_WRITES),
-  /** The STORE under way, 0: none; and whether it holds conduct. */
+  /** The sequence number of the pending STORE, or 0 if there is none. */
   storing: integer,
   isOfConduct: flag,
   nextConductUs: integer,
@@ -30,7 +31,7 @@ export function createKeepsakes(): Keepsakes {
   return { unsaved: [], flying: [], storing: 0, isOfConduct: false, nextConductUs: 0 };
 }
 
-/** Takes over what the disk has kept. What was observed too long ago says little of how a node does now. */
+/** Restores one record from disk. Uptime records older than `conductKeptUs` are ignored. */
 export function restoreIndexNode(node: Node, index: IndexNode, now: Now, stored: DiskRecord): void {
   const { maxEvidence, conductKeptUs } = node.config.parameters;
   if (stored.evidence !== null && index.evidence.size < maxEvidence)
@@ -41,12 +42,12 @@ export function restoreIndexNode(node: Node, index: IndexNode, now: Now, stored:
     index.book.conduct.set(subject, { observedUs, awayUs });
 }
 
-/** Evidence has come, or has had to go. */
+/** Marks the evidence against a node as added or removed, so that the next write includes it. */
 export function evidenceChanged(index: IndexNode, culprit: Peer): void {
   if (!index.keepsakes.unsaved.includes(culprit)) index.keepsakes.unsaved.push(culprit);
 }
 
-/** One STORE at a time; a disk that did not take it is asked again at the next sweep. */
+/** Saves pending changes, with at most one STORE in flight. A failed write is retried at the next sweep. */
 export function saveKeepsakes(node: Node, index: IndexNode, now: Now, out: Outbox): void {
   const { keepsakes, book } = index;
   saveEvidence(node, index, out);
@@ -67,7 +68,7 @@ export function saveEvidence(node: Node, index: IndexNode, out: Outbox): void {
   save(node, keepsakes, out, writes, false);
 }
 
-/** All pages in one batch: those that are not needed any more are removed with it. */
+/** Returns the writes for all uptime pages as one batch, which also deletes unused pages. */
 function conductWrites(node: Node, { conduct }: StandingLog, now: Now): DiskWrite[] {
   const subjects = [...conduct.keys()].sort((left, right) => node.pure.rank(left) - node.pure.rank(right));
   return Array.from({ length: MAX_CONDUCT_PAGES }, (_, page) => {
@@ -89,7 +90,6 @@ function save(
   keepsakes.isOfConduct = isOfConduct;
 }
 
-/** The disk has answered. */
 export function onKeepsakesStored(node: Node, now: Now, out: Outbox, _n: number, condition: number): void {
   const { keepsakes } = node.index!;
   keepsakes.storing = 0;

@@ -1,7 +1,6 @@
-/** Where a slot of a directory stands in the order of ranks. */
 export type RankOfSlot = (slot: number) => number;
 
-/** Slots of a directory in the order of the ranks of who lies in them: four bytes each, and a little room to grow. */
+/** A list of directory slots, sorted by the rank of their peers. Each entry takes four bytes. */
 export class RankedSlots {
   size = 0;
   private slots: Int32Array;
@@ -10,12 +9,11 @@ export class RankedSlots {
     this.slots = slots;
   }
 
-  /** The i-th of them, 0 ≤ i < size. */
   at(i: number): number {
     return this.slots[i];
   }
 
-  /** A slot that is in the list already stays there once. */
+  /** Inserts a slot, unless it is already present. */
   add(slot: number, rankOf: RankOfSlot): void {
     const place = this.placeOf(rankOf(slot), rankOf);
     if (place < this.size && this.slots[place] === slot) return;
@@ -29,7 +27,7 @@ export class RankedSlots {
     this.size++;
   }
 
-  /** One that is not in the list is not missed. */
+  /** Removes a slot, if it is present. */
   remove(slot: number, rankOf: RankOfSlot): void {
     const place = this.placeOf(rankOf(slot), rankOf);
     if (place >= this.size || this.slots[place] !== slot) return;
@@ -43,7 +41,7 @@ export class RankedSlots {
     return copy;
   }
 
-  /** The first place whose rank is not below `rank`. */
+  /** Returns the first index whose rank is at least `rank`. */
   private placeOf(rank: number, rankOf: RankOfSlot): number {
     let low = 0;
     let high = this.size;
@@ -56,7 +54,7 @@ export class RankedSlots {
   }
 }
 
-/** The next capacity: a sixteenth more, so that little lies idle in what is held for years. */
+/** Returns the next capacity. It grows by only 1/16, because these arrays are long-lived. */
 export function grown(size: number): number {
   return size + 4 + (size >> 4);
 }

@@ -29,24 +29,24 @@ import {
 } from '../schema/registry-bodies.ts';
 import { findFault } from '../schema/manifest-faults.ts';
 
-/** The other index nodes of the cluster. */
 export function otherIndexNodes(node: Node): Peer[] {
   return indexNodesOf(node).filter((peer) => peer !== node.self);
 }
 
-/** Whether a node of which nothing has been heard for so long is taken to be gone. */
+/** Returns true if a node that has been silent for `ageUs` should be dropped from the directory. */
 export function isGone(node: Node, ageUs: number): boolean {
   return ageUs >= node.config.parameters.silentAfterUs;
 }
 
-/** What came of an announcement: refused are those unsigned, invalid, of another cluster, or beyond the bound of the table. */
+/** The result of merging an announcement. It is refused if it is forged, invalid, foreign, or the directory is full. */
 export type Learnt = 'new' | 'old' | 'refused';
 
 /**
- * Takes in what a node says of itself, whoever brings it. The higher (epoch, version) holds; of one body the one with more
- * valid attestations; two bodies under one version are evidence, and the one of the lower hash stands. So what is held
- * depends on what was heard, and not on the order, the path or how often (R3-2).
- * @param heardUs when the node itself was heard, if it is not listed yet
+ * Merges an announcement into the directory. The result is independent of order, route and duplication (R3-2).
+ *
+ * The higher (epoch, version) wins. For the same manifest, the announcement with more valid attestations wins. Two
+ * different manifests with one version prove equivocation, and the one with the lower hash is kept. `heardUs` is the
+ * time of last contact to record for a new entry.
  */
 export function learn(
   node: Node,
@@ -97,7 +97,7 @@ export function learn(
   return 'new';
 }
 
-/** Why an announcement is refused, or −1. */
+/** Returns the reason to reject an announcement, or −1. */
 function whyNot(node: Node, { manifest, signature }: Announcement, hash: string, isFull: boolean): number {
   if (manifest.cluster !== node.config.manifest.cluster) return REFUSAL_MISPLACED;
   if (findFault(manifest) !== null) return REFUSAL_MALFORMED;
@@ -105,10 +105,7 @@ function whyNot(node: Node, { manifest, signature }: Announcement, hash: string,
   return isFull ? REFUSAL_FULL : -1;
 }
 
-/**
- * A total order of announcements of one manifest, without meaning but the same everywhere; 0: it is the one that is
- * known.
- */
+/** Orders two announcements of one manifest, arbitrarily but identically on all nodes. Returns 0 if they are equal. */
 function compareFingerprints(
   node: Node,
   { directory }: IndexNode,
@@ -120,7 +117,7 @@ function compareFingerprints(
   return high - directory.printHighAt(slot) || low - directory.printLowAt(slot);
 }
 
-/** A node that is gone, by whatever detector says so, is listed no more. What proves it guilty is kept. */
+/** Removes a node from the directory, but keeps any evidence against it. */
 export function dropMember(node: Node, index: IndexNode, peer: Peer, out: Outbox): void {
   const slot = index.directory.slotOf(peer);
   if (slot < 0) return;
@@ -129,7 +126,7 @@ export function dropMember(node: Node, index: IndexNode, peer: Peer, out: Outbox
   note(node, out, null, NOTE_REMOVED, peer);
 }
 
-/** Checks for itself what another index node holds against a node: nobody can be framed (R4-3). */
+/** Verifies evidence from another index node before accepting it, so that no node can be framed (R4-3). */
 export function onEvidence(node: Node, index: IndexNode, out: Outbox, envelope: Envelope): void {
   const { evidence, hopsLeft } = envelope.body as EvidenceFound;
   if (index.evidence.has(evidence.first.manifest.id)) return;
@@ -140,7 +137,7 @@ export function onEvidence(node: Node, index: IndexNode, out: Outbox, envelope: 
   addEvidence(node, index, out, evidence, Math.min(hopsLeft, node.config.parameters.maxHops));
 }
 
-/** Two valid signatures of one key over two bodies under one version. */
+/** Returns true if the evidence has two different manifests with the same version, validly signed by one key. */
 function isProof(node: Node, { first, second }: Evidence): boolean {
   if (first.manifest.id !== second.manifest.id || compareVersions(first.version, second.version) !== 0)
     return false;
@@ -166,7 +163,7 @@ function addEvidence(node: Node, index: IndexNode, out: Outbox, evidence: Eviden
     sendEvidence(node, out, peer, evidence, hopsLeft - 1);
 }
 
-/** When all places are taken, evidence against a member displaces evidence against somebody who is not listed. */
+/** Returns true if there is room for more evidence. Evidence against a member may evict evidence against a non-member. */
 function makeRoom(node: Node, index: IndexNode, isMember: boolean): boolean {
   const { maxEvidence } = node.config.parameters;
   if (index.evidence.size < maxEvidence) return true;
@@ -184,10 +181,7 @@ export function sendEvidence(node: Node, out: Outbox, to: Peer, evidence: Eviden
   send(node, out, EVIDENCE, to, body);
 }
 
-/**
- * Queues news for other index nodes (R5.2-3). It waits for the next round, so a node that announces itself without end
- * costs the others one message a round, with its last version.
- */
+/** Queues an announcement for other index nodes (R5.2-3). Batching limits a flooding node to one update per round. */
 export function passOn(node: Node, index: IndexNode, now: Now, peer: Peer, hopsLeft: number): void {
   if (hopsLeft <= 0 || otherIndexNodes(node).length === 0) return;
   index.pending.set(peer, Math.max(hopsLeft, index.pending.get(peer) ?? 0));
@@ -205,7 +199,7 @@ export function onPassAlarm(node: Node, index: IndexNode, now: Now, out: Outbox)
     sendRows(node, out, to, rows);
 }
 
-/** What this node can tell of another; null if there is nothing to tell. */
+/** Returns a node's entry for sending to another index node, or null if the entry is missing or has timed out. */
 export function rowOf(node: Node, index: IndexNode, now: Now, peer: Peer, hopsLeft: number): Row | null {
   const { directory } = index;
   const slot = directory.slotOf(peer);
@@ -222,10 +216,7 @@ export function sendRows(node: Node, out: Outbox, to: Peer, rows: readonly Row[]
   }
 }
 
-/**
- * Takes in what another index node holds. Hearsay brings manifests and a first load; it makes nobody seem heard who is
- * listed already, nor anybody younger than the other says.
- */
+/** Merges entries from another index node. They supply manifests and an initial load, but never refresh a liveness timer. */
 export function onRows(node: Node, index: IndexNode, now: Now, out: Outbox, envelope: Envelope): void {
   const { directory } = index;
   const { rows } = envelope.body as Rows;
@@ -233,7 +224,7 @@ export function onRows(node: Node, index: IndexNode, now: Now, out: Outbox, enve
     const { id } = announced.manifest;
     if (!directory.has(id) && isGone(node, ageUs)) continue;
     const learnt = learn(node, index, out, announced, now.monoUs - ageUs);
-    // Take the valid rows all the same.
+    // A rejected row does not invalidate the others.
     if (learnt === 'refused') continue;
     const slot = directory.slotOf(id);
     if (slot >= 0 && load !== null && directory.loadAt(slot) === null)

@@ -34,12 +34,12 @@ import { hashAudit, hashVouch } from '../trust/standing-hashes.ts';
 import { indexNodesOf, isIndexNode, firstToHear } from '../membership/members.ts';
 import { otherIndexNodes } from './registry.ts';
 
-/** How documents on trust come to the index nodes of a cluster, and what follows from them comes back (R8.1-3). */
+/** Carries vouches and audits (testimony) to the index nodes, and the resulting trust levels back (R8.1-3). */
 
-/** Testimonies that one answer to a differing sum brings at most; what is left over waits for the next exchange. */
+/** The maximum number of testimonies sent after a checksum mismatch. The rest wait for the next exchange. */
 const MAX_PUSHED = 64;
 
-/** What this node has to say in matters of trust by now; null if nothing. Who may not vouch does not. */
+/** Returns this node's current vouches and audits, or null. Vouches are omitted if the node may not vouch. */
 function ownTestimony(node: Node, now: Now): Testimony | null {
   const { vouches, audits } = node.config;
   const due = vouches.filter(
@@ -56,16 +56,13 @@ function ownTestimony(node: Node, now: Now): Testimony | null {
   return { speaker: node.self, attestations, vouches: said, audits: audits as Testimony['audits'] };
 }
 
-/** Tells one index node that asks who this is. */
+/** Sends this node's testimony, if it has any, to one index node. */
 export function sayTestimony(node: Node, now: Now, out: Outbox, index: Peer): void {
   const testimony = ownTestimony(node, now);
   if (testimony !== null) sendTestimony(node, out, index, testimony, node.config.parameters.maxHops);
 }
 
-/**
- * With each heartbeat: what has become due since the last one is said. Nobody acknowledges it, and the index nodes may all have missed or
- * forgotten it, so it is said again as often as they compare what they know.
- */
+/** Sends the testimony when a document takes effect. It is unacknowledged, so it is also resent every `exchangeUs`. */
 export function sayWhatIsDue(node: Node, now: Now, out: Outbox): void {
   const { vouches, audits } = node.config;
   if (vouches.length === 0 && audits.length === 0) return;
@@ -83,7 +80,7 @@ function sendTestimony(node: Node, out: Outbox, to: Peer, testimony: Testimony, 
   send(node, out, TESTIMONY, to, { testimony, hopsLeft });
 }
 
-/** False if it is none for this node. */
+/** Handles a trust message. Returns false if the roles of the sender or receiver do not allow it. */
 export function onTrustSaid(node: Node, now: Now, out: Outbox, envelope: Envelope): boolean {
   const { index } = node;
   const isOfIndexNode = isIndexNode(node, envelope.from);
@@ -97,7 +94,7 @@ export function onTrustSaid(node: Node, now: Now, out: Outbox, envelope: Envelop
   return envelope.kind === TESTIMONY || isOfIndexNode;
 }
 
-/** Takes in what a node says of others, or another index node has heard: each document is checked by itself. */
+/** Merges testimony from its author or from another index node, verifying each document separately. */
 function onTestimony(
   node: Node,
   index: IndexNode,
@@ -125,7 +122,7 @@ function onTestimony(
   workOut(node, index, index.book, now, out);
 }
 
-/** What of a testimony really says what it seems to. Vouches of who has not been attested to be worth it are nothing. */
+/** Returns the valid documents of a testimony. Vouches count only if attestations entitle the author to vouch. */
 function keepSound(node: Node, now: Now, { speaker, attestations, vouches, audits }: Testimony): Testimony {
   const { pure, config } = node;
   const valid = keepValid(node, { id: speaker }, attestations);
@@ -149,7 +146,7 @@ function keepSound(node: Node, now: Now, { speaker, attestations, vouches, audit
   };
 }
 
-/** At each sweep: what was seen of those who are vouched for, what follows by now, and who is to be told. */
+/** Updates the observed uptime of vouched-for nodes, forwards new testimony and recomputes trust levels. */
 export function onStandingSweep(node: Node, index: IndexNode, now: Now, out: Outbox): void {
   const { book } = index;
   if (book === null) return;
@@ -177,10 +174,10 @@ function push(node: Node, book: StandingLog, out: Outbox, to: Peer, speaker: Pee
   sendTestimony(node, out, to, { speaker, attestations, vouches, audits }, hopsLeft);
 }
 
-/** In the place of a date: it was not listed when that was last worked out. */
+/** A sentinel expiry time: the node was not in the directory when its level was last computed. */
 const UNLISTED = 0;
 
-/** Works out what each node that the log speaks of has earned, and tells those for whom it differs from what was attested. */
+/** Recomputes the earned trust level of each node in the log, and notifies nodes whose level differs from the attested one. */
 function workOut(node: Node, index: IndexNode, book: StandingLog, now: Now, out: Outbox): void {
   const { directory } = index;
   const { parameters } = node.config;
@@ -193,7 +190,7 @@ function workOut(node: Node, index: IndexNode, book: StandingLog, now: Now, out:
     const slot = directory.slotOf(subject);
     const before = book.earned.get(subject);
     if (slot < 0) {
-      // Whoever is listed again is worth no more than before until the next sweep, and nothing if there is proof against it.
+      // A returning node is capped at its previous level until the next sweep, or at the lowest if it misbehaved.
       const isProved = isGuilty(subject) || hasVouchedTooOften(book, subject, now.wallUs, parameters);
       const level = isProved ? EXPERIMENTAL : before?.level;
       if (level !== undefined) book.earned.set(subject, { level, untilWallUs: UNLISTED });
@@ -225,26 +222,26 @@ function workOut(node: Node, index: IndexNode, book: StandingLog, now: Now, out:
   }
 }
 
-/** What an index node holds a listed node to be worth: the lower of what it claims and what it has earned by now (R4-4). */
+/** Returns a listed node's trust level: the lower of its claimed and earned levels (R4-4). */
 export function trustAt(index: IndexNode, now: Now, slot: number): number {
   const { directory, book } = index;
   const { manifest, attestations } = directory.at(slot);
   const attested = effectiveTrust(now, manifest, attestations, directory.validAt(slot));
   const earned = book === null ? undefined : book.earned.get(manifest.id);
   if (earned === undefined) return attested;
-  // What has run out holds no more, even before it is worked out again.
+  // An earned level stops counting when it expires, even before it is recomputed.
   if (now.wallUs >= earned.untilWallUs) return Math.min(attested, earned.level);
   return Math.min(Math.max(1, manifest.claimedTrust), earned.level);
 }
 
-/** An index node says what this node is worth. It holds for a while, and is said again. */
+/** Records the trust level that an index node reports for this node. The report expires unless it is repeated. */
 function onLevel(node: Node, now: Now, envelope: Envelope): void {
   const { level, holdsUs } = envelope.body as LevelTold;
   node.presence.toldLevel = level;
   node.presence.toldUntilUs = now.monoUs + Math.min(holdsUs, node.config.parameters.levelUs);
 }
 
-/** Opens a comparison of testimonies with another index node: part of the exchange of directories (R3-2). */
+/** Sends a checksum of all testimony to another index node, as part of anti-entropy (R3-2). */
 export function sendTestimonySum(
   node: Node,
   book: StandingLog | null,

@@ -59,20 +59,26 @@ import { findPodsFault } from '../consent/request-validation.ts';
 import { isRateLimited, leastTrust, mayDo, servingOf } from '../trust/permissions.ts';
 import { roomIn } from './load.ts';
 
-/** Runs models (§4.1), `slots` at once: the most protected first, and among equals first come, first served. */
+/**
+ * A compute node. It runs up to `slots` inference jobs at once, by priority and then in arrival order.
+ *
+ * This file admits, schedules and completes jobs (`jobs.ts`). Before a job starts, `pod-context.ts` fetches its pods.
+ * While it runs, `job-pieces.ts` streams its output, and `consent-watch.ts` and `stopping.ts` can end it early.
+ * `load.ts` computes the load for heartbeats.
+ */
 export const computeShape = record({
-  /** At work and waiting, in the order in which they are served; at most slots + queueLimit. */
+  /** The running and queued jobs in service order; at most `slots` + `queueLimit`. */
   jobs: list(jobShape, 4_096),
   nextJob: integer,
   running: integer,
-  /** Smoothed time a job takes on the accelerator: an average that forgets an eighth with each job. */
+  /** The exponential moving average of job duration, with a weight of 1/8. */
   serviceUs: integer,
   nextWorkingUs: integer,
-  /** What it has answered: a duplicate is told the same, and nothing runs twice for it (R5.3-2). */
+  /** Recent answers. A duplicate request gets the cached answer and does not run again (R5.3-2). */
   answered: duplicateCacheShape,
-  /** When the public inference of which the rate is limited would be evenly spaced again. */
+  /** The theoretical arrival time of the rate limiter (GCRA) for public inference. */
   evenUs: integer,
-  /** When to check the consent for running jobs next; null while none of them has pods. */
+  /** The time of the next consent check for running jobs; null while no job uses pods. */
   nextCheckUs: added(integer),
 });
 export type Compute = Of<typeof computeShape>;
@@ -90,10 +96,7 @@ function createCompute(): Compute {
   };
 }
 
-/**
- * Shared by all compute nodes that have run nothing since they were booted, which in large runs is nearly all. It is
- * never changed: the first job replaces it.
- */
+/** The immutable state shared by all compute nodes that have not run a job yet, which saves memory in large runs. */
 export const NO_WORK = createCompute();
 Object.freeze(NO_WORK.jobs);
 Object.freeze(NO_WORK);
@@ -102,7 +105,7 @@ function ownCompute(node: Node, compute: Compute): Compute {
   return compute === NO_WORK ? (node.compute = createCompute()) : compute;
 }
 
-/** @param step null unless the request is an agent's step */
+/** Handles a RUN. `step` is null unless the request is a step of an agent. */
 export function onRun(
   node: Node,
   compute: Compute,
@@ -117,8 +120,8 @@ export function onRun(
     return;
   }
   const known = findCachedOutcome(compute.answered, now, envelope);
-  // Another asker gets a run of its own: running a model has no effect that must not be repeated, and only who asked is
-  // told the result.
+  // Only the original caller gets the cached answer. Others get a new run, which is safe: inference has no side
+  // effects.
   if (known !== undefined && known.askers.includes(envelope.from)) {
     reply(node, out, envelope, ANSWER, known.answer);
     return;
@@ -139,7 +142,7 @@ function accept(
   const want = envelope.body as Run;
   const { priority = null } = want;
   const place = findDisplaced(node, compute, now, want);
-  // The rate has counted the displaced job, which will not run: this one has its turn.
+  // The rate limiter has already counted the displaced job, so the new job takes over its turn.
   const hasTurn = place >= 0 && isLimitedHere(node, now, compute.jobs[place].want);
   if (isLimitedHere(node, now, want) && !hasTurn) compute.evenUs = nextEvenUs(node, compute, now);
   if (place >= 0) displace(node, compute, out, place);
@@ -170,7 +173,7 @@ function accept(
   startJobs(node, compute, now, out);
 }
 
-/** R2-5: the waiting job that makes way where the queue is full, or the rate of a peer is used up. −1: none does. */
+/** Returns the index of the queued job to evict when the queue is full or the rate limit is reached, or −1 (R2-5). */
 function findDisplaced(node: Node, compute: Compute, now: Now, want: Run): number {
   if (isLimitedHere(node, now, want) && aboveRateUs(node, compute, now) > 0)
     return compute.jobs.findLastIndex(
@@ -179,7 +182,7 @@ function findDisplaced(node: Node, compute: Compute, now: Now, want: Run): numbe
   return roomIn(node, compute) === 0 ? leastProtected(compute.jobs) : -1;
 }
 
-/** The job goes elsewhere, or its user hears when to come back. */
+/** Evicts a queued job with OVERLOADED, so that its caller retries elsewhere or later. */
 function displace(node: Node, compute: Compute, out: Outbox, place: number): void {
   const [job] = compute.jobs.splice(place, 1);
   const afterUs = Math.max(LEAST_RETRY_US, roomAfterUs(node, compute));
@@ -201,7 +204,7 @@ export function onInferred(node: Node, compute: Compute, now: Now, out: Outbox, 
   const inferred = envelope.body as Inferred;
   const { computedUs, generatedTokens } = inferred;
   const contextTokens = inferred.promptTokens ?? job.want.contextTokens;
-  // A job that was stopped, was invalid or ran out of time says nothing about the model version (R5.3-7), unless the model hung.
+  // Stopped, invalid and timed-out jobs do not count against a model version (R5.3-7), unless the model hung.
   const isHung = inferred.promptTokens === 0 && now.monoUs - job.startedUs >= HUNG_US;
   if (isHung || (job.stop === null && (inferred.failure ?? null) === null))
     countJob(
@@ -258,7 +261,7 @@ function reasonOfFailure({ failure, error }: Inferred): Reason {
 
 export function onComputeAlarm(node: Node, compute: Compute, now: Now, out: Outbox): void {
   onConsentAlarm(node, now, out);
-  // What waits for a model to be loaded is looked at when it may have been, and what waits too long now and then.
+  // Recheck the queue, because a model may have finished loading or a deadline may have passed.
   if (node.models !== null || now.monoUs >= compute.nextWorkingUs) startJobs(node, compute, now, out);
   if (now.monoUs < compute.nextWorkingUs) return;
   if (compute.jobs.length === 0) {
@@ -276,13 +279,13 @@ export function onComputeAlarm(node: Node, compute: Compute, now: Now, out: Outb
 interface Reason {
   readonly code: ErrorCode;
   readonly detail: string;
-  /** When the reason may be gone, if not with the first job that ends. */
+  /** The retry delay, if it is not simply the time until a running job ends. */
   readonly afterUs?: number;
   /** True if the model's upstream server is the obstacle, which the asker could not have known. */
   readonly isOfUpstream?: boolean;
 }
 
-/** A compute node checks for itself what the asker should have checked: it fails closed (R5.3-4). */
+/** Returns the reason to refuse a job, or null. The node repeats the caller's checks and fails closed (R5.3-4). */
 function findReason(node: Node, compute: Compute, now: Now, want: Run): Reason | null {
   if (isDeparting(node)) return { code: NOT_READY, detail: 'the node is leaving its cluster' };
   if (want.timeLeftUs === 0 || isTooLate(want, now))
@@ -306,7 +309,7 @@ function findReason(node: Node, compute: Compute, now: Now, want: Run): Reason |
   return null;
 }
 
-/** Nothing of a pod is asked for by anybody to whom its owner has not consented (R6.2-4). */
+/** Returns a refusal unless the owner of every pod in the request has consented to this use (R6.2-4). */
 function findConsentReason(
   node: Node,
   now: Now,
@@ -318,16 +321,16 @@ function findConsentReason(
   return detail === null ? null : { code: CONSENT_REQUIRED, detail };
 }
 
-/** Of what comes from its own client: false if no job waits for it. */
+/** Handles the result of a pod read by this node's own pod client. Returns false if no job is waiting for it. */
 export function onPodGiven(node: Node, compute: Compute, now: Now, out: Outbox, envelope: Envelope): boolean {
   const given = takePod(node, compute.jobs, envelope);
   if (given === null) return false;
   const { job, refused } = given;
   if (refused !== null) {
     compute.jobs.splice(compute.jobs.indexOf(job), 1);
-    // Nobody has given it the pod so far. While there is time another node may be given it.
+    // The pod read timed out before the job's deadline, so the caller should try another compute node.
     const isEarly = refused.code === DEADLINE_EXCEEDED && now.monoUs < job.deadlineUs;
-    // It is this node that is not admitted, and not whoever has asked it.
+    // NOT_ADMITTED here refers to this node and not to the caller, so report NOT_READY instead.
     const code = isEarly || refused.code === NOT_ADMITTED ? NOT_READY : refused.code;
     sendRefusal(node, out, job, code, refused.retryAfterUs, refused.detail);
   }
@@ -339,7 +342,7 @@ function isLimitedHere(node: Node, now: Now, want: RequestSpec): boolean {
   return isRateLimited(ownTrust(node, now), servingOf(want.minTrust));
 }
 
-/** How long until one more does not exceed the rate: some may come closer together for a while, and then they are spaced. */
+/** Returns the delay until the rate limit admits another job, allowing for bursts. Zero or less means no delay. */
 function aboveRateUs(node: Node, compute: Compute, now: Now): number {
   const { publicEveryUs, publicBurst } = node.config.parameters;
   return nextEvenUs(node, compute, now) - now.monoUs - publicEveryUs * Math.max(1, publicBurst);
@@ -370,7 +373,7 @@ function startJobs(node: Node, compute: Compute, now: Now, out: Outbox): void {
         continue;
       }
       if (!isReadyToRun(node, now, out, version)) {
-        // Others need not wait with it until its model is loaded. Where that has just begun the version before serves, and this job first.
+        // Skip the job while its model loads. If it has just fallen back to the previous version, retry it first.
         if (findVersion(node, job.want.model, now) === version) i++;
         continue;
       }
@@ -417,7 +420,7 @@ function refuse(
   reply(node, out, envelope, REFUSED, { code, retryAfterUs, detail, struck });
 }
 
-/** Until one of the jobs at work can be expected to have ended. */
+/** Returns the expected time until a running job ends. */
 function roomAfterUs(node: Node, compute: Compute): number {
   return Math.ceil(compute.serviceUs / Math.max(1, node.config.slots));
 }
