@@ -17,7 +17,7 @@ import { discardJob } from './stopping.ts';
  */
 
 const CHECK_EVERY_US = 500_000;
-/** Each check goes to this many pod hosts, taken in turn. */
+/** The number of pod hosts that receive each check, chosen round-robin. */
 const HOSTS_ASKED = 3;
 
 /** Starts watching a job that has just begun, if it has pods. */
@@ -51,7 +51,7 @@ function askHosts(node: Node, now: Now, out: Outbox, job: Job): void {
   const first = Math.floor(now.monoUs / CHECK_EVERY_US) * HOSTS_ASKED;
   const use = isStep(node, job.asker, job.attempt) ? AGENT_USE : COMPUTE_USE;
   const { region } = node.config.manifest;
-  // The envelope's `n` names the job, and its `attempt` names the pod.
+  // The envelope's `n` identifies the job, and its `attempt` identifies the pod.
   job.want.pods.forEach(({ owner, number, plan, permission }, pod) => {
     const body: PodCheck = { owner, number, permission, use, plan, region };
     for (let i = 0; i < Math.min(HOSTS_ASKED, hosts.length); i++) {
@@ -61,7 +61,7 @@ function askHosts(node: Node, now: Now, out: Outbox, job: Job): void {
   });
 }
 
-/** Handles a pod host's reply. Returns false if the sender is no pod host. */
+/** Handles a pod host's reply to a consent check. Returns false if the sender is not a pod host. */
 export function onConsentChecked(node: Node, now: Now, out: Outbox, envelope: Envelope): boolean {
   const { from, origin, originBoot, n, attempt, body } = envelope;
   if (node.compute === null || !hasMemberType(node, from, 'pod-host')) return false;

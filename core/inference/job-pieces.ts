@@ -6,7 +6,7 @@ import { isSame, STOP_AND_DISCARD, type Job } from './jobs.ts';
 import type { Node } from './node.ts';
 import { regionOfModel } from './upstreams.ts';
 
-/** A compute node's part of a stream (R5.3-5): it forwards the accelerator's pieces, and keeps the latest for a RESEND. */
+/** Streaming on a compute node (R5.3-5): forwards the accelerator's output pieces, and buffers the latest for RESEND. */
 
 /** A number that identifies one run of a model, so that a gateway never mixes the output of two runs. */
 export function runIdOf(node: Node, job: Job): number {

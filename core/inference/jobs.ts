@@ -8,13 +8,13 @@ import type { ErrorCode } from '../schema/outcomes.ts';
 import type { Node } from './node.ts';
 import { fetchesShape } from './pod-context.ts';
 
-/** Why the accelerator was told to stop a job: the user cancelled and gets the partial answer, or the output is no longer wanted. */
+/** Ways to stop a running job: return the partial answer (the user cancelled), or discard the output. */
 export const STOP_AND_ANSWER = 0;
 export const STOP_AND_DISCARD = 1;
 
 /** A request to run a model, from acceptance to its answer. */
 export const jobShape = record({
-  /** Names the job to the accelerator. */
+  /** The job's id in messages to the accelerator. */
   number: integer,
   asker: peer,
   origin: peer,
@@ -25,10 +25,10 @@ export const jobShape = record({
   acceptedUs: integer,
   deadlineUs: integer,
   isStarted: flag,
-  /** Of a model that moves, the version that it runs, once it has started; '' otherwise. */
+  /** The version that a started job runs, if the model is managed by the model host; otherwise ''. */
   version: text(128),
   startedUs: integer,
-  /** What it is given of pods, by pod. */
+  /** The fetch state of each pod that the request uses. */
   fetches: fetchesShape,
   priority: added(priorityShape),
   /** For an agent's step: the tokens that the agent has left. */
@@ -43,7 +43,7 @@ export type Job = Of<typeof jobShape>;
 /** The terms that an agent's plan adds to the job of one of its steps. */
 export type StepTerms = Readonly<Pick<Job, 'budgetTokens' | 'resultKey'>>;
 
-/** Whether the envelope is about this job. A discarded job matches nothing, so asking again starts a new one. */
+/** Returns true if the envelope refers to this job. Discarded jobs never match, so a retry starts a new job. */
 export function isSame(job: Job, envelope: Envelope): boolean {
   return (
     job.n === envelope.n &&
@@ -55,24 +55,23 @@ export function isSame(job: Job, envelope: Envelope): boolean {
   );
 }
 
-/** Where a new one comes in: behind all that are at work, or protected as well. */
+/** Returns the queue position for a new job: behind all jobs that are running or have at least its priority. */
 export function placeFor(jobs: readonly Job[], priority: Priority | null): number {
   const place = jobs.findIndex((job) => !job.isStarted && orderOf(job.priority) > orderOf(priority));
   return place < 0 ? jobs.length : place;
 }
 
-/** Of those that wait, the last that would be served. −1: nobody waits. */
+/** Returns the index of the last queued job, which has the lowest priority, or −1 if none is queued. */
 export function leastProtected(jobs: readonly Job[]): number {
   return jobs.findLastIndex(({ isStarted }) => !isStarted);
 }
 
-/** Whether somebody waits who is less protected than a request for which there is no room. */
+/** Returns true if a queued job has a lower priority than `priority`, and so may be evicted. */
 export function mayTakePlace(jobs: readonly Job[], priority: Priority | null): boolean {
   const last = jobs[leastProtected(jobs)];
   return last !== undefined && orderOf(last.priority) > orderOf(priority);
 }
 
-/** A job that waits or is at work. */
 export function findJob(
   jobs: readonly Job[],
   { origin, originBoot, n }: RequestId,
@@ -83,7 +82,7 @@ export function findJob(
   );
 }
 
-/** The shortest wait that a refusal advises before a retry. */
+/** The minimum retry delay in a refusal. */
 export const LEAST_RETRY_US = 100_000;
 
 export function sendRefusal(

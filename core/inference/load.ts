@@ -6,9 +6,7 @@ import { movingModels } from '../models/model-host.ts';
 import { freeBytes } from '../models/loading.ts';
 import type { Compute } from './compute.ts';
 
-/** The load that a compute node reports in its heartbeats. */
-
-/** What a node says of its load with each heartbeat. */
+/** Returns the load that a node reports in its heartbeats. */
 export function loadOf(node: Node, now: Now): Load {
   const { compute, config } = node;
   const waiting = compute === null ? 0 : compute.jobs.length - compute.running;
@@ -33,18 +31,18 @@ export function loadOf(node: Node, now: Now): Load {
   };
 }
 
-/** Whether a load that the node has told of is still its own: all else in it is configuration. */
+/** Returns true if a previously reported load is still accurate. The fields that it skips are fixed by configuration. */
 export function isLoadOf(node: Node, load: Load): boolean {
   const { compute } = node;
   if (load.draining !== isDeparting(node)) return false;
   if (compute === null) return true;
-  // Models that move come and go, and are withdrawn by the calendar.
+  // Managed models can be installed, removed or withdrawn at any time, so always recompute the load.
   if (node.models !== null) return false;
   const { running, serviceUs, jobs } = compute;
   return load.running === running && load.queued === jobs.length - running && load.serviceUs === serviceUs;
 }
 
-/** Names in order, those that are held for good and those that move. */
+/** Returns the sorted union of the configured (pinned) and the managed model names. */
 function withMoving(pinned: readonly string[], moving: readonly string[]): string[] {
   if (moving.length === 0) return pinned as string[];
   const all = new Set([...pinned, ...moving]);

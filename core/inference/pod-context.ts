@@ -12,25 +12,27 @@ import { MAX_SIBLINGS, onePerWrite } from '../schema/pod-version.ts';
 import { send } from '../base/send.ts';
 
 /**
- * What a model is given of pods besides its prompt (R6.2-4). A compute node asks for it when it is about to run, pod by pod, and has to
- * begin while what it was told of consent still holds: each step of an agent, and each run, is a use with a receipt of its own. What is
- * sealed comes with its key, wrapped for this boot of this node, and is open in its memory only.
+ * Fetches the pod data that a model receives with its prompt (R6.2-4).
+ *
+ * A compute node reads each pod just before the job starts, and must start while the consent check is still fresh.
+ * Every run and every agent step is a separate use with its own receipt. Encrypted data arrives with a key wrapped for
+ * the current boot of this node, and the plaintext exists only in memory.
  */
 
-/** A pod that a job is to be given, and what has come of it. */
+/** The state of fetching one pod for a job. */
 export const fetchShape = record({
-  /** The request to a pod host that is under way, or was the last; 0: none yet. */
+  /** The sequence number of the latest read, or 0 before the first. */
   n: integer,
   askedUs: integer,
   isHere: flag,
-  /** It is to be used by then, or asked for again. */
+  /** The job must start before this time, or read the pod again. */
   freshUntilUs: integer,
   contents: list(ref, MAX_SIBLINGS),
 });
 export type Fetch = Of<typeof fetchShape>;
 export const fetchesShape = list(fetchShape, MAX_PODS_OF_REQUEST);
 
-/** A pod host has so long to answer; the job itself may have less. */
+/** The timeout for a pod read. The job's deadline may shorten it. */
 const PATIENCE_US = 10_000_000;
 
 export function createFetches({ pods }: RequestSpec): Fetch[] {
@@ -46,7 +48,7 @@ interface Job {
   readonly resultKey: string | null;
 }
 
-/** Whether a job has all that it is given of pods, and may begin with it now; what it has not, or no longer, is asked for. */
+/** Returns true if all of the job's pods are present and fresh. Otherwise it requests the missing or stale ones. */
 export function hasPods(node: Node, now: Now, out: Outbox, job: Job): boolean {
   let hasAll = true;
   for (const [i, fetch] of job.fetches.entries()) {
@@ -72,7 +74,7 @@ function askForPod(
     permission,
     use: isStep(node, asker, attempt) ? AGENT_USE : COMPUTE_USE,
     plan,
-    // What is sealed its own client opens, on the consent to this use and nothing else (R6.1-4).
+    // The local pod client decrypts the data, authorised only by the consent to this use (R6.1-4).
     opening: null,
     agreement: '',
     region: node.config.manifest.region,
@@ -80,18 +82,18 @@ function askForPod(
     notAfterWallUs: now.wallUs + timeLeftUs,
     isResultEncrypted: resultKey === null ? null : true,
   };
-  // To its own client, which finds out who holds it.
+  // The local pod client finds a host that stores the pod.
   const n = send(node, out, POD_READ, node.self, body);
   fetches[i] = { n, askedUs: now.monoUs, isHere: false, freshUntilUs: 0, contents: [] };
 }
 
-/** What its own client says of a pod that a job waits for: the job, with why it cannot have it, if so; null: none waits for it. */
+/** Applies the pod client's reply. Returns the waiting job and any refusal, or null if no job is waiting. */
 export function takePod<J extends Job>(
   node: Node,
   jobs: readonly J[],
   { kind, from, n, originBoot, attempt, body }: Envelope,
 ): { readonly job: J; readonly refused: Refused | null } | null {
-  // A client answers under the number that it was asked by; if this node is a pod host, too, what that says late has a higher one.
+  // The client replies with attempt 0. A higher attempt is a late reply from this node's own pod host role.
   if (from !== node.self || originBoot !== node.bootCount || attempt !== 0) return null;
   const job = jobs.find(({ fetches }) => fetches.some((fetch) => fetch.n === n && !fetch.isHere));
   if (job === undefined) return null;

@@ -13,7 +13,7 @@ export function onCancelJob(node: Node, jobs: Job[], out: Outbox, envelope: Enve
   if (job === undefined) return false;
   if ((envelope.body as Cancel).isAbandoned === true) {
     discardJob(node, jobs, out, job);
-    // The CANCEL may have been delayed, and the asker may be waiting again under the same attempt.
+    // The CANCEL may have been delayed, and the caller may be waiting again under the same attempt.
     sendRefusal(
       node,
       out,

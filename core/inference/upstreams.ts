@@ -8,7 +8,7 @@ function upstreamOf({ upstreams }: NodeConfig, model: string): Upstream | undefi
   return upstreams?.find((upstream) => upstream.model === model);
 }
 
-/** The region in which this node has the model computed. */
+/** Returns the region in which the model actually runs: that of its upstream server, or else the node's own. */
 export function regionOfModel(config: NodeConfig, model: string): string {
   return upstreamOf(config, model)?.region ?? config.manifest.region;
 }

@@ -1,3 +1,10 @@
+/**
+ * Joining and leaving a cluster (R5.1-2, R5.1-3).
+ *
+ * On its operator's command, an applicant contacts seed nodes in turn (`joining.ts`). The contacted member acts as its
+ * sponsor: it dials the applicant back and collects operator signatures into a certificate (`sponsor.ts`). `leaving.ts`
+ * drains a node and announces its departure. The shared state is in `core/membership/affiliation.ts`.
+ */
 import type { Join } from '../membership/affiliation-bodies.ts';
 import { NETWORK } from '../kernel/peers.ts';
 import type { Now } from '../kernel/time.ts';
@@ -10,7 +17,7 @@ import { onJoiningAlarm, onJoinOrder, onSeedDialled, onSponsorAnswer } from './j
 import { onLeaveOrder } from './leaving.ts';
 import { onApplicantDialled, onApplication, onApprove, onSponsorAlarm } from './sponsor.ts';
 
-/** How a node comes into a cluster and out of it (R5.1-2, R5.1-3). False if the envelope is none for this node. */
+/** Dispatches join and leave messages. Returns false if the envelope does not apply to this node. */
 export function onAffiliation(node: Node, now: Now, out: Outbox, envelope: Envelope): boolean {
   switch (envelope.kind) {
     case kinds.JOIN: {

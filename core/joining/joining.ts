@@ -28,10 +28,10 @@ import { isStarted } from '../membership/members.ts';
 import { renewOwn } from '../membership/expiry.ts';
 import { ownApplication, startPresence } from '../membership/announcing.ts';
 
-/** After so many questions about its ticket in vain an applicant looks for another sponsor. */
+/** The number of unanswered ticket polls after which an applicant tries another sponsor. */
 const MOST_SILENT = 3;
 
-/** Whoever runs the node tells it to join its cluster (R5.1-2). Joining twice is a no-op, but for a later certificate: that renews. */
+/** Handles the operator's join command (R5.1-2). For a member it is a no-op, except that a later certificate renews it. */
 export function onJoinOrder(node: Node, now: Now, out: Outbox, envelope: Envelope): void {
   if (!isOrderedBy(node, envelope.from)) {
     countRefusal(node, REFUSAL_UNADMITTED);
@@ -72,25 +72,25 @@ export function onJoinOrder(node: Node, now: Now, out: Outbox, envelope: Envelop
     silent: 0,
   };
   affiliation.joining = joining;
-  // The first of a cluster has nobody to ask.
+  // The first node of a cluster has no seeds, so it joins on its own certificate.
   if (contacts.length === 0 && held !== null && isAdmitted)
     settle(node, now, out, affiliation, joining, held);
   else tryNext(node, now, out, affiliation, joining);
 }
 
-/** Told to join before it has said that it leaves, a node stays. False: it has said so, and is to be let in again. */
+/** Cancels a departure that is still draining. Returns false if it was already announced, so the node must rejoin. */
 function staysMember(node: Node, now: Now, out: Outbox): boolean {
   const { affiliation } = node;
   if (affiliation === null || affiliation.leaving === null) return true;
   if (affiliation.leaving.stage !== DRAINING) return false;
   stopLeaving(node, out, affiliation);
   movePods(node, now);
-  // The next heartbeat says that it takes work again, and comes at once.
+  // Send a heartbeat immediately, to report that the node accepts work again.
   node.presence.nextBeatUs = now.monoUs;
   return true;
 }
 
-/** Whoever waits for the node to be gone hears that it was told otherwise. */
+/** Cancels the departure and refuses the pending leave command. */
 function stopLeaving(node: Node, out: Outbox, affiliation: Affiliation): void {
   const order = affiliation.leaving?.order ?? null;
   affiliation.leaving = null;
@@ -98,7 +98,7 @@ function stopLeaving(node: Node, out: Outbox, affiliation: Affiliation): void {
     replyTo(node, out, order, REFUSED, refusalOf(OVERLOADED, 'the node was told to join again'));
 }
 
-/** Whom the node can ask, each once: those named with the order, those of its configuration, those it knew last. */
+/** Returns the distinct contacts to try: the command's seeds, the configured seeds, then the last known members. */
 function contactsOf(node: Node, named: readonly Seed[]): Seed[] {
   const contacts: Seed[] = [];
   for (const seed of [...named, ...node.config.seeds, ...node.known]) {
@@ -111,7 +111,7 @@ function contactsOf(node: Node, named: readonly Seed[]): Seed[] {
   return contacts;
 }
 
-/** Goes on to the next who may let it in; after so many rounds it gives up. */
+/** Tries the next contact, and gives up after `joinRounds` passes through the list. */
 function tryNext(node: Node, now: Now, out: Outbox, affiliation: Affiliation, joining: Joining): void {
   const { parameters } = node.config;
   joining.asked = NOBODY;
@@ -144,17 +144,17 @@ function tryNext(node: Node, now: Now, out: Outbox, affiliation: Affiliation, jo
   apply(node, now, out, joining);
 }
 
-/** Asks to be let in. */
+/** Sends the application to the current sponsor. */
 function apply(node: Node, now: Now, out: Outbox, joining: Joining): void {
   joining.dueUs = now.monoUs + node.config.parameters.joinWaitUs;
   const held = joining.certificate ?? certificateOf(node);
-  // One that has run out shows nothing: operators are to admit it anew.
+  // Omit an expired certificate, so that the operators are asked to admit the node again.
   const certificate = held === null || hasRunOut(held, now) ? null : held;
   const body: Join = { application: ownApplication(node), certificate, seeds: [] };
   joining.n = send(node, out, JOIN, joining.asked, body);
 }
 
-/** Somebody listens at the address of a seed, or nobody does. False if this is not what the node waits for. */
+/** Handles the result of dialling a seed. Returns false if the node is not waiting for it. */
 export function onSeedDialled(node: Node, now: Now, out: Outbox, envelope: Envelope): boolean {
   const { affiliation } = node;
   const joining = affiliation?.joining ?? null;
@@ -174,7 +174,7 @@ export function onSeedDialled(node: Node, now: Now, out: Outbox, envelope: Envel
   return true;
 }
 
-/** A sponsor has answered. False if this is not what the node waits for. */
+/** Handles a sponsor's reply. Returns false if the node is not waiting for it. */
 export function onSponsorAnswer(node: Node, now: Now, out: Outbox, envelope: Envelope): boolean {
   const { affiliation } = node;
   const joining = affiliation?.joining ?? null;
@@ -190,7 +190,7 @@ export function onSponsorAnswer(node: Node, now: Now, out: Outbox, envelope: Env
     if (admit(node.pure, node.config.genesis, certificate, node.self, now) === null)
       settle(node, now, out, affiliation, joining, certificate);
     else {
-      // There may be other operators by now; if not, a sponsor that gives what does not hold is none.
+      // The certificate is invalid here. Either the operators have changed, or the sponsor is faulty.
       node.hooks.onUnknownOperators(node, now, out, joining.asked);
       if (joining.pending === null) tryNext(node, now, out, affiliation, joining);
       else joining.dueUs = now.monoUs + node.config.parameters.joinWaitUs;
@@ -200,7 +200,7 @@ export function onSponsorAnswer(node: Node, now: Now, out: Outbox, envelope: Env
     joining.pending = envelope.body as Pending;
     joining.silent = 0;
     joining.dueUs = now.monoUs + node.config.parameters.pollTicketUs;
-    // A sponsor that has restarted, or has other operators by now, gives another ticket, and only that can be signed.
+    // A sponsor issues a new ticket after a restart or a change of operators. Only the new ticket can be signed.
     if (joining.pending.ticket !== before?.ticket)
       replyTo(node, out, joining.order, PENDING, joining.pending);
   } else if (envelope.kind !== REFUSED) {
@@ -228,7 +228,7 @@ function isAwaited(node: Node, { n }: Joining, envelope: Envelope): boolean {
   return envelope.origin === node.self && envelope.originBoot === node.bootCount && envelope.n === n;
 }
 
-/** The node is admitted: it keeps that on its disk, and becomes a member. */
+/** Completes the join: stores the certificate and starts heartbeats and failure detection. */
 function settle(
   node: Node,
   now: Now,
@@ -250,7 +250,7 @@ function settle(
   answerJoined(node, out, joining.order);
 }
 
-/** Gives up, and says why. */
+/** Abandons the join and refuses the operator's command with the reason. */
 export function endJoining(
   node: Node,
   out: Outbox,

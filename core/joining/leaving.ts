@@ -25,8 +25,10 @@ import { isDepartureSpread, sayDeparture, stopDetector } from '../membership/det
 import { isStarted } from '../membership/members.ts';
 
 /**
- * Whoever runs the node tells it to leave (R5.1-3): it takes nothing new and says so, finishes what it has begun and hands its pods
- * over, each within a bound, and then says that it leaves: which is above all that can be said of it, so nobody suspects it.
+ * Handles the operator's leave command (R5.1-3).
+ *
+ * The node stops accepting work, finishes open requests and hands over its pods, each within a time limit. It then
+ * gossips the LEFT state, which overrides all other member states, so it is never suspected.
  */
 export function onLeaveOrder(node: Node, now: Now, out: Outbox, envelope: Envelope): void {
   if (!isOrderedBy(node, envelope.from)) {
@@ -54,17 +56,17 @@ export function onLeaveOrder(node: Node, now: Now, out: Outbox, envelope: Envelo
   affiliation.leaving = { order: replyAddressOf(envelope), stage: DRAINING, untilUs, podsUntilUs, ...plain };
   movePods(node, now);
   affiliation.candidacies = [];
-  // The next heartbeat says that it drains, and comes at once.
+  // Send a heartbeat immediately, to report that the node is draining.
   node.presence.nextBeatUs = now.monoUs;
 }
 
-/** Goes on with leaving, if it can: after every step of a node that leaves. */
+/** Advances the departure if possible. It runs after every step of a leaving node. */
 export function progressLeaving(node: Node, now: Now, out: Outbox): void {
   const { affiliation } = node;
   const leaving = affiliation?.leaving ?? null;
   if (affiliation === null || leaving === null) return;
   if (leaving.stage === DRAINING && !leaving.isLate && now.monoUs >= leaving.untilUs) {
-    // Whoever still waits for an answer is let down; pods are not.
+    // Stop waiting for open requests, but keep waiting for the pod handover.
     leaving.isLate = true;
     leaving.untilUs = leaving.podsUntilUs;
   }
@@ -82,7 +84,7 @@ export function progressLeaving(node: Node, now: Now, out: Outbox): void {
   }
 }
 
-/** Whether everything that the node has begun has come to its end. */
+/** Returns true if the node has no open requests or jobs. */
 function isDrained({ gateway, compute, bridge, podClient }: Node): boolean {
   if (gateway !== null && gateway.searcher.searches.size > 0) return false;
   if (podClient !== null && podClient.pending.size > 0) return false;

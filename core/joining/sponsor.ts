@@ -28,7 +28,7 @@ import { knownCertificate } from '../membership/members.ts';
 import { hashManifest } from '../schema/manifest-hash.ts';
 import { findFault } from '../schema/manifest-faults.ts';
 
-/** A newcomer asks to be let in: the sponsor sees who it is, calls it back, and sees that it is admitted (R5.1-2). */
+/** Handles an application: verifies the applicant's identity, then dials it back before admitting it (R5.1-2). */
 export function onApplication(
   node: Node,
   now: Now,
@@ -55,7 +55,7 @@ export function onApplication(
   const affiliation = affiliationOf(node);
   const { address } = application;
   if (open !== undefined && certificate === null && open.address === address) {
-    // The same again: the answer goes to where it was asked last.
+    // This is a repeated application, so reply to the latest request.
     open.owed = replyAddressOf(envelope);
     if (open.dialN === 0) report(node, now, out, affiliation, open);
     return;
@@ -74,7 +74,7 @@ export function onApplication(
   });
 }
 
-/** Whoever was called back has answered, or has not. False if nobody waits for it. */
+/** Handles the result of dialling an applicant back. Returns false if no application is waiting for it. */
 export function onApplicantDialled(node: Node, now: Now, out: Outbox, envelope: Envelope): boolean {
   const { affiliation } = node;
   const candidacy = affiliation?.candidacies.find(({ dialN }) => dialN === envelope.n);
@@ -91,7 +91,7 @@ export function onApplicantDialled(node: Node, now: Now, out: Outbox, envelope: 
   return true;
 }
 
-/** An operator signs what an applicant waits for. */
+/** Handles an operator's signature for a pending ticket. */
 export function onApprove(node: Node, now: Now, out: Outbox, envelope: Envelope): void {
   const { ticket, signature } = envelope.body as Approve;
   const { pure, config } = node;
@@ -132,13 +132,12 @@ export function onSponsorAlarm(affiliation: Affiliation, now: Now): void {
     if (candidacies[i].untilUs <= now.monoUs) candidacies.splice(i, 1);
 }
 
-/** Why somebody is not let in: as it is counted, and in words. */
+/** The reason for rejecting an application: a refusal counter and a message. */
 interface Fault {
   readonly reason: number;
   readonly detail: string;
 }
 
-/** What is wrong with an application, or null. */
 function findApplicationFault(
   node: Node,
   now: Now,
@@ -159,12 +158,12 @@ function findApplicationFault(
   return why === null ? null : { reason: REFUSAL_UNADMITTED, detail: why };
 }
 
-/** Tells an applicant who has been reached how things stand. */
+/** Sends JOINED or PENDING to an applicant that has been reached. */
 function report(node: Node, now: Now, out: Outbox, affiliation: Affiliation, candidacy: Candidacy): void {
   const { parameters } = node.config;
   const certificate = candidacy.certificate ?? grantedOf(node, candidacy);
   const sinceWallUs = presentSinceWallUs(node.config.genesis);
-  // Those who were to sign it are not the operators any more: others sign anew.
+  // The operators have changed since the ticket was issued, so discard it and its signatures.
   if (certificate === null && (candidacy.terms?.fromWallUs ?? sinceWallUs) < sinceWallUs)
     Object.assign(candidacy, { terms: null, signatures: [] });
   if (certificate !== null) {
@@ -177,7 +176,8 @@ function report(node: Node, now: Now, out: Outbox, affiliation: Affiliation, can
     const terms: AdmissionTerms = {
       genesis: genesisHash(node.pure, node.config.genesis),
       subject: candidacy.owed.to,
-      // Dated back by the largest skew of clocks, so that it holds everywhere at once; but not to others' time.
+      // Backdate by the maximum clock skew, so that it is valid everywhere at once, but not into an earlier operator
+      // term.
       fromWallUs: Math.max(sinceWallUs, now.wallUs - WALL_SKEW_BOUND_US),
       untilWallUs: now.wallUs + parameters.admissionUs,
     };
@@ -198,7 +198,7 @@ function pendingOf(node: Node, { ticket, terms, signatures }: Candidacy): Pendin
   };
 }
 
-/** The certificate, if enough operators have signed. */
+/** Returns the certificate if enough operators have signed, or null. */
 function grantedOf(node: Node, { terms, signatures }: Candidacy): Certificate | null {
   if (terms === null) return null;
   if (signatures.length < termAt(node.config.genesis, terms.fromWallUs).threshold) return null;

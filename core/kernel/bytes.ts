@@ -1,4 +1,4 @@
-/** Why bytes were refused. A refusal is a value: malformed input never throws. */
+/** The reason why decoding failed. Malformed input never throws. */
 export type Refusal =
   | 'truncated'
   | 'trailing-bytes'
@@ -13,7 +13,7 @@ export type Refusal =
   | 'bad-peer'
   | 'not-canonical';
 
-/** Grows as it is written to; reused from message to message. */
+/** A growable byte buffer that is reused between messages. */
 export class ByteWriter {
   private bytes = new Uint8Array(256);
   length = 0;
@@ -27,7 +27,7 @@ export class ByteWriter {
     this.bytes[this.length++] = value;
   }
 
-  /** LEB128 over a safe integer, 1 to 8 bytes. */
+  /** Writes a safe integer as LEB128, in 1 to 8 bytes. */
   varint(value: number): void {
     this.reserve(8);
     // `&` gives the low bits of any safe integer; `%` is slow beyond 32 bits.
@@ -46,13 +46,13 @@ export class ByteWriter {
       for (const character of text) this.codePoint(character.codePointAt(0)!);
       return;
     }
-    // Letters of one byte each, as nearly all texts.
+    // Fast path for ASCII.
     const { bytes, length } = this;
     for (let i = 0; i < sizeBytes; i++) bytes[length + i] = text.charCodeAt(i);
     this.length += sizeBytes;
   }
 
-  /** 64 hexadecimal digits as 32 bytes. */
+  /** Writes 64 hexadecimal digits as 32 bytes. */
   id(hex: string): void {
     this.reserve(32);
     const { bytes, length } = this;
@@ -61,7 +61,7 @@ export class ByteWriter {
     this.length += 32;
   }
 
-  /** What has been written, as long as nothing more is. */
+  /** Returns the written bytes without copying. The view is valid only until the next write. */
   view(): Uint8Array {
     return this.bytes.subarray(0, this.length);
   }
@@ -103,12 +103,12 @@ export function measureVarint(value: number): number {
   return sizeBytes;
 }
 
-/** What a lower-case hexadecimal digit stands for. No branch: it would be mispredicted on hashes. */
+/** Returns the value of a lower-case hexadecimal digit. It is branchless, because hashes defeat branch prediction. */
 function valueOfDigit(letter: number): number {
   return (letter & 15) + 9 * (letter >> 6);
 }
 
-/** The bytes of a text in UTF-8; a lone surrogate counts, and is written, as its three bytes. */
+/** Returns the UTF-8 length of a string. A lone surrogate is counted, and written, as three bytes. */
 export function measureText(text: string): number {
   let sizeBytes = 0;
   for (let i = 0; i < text.length; i++) {
@@ -127,7 +127,7 @@ function isLowSurrogate(unit: number): boolean {
   return unit >= 0xdc00 && unit < 0xe000;
 }
 
-/** Reads what a ByteWriter wrote. After the first fault `refusal` is set and every read returns nothing much. */
+/** Reads the output of a ByteWriter. The first error sets `refusal`, and later reads return meaningless values. */
 export class ByteReader {
   refusal: Refusal | null = null;
   position = 0;
@@ -153,7 +153,7 @@ export class ByteReader {
     return this.bytes[this.position++];
   }
 
-  /** Goes past the next byte if it is one of so many from `first` on. Returns which, from 1; 0: none of them. */
+  /** Consumes the next byte if it is one of the `count` values from `first`. Returns its 1-based offset, or 0. */
   skipFrom(first: number, count: number): number {
     const place = this.bytes[this.position] - first + 1;
     if (!(place >= 1 && place <= count)) return 0;
@@ -186,7 +186,7 @@ export class ByteReader {
     const end = this.position + sizeBytes;
     let text = '';
     while (this.position < end && this.refusal === null) text += this.character(end);
-    // The halves of a pair, each written as if it stood alone, would come back as one character.
+    // Reject a surrogate pair that was encoded as two lone surrogates, because it would not round-trip.
     if (this.refusal === null && measureText(text) !== sizeBytes) this.refuse('bad-text');
     return this.refusal === null ? text : '';
   }

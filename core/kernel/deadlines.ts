@@ -5,12 +5,11 @@ import { NEVER_US } from './time.ts';
 const NONE: number[] = [];
 
 /**
- * When each open entry of a table falls due: a binary heap over (dueUs, key) that knows where each key lies,
- * so that a deadline can be moved or dropped, and never outlives its entry. Keys are a node's own counters,
- * so ties fall the same way whatever numbers the driver gave the peers.
+ * An indexed binary min-heap over (dueUs, key), so that a deadline can be moved or removed. Keys are the node's own
+ * counters, so tie-breaking does not depend on how the driver numbered the peers.
  */
 export class Deadlines {
-  /** All heaps share one empty array until they have an entry: in large runs most nodes never wait for anything. */
+  /** Unused heaps share one empty array, because most nodes in a large run never set a deadline. */
   private keys: number[] = NONE;
   private dues: number[] = NONE;
   private places: Map<number, number> | null = null;
@@ -24,7 +23,7 @@ export class Deadlines {
     return this.keys.length === 0 ? NEVER_US : this.dues[0];
   }
 
-  /** The key that falls due first. There must be one. */
+  /** The key with the earliest deadline. The heap must not be empty. */
   get firstKey(): number {
     assert(this.keys.length > 0, 'the first of no deadlines is not asked for');
     return this.keys[0];

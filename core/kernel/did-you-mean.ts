@@ -1,4 +1,4 @@
-/** The candidate that a misspelt word is nearest to, or null if none is near enough to be meant. */
+/** Returns the candidate closest to a misspelt word, or null if none is close enough. */
 export function nearestSpelling(word: string, candidates: readonly string[]): string | null {
   let best: string | null = null;
   let bestDistance = Math.max(1, Math.floor(word.length / 3)) + 1;
@@ -10,7 +10,7 @@ export function nearestSpelling(word: string, candidates: readonly string[]): st
   return best ?? onlyCompletion(word, candidates);
 }
 
-/** What goes on as the word begins, if that is one thing: `asia-pac` for `asia`. */
+/** Returns the unambiguous completion of a prefix, such as `asia-pac` for `asia`, or null. */
 function onlyCompletion(word: string, candidates: readonly string[]): string | null {
   if (word.length < 3) return null;
   const longer = candidates.filter((candidate) => candidate.startsWith(word));
@@ -18,16 +18,13 @@ function onlyCompletion(word: string, candidates: readonly string[]): string | n
   return shortest !== '' && longer.every((candidate) => candidate.startsWith(shortest)) ? shortest : null;
 }
 
-/** Letters apart from case and separators: `gpu_memory` is `gpuMemory`. */
+/** Compares words ignoring case and separators, so that `gpu_memory` matches `gpuMemory`. */
 function isSameWord(left: string, right: string): boolean {
   const bare = (word: string): string => word.toLowerCase().replace(/[-_ ]/g, '');
   return bare(left) === bare(right);
 }
 
-/**
- * How many letters must be put in, taken out, replaced, or swapped with their neighbour to get from one word to
- * the other (optimal string alignment); `limit` or more where that is many.
- */
+/** Returns the edit distance (optimal string alignment). It returns `limit` early if the lengths differ by that much. */
 export function editDistance(left: string, right: string, limit = Infinity): number {
   if (Math.abs(left.length - right.length) >= limit) return limit;
   let before: number[] = [];
@@ -47,7 +44,7 @@ export function editDistance(left: string, right: string, limit = Infinity): num
   return previous[right.length];
 }
 
-/** `did you mean "eu"?`, `did you mean "250ms" or "250s"?`, or nothing. */
+/** Formats a hint such as `did you mean "250ms" or "250s"?`. Returns '' if there are no suggestions. */
 export function didYouMean(...words: readonly (string | null)[]): string {
   const named = words.filter((word) => word !== null).map((word) => `"${word}"`);
   if (named.length === 0) return '';

@@ -1,12 +1,9 @@
 import { mixWord } from './rng.ts';
 
-/** Marks the first word of an integer that takes two. */
+/** Marks the first word of a two-word integer. */
 const LARGE = 0x5bd1e995;
 
-/**
- * A 64-bit chain over integers and texts, in two lanes of 32 bits. It tells runs apart; it keeps no secret
- * and signs nothing.
- */
+/** A non-cryptographic 64-bit hash of integers and strings, in two 32-bit lanes. It must never be used for security. */
 export class Digest {
   high = 0x6a09e667;
   low = 0x3c6ef372;
@@ -15,23 +12,23 @@ export class Digest {
     return this.pair(word, word);
   }
 
-  /** Two words in one step, at the price of one: a lane takes in each. */
+  /** Mixes in two words at the cost of one, using one lane for each. */
   pair(first: number, second: number): this {
     this.low = mixWord(this.low, first);
     this.high = mixWord(Math.imul(this.high, 31) ^ this.low, second);
     return this;
   }
 
-  /** Any safe integer, negative ones too. */
+  /** Mixes in any safe integer, including a negative one. */
   integer(integer: number): this {
     const lower = integer | 0;
-    // Nearly all are small, and need no division and one word only.
+    // Fast path for 32-bit values.
     if (lower === integer) return this.word(lower);
     return this.pair(lower ^ LARGE, Math.floor(integer / 4294967296) | 0);
   }
 
   text(text: string): this {
-    // One product a letter and lane (FNV-1a of Fowler, Noll and Vo), in registers; what follows mixes them.
+    // Each lane runs FNV-1a (Fowler, Noll and Vo) in a local variable. The final `word` call mixes the lanes.
     let { high, low } = this;
     for (let i = 0; i < text.length; i++) {
       const letter = text.charCodeAt(i);
@@ -43,7 +40,6 @@ export class Digest {
     return this.word(text.length);
   }
 
-  /** A word for each byte, and one for their number. */
   bytes(bytes: Uint8Array): this {
     let { high, low } = this;
     for (let i = 0; i < bytes.length; i++) {
@@ -55,7 +51,7 @@ export class Digest {
     return this.word(bytes.length);
   }
 
-  /** Adds another chain as a number of 64 bits: the sum does not depend on the order of its terms. */
+  /** Adds another digest as a 64-bit number, which gives an order-independent sum. */
   add(high: number, low: number): this {
     const lowSum = (this.low >>> 0) + (low >>> 0);
     this.low = lowSum | 0;
@@ -63,7 +59,7 @@ export class Digest {
     return this;
   }
 
-  /** Takes a term out of a sum again. */
+  /** Reverses `add`. */
   subtract(high: number, low: number): this {
     const difference = (this.low >>> 0) - (low >>> 0);
     this.low = difference | 0;
@@ -86,7 +82,7 @@ export function hexWord(word: number): string {
   return hexWords(word, 0).slice(0, 8);
 }
 
-/** Two words as 16 hexadecimal digits, in one piece: a text joined of two keeps both, and takes three times the room. */
+/** Formats two words as 16 hexadecimal digits in one call, because a concatenated string takes three times the memory. */
 export function hexWords(high: number, low: number): string {
   return String.fromCharCode(
     digitAt(high, 28),
@@ -110,6 +106,6 @@ export function hexWords(high: number, low: number): string {
 
 function digitAt(word: number, shift: number): number {
   const digit = (word >>> shift) & 15;
-  // Letters lie 39 beyond the digits. A branch here would be mispredicted for every third digit.
+  // Adds 39 for the letters a to f without a branch, which would be mispredicted for every third digit.
   return 0x30 + digit + (((9 - digit) >> 31) & 39);
 }

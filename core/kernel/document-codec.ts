@@ -5,12 +5,12 @@ import type { Ref, Shape } from './shape.ts';
 
 const DEVICES: readonly Peer[] = [DISK, ACCELERATOR, OBSERVER, KEYS, NETWORK];
 
-/** On the wire a peer is its 32-byte id when first named, and later the place where it was named. */
+/** A peer is encoded as its 32-byte id on first use, and afterwards as a back-reference. */
 const NEW_PEER = 0;
 
 const FIRST_SEEN = 8;
 
-/** Turns documents into bytes. It reuses its buffer. */
+/** Encodes documents into a reused buffer. */
 export class DocumentEncoder {
   private readonly writer = new ByteWriter();
   private seen = new Map<Peer, number>();
@@ -20,19 +20,18 @@ export class DocumentEncoder {
     this.ids = ids;
   }
 
-  /** The canonical bytes of a document, for hashing and signing. */
+  /** Returns the canonical bytes of a document, for hashing and signing. */
   document<T>(shape: Shape<T>, value: T): Uint8Array {
     this.begin();
     this.value(shape as Shape, value);
     return this.writer.take();
   }
 
-  /** The hash of these bytes. */
   hash<T>(pure: Pick<Pure, 'hash'>, shape: Shape<T>, value: T): string {
     return pure.hash(this.view(shape, value));
   }
 
-  /** These bytes, until the next document is encoded. */
+  /** Returns the canonical bytes without copying. The view is valid only until the next call. */
   view<T>(shape: Shape<T>, value: T): Uint8Array {
     this.begin();
     this.value(shape as Shape, value);
@@ -122,7 +121,7 @@ function bitsOfAdded(
   return bits;
 }
 
-/** One encoder for each set of ids. It keeps nothing between two documents. */
+/** One encoder per id mapping. An encoder keeps no state between documents. */
 const encoders = new WeakMap<Pure, DocumentEncoder>();
 
 function encoderOf(pure: Pure): DocumentEncoder {
@@ -131,12 +130,12 @@ function encoderOf(pure: Pure): DocumentEncoder {
   return encoder;
 }
 
-/** The hash of a document, for signing and naming. */
+/** Returns the hash that identifies a document and that signatures cover. */
 export function hashDocument<T>(pure: Pure, shape: Shape<T>, value: T): string {
   return encoderOf(pure).hash(pure, shape, value);
 }
 
-/** A document as a text with one letter for each byte, to be embedded in another document. */
+/** Encodes a document as a string with one character per byte, for embedding in another document. */
 export function writeDocument<T>(pure: Pure, shape: Shape<T>, value: T): string {
   const bytes = encoderOf(pure).view(shape, value);
   let text = '';
@@ -145,10 +144,10 @@ export function writeDocument<T>(pure: Pure, shape: Shape<T>, value: T): string 
   return text;
 }
 
-/** That one call makes a text of: engines take no more than some ten thousand arguments. */
+/** The chunk size for `String.fromCharCode`, because engines limit the number of call arguments. */
 const MAX_LETTERS = 4_096;
 
-/** What `writeDocument` has written; null if it is nothing of that shape. */
+/** Reverses `writeDocument`. Returns null if the text does not match the shape. */
 export function readDocument<T>(ids: Ids, shape: Shape<T>, text: string): T | null {
   const bytes = new Uint8Array(text.length);
   for (let i = 0; i < text.length; i++) bytes[i] = text.charCodeAt(i);
@@ -157,7 +156,7 @@ export function readDocument<T>(ids: Ids, shape: Shape<T>, text: string): T | nu
 
 const MAX_HASH_BYTES = 128;
 
-/** Reads what `DocumentEncoder.document` has written. Null if it is nothing of the kind. */
+/** Reverses `DocumentEncoder.document`. Returns null if the bytes do not match the shape. */
 export function decodeDocument<T>(bytes: Uint8Array, shape: Shape<T>, ids: Ids): T | null {
   const decoder = new Decoder(bytes);
   const value = decoder.value(shape as Shape);
@@ -166,10 +165,7 @@ export function decodeDocument<T>(bytes: Uint8Array, shape: Shape<T>, ids: Ids):
   return renumber(shape as Shape, value, numbers) as T;
 }
 
-/**
- * While decoding, a peer is a device (−1 … −9) or a place in `seen`. Numbers are given only once the whole message is
- * valid.
- */
+/** Decodes peers as devices (negative) or indexes into `seen`. Peer numbers are allocated only for a valid message. */
 export class Decoder {
   readonly reader: ByteReader;
   readonly seen: string[] = [];
@@ -336,14 +332,14 @@ function isLate(shape: Shape): boolean {
   return shape.tag === 'optional' && shape.isLate;
 }
 
-/** How many fields of a record leave bytes: late ones that are null do so before another that is there, and not at its end. */
+/** Returns the number of fields to encode. Trailing `late` and `added` fields are omitted if they are null. */
 function countWritten(
   { names, shapes }: Extract<Shape, { tag: 'record' }>,
   fields: Record<string, unknown>,
 ): number {
   let count = names.length;
   for (; count > 0; count--) {
-    // Asked first, since it is quicker than to read a field by its name.
+    // Test the shape first, because that is faster than reading a field by name.
     const last = shapes[count - 1];
     if (last.tag !== 'optional' || !(last.isLate || last.isAdded)) break;
     if ((fields[names[count - 1]] ?? null) !== null) break;
@@ -351,7 +347,7 @@ function countWritten(
   return count;
 }
 
-/** Signed integers of at most 52 bits as unsigned ones; `signed` shapes stay inside that. */
+/** Maps a signed integer of at most 52 bits to an unsigned one. `signed` shapes stay within that range. */
 function zigzag(value: number): number {
   return value < 0 ? -2 * value - 1 : 2 * value;
 }

@@ -9,8 +9,8 @@ type NameOf<T extends Record<string, Shape>> = <S extends keyof T & string>(
 ) => string;
 
 /**
- * Names documents by the hash of their terms, which is what is signed: with their sort, so that no signature holds for a document of another
- * sort. A document is never changed, and nodes hear each many times: its name is found out once.
+ * Returns a function that names a document by the hash of its type (`sort`) and terms. This hash is signed, so a
+ * signature is never valid for another document type. Documents are immutable, so the names are cached.
  */
 export function nameBy<T extends Record<string, Shape>>(termsOf: T): NameOf<T> {
   const shapes = new Map(

@@ -2,22 +2,21 @@ import { assert } from './assert.ts';
 import { NOBODY, type Peer } from './peers.ts';
 
 /**
- * A message between peers, devices among them. All envelopes have this one shape; what differs is `body`,
- * whose shape the protocol table names. Drivers reuse the record, so a step must not keep it; the body is
- * never changed and may be kept and shared for good.
+ * A message between peers or devices. The protocol table defines the shape of `body` for each kind. Drivers reuse
+ * envelope objects, so a step must not retain one. The body is immutable and may be retained and shared.
  */
 export class Envelope {
-  /** type × 32 + operation, see kinds.ts. */
+  /** Equals type × 32 + operation; see `core/schema/kinds.ts`. */
   kind = 0;
   from: Peer = NOBODY;
   to: Peer = NOBODY;
-  /** The request that this belongs to: (origin, originBoot, n) is unique for good. */
+  /** The request id is (origin, originBoot, n). It is never reused. */
   origin: Peer = NOBODY;
   originBoot = 0;
   n = 0;
-  /** Which try of that request, from 0. */
+  /** The attempt number within the request, from 0. */
   attempt = 0;
-  /** Bytes on the wire, contents apart. */
+  /** The size on the wire, excluding referenced content. */
   sizeBytes = 0;
   body: unknown = null;
 }
@@ -35,15 +34,14 @@ export function copyEnvelope(from: Envelope, into: Envelope): Envelope {
   return into;
 }
 
-/** No correct step sends more than this. */
+/** A bound that no correct step reaches. */
 const MAX_OUTBOX = 4_096;
 
-/** What a step wants done, in order. One a driver, reused: the driver empties it after each step. */
+/** The envelopes that a step sends, in order. Each driver has one outbox, and clears it after every step. */
 export class Outbox {
   private readonly envelopes: Envelope[] = [];
   count = 0;
 
-  /** The i-th envelope, 0 ≤ i < count. */
   at(i: number): Envelope {
     return this.envelopes[i];
   }

@@ -1,11 +1,10 @@
 import { integer, list, record, text, type Of } from './shape.ts';
 
-/** Documents that a node can have to pass on at once. */
 const MAX_NEWS = 4_096;
-/** Passes of a new document, to some members each: nearly all have it then, and comparisons bring it to the rest. */
+/** The gossip rounds per new document. Two reach nearly all members, and anti-entropy covers the rest. */
 const PASSES = 2;
 
-/** Names of documents that a node has yet to pass on, and how many times. */
+/** A queue of document names to gossip, each with its remaining rounds. */
 export const newsShape = list(record({ name: text(128), passes: integer }), MAX_NEWS);
 export type News = Of<typeof newsShape>;
 
@@ -13,7 +12,7 @@ export function addNews(news: News, name: string): void {
   if (news.length < MAX_NEWS) news.push({ name, passes: PASSES });
 }
 
-/** What is to be told now, so many at most, and what is left for later. */
+/** Returns up to `most` names to gossip now, and the remaining queue. */
 export function takeNews(
   news: News,
   most: number,

@@ -1,4 +1,4 @@
-/** How far somebody has read a map, and what that came to. */
+/** One reader's position in a map, and its result so far. */
 interface Reading {
   readonly by: object;
   readonly entries: Iterator<[unknown, unknown]>;
@@ -7,8 +7,8 @@ interface Reading {
 }
 
 /**
- * A map whose values are shared, and to which entries are mostly added. Whoever sums it up again and again reads only what is new since; when one
- * was replaced or taken out, all. Its digest is that of any map with these entries.
+ * A mostly append-only map of immutable values that supports incremental aggregation with `sumUp`. Replacing or
+ * deleting an entry invalidates the cached results. Its digest equals that of a plain Map with the same entries.
  */
 export class GrowingMap<K, V extends object> extends Map<K, V> {
   private readings: Reading[] | null = null;
@@ -37,7 +37,7 @@ export class GrowingMap<K, V extends object> extends Map<K, V> {
   readingBy(by: object, begin: () => unknown): Reading {
     this.readings ??= [];
     for (const reading of this.readings) if (reading.by === by) return reading;
-    // An iterator that has not come to its end goes on with what is added later.
+    // A Map iterator that is not yet exhausted also yields entries that are added later.
     const reading = { by, entries: this.entries(), result: begin(), count: 0 };
     this.readings.push(reading);
     return reading;
@@ -45,8 +45,8 @@ export class GrowingMap<K, V extends object> extends Map<K, V> {
 }
 
 /**
- * What `add` makes of all entries of a map. A GrowingMap keeps the result, and next time adds only what is new to that same object.
- * @param by tells readers apart, of which a map has few
+ * Aggregates all entries of a map with `add`. For a GrowingMap, the result object is cached and later calls add only
+ * the new entries to it. `by` is the cache key; a map should have only a few.
  */
 export function sumUp<K, V, R>(
   map: ReadonlyMap<K, V>,

@@ -1,14 +1,13 @@
-/** Adds an item to the list under a key. */
 export function append<K, T>(lists: Map<K, T[]>, key: K, item: T): void {
   const list = lists.get(key);
   if (list === undefined) lists.set(key, [item]);
   else list.push(item);
 }
 
-/** Up to so many items, inserting each in its place is done before the built-in sort has allocated its kilobyte. */
+/** Up to this length, insertion sort is faster than the built-in sort, which allocates about 1 kB per call. */
 const FEW = 8;
 
-/** `items.sort(compare)`, for lists that are sorted all the time and are mostly short. Stable, too. */
+/** A stable in-place sort for hot paths with mostly short lists. */
 export function sortFew<T>(items: T[], compare: (left: T, right: T) => number): T[] {
   if (items.length > FEW) return items.sort(compare);
   for (let i = 1; i < items.length; i++) {

@@ -4,14 +4,14 @@ const PARTS = 256;
 const MODULUS = 2 ** 52;
 
 /**
- * Names that are hashes, in parts by their first two digits. Two who hold nearly the same find out cheaply where they differ: by one sum,
- * then by those of the parts, then by the names in some. Never changed in place.
+ * An immutable set of hashes, in 256 buckets by their first two digits. Two nodes find their differences cheaply by
+ * comparing the total checksum, then the bucket checksums, then the names in the buckets that differ.
  */
 export interface NameSet {
-  /** Each in order. */
+  /** The buckets, each sorted. */
   readonly parts: readonly (readonly string[])[];
   readonly sums: readonly number[];
-  /** Of all. */
+  /** The checksum of the whole set. */
   readonly sum: number;
 }
 
@@ -37,7 +37,7 @@ function addName(sum: number, name: string): number {
   return (sum + rankOfId(name)) % MODULUS;
 }
 
-/** With one that it does not have. */
+/** Returns a copy with `name` added. The name must not be in the set. */
 export function withName({ parts, sums, sum }: NameSet, name: string): NameSet {
   const at = partOf(name);
   const place = parts[at].findIndex((other) => other > name);
@@ -48,7 +48,7 @@ export function withName({ parts, sums, sum }: NameSet, name: string): NameSet {
   return more;
 }
 
-/** The next names after one, in order; '' comes before all. */
+/** Returns up to `most` names after `name`, in order. Pass '' to start at the beginning. */
 export function namesAfter({ parts }: NameSet, name: string, most: number): string[] {
   const next: string[] = [];
   const first = name === '' ? 0 : partOf(name);
@@ -57,7 +57,7 @@ export function namesAfter({ parts }: NameSet, name: string, most: number): stri
   return next;
 }
 
-/** Some of its parts, as many as have no more names than that together, and these. */
+/** Returns the longest prefix of the buckets `among` that holds at most `most` names, together with those names. */
 export function namesIn(
   set: NameSet,
   among: readonly number[],

@@ -1,22 +1,22 @@
 import type { Shape } from './shape.ts';
 
 /**
- * A peer is a small integer that stands for a root-key hash, given out by the driver of one node and good
- * inside that node only: use it as a key and for equality. Where order or hashing matters, use `rank`.
+ * A small integer that a node's driver assigns to a node id. It is meaningful only within that node, so use it only as
+ * a key or for equality. Use `rank` for ordering and hashing.
  */
 export type Peer = number;
 
-/** Devices of a node are peers of fixed, negative numbers. Their envelopes never cross the network. */
+/** A node's devices are peers with fixed negative numbers. Their envelopes never cross the network. */
 export const DISK: Peer = -1;
 export const ACCELERATOR: Peer = -2;
 export const OBSERVER: Peer = -3;
 export const KEYS: Peer = -4;
 export const NETWORK: Peer = -5;
 
-/** Nobody: no such peer. */
+/** A sentinel for "no peer". */
 export const NOBODY: Peer = -9;
 
-/** What numbers stand for. Ids are SHA-256 of root public keys as 64 lower-case hexadecimal digits (R4-3). */
+/** Maps peer numbers to ids. An id is the SHA-256 of a root public key, as 64 lower-case hexadecimal digits (R4-3). */
 export interface Ids {
   idOf(peer: Peer): string;
   peerOf(id: string): Peer;
@@ -25,10 +25,10 @@ export interface Ids {
 }
 
 /**
- * The pure functions that a driver lends to a node's steps. `verify` answers whether `signer` signed the document with
- * that hash; signing needs a secret and is asked of KEYS. `choose` returns 0, the production rule, unless the run
- * explores other behaviours that the protocol allows. `once` interns a value: it returns an equal one that it was given
- * before, so that thousands of nodes share one copy.
+ * The pure functions that a driver provides to a node's steps.
+ * - `verify` checks a signature over a hash. Signing needs a secret, so it goes through the KEYS device.
+ * - `choose` returns 0, the production behaviour, unless the run explores alternatives that the protocol allows.
+ * - `once` interns a value, so that thousands of simulated nodes share one copy.
  */
 export interface Pure extends Ids {
   hash(bytes: Uint8Array): string;
@@ -37,7 +37,6 @@ export interface Pure extends Ids {
   once<T extends object>(shape: Shape<T>, value: T): T;
 }
 
-/** The integer that `rank` must return for an id. */
 export function rankOfId(id: string): number {
   return parseInt(id.slice(0, 13), 16);
 }

@@ -5,7 +5,7 @@ import type { Peer } from './peers.ts';
 import { cloneValue, foldValue } from './snapshot.ts';
 import type { Own, Shape } from './shape.ts';
 
-/** What every entry starts with: whose request it is, and a key of the table's own for its deadline. */
+/** The fields of every entry: the request id, and a table-local key for its deadline. */
 export interface RequestEntry {
   readonly key: number;
   readonly origin: Peer;
@@ -13,13 +13,12 @@ export interface RequestEntry {
   readonly n: number;
 }
 
-/** Open or remembered requests by their id (origin, originBoot, n), each with one deadline. */
+/** A table of requests by id (origin, originBoot, n), each with one deadline. */
 export class RequestTable<E extends RequestEntry> implements Own {
   readonly deadlines: Deadlines;
   private readonly shape: Shape<E>;
-  /** By origin, then by boot, then by n. */
   private byOrigin: Map<Peer, Map<number, Map<number, E>>> | null = null;
-  /** Both maps are null until there is an entry, to save memory: in large runs most nodes never have one. */
+  /** Both maps are allocated lazily, because most nodes in a large run never have an entry. */
   private byKey: Map<number, E> | null = null;
   private nextKey = 1;
 
@@ -32,7 +31,7 @@ export class RequestTable<E extends RequestEntry> implements Own {
     return this.byKey?.size ?? 0;
   }
 
-  /** Those of one peer, in no order. */
+  /** Returns the entries of one origin, in arbitrary order. */
   of(origin: Peer): E[] {
     const entries: E[] = [];
     for (const ofBoot of this.byOrigin?.get(origin)?.values() ?? [])
@@ -69,7 +68,7 @@ export class RequestTable<E extends RequestEntry> implements Own {
     this.deadlines.delete(entry.key);
   }
 
-  /** The entry that is due first, left in the table, or undefined if none is due. */
+  /** Returns the earliest entry that is due, without removing it. */
   firstDue(nowUs: number): E | undefined {
     if (this.deadlines.nextUs > nowUs) return undefined;
     return this.byKey?.get(this.deadlines.firstKey);
@@ -80,11 +79,11 @@ export class RequestTable<E extends RequestEntry> implements Own {
     return this.deadlines.size === 0 ? undefined : this.byKey?.get(this.deadlines.firstKey);
   }
 
-  /** Entries in the order in which they were opened. */
+  /** Returns the entries in creation order. */
   entries(): E[] {
     if (this.byKey === null) return [];
     const entries = [...this.byKey.values()];
-    // They are in order unless the table was copied otherwise, and to see that takes a fraction of the time of sorting.
+    // The entries are nearly always sorted already, and checking is much cheaper than sorting.
     for (let i = 1; i < entries.length; i++)
       if (entries[i - 1].key > entries[i].key) return entries.sort((left, right) => left.key - right.key);
     return entries;
@@ -110,7 +109,7 @@ export class RequestTable<E extends RequestEntry> implements Own {
     this.deadlines.fold(digest);
   }
 
-  /** Adds an entry whose deadline is already known. */
+  /** Indexes an entry without setting its deadline. */
   private place(entry: E): void {
     this.byOrigin ??= new Map<Peer, Map<number, Map<number, E>>>();
     this.byKey ??= new Map<number, E>();

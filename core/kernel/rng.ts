@@ -1,7 +1,4 @@
-/**
- * Chance for a node: sfc32 (Chris Doty-Humphrey's Small Fast Counter generator, PractRand), a value that is
- * cloned and folded like the rest of a node. The driver supplies the seed words at each boot.
- */
+/** A node's random generator, sfc32 (Chris Doty-Humphrey, PractRand). It is part of the node's state, and seeded at each boot. */
 export interface RandomState {
   a: number;
   b: number;
@@ -25,19 +22,19 @@ export function drawWord(random: RandomState): number {
   return sum >>> 0;
 }
 
-/** An integer in 0 … bound − 1, for bound ≤ 2^20: multiply and shift, biased by less than bound / 2^32. */
+/** Returns an integer in [0, bound), for bound ≤ 2^20. The bias is less than bound / 2^32. */
 export function drawBelow(random: RandomState, bound: number): number {
   return Math.floor((drawWord(random) * bound) / 4294967296);
 }
 
-/** At most `most` items: a run of them from a random start, so that all get their turn. */
+/** Returns up to `most` consecutive items from a random start, wrapping around. */
 export function drawSome<T>(random: RandomState, items: readonly T[], most: number): readonly T[] {
   if (items.length <= most) return items;
   const start = drawBelow(random, items.length);
   return Array.from({ length: most }, (_, i) => items[(start + i) % items.length]);
 }
 
-/** One round of MurmurHash3's 32-bit finaliser (Austin Appleby) over `word` joined to `state`. */
+/** Mixes `word` into `state` with one round of MurmurHash3's 32-bit finaliser (Austin Appleby). */
 export function mixWord(state: number, word: number): number {
   let h = state ^ (Math.imul(word, 0xcc9e2d51) + 0x9e3779b9);
   h = Math.imul(h ^ (h >>> 16), 0x85ebca6b);
@@ -45,7 +42,7 @@ export function mixWord(state: number, word: number): number {
   return (h ^ (h >>> 16)) | 0;
 }
 
-/** Mixes a safe integer, both its halves, into `state`. */
+/** Mixes both halves of a safe integer into `state`. */
 export function mixInteger(state: number, integer: number): number {
   return mixWord(mixWord(state, integer | 0), Math.floor(integer / 4294967296) | 0);
 }

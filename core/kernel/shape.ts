@@ -2,8 +2,11 @@ import type { Digest } from './digest.ts';
 import type { Peer } from './peers.ts';
 
 /**
- * A shape says once what a value is made of: message bodies and the state of nodes alike. The codec, `clone`,
- * `fold`, `diff` and the search for references all read the same shape, so none of them can forget a field.
+ * A runtime type description (schema) for message bodies and node state.
+ *
+ * The kernel is built around shapes. Encoding (`document-codec.ts`), cloning, hashing and diffing (`snapshot.ts`) all
+ * walk the same shape, so none of them can miss a field. The other files provide envelopes, peer numbers, time,
+ * randomness and deterministic containers, and contain no protocol logic.
  */
 export type Shape<T = unknown> =
   | { readonly tag: 'integer'; readonly least: number; readonly most: number; readonly of?: T }
@@ -23,10 +26,7 @@ export type Shape<T = unknown> =
       readonly tag: 'record';
       readonly names: readonly string[];
       readonly shapes: readonly Shape[];
-      /**
-       * How many of the last fields were added later, and the byte with which a record begins that has only the first
-       * of these.
-       */
+      /** The number of trailing `added` fields, and the lowest marker byte that signals their presence. */
       readonly added: number;
       readonly widerMark: number;
       readonly of?: T;
@@ -36,26 +36,25 @@ export type Shape<T = unknown> =
   | { readonly tag: 'derived'; readonly of?: T }
   | { readonly tag: 'own'; readonly make: () => Own; readonly of?: T };
 
-/** The values of a record shape, where the `late` or `added` fields K may be left out. A missing field counts as null. */
+/** The value type of a record shape whose `late` or `added` fields K may be omitted. A missing field counts as null. */
 export type WithOptional<T, K extends keyof T> = Readonly<Omit<T, K> & Partial<Pick<T, K>>>;
 
 /** The type of the values of a shape. */
 export type Of<S> = S extends Shape<infer T> ? T : never;
 
-/** A structure that brings its own copy and canonical hash, such as a heap of deadlines. State only. */
+/** A structure that implements its own cloning and hashing, such as a heap. It may appear in state, but not in messages. */
 export interface Own {
   clone(): Own;
   fold(digest: Digest, rank: (peer: Peer) => number): void;
 }
 
-/** A reference to content that lives outside the core: what it hashes to, how large it is, what key sealed it (0: none). */
+/** A reference to content stored outside the core. `keyId` identifies the encryption key; 0 means plaintext. */
 export interface Ref {
   readonly hash: string;
   readonly sizeBytes: number;
   readonly keyId: number;
 }
 
-/** What shapes are made of; each uses some of it. */
 interface Parts {
   readonly least?: number;
   readonly most?: number;
@@ -87,9 +86,8 @@ function createShape<T>(tag: Shape['tag'], parts: Parts): Shape<T> {
 }
 
 export const integer = createShape<number>('integer', { most: Number.MAX_SAFE_INTEGER });
-/** Any 32-bit word, signed: the state of a random generator. */
+/** A signed 32-bit word. */
 export const word = createShape<number>('integer', { least: -2147483648, most: 2147483647 });
-/** An integer with a sign: differences, offsets. */
 export const signed = createShape<number>('integer', { least: -(2 ** 51), most: 2 ** 51 });
 export const flag = createShape<boolean>('flag', {});
 export const peer = createShape<Peer>('peer', {});
@@ -107,18 +105,15 @@ export function optional<T>(item: Shape<T>): Shape<T | null> {
   return createShape('optional', { item: item as Shape });
 }
 
-/**
- * A field that was added at the end of a body. Null leaves no bytes, unless a later one is there, so nodes that do not know the field and
- * those that do read one another.
- */
+/** An optional field appended to a message body. A trailing null is not encoded, so old and new nodes interoperate. */
 export function late<T>(item: Shape<T>): Shape<T | null> {
   return createShape('optional', { item: item as Shape, isLate: true });
 }
 
 /**
- * A field that records have had since others were stored or hashed: as long as it is null, bytes and digests are what they were without it.
- * On its way or on a disk a record has them last, up to seven if it begins with what is optional, or one if it begins with a short text or a
- * short list.
+ * An optional field appended to a record type that has already been stored or hashed. While it is null, the record's
+ * bytes and digest are unchanged. In an encoded record these fields must come last. There may be up to seven if the
+ * first field is optional, or one if it is a short string or list.
  */
 export function added<T>(item: Shape<T>): Shape<T | null> {
   return createShape('optional', { item: item as Shape, isAdded: true });
@@ -136,7 +131,7 @@ export function record<F extends Record<string, Shape>>(fields: F): Shape<{ [K i
   return createShape('record', { names: Object.keys(fields), shapes, added, widerMark });
 }
 
-/** A byte that no value of the shape begins with. */
+/** Returns a byte that no encoded value of the shape starts with. */
 function markBefore(first: Shape): number {
   switch (first.tag) {
     case 'record':
@@ -146,27 +141,24 @@ function markBefore(first: Shape): number {
     case 'ref':
     case 'text':
     case 'list':
-      // What begins with it is longer than 254.
+      // Only a value longer than 254 can start with this byte.
       return 255;
     default:
       return 2;
   }
 }
 
-/** A map of a node's state. Not for bodies. Its order of insertion means nothing and is never relied on. */
+/** A map, for node state only. Behaviour must never depend on its insertion order. */
 export function table<K, V>(key: Shape<K>, value: Shape<V>): Shape<Map<K, V>> {
   return createShape('table', { key: key as Shape, value: value as Shape });
 }
 
-/** An object that is never changed in place, so that a clone may share it: what came in a body. */
+/** An immutable object, such as a received message body. Clones share it instead of copying it. */
 export function shared<T extends object>(shape: Shape<T>): Shape<T> {
   return createShape('shared', { shape: shape as Shape });
 }
 
-/**
- * A cached value that follows from the rest of the state and is never changed in place. A clone shares it, and digests
- * leave it out.
- */
+/** An immutable cached value that is derived from other state. Clones share it, and digests omit it. */
 export function derived<T>(): Shape<T> {
   return createShape('derived', {});
 }
@@ -201,7 +193,7 @@ export function visitRefs(shape: Shape, value: unknown, visit: (found: Ref) => v
   }
 }
 
-/** Whether values of this shape can hold content references. Shapes never change: it is found out once for each. */
+/** Returns true if values of this shape can contain content references. The result is cached. */
 export function mayHoldRefs(shape: Shape): boolean {
   let known = holders.get(shape);
   if (known === undefined) holders.set(shape, (known = findRefs(shape)));

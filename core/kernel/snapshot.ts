@@ -4,7 +4,7 @@ import { GrowingMap, sumUp } from './growing-map.ts';
 import { DISK, type Peer } from './peers.ts';
 import type { Own, Ref, Shape } from './shape.ts';
 
-/** A copy that shares nothing that can change with the original. */
+/** Returns a deep copy that shares only immutable values with the original. */
 export function cloneValue<T>(shape: Shape<T>, value: T): T {
   return clone(shape as Shape, value) as T;
 }
@@ -35,30 +35,25 @@ function clone(shape: Shape, value: unknown): unknown {
   }
 }
 
-/** Ranks peers while state is folded. It may cache the digests of shared values. */
+/** Maps peers to ranks while state is hashed. `folded` optionally caches the digests of shared values. */
 export interface Rank {
   (peer: Peer): number;
   readonly folded?: WeakMap<object, Folded>;
 }
 
-/** The cached digest of a shared value, and the shape by which it was folded. */
 interface Folded {
   readonly shape: Shape;
   readonly digest: Digest;
 }
 
-/**
- * A rank with such a cache. Only for nodes of one driver: a digest depends on what the numbers of peers in the value
- * stand for.
- */
+/** Adds a digest cache to `rank`. Do not share it between drivers, because digests depend on their peer numbering. */
 export function rememberFolds(rank: (peer: Peer) => number): Rank {
   return Object.assign((peer: Peer) => rank(peer), { folded: new WeakMap<object, Folded>() });
 }
 
 /**
- * Absorbs a value into a digest in a canonical way: peers by rank, and the entries of tables as a sum. So the result
- * depends neither on the driver's numbers nor on the order of insertion. Shared values never change, so each is folded
- * by itself and its digest can be cached.
+ * Hashes a value canonically into `digest`. Peers are hashed by rank and table entries are summed, so the result
+ * depends on neither peer numbering nor insertion order. Shared values are hashed separately, to allow caching.
  */
 export function foldValue<T>(shape: Shape<T>, value: T, digest: Digest, rank: Rank): void {
   fold(shape as Shape, value, digest, rank);
@@ -99,7 +94,7 @@ function fold(shape: Shape, value: unknown, digest: Digest, rank: Rank): void {
       for (let i = 0; i < names.length; i++) {
         const field = fields[names[i]] ?? null;
         const ofField = shapes[i];
-        // Nearly all fields are integers, or nothing: they need no call.
+        // Fast path: most fields are integers or null.
         if (ofField.tag === 'integer') digest.integer(field as number);
         else if (ofField.tag === 'optional' && ofField.isAdded) {
           if (field !== null) fold(ofField.item, field, digest.text(names[i]), rank);
@@ -141,7 +136,7 @@ function sumAll(shape: TableShape, map: ReadonlyMap<unknown, unknown>, rank: Ran
   return sum;
 }
 
-/** Goes on where it ended last. */
+/** Hashes only the entries that were added since the last call. */
 function sumGrown(shape: TableShape, map: GrowingMap<unknown, object>, rank: Rank): Digest {
   return sumUp(
     map,
@@ -174,12 +169,12 @@ function foldShared(shape: Shape, value: object, rank: Rank): Digest {
   return digest;
 }
 
-/** Devices and NOBODY have fixed numbers; everyone else has a rank. */
+/** Returns the rank of a peer, or the fixed number of a device or NOBODY. */
 export function rankOrDevice(peer: Peer, rank: Rank): number {
   return peer <= DISK ? peer : rank(peer);
 }
 
-/** Where two values of one shape differ: a line each, `path: left ≠ right`, at most `limit` of them. */
+/** Returns up to `limit` differences between two values, each as `path: left ≠ right`. */
 export function diffValues<T>(shape: Shape<T>, left: T, right: T, limit = 20): string[] {
   const lines: string[] = [];
   diff(shape as Shape, left, right, '', (line) => {

@@ -16,23 +16,23 @@ export const applicationShape = record({
   signature: text(256),
   address,
 });
-/** Of a newcomer: who it is. Of whoever runs a node: go and join, there if seeds are named, and with this certificate if there is one. */
+/** With an `application`, a request to a sponsor. Without one, the operator's command to the node to join. */
 export const joinShape = record({
   application: optional(applicationShape),
   certificate: optional(certificateShape),
   seeds: list(seedShape, MAX_SEEDS),
 });
-/** The ticket is the hash of the terms: what an operator signs to admit the applicant. */
+/** An operator's approval of an applicant. The ticket is the hash of the admission terms. */
 export const approveShape = record({ ticket: text(128), signature: text(256) });
 
 export const joinedShape = record({ certificate: certificateShape });
 export const pendingShape = record({
   ticket: text(128),
-  /** Who keeps it, and takes the signatures. */
+  /** The member that holds the ticket and collects the signatures. */
   sponsor: peer,
-  /** The terms, so that an operator can see what it is to sign. */
+  /** Included so that an operator can review the terms before signing. */
   terms: termsShape,
-  /** Operators who have signed, and how many must. */
+  /** The number of operator signatures collected and required. */
   signed: upTo(MAX_OPERATORS),
   needed: upTo(MAX_OPERATORS),
 });
@@ -43,8 +43,8 @@ export type Approve = Readonly<Of<typeof approveShape>>;
 export type Joined = Readonly<Of<typeof joinedShape>>;
 export type Pending = Readonly<Of<typeof pendingShape>>;
 
-/** Pods that one answer may name. */
+/** The maximum number of pods listed in a LEFT reply. */
 export const MAX_STAYING = 64;
-/** The node has left; which pods stay on its disk, since nobody else may have them or nobody has taken them in time, and how many. */
+/** Confirms a departure, and lists the pods that remain on disk because no other host could take them in time. */
 export const leftShape = record({ staying: list(podId, MAX_STAYING), stayingCount: integer });
 export type Left = Readonly<Of<typeof leftShape>>;

@@ -22,34 +22,34 @@ import {
 } from '../schema/admission-documents.ts';
 import { replyAddressShape, type ReplyAddress, replyTo } from '../base/reply-address.ts';
 
-/** A newcomer's way into its cluster. */
+/** The state of an applicant while it joins a cluster. */
 export const joiningShape = record({
-  /** Who has told it to, and waits to hear how it went. */
+  /** The reply address of the operator's join command. */
   order: replyAddressShape,
-  /** What was given with the order. */
+  /** The certificate that came with the command, if any. */
   certificate: optional(shared(certificateShape)),
-  /** Whom it can ask, in turn; the place of the next, and how often it has gone round. */
+  /** The nodes to try, the index of the next one, and the number of completed passes. */
   contacts: shared(list(seedShape, MAX_SEEDS)),
   next: integer,
   rounds: integer,
-  /** Whom it has asked, or NOBODY; under which number it has asked or dialled, and when it stops waiting. */
+  /** The current sponsor (or NOBODY), the sequence number of the pending request or dial, and its timeout. */
   asked: peer,
   n: integer,
   dueUs: integer,
-  /** What its sponsor said it waits for; and how often that one has since been asked in vain. */
+  /** The sponsor's last PENDING reply, and the number of unanswered polls since then. */
   pending: optional(shared(pendingShape)),
   silent: integer,
 });
 export type Joining = Of<typeof joiningShape>;
 
-/** An application that a sponsor looks into. One a newcomer. */
+/** An open application at a sponsor. There is at most one per applicant. */
 export const candidacyShape = record({
   owed: replyAddressShape,
-  /** Where it says that it listens; the number of the dial whose answer is waited for, 0: it has been reached there. */
+  /** The applicant's advertised address, and the sequence number of the pending dial-back (0 once it has been reached). */
   address,
   dialN: integer,
   certificate: optional(shared(certificateShape)),
-  /** What the operators are to sign; null: it has brought a certificate. */
+  /** The terms for the operators to sign; null if the applicant already has a certificate. */
   terms: optional(shared(termsShape)),
   ticket: text(128),
   signatures: list(shared(operatorSignatureShape), MAX_OPERATORS),
@@ -57,7 +57,7 @@ export const candidacyShape = record({
 });
 export type Candidacy = Of<typeof candidacyShape>;
 
-/** A node that leaves finishes what it has begun, says so, and is gone. */
+/** The stages of leaving: finish open work, gossip the departure, stop. */
 export const DRAINING = 0;
 export const SPREADING = 1;
 export const GONE = 2;
@@ -65,14 +65,14 @@ export const leavingShape = record({
   order: optional(replyAddressShape),
   stage: upTo(GONE),
   untilUs: integer,
-  /** Until when it waits for its pods to be with others; and whether it waits for nothing else any more. */
+  /** The deadline for the pod handover. `isLate` means that the node no longer waits for anything else. */
   podsUntilUs: integer,
   isLate: flag,
-  /** Pods that stay on its disk. */
+  /** The pods that could not be handed over. */
   staying: list(podId, MAX_STAYING),
   stayingCount: integer,
 });
-/** A node that goes at the end as it has begun. */
+/** The state of a node that has already left, such as after a restart. */
 export const GONE_FOR_LONG: Leaving = {
   ...{ order: null, stage: GONE, untilUs: NEVER_US, podsUntilUs: 0, isLate: true },
   ...{ staying: [], stayingCount: 0 },
@@ -80,25 +80,25 @@ export const GONE_FOR_LONG: Leaving = {
 export type Leaving = Of<typeof leavingShape>;
 
 const MOST_CANDIDACIES = 4_096;
-/** Of more orders at once the first are not answered, and are given again. */
+/** The maximum number of join commands that await a disk write. Older ones get no reply and must be repeated. */
 const MAX_UNANSWERED = 16;
 
-/** How a node has come to belong to its cluster, beyond what its configuration says. */
+/** The state of joining, sponsoring and leaving. */
 export const affiliationShape = record({
-  /** That it was admitted after it was configured. */
+  /** A certificate that the node obtained at run time, as opposed to the configured one. */
   certificate: optional(shared(certificateShape)),
   joining: optional(joiningShape),
-  /** The number of its STORE that is under way; 0 none. One that has failed is tried again then; NEVER_US: none has. */
+  /** The sequence number of the pending STORE (0 if none), and the retry time after a failed one (NEVER_US if none). */
   storing: integer,
   storeAtUs: integer,
-  /** Who is told that the node is admitted as soon as its disk has that. */
+  /** The callers that receive JOINED once the certificate is on disk. */
   unanswered: list(replyAddressShape, MAX_UNANSWERED),
   candidacies: list(candidacyShape, MOST_CANDIDACIES),
   leaving: optional(leavingShape),
 });
 export type Affiliation = Of<typeof affiliationShape>;
 
-/** The node's affiliation, which comes to life when it is first needed. */
+/** Returns the node's affiliation state, creating it on first use. */
 export function affiliationOf(node: Node): Affiliation {
   return (node.affiliation ??= {
     certificate: null,
@@ -111,48 +111,46 @@ export function affiliationOf(node: Node): Affiliation {
   });
 }
 
-/** That the node belongs to its cluster; null: it has yet to be admitted. Its operators may have renewed it in the configuration. */
+/** Returns the stored or the configured certificate, whichever expires later; null if the node has neither. */
 export function certificateOf({ affiliation, config }: Node): Certificate | null {
   return laterOf(affiliation?.certificate ?? null, config.certificate);
 }
 
-/** Of two certificates the one that holds longer. */
+/** Returns the certificate that expires later. */
 export function laterOf(left: Certificate | null, right: Certificate | null): Certificate | null {
   if (left === null || right === null) return left ?? right;
   return left.untilWallUs >= right.untilWallUs ? left : right;
 }
 
-/** Whether a certificate has run out. */
 export function hasRunOut({ untilWallUs }: Certificate, now: Now): boolean {
   return now.wallUs >= untilWallUs;
 }
 
-/** Takes another admission, and writes that down. */
+/** Adopts a new certificate and writes it to disk. */
 export function keepCertificate(node: Node, out: Outbox, certificate: Certificate): void {
   const affiliation = affiliationOf(node);
   affiliation.certificate = certificate;
   storeAffiliation(node, out, affiliation);
 }
 
-/** Whether the node takes nothing new, because it is on its way out or has gone. */
+/** Returns true if the node is leaving or has left, and so accepts no new work. */
 export function isDeparting(node: Node): boolean {
   return node.affiliation !== null && node.affiliation.leaving !== null;
 }
 
-/** Whether the node has left its cluster, and has not been told to join again. */
 export function hasLeft(node: Node): boolean {
   return node.affiliation?.leaving?.stage === GONE;
 }
 
-/** Whether an order comes from whoever runs the node. */
+/** Returns true if `from` is authorised to send operator commands to this node. */
 export function isOrderedBy(node: Node, from: Peer): boolean {
   return node.config.orderedBy.includes(from);
 }
 
-/** Until a disk that has not written is asked again. */
+/** The retry delay after a failed disk write. */
 const DISK_RETRY_US = SECOND_US;
 
-/** Writes down what the node must know to be again what it is, without asking anybody. */
+/** Writes the certificate and the departure flag to disk, so that both survive a restart. */
 export function storeAffiliation(node: Node, out: Outbox, kept: Affiliation): void {
   const { certificate } = kept;
   kept.storeAtUs = NEVER_US;
@@ -162,10 +160,10 @@ export function storeAffiliation(node: Node, out: Outbox, kept: Affiliation): vo
   ]);
 }
 
-/** Its disk has answered. What was not kept is kept in memory, and stored later. */
+/** Handles the disk's reply. If the write failed, the record stays in memory and is retried later. */
 export function onAffiliationStored(node: Node, now: Now, out: Outbox, n: number, condition: number): void {
   const { affiliation } = node;
-  // It may have been written again since.
+  // Ignore the reply if a newer write has superseded it.
   if (affiliation === null || affiliation.storing !== n) return;
   affiliation.storing = 0;
   if (condition === DISK_FINE) {
@@ -176,7 +174,7 @@ export function onAffiliationStored(node: Node, now: Now, out: Outbox, n: number
   affiliation.storeAtUs = now.monoUs + DISK_RETRY_US;
 }
 
-/** Says that the node is admitted, once a restart cannot undo it: whoever hears so does not see to it again. */
+/** Replies JOINED once the certificate is on disk. The caller will not retry, so a restart must not undo the join. */
 export function answerJoined(node: Node, out: Outbox, replyAddress: ReplyAddress): void {
   const { affiliation } = node;
   const isStored = affiliation === null || (affiliation.storing === 0 && affiliation.storeAtUs === NEVER_US);
@@ -189,19 +187,18 @@ function sayJoined(node: Node, out: Outbox, replyAddress: ReplyAddress): void {
   if (certificate !== null) replyTo(node, out, replyAddress, JOINED, { certificate } satisfies Joined);
 }
 
-/** A restart would undo what its disk has not taken: an admission, or that the node has left. */
+/** Retries a failed write when its delay has passed. */
 export function storeAgain(node: Node, now: Now, out: Outbox, affiliation: Affiliation): void {
   if (now.monoUs >= affiliation.storeAtUs) storeAffiliation(node, out, affiliation);
 }
 
-/** Takes over what the disk has kept. */
 export function restoreAffiliation(node: Node, { certificate, hasLeft: isGone }: AffiliationRecord): void {
   const affiliation = affiliationOf(node);
   affiliation.certificate = certificate;
   affiliation.leaving = isGone ? { ...GONE_FOR_LONG } : null;
 }
 
-/** When joining, sponsoring or leaving next has something to do. */
+/** Returns the time of the next timer for joining, sponsoring or leaving. */
 export function nextAffiliationUs({ affiliation }: Node): number {
   if (affiliation === null) return NEVER_US;
   const { joining, candidacies, leaving, storeAtUs } = affiliation;

@@ -9,7 +9,7 @@ import { manifestVersionShape, type ManifestVersion } from '../schema/manifest.t
 import { validMask } from '../trust/attestation.ts';
 import type { Application } from './affiliation-bodies.ts';
 
-/** What a node says of itself to whoever does not know it yet. */
+/** Validates the node's own attestations, and schedules its first heartbeat after a random delay. */
 
 export function startPresence(node: Node, now: Now): void {
   node.presence.valid = validMask(node, node.config.manifest, node.config.attestations);
@@ -28,7 +28,6 @@ export function announceTo(node: Node, out: Outbox, index: Peer): void {
   send(node, out, MANIFEST, index, body);
 }
 
-/** What a newcomer says of itself. */
 export function ownApplication(node: Node): Application {
   const { manifest, address } = node.config;
   return { manifest, version: versionOf(node), signature: node.signature, address };

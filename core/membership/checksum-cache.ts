@@ -3,16 +3,13 @@ import type { Member } from './member.ts';
 
 const PLACES = 1 << 14;
 
-/**
- * Caches what a member's update adds to the sums over a table, since thousands of tables hold the same update. By a
- * hash of the peer; a newer entry takes the place of an older one.
- */
+/** A direct-mapped cache of each update's term in the table checksums, because thousands of tables hold the same update. */
 const members: (Member | null)[] = new Array<null>(PLACES).fill(null);
-/** The rank that went into it, in eight bytes, and the two words that came of it. */
+/** Each entry holds the member's rank (eight bytes), followed by the two words of the term. */
 const ranks = new Float64Array(2 * PLACES);
 const words = new Int32Array(ranks.buffer);
 
-/** Puts into `term` what a member's words add; false if that is not known. */
+/** Copies the cached checksum term of a member into `term`. Returns false on a cache miss. */
 export function recallTerm(member: Member, rank: number, term: Digest): boolean {
   const place = member.peer & (PLACES - 1);
   if (members[place] !== member || ranks[2 * place] !== rank) return false;

@@ -20,18 +20,19 @@ import { onAck, onNack, onPing, onPingReq, tellDoubted } from './probe.ts';
 import { onFindMembers, onMembers } from './push-pull.ts';
 
 /**
- * How a cluster finds out who is there (R5.2-2): one contract, two detectors. With `swim` members probe one another and each
- * knows all; with `heartbeat`, for clusters of very many, nodes know the index nodes that they are told of, which miss their
- * heartbeats.
+ * Starts the configured failure detector (R5.2-2).
+ *
+ * With `swim`, members probe each other and every member knows all others. With `heartbeat`, meant for very large
+ * clusters, a node knows only its configured index nodes, which detect missing heartbeats.
  */
 export function startDetector(node: Node, now: Now, out: Outbox): void {
-  // Who has yet to be admitted, or has left, is no member.
+  // A node that is not yet admitted, or has left, runs no detector.
   if (certificateOf(node) === null || hasLeft(node)) return;
   if (mayStart(node, now)) begin(node, now, out);
   else note(node, out, null, kinds.NOTE_EXPIRED, node.self);
 }
 
-/** Whether what admitted the node holds now. Where the cluster only hears heartbeats nobody asks. */
+/** Returns true if the node's certificate is valid now. The heartbeat detector does not check this. */
 function mayStart(node: Node, now: Now): boolean {
   return node.config.detector === 'heartbeat' || isOwnAdmitted(node, now);
 }
@@ -45,7 +46,7 @@ function begin(node: Node, now: Now, out: Outbox): void {
   }
 }
 
-/** False if the envelope is none for this node. */
+/** Dispatches a SWIM message. Returns false if it does not apply to this node. */
 export function onDetection(node: Node, now: Now, out: Outbox, envelope: Envelope): boolean {
   const { membership } = node;
   if (membership === null) return false;
@@ -81,7 +82,7 @@ export function onDetectorAlarm(node: Node, now: Now, out: Outbox): void {
   else if (isToResume(node, now)) begin(node, now, out);
 }
 
-/** A wall clock that was wrong is put right, or an admission begins to hold: the node need not be told to join. */
+/** Returns true if the certificate has become valid, such as after a clock correction. No join command is needed then. */
 function isToResume(node: Node, now: Now): boolean {
   if (node.config.detector === 'heartbeat' || hasLeft(node)) return false;
   const certificate = certificateOf(node);
@@ -93,23 +94,22 @@ export function nextDetectorUs(node: Node): number {
   return node.membership === null ? NEVER_US : nextMembershipUs(node, node.membership);
 }
 
-/** Says to all that this node leaves. */
 export function sayDeparture(node: Node, now: Now): void {
   if (node.membership !== null) announceLeave(node, node.membership, now);
 }
 
-/** Whether all that can be told have been told that this node leaves. */
+/** Returns true once the gossip about this node's departure has been sent. */
 export function isDepartureSpread({ membership }: Node): boolean {
   return membership === null || isLeaveSpread(membership);
 }
 
 export function stopDetector(node: Node): void {
-  // Some will still know that it has left when it comes back, and others have forgotten it by then.
+  // Raise the incarnation, because some members may still hold the LEFT state when this node returns.
   if (node.membership !== null) node.incarnation = node.membership.table.incarnationAt(0) + 1;
   node.membership = null;
 }
 
-/** Tells the driver where those are whom the node asks first; all others it finds in the table. */
+/** Gives the driver the addresses of seeds and remembered members. It finds all others in the member table. */
 function routeKnown(node: Node, out: Outbox): void {
   for (const { peer, address } of [...node.config.seeds, ...node.known]) {
     if (peer === null || address === '') continue;
@@ -117,7 +117,7 @@ function routeKnown(node: Node, out: Outbox): void {
   }
 }
 
-/** A node makes itself heard in another way than by membership: if it is doubted, it hears so, and can deny it. */
+/** Handles a sign of life from outside SWIM. If the peer is suspected or dead here, it is notified so that it can refute. */
 export function hearOtherwise(node: Node, out: Outbox, peer: Peer): void {
   if (node.membership !== null) tellDoubted(node, node.membership, out, peer);
 }

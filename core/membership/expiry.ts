@@ -13,8 +13,8 @@ import { changed, endSuspicion, forget, sayerOf, spread } from './updates.ts';
 import type { Membership } from './membership-state.ts';
 
 /**
- * Takes out of the table whose admission has run out, before the node does anything else: whoever it is, it is no member any
- * more. If it is the node's own, it stops being one, until it is admitted anew (R5.1-2).
+ * Removes members whose certificates have expired, before the node does anything else. If the node's own certificate
+ * has expired, it stops being a member until it is admitted again (R5.1-2).
  */
 export function expireMembers(node: Node, now: Now, out: Outbox): void {
   const { membership } = node;
@@ -23,7 +23,7 @@ export function expireMembers(node: Node, now: Now, out: Outbox): void {
   expelWhere(node, membership, now, out, (row) => table.untilWallUsAt(row) <= now.wallUs);
 }
 
-/** The same for whom the operators have decided to remove. */
+/** Removes the members that the operators have voted to expel. */
 export function expelRemoved(node: Node, now: Now, out: Outbox): void {
   const { membership, config } = node;
   if (membership === null) return;
@@ -38,18 +38,18 @@ function expelWhere(
   out: Outbox,
   isOut: (row: number) => boolean,
 ): void {
-  // The node's own row is the first.
+  // Row 0 is this node.
   if (isOut(0)) {
     node.membership = null;
     note(node, out, null, NOTE_EXPIRED, node.self);
     return;
   }
-  // From the end: the last row takes the place of one that goes.
+  // Iterate backwards, because removal moves the last row into the gap.
   for (let row = membership.table.count - 1; row > 0; row--)
     if (isOut(row)) expel(node, membership, now, out, row);
 }
 
-/** It is as if the member had never been there; whoever depends on who is there hears that it is gone. */
+/** Removes all state about a member, and notifies the other subsystems that it has left. */
 function expel(node: Node, membership: Membership, now: Now, out: Outbox, row: number): void {
   const { table, departed } = membership;
   const peer = table.peerAt(row);
@@ -59,15 +59,15 @@ function expel(node: Node, membership: Membership, now: Now, out: Outbox, row: n
   const place = departed.findIndex((one) => one.peer === peer);
   if (place >= 0) departed.splice(place, 1);
   forget(node, membership, peer);
-  // Who has seen a member out is not new here: whoever it does not know now is none.
+  // A node that has expelled a member is no longer new here, so it may treat unknown peers as non-members.
   membership.isTold = true;
   note(node, out, null, NOTE_EXPIRED, peer);
-  // Alone again: it asks whomever it knew.
+  // The node is alone again, so it soon contacts the members that it used to know.
   if (table.liveCount < 2) membership.nextSyncUs = now.monoUs + node.config.parameters.joinUs;
   if (isLiveState(before)) changed(node, membership, peer, types, before, LEFT, now, out);
 }
 
-/** A member's admission has been renewed: of two the later holds, whoever brings it and whatever else is said of the member. */
+/** Merges a renewed certificate. The later expiry wins, regardless of the sender and of the member's state. */
 export function hearRenewal(
   node: Node,
   membership: Membership,
@@ -82,12 +82,12 @@ export function hearRenewal(
     countRefusal(node, REFUSAL_UNADMITTED);
     return;
   }
-  // Its own disk may have lost what others remember.
+  // Other members may remember a renewal that this node's disk has lost.
   if (row === 0) keepCertificate(node, out, certificate);
   takeRenewal(node, membership, now, row, certificate);
 }
 
-/** Whoever runs the node has brought a later admission, which holds: all others are to know it before the earlier runs out. */
+/** Adopts a valid renewal from the operator, and gossips it so that members learn of it before the old one expires. */
 export function renewOwn(node: Node, now: Now, out: Outbox, certificate: Certificate): void {
   if (certificate.untilWallUs <= (certificateOf(node)?.untilWallUs ?? 0)) return;
   keepCertificate(node, out, certificate);
@@ -108,7 +108,7 @@ function takeRenewal(
   spread(node, membership, now, peer, sayerOf(node, membership, row) ?? peer, true);
 }
 
-/** Whether the node has been admitted to its cluster, and that still holds. */
+/** Returns true if the node's own certificate is valid now. */
 export function isOwnAdmitted(node: Node, now: Now): boolean {
   const { pure, config, self } = node;
   return admit(pure, config.genesis, certificateOf(node), self, now) === null;

@@ -13,18 +13,18 @@ import { memberAt, sayerOf } from './updates.ts';
 import type { Membership } from './membership-state.ts';
 import { send } from '../base/send.ts';
 
-/** What a probe carries beside itself: it stays within a packet. A message of news carries as many as it may. */
+/** The limits on updates piggybacked on a probe, which must fit in one packet. */
 export const MAX_PIGGYBACK = 8;
 const MAX_PIGGYBACK_BYTES = 1_400;
 
-/** Most messages carry nothing, all of them this. */
+/** Shared by all messages that carry no updates. */
 const NO_UPDATES: GossipUpdates = Object.freeze({
   items: Object.freeze([]) as unknown as GossipUpdates['items'],
 });
 
 /**
- * The news to go with a message, at most so many; first of all what is thought of its receiver, where that is to be told.
- * @param isHeard false: nobody may hear them, so they do not count as passed on
+ * Takes up to `most` updates for an outgoing message. If `aboutRow` is given, the receiver's own state goes first. If
+ * `isHeard` is false, the receiver may be down, so the updates do not count as transmitted.
  */
 export function takeUpdates(
   node: Node,
@@ -60,7 +60,7 @@ export function takeUpdates(
   return { items };
 }
 
-/** Takes in the news that came with a message. Of a stranger only newcomers are heard. */
+/** Merges the updates in a message. From a non-member, it accepts only ALIVE updates and updates about this node. */
 export function hearUpdates(
   node: Node,
   membership: Membership,
@@ -100,7 +100,7 @@ export function nextGossipUs(membership: Membership): number {
   return membership.nextGossipUs;
 }
 
-/** Tells a few others the news, as long as there are any. */
+/** Sends queued updates to a few random members. */
 export function onGossipAlarm(node: Node, membership: Membership, now: Now, out: Outbox): void {
   if (now.monoUs < membership.nextGossipUs) return;
   const { gossipNodes, gossipUs } = node.config.parameters;
@@ -110,7 +110,7 @@ export function onGossipAlarm(node: Node, membership: Membership, now: Now, out:
     send(node, out, GOSSIP, to, body);
   }
   const { table } = membership;
-  // A node that leaves does not count as live itself, and still has others to tell.
+  // A leaving node does not count itself as live, but must still notify the others.
   const isAlone = table.liveCount === (table.isLiveAt(0) ? 1 : 0);
   membership.nextGossipUs = membership.queue.size > 0 && !isAlone ? now.monoUs + gossipUs : NEVER_US;
 }

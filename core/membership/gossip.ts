@@ -4,14 +4,14 @@ import { log10Ceiling } from '../kernel/logarithm.ts';
 import type { Own } from '../kernel/shape.ts';
 import { rankOrDevice } from '../kernel/snapshot.ts';
 
-/** How often each item is passed on: 4 · ⌈log10(N + 1)⌉ with the default factor (R5.2-2). */
+/** Returns the number of transmissions per update: 4 · ⌈log10(N + 1)⌉ with the default factor (R5.2-2). */
 export function retransmitLimit(mult: number, members: number): number {
   return mult * log10Ceiling(members + 1);
 }
 
 /**
- * Columns of an item: the peer that it is about, who says so, and how often it was sent. That count is doubled, plus
- * one if others may not know the peer or its renewed admission: then the certificate goes along.
+ * The columns of an item: its subject, its source, and twice its transmission count. The low bit of SENT means that the
+ * member or its renewal is new, so the certificate must be included.
  */
 const PEER = 0;
 const FROM = 1;
@@ -19,23 +19,22 @@ const SENT = 2;
 const ITEM = 3;
 
 const NO_ITEMS = new Int32Array(0);
-/** An empty queue keeps its columns if they have room for no more items than this. */
+/** An empty queue keeps its buffer only if its capacity is at most this many items. */
 const KEPT = 32;
 
 /**
- * The updates to pass on, least often sent first. It holds peers only: what is said of them is read from the table when
- * it is sent. When thousands of nodes start at once each has thousands of items, so they lie in a ring buffer of
- * columns.
+ * The queue of membership updates to gossip, least transmitted first. It stores only peers, and reads their state from
+ * the table when sending. It is a packed ring buffer, because a mass start queues thousands of items per node.
  */
 export class GossipQueue implements Own {
   size = 0;
-  /** Until tables are compared again, since there was no room for newcomers; twice as long each time, then 0: as long as usual. */
+  /** The delay before the next table sync after the queue overflowed. It doubles each time; 0 means the usual interval. */
   restUs = 0;
   private items = NO_ITEMS;
-  /** Where the first item lies. */
+  /** The buffer offset of the first item. */
   private first = 0;
 
-  /** Makes room for so many items: whoever is about to hear of many grows once. */
+  /** Reserves capacity for `size` items, so that a bulk insert allocates only once. */
   reserve(size: number): void {
     if (size * ITEM <= this.items.length) return;
     const items = new Int32Array(size * ITEM);
@@ -45,7 +44,7 @@ export class GossipQueue implements Own {
     this.first = 0;
   }
 
-  /** Puts an item in front: news travel first. */
+  /** Adds an item at the front, so that the newest update is sent first. */
   add(peer: Peer, from: Peer, isNew: boolean): void {
     if ((this.size + 1) * ITEM > this.items.length) this.reserve(this.size + (this.size >> 2) + 4);
     this.first = this.first === 0 ? this.items.length - ITEM : this.first - ITEM;
@@ -53,7 +52,7 @@ export class GossipQueue implements Own {
     this.write(0, peer, from, isNew ? 1 : 0);
   }
 
-  /** Drops all that is to be said of a peer. True if others were to hear of it what they may not know. */
+  /** Removes all items about a peer. Returns true if one of them was flagged as new. */
   drop(peer: Peer): boolean {
     let isNew = false;
     this.keep((place) => {
@@ -64,17 +63,15 @@ export class GossipQueue implements Own {
     return isNew;
   }
 
-  /** Drops all that is to be said of others. */
+  /** Removes all items about other peers. */
   keepOnly(peer: Peer): void {
     this.keep((place) => this.items[place + PEER] === peer);
   }
 
-  /** Of whom the i-th item is. */
   peerAt(i: number): Peer {
     return this.items[this.placeOf(i) + PEER];
   }
 
-  /** Who says so. */
   fromAt(i: number): Peer {
     return this.items[this.placeOf(i) + FROM];
   }
@@ -83,10 +80,7 @@ export class GossipQueue implements Own {
     return (this.items[this.placeOf(i) + SENT] & 1) === 1;
   }
 
-  /**
-   * The first `count` items were sent. They move behind all that were sent as often or less, and go once they were sent
-   * `limit` times.
-   */
+  /** Counts one transmission of the first `count` items and requeues them. An item is dropped after `limit` transmissions. */
   pass(count: number, limit: number): void {
     const { items } = this;
     for (let i = 0; i < count; i++) {
@@ -122,16 +116,13 @@ export class GossipQueue implements Own {
     }
   }
 
-  /**
-   * Puts an item behind all that were sent as often or less. The first `least` items are about to move themselves, and
-   * are skipped.
-   */
+  /** Inserts an item behind all with the same or a lower count. It skips the first `least` items, which are about to move. */
   private insert(peer: Peer, from: Peer, sent: number, least: number): void {
     const { items } = this;
     const times = sent >> 1;
     let low = least;
     let high = this.size;
-    // Nearly always that is the end.
+    // Fast path: the item usually goes at the end.
     if (high > least && items[this.placeOf(high - 1) + SENT] >> 1 <= times) low = high;
     while (low < high) {
       const middle = (low + high) >> 1;
@@ -147,7 +138,6 @@ export class GossipQueue implements Own {
     this.write(low, peer, from, sent);
   }
 
-  /** Drops the items for whose places `keeps` says no. */
   private keep(keeps: (place: number) => boolean): void {
     let kept = 0;
     for (let i = 0; i < this.size; i++) if (keeps(this.placeOf(i))) this.copy(i, kept++);

@@ -5,35 +5,35 @@ import { integer, list, peer, record, type Of } from '../kernel/shape.ts';
 import { PROBED_IN_VAIN, PROBED_INDIRECTLY, PROBED_LATE, PROBED_NEVER } from './probe-results.ts';
 import { isLiveState, MEMBER_STATES } from './member.ts';
 
-/** How unwell a node thinks itself, from 0 to the bound: its own probes and its refutations say so (Lifeguard). */
+/** Adjusts the node's Lifeguard local health score, within [0, most]. A higher score means less healthy. */
 export function changeScore(score: number, change: number, most: number): number {
   return Math.min(most, Math.max(0, score + change));
 }
 
 /**
- * By how much a failed probe raises the health score of the prober (Lifeguard): by each nack that was expected and did
- * not come, since whoever misses those too is probably slow itself; by one if none were expected.
+ * Returns the score penalty for a failed probe: one per missing NACK, since the prober is then probably slow, or 1 if
+ * none was due.
  */
 export function scoreOfFailure(nacksExpected: number, nacks: number): number {
   return nacksExpected > 0 ? Math.max(0, nacksExpected - nacks) : 1;
 }
 
-/** How long a node that is unwell waits from probe to probe: its interval scales, its patience with one answer does not. */
+/** Scales the probe interval by the health score. The probe timeout is not scaled. */
 export function probeIntervalUs(probeUs: number, score: number): number {
   return probeUs * (score + 1);
 }
 
-/** A time in which a member was away, as this node saw it. */
+/** A period in which a member was down, as seen by this node. */
 export const outageShape = record({
   peer,
   fromUs: integer,
-  /** 0: it still is. */
+  /** 0 while the outage continues. */
   untilUs: integer,
-  /** The boot in which it was last heard before; 0 unknown. */
+  /** The member's boot number before the outage, or 0 if unknown. */
   boot: integer,
 });
 export type Outage = Of<typeof outageShape>;
-/** At the bound the oldest are forgotten, and count as time well spent. */
+/** Beyond this limit the oldest outages are dropped, and so count as uptime. */
 export const MAX_OUTAGES = 512;
 export const outagesShape = list(outageShape, MAX_OUTAGES);
 
@@ -50,10 +50,10 @@ export function endOutage(outages: Outage[], peer: Peer, nowUs: number): void {
   }
 }
 
-/** Uptime is over so long, or since this node knows of it. */
+/** The window over which uptime is measured. */
 const UPTIME_US = 30 * 24 * 3_600 * SECOND_US;
 
-/** Share of the time from `sinceUs`, at most 30 days, in which a member was not away, ppm. */
+/** Returns a member's uptime in ppm since `sinceUs`, over at most 30 days. */
 export function uptimePpm(outages: readonly Outage[], peer: Peer, sinceUs: number, nowUs: number): number {
   const fromUs = Math.max(sinceUs, nowUs - UPTIME_US);
   if (nowUs <= fromUs) return 1_000_000;
@@ -66,40 +66,36 @@ export function uptimePpm(outages: readonly Outage[], peer: Peer, sinceUs: numbe
   return Math.floor(((nowUs - fromUs - awayUs) / (nowUs - fromUs)) * 1_000_000);
 }
 
-/**
- * How a member does, as far as that can be told: one-way, if it answers others and not this node, or is heard and does not
- * answer; unknown is not down.
- */
+/** A member's observed condition. `one-way` means that it answers only indirect probes, or sends but does not answer. */
 export type Sign = 'well' | 'slow' | 'one-way' | 'silent' | 'unknown';
 
-/** Light in vacuum, km/µs: nothing goes faster (SI: 299,792,458 m/s). */
+/** The speed of light in a vacuum. */
 const LIGHT_KM_PER_US = 0.299792458;
 
 /**
- * The greatest distance of somebody who answered within this time, by the speed of light. It is the only evidence on a
- * region that a node claims: keys prove who it is, not where. A long round trip proves nothing, and an answer that was
- * sent before the question defeats it.
+ * Returns the maximum distance of a peer with this round-trip time. This is the only evidence about a node's claimed
+ * region. A long round trip proves nothing, and a peer can defeat the bound by replying before it is asked.
  */
 export function reachKm(rttUs: number): number {
   return Math.ceil((rttUs / 2) * LIGHT_KM_PER_US);
 }
 
-/** The health of a member (§4.2): observed by this node, never said by the member, and joined on reading. */
+/** The health of a member. It is computed on demand from this node's observations, and never self-reported. */
 export interface Health {
   readonly state: (typeof MEMBER_STATES)[number];
   readonly sign: Sign;
-  /** Smoothed; null unknown. */
+  /** The smoothed round-trip time, or null if unknown. */
   readonly rttUs: number | null;
-  /** It is no further away than this, km; null unknown. */
+  /** An upper bound on the member's distance, or null if unknown. */
   readonly withinKm: number | null;
-  /** How long ago it was heard itself; null never. */
+  /** The time since the last direct message from the member, or null if there was none. */
   readonly lastSeenAgoUs: number | null;
   readonly uptimePpm: number;
-  /** Why it was last away: after a crash it comes back in another boot, after a pause in the same. Null: never, or not told. */
+  /** The cause of the last outage: `crash` if the boot number changed, `pause` if not, null if none or unknown. */
   readonly lastOutage: 'crash' | 'pause' | null;
 }
 
-/** Null: the node does not know the peer as a member. */
+/** Returns the health of a peer, or null if it is not a known member. */
 export function healthOf(node: Node, now: Now, peer: Peer): Health | null {
   const { membership } = node;
   const row = membership === null ? -1 : membership.table.find(peer);
@@ -122,7 +118,7 @@ export function healthOf(node: Node, now: Now, peer: Peer): Health | null {
 }
 
 function signOf(node: Node, now: Now, state: number, probed: number, seenUs: number): Sign {
-  // With a few members each is heard often; with many, only as often as its turn comes.
+  // In a large cluster a healthy member may not be heard this often, because probes take turns.
   const isHeard = seenUs > 0 && now.monoUs - seenUs < 3 * node.config.parameters.probeUs;
   switch (probed) {
     case PROBED_NEVER:

@@ -11,31 +11,30 @@ import { denied, spread } from './updates.ts';
 import type { Membership } from './membership-state.ts';
 
 /**
- * A node reserves so many incarnations on disk, from `node.incarnation` on, before it uses the first. So it can deny a
- * rumour at once, and after a crash it still starts above all that it ever said.
+ * The number of incarnations that a node reserves on disk, starting at `node.incarnation`, before it uses any. It can
+ * then refute a suspicion without a disk write, and still restart above every incarnation that it has used.
  */
 export const INCARNATIONS = 65_536;
 
 /**
- * The largest jump of an incarnation that is believed. An honest member that jumps further has restarted a thousand
- * times unheard. So a liar would need millions of messages to use the numbers up.
+ * The largest incarnation jump that is accepted. An honest member exceeds it only after a thousand unnoticed restarts,
+ * and a Byzantine node needs millions of messages to exhaust the number range.
  */
 export const MAX_LEAP = 2 ** 26;
-/** Above it nothing can be denied any more. */
+/** Above this value, a node could no longer refute an update. */
 const MAX_INCARNATION = Number.MAX_SAFE_INTEGER - 2 * MAX_LEAP;
 
-/** What the disk is to remember of the cluster. */
 export function membershipRecordOf(node: Node): DiskRecord {
   return recordOf({ membership: { incarnation: node.incarnation, known: node.known } });
 }
 
-/** What is wrongly said of this node it denies, with an incarnation above that which was named. */
+/** Handles an update about this node, and refutes a wrong one with a higher incarnation. */
 export function hearOfSelf(node: Node, membership: Membership, now: Now, out: Outbox, told: Member): void {
   const known = membership.table.incarnationAt(0);
-  // There is no such limit here: lies may have raised it that far, and only a higher one denies them.
+  // `MAX_LEAP` does not apply here: forged updates may have raised the incarnation, and only a higher one refutes them.
   if (membership.isLeaving || told.incarnation > MAX_INCARNATION) return;
   if (told.incarnation < known) {
-    // The sender has missed what this node says of itself now, so that goes out first, with the next answer.
+    // The sender has missed this node's current state, so move that state to the front of the gossip queue.
     if (told.state !== ALIVE)
       spread(node, membership, now, node.self, node.self, membership.queue.drop(node.self));
     return;
@@ -44,7 +43,7 @@ export function hearOfSelf(node: Node, membership: Membership, now: Now, out: Ou
   raise(node, membership, now, out, told.incarnation + 1);
 }
 
-/** Takes a higher incarnation, at once if it is among those that are stored. */
+/** Raises the incarnation: immediately if it is within the reserved range, and otherwise after a disk write. */
 function raise(node: Node, membership: Membership, now: Now, out: Outbox, incarnation: number): void {
   const { healthMax } = node.config.parameters;
   if (incarnation < node.incarnation + INCARNATIONS) {
@@ -59,20 +58,20 @@ function raise(node: Node, membership: Membership, now: Now, out: Outbox, incarn
   }
 }
 
-/** Its disk has answered. Meanwhile the node may have left, and joined again. */
+/** Handles the disk's reply. The node may have left and rejoined in the meantime. */
 export function onMembershipStored(node: Node, now: Now, out: Outbox, n: number, condition: number): void {
   const { membership } = node;
   if (membership === null || membership.storing !== n) return;
   membership.storing = 0;
   const known = membership.table.incarnationAt(0);
   const isToRaise = node.incarnation > known && membership.table.stateAt(0) !== LEFT;
-  // A disk that failed is asked again when the node hears again what it must deny.
+  // After a failed write, the next update that needs refuting triggers a retry.
   if (condition !== DISK_FINE) {
     if (isToRaise) node.incarnation = Math.max(0, known - INCARNATIONS + 1);
   } else if (isToRaise) raise(node, membership, now, out, node.incarnation);
 }
 
-/** Sees to it that its disk remembers some of the members, in case that no seed is there at the next boot (R5.1-1). */
+/** Stores a few live members on disk, in case no seed is reachable at the next boot (R5.1-1). */
 export function rememberMembers(node: Node, membership: Membership, out: Outbox): void {
   const { table } = membership;
   const known: Seed[] = [];
@@ -82,7 +81,7 @@ export function rememberMembers(node: Node, membership: Membership, out: Outbox)
   const isSame =
     known.length === node.known.length &&
     known.every(({ peer, address }, i) => node.known[i].peer === peer && node.known[i].address === address);
-  // Alone, it keeps whom it knew: those are whom it asks.
+  // An isolated node keeps its old list, because it needs those contacts to rejoin.
   if (isSame || known.length === 0 || membership.storing !== 0) return;
   node.known = known;
   save(node, membership, out);

@@ -2,17 +2,17 @@ import { flag, list, peer, record, word, type Of } from '../kernel/shape.ts';
 import { name } from '../schema/manifest.ts';
 import { memberShape } from './member.ts';
 
-/** What is said of members, in a message of its own or on the back of a probe. */
+/** The maximum number of membership updates in one message. */
 export const MAX_GOSSIP_UPDATES = 24;
 export const gossipUpdatesShape = record({ items: list(memberShape, MAX_GOSSIP_UPDATES) });
 export const pingReqShape = record({ target: peer });
-/** Tables are compared by a sum over their live members, and sent where it differs. */
+/** Opens a table sync with a checksum of the live members. Tables are sent only if the checksums differ. */
 export const findMembersShape = record({ cluster: name, own: memberShape, liveHigh: word, liveLow: word });
 export const MAX_ROWS = 1_024;
 export const membersShape = record({
   rows: list(memberShape, MAX_ROWS),
   isLast: flag,
-  /** Whether the receiver is to send its own table if it still differs. */
+  /** True if the receiver should send its own table back when the checksums still differ. */
   wantsBack: flag,
   liveHigh: word,
   liveLow: word,

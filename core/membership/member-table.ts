@@ -8,57 +8,53 @@ import type { Certificate } from '../schema/admission-documents.ts';
 import { keepTerm, recallTerm } from './checksum-cache.ts';
 import { ALIVE, isLiveState, type Member } from './member.ts';
 
-/** Columns of a row that are 32 bits wide: who, what is thought of it, how it was last reached, and when it is probed. */
+/** The 32-bit columns of a row. */
 const PEER = 0;
 const STATE = 1;
 const RTT = 2;
 const BOOT = 3;
 const LEAST_RTT = 4;
-/** Not of the row: the i-th of these says which row is the i-th of the round of probes. */
+/** This column is a permutation: entry i holds the row that is probed i-th in the current round. */
 const ORDER = 5;
 const NARROW = 6;
-/** Columns that hold larger integers. */
+/** The 64-bit columns of a row. */
 const INCARNATION = 0;
 const SEEN = 1;
 const WIDE = 2;
 
-/** Where the parts of the column of states begin, after what is thought: the types, and how the last probe went. */
+/** Bit offsets in the STATE column. The member state comes first, then the node types, then the last probe result. */
 const TYPES = 2;
 const PROBED = 7;
 
 const FIRST_CAPACITY = 8;
 
 /**
- * Who is in a cluster, and what is thought of each: columns, since there may be thousands, found by peer through a hash table
- * of rows. A row's place depends on what happened and never on the driver's numbers, so rows may be drawn by chance. Row 0 is
- * the node itself. Two sums over the rows are kept as they change: one of all that is thought, for the hash of the state, and
- * one of those who are live, for comparing tables.
+ * The members of a cluster and their states, stored in columns with a hash index by peer.
+ *
+ * Row 0 is this node. Row order never depends on the driver's peer numbering, so sampling rows is deterministic. Two
+ * checksums are updated incrementally: one of all rows for the state digest, and one of live rows for table sync.
  */
 export class MemberTable implements Own {
   count = 0;
   liveCount = 0;
-  /** When the first of all admissions runs out, by the wall clock. */
+  /** The earliest certificate expiry in the table. */
   nextExpiryWallUs = NEVER_US;
   private capacity = 0;
   private narrow = new Int32Array(0);
   private wide = new Float64Array(0);
-  /** Row + 1 by hash of the peer; 0: none. At most half full. */
+  /** The hash index. Each bucket holds a row number plus one, or 0 if empty. The load factor is at most 1/2. */
   private slots: Uint16Array | Int32Array = new Uint16Array(0);
-  /** How far to the right the hash of a peer is shifted, to be a place in there. */
+  /** The right shift that turns a peer's hash into a bucket index. */
   private shift = 32;
-  /**
-   * By row, what a member last said of itself, with its admission. Updates are never changed, so all tables share one
-   * value, and the same reference means that there is nothing new.
-   */
+  /** Each member's latest ALIVE update, with its certificate. Updates are interned, so an equal reference means no change. */
   private said: Member[] = [];
   private readonly sum = new Digest();
   private readonly live = new Digest();
-  /** All that was observed, in one word. */
+  /** A running hash of all observations, for the state digest. */
   private observed = 0;
-  /** Scratch. */
   private readonly term = new Digest();
 
-  /** The row of a peer, or −1. */
+  /** Returns the row of a peer, or −1. */
   find(peer: Peer): number {
     const { slots } = this;
     if (slots.length === 0) return -1;
@@ -69,17 +65,14 @@ export class MemberTable implements Own {
     return -1;
   }
 
-  /** The same, but looks beside `row` first: members that are named together were mostly added together. */
+  /** Like `find`, but checks the neighbours of `row` first, because members listed together were usually added together. */
   findBeside(peer: Peer, row: number): number {
     if (row > 0 && this.narrow[(row - 1) * NARROW + PEER] === peer) return row - 1;
     if (row + 1 < this.count && this.narrow[(row + 1) * NARROW + PEER] === peer) return row + 1;
     return this.find(peer);
   }
 
-  /**
-   * The row of a member whose last update was exactly this one, or −1. Then there is nothing new in it, whatever is
-   * thought of the member now.
-   */
+  /** Returns the row whose latest update is this very object, or −1. Such an update contains nothing new. */
   findHeard(member: Member): number {
     const { slots, said } = this;
     const mask = slots.length - 1;
@@ -89,8 +82,8 @@ export class MemberTable implements Own {
   }
 
   /**
-   * The place of the first update, from `first` on, that may be new. Each check is a few independent reads, so that the
-   * processor can overlap their cache misses: with thousands of tables nearly all of them miss.
+   * Returns the index of the first update from `first` on that may be new. The checks are independent reads, so the CPU
+   * can overlap their cache misses, which dominate when there are thousands of tables.
    */
   skipHeard(members: readonly Member[], first: number): number {
     const { slots, said, shift } = this;
@@ -128,37 +121,36 @@ export class MemberTable implements Own {
     return this.said[row].address;
   }
 
-  /** What a member last said of itself. */
+  /** Returns the member's latest ALIVE update. */
   saidAt(row: number): Member {
     return this.said[row];
   }
 
-  /** As it was admitted by. */
   certificateAt(row: number): Certificate | null {
     return this.said[row].certificate;
   }
 
-  /** When its admission runs out, by the wall clock; NEVER_US of one that was never shown. */
+  /** Returns the expiry time of the member's certificate, or NEVER_US if none is known. */
   untilWallUsAt(row: number): number {
     return this.said[row].certificate?.untilWallUs ?? NEVER_US;
   }
 
-  /** Smoothed round trip, µs; 0 unknown. */
+  /** Returns the smoothed round-trip time, or 0 if unknown. */
   rttUsAt(row: number): number {
     return this.narrow[row * NARROW + RTT];
   }
 
-  /** The shortest round trip that was ever measured to it in this boot, µs; 0 unknown. */
+  /** Returns the shortest round-trip time measured in this boot, or 0 if unknown. */
   leastRttUsAt(row: number): number {
     return this.narrow[row * NARROW + LEAST_RTT];
   }
 
-  /** When it was last heard itself, by this node's steady clock; 0 never. */
+  /** Returns the monotonic time of the last direct message from the member, or 0 if there was none. */
   seenUsAt(row: number): number {
     return this.wide[row * WIDE + SEEN];
   }
 
-  /** The boot in which it was last heard; 0 unknown. */
+  /** Returns the member's last known boot number, or 0 if unknown. */
   bootAt(row: number): number {
     return this.narrow[row * NARROW + BOOT];
   }
@@ -167,7 +159,7 @@ export class MemberTable implements Own {
     return isLiveState(this.stateAt(row));
   }
 
-  /** Makes room for so many members in all: whoever is about to hear of many grows once. */
+  /** Reserves capacity for `members` rows in total, so that a bulk insert allocates only once. */
   reserve(members: number): void {
     if (members <= this.capacity) return;
     this.capacity = Math.max(members, FIRST_CAPACITY);
@@ -196,7 +188,7 @@ export class MemberTable implements Own {
     this.narrow[at + LEAST_RTT] = 0;
     this.narrow[at + BOOT] = 0;
     this.narrow[at + STATE] = ALIVE | (member.types << TYPES);
-    // Among those whose turn is still to come in this round.
+    // Append the member to the probe order, so that it is probed in the current round.
     if (row > 0) this.narrow[(row - 1) * NARROW + ORDER] = row;
     this.wide[row * WIDE + INCARNATION] = incarnation;
     this.wide[row * WIDE + SEEN] = 0;
@@ -207,7 +199,7 @@ export class MemberTable implements Own {
     return row;
   }
 
-  /** Puts another admission in the place of the one that a member had: `said` is what it said last, with that. */
+  /** Replaces a member's certificate. `said` is its latest update with the new certificate. */
   renew(row: number, rank: number, said: Member): void {
     this.exclude(row, rank);
     this.said[row] = said;
@@ -215,7 +207,7 @@ export class MemberTable implements Own {
     this.findNextExpiry();
   }
 
-  /** A member says that it is alive, and how it is from now on; the admission is the one that it had. */
+  /** Applies an ALIVE update. `said` must carry the member's existing certificate. */
   revive(row: number, rank: number, said: Member): void {
     this.exclude(row, rank);
     this.said[row] = said;
@@ -225,7 +217,7 @@ export class MemberTable implements Own {
     this.include(row, rank);
   }
 
-  /** Changes what is thought of a member: that it is suspect, dead, or has left. */
+  /** Marks a member as suspect, dead or left. */
   setState(row: number, rank: number, incarnation: number, state: number): void {
     this.exclude(row, rank);
     this.wide[row * WIDE + INCARNATION] = incarnation;
@@ -234,7 +226,7 @@ export class MemberTable implements Own {
     this.include(row, rank);
   }
 
-  /** Takes a row out; the last row takes its place. `rank` is that of the peer that goes. Returns its place in the round. */
+  /** Removes a row and moves the last row into its place. Returns the removed member's position in the probe order. */
   remove(row: number, rank: number): number {
     assert(row > 0, 'a node does not forget itself');
     this.exclude(row, rank);
@@ -252,22 +244,21 @@ export class MemberTable implements Own {
     return turn;
   }
 
-  /** Says that a member was heard itself, in which boot; 0 where it did not say. */
+  /** Records a direct message from a member. `boot` is 0 if the message did not include a boot number. */
   see(row: number, nowUs: number, boot: number): void {
     this.wide[row * WIDE + SEEN] = nowUs;
-    // The lower bits tell boots apart, and there is no room for more.
+    // The column has only 31 bits, which are enough to distinguish boots.
     if (boot > 0) this.narrow[row * NARROW + BOOT] = boot & 0x7fffffff;
     this.observed = mixWord(this.observed, nowUs | 0);
   }
 
-  /** Notes how a probe went. */
   noteProbe(row: number, probed: number): void {
     const at = row * NARROW + STATE;
     this.narrow[at] = (this.narrow[at] & ~(7 << PROBED)) | (probed << PROBED);
     this.observed = mixWord(this.observed, probed);
   }
 
-  /** Takes a round trip into the smoothed one. */
+  /** Updates the smoothed and the minimum round-trip time. */
   noteRoundTrip(row: number, rttUs: number): void {
     const at = row * NARROW + RTT;
     const before = this.narrow[at];
@@ -278,10 +269,7 @@ export class MemberTable implements Own {
     this.observed = mixWord(mixWord(this.observed, this.narrow[at]), this.narrow[least]);
   }
 
-  /**
-   * The row that is the i-th of a round of probes, 0 ≤ i < count − 1, drawn among those that have not been: `drawn` lies in
-   * i … count − 2. So each comes once a round, in an order that changes from round to round, and newcomers in this one.
-   */
+  /** Returns the i-th row to probe, by one Fisher-Yates step with `drawn` in [i, count − 2]. Each member comes once per round. */
   takeTurn(i: number, drawn: number): number {
     const row = this.narrow[drawn * NARROW + ORDER];
     this.narrow[drawn * NARROW + ORDER] = this.narrow[i * NARROW + ORDER];
@@ -289,7 +277,7 @@ export class MemberTable implements Own {
     return row;
   }
 
-  /** The sum over those who are live, for comparing tables. */
+  /** The checksum of the live members, for table sync. */
   get liveHigh(): number {
     return this.live.high;
   }
@@ -298,7 +286,7 @@ export class MemberTable implements Own {
     return this.live.low;
   }
 
-  /** The bytes that the columns take; what was said are values of their own, held by many. */
+  /** The memory used by the columns, excluding the shared updates. */
   get sizeBytes(): number {
     return this.narrow.byteLength + this.wide.byteLength + this.slots.byteLength;
   }
@@ -322,7 +310,7 @@ export class MemberTable implements Own {
     return copy;
   }
 
-  /** In constant time: the sums are kept. */
+  /** Hashes the table in constant time, using the running checksums. */
   fold(digest: Digest): void {
     digest.word(this.count).word(this.liveCount).word(this.observed);
     digest.word(this.sum.high).word(this.sum.low).word(this.live.high).word(this.live.low);
@@ -350,7 +338,7 @@ export class MemberTable implements Own {
     this.sum.subtract(term.high, term.low);
   }
 
-  /** What is the same in all tables that agree on a member. */
+  /** Sets `term` to the hash of a member's replicated fields, which excludes local observations. */
   private describe(row: number, rank: number): void {
     const said = this.said[row];
     const isAsSaid = said.incarnation === this.incarnationAt(row);
@@ -366,7 +354,7 @@ export class MemberTable implements Own {
     this.nextExpiryWallUs = nextUs;
   }
 
-  /** Takes a row out of the round of probes; what lies behind it moves up, and the last row goes by its new number. */
+  /** Removes a row from the probe order and renumbers the last row. Returns the removed position. */
   private leaveOrder(row: number, last: number): number {
     let kept = 0;
     let place = 0;
@@ -392,10 +380,7 @@ export class MemberTable implements Own {
   }
 }
 
-/**
- * Where the search for a peer begins, in its upper bits: by the golden ratio, which spreads numbers that follow one another, or in steps,
- * so that hardly two of them meet (Fibonacci hashing). Nothing but the time it takes depends on it.
- */
+/** Fibonacci hashing, which spreads sequential peer numbers evenly in the upper bits. It affects only speed. */
 function hashOf(peer: Peer): number {
   return Math.imul(peer, 0x9e3779b1);
 }

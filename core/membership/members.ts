@@ -6,7 +6,7 @@ import { hasType, type NodeType } from '../schema/manifest.ts';
 import { bitOfType, isLiveState, LEFT } from './member.ts';
 import { drawBelow, drawSome } from '../kernel/rng.ts';
 
-/** Whether the node is a member, as far as it can tell. */
+/** Returns true if this node considers itself a member. */
 export function isStarted(node: Node): boolean {
   if (certificateOf(node) === null || hasLeft(node)) return false;
   return node.config.detector === 'heartbeat' || node.membership !== null;
@@ -18,7 +18,7 @@ export function knownCertificate({ membership }: Node, peer: Peer): Certificate 
   return row < 0 || !membership!.table.isLiveAt(row) ? null : membership!.table.certificateAt(row);
 }
 
-/** Where a member listens; '' if that is not known. */
+/** Returns a member's address, or '' if it is unknown. */
 export function addressOf({ membership }: Node, peer: Peer): string {
   const row = membership?.table.find(peer) ?? -1;
   return row < 0 ? '' : membership!.table.addressAt(row);
@@ -26,43 +26,43 @@ export function addressOf({ membership }: Node, peer: Peer): string {
 
 const NO_PEERS: readonly Peer[] = [];
 
-/** The index nodes of the node's cluster that are there as far as it knows. */
+/** Returns the cluster's index nodes that this node believes to be live. */
 export function indexNodesOf(node: Node): readonly Peer[] {
   if (node.config.detector === 'heartbeat') return node.config.indexNodes;
   return node.membership === null ? NO_PEERS : node.membership.indexNodes;
 }
 
-/** Whether a peer is an index node of the cluster; one that is suspect or has just been given up is. */
+/** Returns true if a peer is an index node of the cluster, even if it is suspect or was recently declared dead. */
 export function isIndexNode(node: Node, peer: Peer): boolean {
   if (node.config.detector === 'heartbeat') return node.config.indexNodes.includes(peer);
   return hasMemberType(node, peer, 'index');
 }
 
-/** Whether a peer is known as a member of that type, dead or alive. */
+/** Returns true if a peer is a known member of this type, whether alive or dead. */
 export function hasMemberType(node: Node, peer: Peer, type: NodeType): boolean {
   const row = node.membership?.table.find(peer) ?? -1;
   return row >= 0 && (node.membership!.table.typesAt(row) & bitOfType(type)) !== 0;
 }
 
-/** What is thought of a peer, see MEMBER_STATES; null: it is no member, or this detector does not tell. */
+/** Returns a peer's state (see MEMBER_STATES), or null if the peer is unknown or the detector is `heartbeat`. */
 export function memberStateOf(node: Node, peer: Peer): number | null {
   const row = node.membership?.table.find(peer) ?? -1;
   return row < 0 ? null : node.membership!.table.stateAt(row);
 }
 
-/** Whether a peer is known to be no member: never one, or no more. Where this detector does not tell, nobody is. */
+/** Returns true if a peer is unknown or has left. It is always false with the `heartbeat` detector. */
 export function isNoMember(node: Node, peer: Peer): boolean {
   if (node.membership === null) return false;
   const state = memberStateOf(node, peer);
   return state === null || state === LEFT;
 }
 
-/** The live members of a type, by rank; none where this detector does not tell. */
+/** Returns the live members of a type, sorted by rank. The list is empty with the `heartbeat` detector. */
 export function liveMembersOf(node: Node, type: NodeType): Peer[] {
   return membersOf(node, type).filter((peer) => isLiveState(memberStateOf(node, peer)!));
 }
 
-/** The same, with those who are dead or have left and are still remembered. */
+/** Like `liveMembersOf`, but includes dead and departed members that are still in the table. */
 export function membersOf(node: Node, type: NodeType): Peer[] {
   const { membership } = node;
   const peers: Peer[] = [];
@@ -74,10 +74,7 @@ export function membersOf(node: Node, type: NodeType): Peer[] {
   return peers.sort((left, right) => node.pure.rank(left) - node.pure.rank(right));
 }
 
-/**
- * So many live members drawn by chance, other than this node and `except`; all, where there are no more. Where this detector does not tell
- * who is there, index nodes.
- */
+/** Samples up to `count` live members other than this node and `except`. The `heartbeat` detector samples index nodes. */
 export function drawMembers(node: Node, count: number, except: Peer = NOBODY): readonly Peer[] {
   if (node.membership === null) {
     const known = indexNodesOf(node).filter((peer) => peer !== node.self && peer !== except);
@@ -96,7 +93,7 @@ export function drawMembers(node: Node, count: number, except: Peer = NOBODY): r
     place = drawBelow(node.random, others);
     take();
   }
-  // Where few are alive chance may miss some, of all times when each of them counts.
+  // Sampling can miss live members when few remain, which is when they matter most, so finish with a scan.
   for (let i = 0; i < others && drawn.length < count; i++) {
     place = (place + 1) % others;
     take();
@@ -104,7 +101,7 @@ export function drawMembers(node: Node, count: number, except: Peer = NOBODY): r
   return drawn;
 }
 
-/** One or two index nodes drawn from those of the cluster, who pass it on (R5.2-3); an index node tells itself, too. */
+/** Samples the index nodes that receive an announcement and forward it (R5.2-3). An index node also includes itself. */
 export function firstToHear(node: Node, indexNodes: readonly Peer[]): Peer[] {
   const others = indexNodes.filter((index) => index !== node.self);
   const drawn = [...drawSome(node.random, others, node.config.parameters.announceTo)];

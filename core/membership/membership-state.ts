@@ -6,71 +6,70 @@ import { outagesShape } from './health.ts';
 import { MemberTable } from './member-table.ts';
 import { suspicionShape } from './suspicion.ts';
 
-/** The member that this node probes now. */
+/** The current probe. */
 export const probeShape = record({
-  /** NOBODY: none. */
+  /** The target, or NOBODY. */
   peer,
   n: integer,
   sentUs: integer,
-  /** When it is asked through others; NEVER_US: it has been, or has answered. */
+  /** The time to start indirect probes; NEVER_US once they have started or the target has answered. */
   timeoutUs: integer,
   isAcked: flag,
   nacksExpected: integer,
   nacks: integer,
-  /** How far the round of probes has come. */
+  /** The position in the current probe round. */
   turn: integer,
 });
 
-/** A probe that this node makes for another. */
+/** An indirect probe that this node performs for another member. */
 export const relayShape = record({
   origin: peer,
   originBoot: integer,
   n: integer,
   target: peer,
-  /** When the asker is told that there is no answer; NEVER_US: it has been. */
+  /** The time to send a NACK to the requester; NEVER_US once it has been sent. */
   nackUs: integer,
   untilUs: integer,
 });
-/** Probes for others at once; more are ignored, and whoever asked gets no nack either. */
+/** The limit on concurrent indirect probes. Further requests are dropped without a NACK. */
 export const MAX_RELAYS = 256;
 
-/** A member that is dead or has left, and since when. */
+/** A dead or departed member, and the time at which it entered that state. */
 const departedShape = record({ peer, atUs: integer });
 
-/** The bounds of lists that hold members; the parameter maxMembers is never above it. */
+/** The bound on member lists. The `maxMembers` parameter never exceeds it. */
 const MOST_MEMBERS = 1_000_000;
 
-/** Who is in the cluster, as one member sees it: SWIM with Lifeguard (R5.2-2). */
+/** One member's view of the cluster (R5.2-2). */
 export const membershipShape = record({
   table: own(() => new MemberTable()),
   queue: own(() => new GossipQueue()),
-  /** The index nodes among the live members, by rank. */
+  /** The live index nodes, sorted by rank. */
   indexNodes: list(peer, MOST_MEMBERS),
   startedUs: integer,
   isLeaving: flag,
-  /** Whether another member has told it who there is, since it has started. */
+  /** True once another member has sent this node its member table. */
   isTold: flag,
-  /** How unwell this node thinks itself. */
+  /** The Lifeguard local health score. Higher means less healthy. */
   score: integer,
-  /** The number of its STORE that is under way; 0 none. */
+  /** The sequence number of the pending STORE, or 0 if there is none. */
   storing: integer,
   probe: probeShape,
   nextProbeUs: integer,
   relays: list(relayShape, MAX_RELAYS),
   suspicions: list(suspicionShape, MOST_MEMBERS),
-  /** In the order in which they went. */
+  /** Oldest first. */
   departed: list(departedShape, MOST_MEMBERS),
   outages: outagesShape,
   nextGossipUs: integer,
   nextSyncUs: integer,
-  /** Before then no stranger is asked who it is. */
+  /** The earliest time at which this node may next query an unknown sender. */
   nextStrangerUs: integer,
-  /** How often it has asked in vain for any other member. */
+  /** The number of failed attempts to reach any other member. */
   joinTries: integer,
 });
 export type Membership = Of<typeof membershipShape>;
 
-/** The one birthplace of the shape. */
 export function createMembership(table: MemberTable, nowUs: number): Membership {
   return {
     table,

@@ -1,3 +1,10 @@
+/**
+ * Cluster membership and failure detection: SWIM with the Lifeguard extensions (R5.2-2).
+ *
+ * `probe.ts` detects failures, `suspicion.ts` times them out, and `incarnation.ts` refutes false suspicions.
+ * `transitions.ts` merges updates into the `MemberTable` and queues them for gossip, and `push-pull.ts` repairs
+ * whatever gossip missed. `expiry.ts` enforces certificates. Other layers query membership through `members.ts`.
+ */
 import type { Now } from '../kernel/time.ts';
 import type { Outbox } from '../kernel/envelope.ts';
 import type { Node } from './node.ts';
@@ -12,7 +19,7 @@ import type { Suspicion } from './suspicion.ts';
 import { spread, forgetOldest, changed } from './updates.ts';
 import { declareDead } from './transitions.ts';
 
-/** Begins with the node alone in its table, and asks those whom it knew or was told of for the others. */
+/** Starts with only this node in the table, and asks seeds and remembered members for the rest. */
 export function startMembership(node: Node, now: Now, out: Outbox): void {
   const table = new MemberTable();
   const { manifest, address } = node.config;
@@ -44,7 +51,6 @@ export function onMembershipAlarm(node: Node, membership: Membership, now: Now, 
   onPushPullAlarm(node, membership, now, out);
 }
 
-/** When membership next has something to do. */
 export function nextMembershipUs(node: Node, membership: Membership): number {
   const { suspicions, departed } = membership;
   let nextUs = Math.min(nextProbingUs(membership), nextGossipUs(membership), membership.nextSyncUs);
@@ -53,14 +59,14 @@ export function nextMembershipUs(node: Node, membership: Membership): number {
   return nextUs;
 }
 
-/** When a suspicion next comes to something: a suspect is told once more, and then is dead. */
+/** Returns the time of a suspicion's next action: first the final warning, then the declaration of death. */
 function actsAtUs(node: Node, { dueUs, isWarned }: Suspicion): number {
   return isWarned ? dueUs : dueUs - node.config.parameters.probeTimeoutUs;
 }
 
 /**
- * Before a node declares a suspect dead, it tells it once more and waits for the time of a probe. If it was cut off
- * when the suspicion began, it may have told nobody, and missed the denial.
+ * Warns a suspect once more and waits one probe timeout before declaring it dead. If this node was partitioned when the
+ * suspicion began, its gossip or the suspect's refutation may have been lost.
  */
 function warn(node: Node, membership: Membership, now: Now, out: Outbox, suspicion: Suspicion): void {
   suspicion.isWarned = true;
@@ -68,7 +74,7 @@ function warn(node: Node, membership: Membership, now: Now, out: Outbox, suspici
   tellDoubted(node, membership, out, suspicion.peer);
 }
 
-/** Says to all that this node leaves. It is never suspected: having left is above all that can be said of it. */
+/** Gossips that this node is leaving. LEFT overrides the other states, so the node is not suspected afterwards. */
 export function announceLeave(node: Node, membership: Membership, now: Now): void {
   if (membership.isLeaving) return;
   membership.isLeaving = true;
@@ -78,7 +84,6 @@ export function announceLeave(node: Node, membership: Membership, now: Now): voi
   spread(node, membership, now, node.self, node.self);
 }
 
-/** Whether the word that it leaves has gone round. */
 export function isLeaveSpread({ isLeaving, queue }: Membership): boolean {
   return isLeaving && queue.size === 0;
 }

@@ -6,7 +6,6 @@ import type { Seed } from '../schema/admission-documents.ts';
 import type { Affiliation } from './affiliation.ts';
 import type { Membership } from './membership-state.ts';
 
-/** A node that may be a member of a cluster. */
 export interface Node extends base.Node {
   incarnation: number;
   known: Seed[];
@@ -15,9 +14,9 @@ export interface Node extends base.Node {
   readonly hooks: MembershipHooks;
 }
 
-/** What other parts of the node do when membership changes. */
+/** Callbacks through which higher layers react to membership events. */
 export interface MembershipHooks {
-  /** A member has become alive, suspect, dead, or has left; `before` is null if it was not known. */
+  /** Called when a member's state changes. `before` is null for a new member. */
   onMemberChanged(
     node: Node,
     peer: Peer,
@@ -27,8 +26,8 @@ export interface MembershipHooks {
     now: Now,
     out: Outbox,
   ): void;
-  /** A member lets the node in, or is one itself, by the word of operators that the node does not know. */
+  /** Called when a certificate from `sponsor` is signed by operators that this node does not know. */
   onUnknownOperators(node: Node, now: Now, out: Outbox, sponsor: Peer): void;
-  /** Others remember a member that is dead or has left, and this node has never known it. */
+  /** Called when another member reports a dead or departed member that this node never knew. */
   onAbsent(node: Node, peer: Peer, types: number): void;
 }

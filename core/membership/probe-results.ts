@@ -1,4 +1,4 @@
-/** How a member did when it was last probed. */
+/** The possible results of a member's last probe. */
 export const PROBES = ['never', 'in time', 'late', 'through others', 'in vain'] as const;
 export const PROBED_NEVER = 0;
 export const PROBED_IN_TIME = 1;
