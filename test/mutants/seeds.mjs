@@ -12,7 +12,7 @@ const has = (path) => existsSync(join(tree, 'dist', path));
 // As the command line of that checkout does.
 if (has('cli/engine-flags.js')) await load('cli/engine-flags.js');
 const { runSeed } = await load(['sim/explore/fuzz.js', 'sim/fuzz.js'].find(has));
-const { loadScenario } = await load('sim/explore/load.js');
+const { loadScenario } = await load(['sim/explore/load.js', 'sim/scenario/load.js'].find(has));
 const story = loadScenario(join(tree, 'scenarios', scenario));
 for (let seed = Number(first); seed <= Number(last); seed += Number(step)) {
   const { failure, verdict, reasons } = runSeed(story, seed);

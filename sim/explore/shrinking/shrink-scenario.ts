@@ -1,6 +1,7 @@
 import { hashScenario } from '../../scenario/hash.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
-import { resolveWritten, type Written } from '../../scenario/raw-scenario.ts';
+import { resolveWritten } from '../load.ts';
+import type { Written } from '../../scenario/raw-scenario.ts';
 import { findFailure, type Failure } from '../first-failure.ts';
 import { SMALLER, withoutWord, wordsOf } from './smaller-scenarios.ts';
 import { shorten, writeHarm } from './write-storm.ts';
