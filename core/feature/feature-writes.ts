@@ -5,12 +5,12 @@ import { NEVER_US, type Now } from '../kernel/time.ts';
 import { diskKey, featureDocument, featureName, recordOf } from '../schema/disk-records.ts';
 import type { Node } from './node.ts';
 
-/** Until a disk that has refused something is asked again. */
+/** Retry delay after a failed write. */
 const AGAIN_US = 5_000_000;
 
-/** What a feature has asked the disk to keep under a key, or to keep no more (null), until that is done. */
+/** A feature's pending write. A null `document` deletes the key. */
 export const writeShape = record({
-  /** The number that the feature knows it by; later tries have others. */
+  /** The write id that the feature was given. Retries have other ids. */
   n: integer,
   feature: featureName,
   key: diskKey,
@@ -19,7 +19,7 @@ export const writeShape = record({
 });
 type Write = Readonly<Of<typeof writeShape>>;
 
-/** Returns the number under which the disk is asked. */
+/** Starts a write and returns its id. */
 export function write(
   node: Node,
   out: Outbox,
@@ -32,7 +32,7 @@ export function write(
   features.writesByKey ??= new Map();
   const { writes, writesByKey } = node.features;
   const before = writesByKey!.get(key);
-  // What the disk has refused under this key is out of date.
+  // This write supersedes a failed one for the same key.
   if (before !== undefined && writes!.get(before)!.hasFailed) writes!.delete(before);
   return ask(node, out, { n: node.nextN, feature, key, document, hasFailed: false });
 }
@@ -46,7 +46,7 @@ function ask(node: Node, out: Outbox, asked: Write): number {
   return n;
 }
 
-/** The disk has answered. What it has refused is asked again, unless something newer is to stand there. Null: no feature has asked it. */
+/** Finishes a write, or returns null if no feature started it. A failed write is retried unless it is superseded. */
 export function endWrite(node: Node, now: Now, asked: number, isKept: boolean): Write | null {
   const features = node.hooks.ownFeatures(node);
   const { writes, writesByKey } = features;
@@ -69,7 +69,7 @@ export function nextWriteUs({ features }: Node): number {
   return features.writeAgainUs ?? NEVER_US;
 }
 
-/** Asks the disk again for all that it has refused. */
+/** Retries all failed writes when they are due. */
 export function writeAgain(node: Node, now: Now, out: Outbox): void {
   if (now.monoUs < nextWriteUs(node)) return;
   const features = node.hooks.ownFeatures(node);

@@ -17,79 +17,77 @@ import type { MessageClass } from '../schema/message-classes.ts';
 import { forgetNextWake, type Node } from './node.ts';
 import { reply, send, type Asked } from '../base/send.ts';
 
-/** A message of a feature. */
 export interface FeatureMessage<State, Body> {
-  /** From `kindOf`, for good. `npm run kinds` lists the numbers that are free. */
+  /** The permanent number from `kindOf`. `npm run kinds` lists the free numbers. */
   readonly kind: number;
-  /** In lower case, with hyphens; no other message of its type has it. */
+  /** A lower-case, hyphenated name, unique within the message type. */
   readonly operation: string;
-  /** As `node → index`. */
+  /** For documentation, e.g. `node → index`. */
   readonly direction: string;
-  /** A record. Its limits are checked where its bytes are read: what is beyond them does not reach the node. */
+  /** A record shape. Its limits are enforced during decoding, so the handler never sees an oversized body. */
   readonly body: Shape<Body>;
   readonly class: MessageClass;
-  /** What a step of this kind costs a node of speed 1. */
+  /** CPU time to handle the message on a node of speed 1. */
   readonly costUs: number;
-  /** The rule that asks for it, if there is one. */
+  /** The id of the rule that requires the message, if any. */
   readonly section?: string;
   /**
-   * Whose word counts; others are refused. `members` of the cluster; `bridges`: members, and to a bridge those of peered clusters; `users`,
-   * each for itself and at a gateway, and members; `operators`: whoever runs the node; `anybody`, and the feature looks who it is. What tells
-   * people something has neither this nor `on`: no node takes it.
+   * The allowed senders. Omit this and `on` for messages that only clients receive.
+   * - `members`: members of the cluster.
+   * - `bridges`: members, and bridges of peered clusters if the receiver is a bridge.
+   * - `users`: members, and users that contact a gateway on their own behalf.
+   * - `operators`: this node's operators.
+   * - `anybody`: no check. The handler must authorise the sender.
    */
   readonly saidBy?: 'members' | 'bridges' | 'users' | 'operators' | 'anybody';
   on?(step: Step<State>, body: Body, envelope: Envelope): void;
 }
 
 /**
- * A part of what nodes do, in a folder of its own, and with a line in `features.ts`. Nothing else in the core names it: it joins in where
- * this interface says so.
+ * A plug-in of the core, with its own folder and one line in `features.ts`. The core calls it only through these hooks.
+ * Each hook gets a `Step` for state, messages, storage and signing. Failed writes are retried by feature-writes.ts.
  */
 export interface Feature<State = unknown, Saved = unknown> {
-  /** It stands in digests and on disks, so it is never changed, and never given to another. */
+  /** A permanent, unique name. It appears in digests and storage keys. */
   readonly name: string;
-  /** What it holds in memory: null, which costs nothing, until it sets it. */
+  /** In-memory state. It is null, and uses no memory, until the feature sets it. */
   readonly state: Shape<State>;
-  /** What it keeps on the disk, under keys of its own. */
+  /** The shape of the records that the feature stores under its own keys. */
   readonly disk?: Shape<Saved>;
   readonly messages?: readonly FeatureMessage<State, unknown>[];
-  /** While the node starts, once for each record that the disk still has. */
+  /** Called during startup for each stored record. */
   onRestored?(step: Step<State>, key: string, saved: Saved): void;
-  /** The node has started. */
+  /** Called when startup is complete. */
   onReady?(step: Step<State>): void;
-  /** When it next has something to do, by `now.monoUs`, which begins anew with each boot. */
+  /** Returns the monotonic time at which to call `onWake`. */
   nextWakeUs?(state: State): number;
-  /** That time has come. */
   onWake?(step: Step<State>): void;
-  /** A member lets the node in, or is one itself, by the word of operators that the node does not know. */
+  /** Called when a member presents an admission, its own or this node's, signed by operators unknown to this node. */
   onUnknownOperators?(step: Step<State>, sponsor: Peer): void;
-  /** The disk has answered `keep`. What it has refused it is asked again by itself, until it is there or something newer is to be. */
+  /** Reports the result of `keep`. A failed write is retried automatically until it succeeds or is superseded. */
   onKept?(step: Step<State>, n: number, isKept: boolean): void;
-  /** KEYS has answered `sign`. */
+  /** Reports the result of `sign`. */
   onSigned?(step: Step<State>, n: number, signature: string): void;
-  /** What the node goes by while the feature holds this: all that is to differ from `config`. */
+  /** Returns the configuration overrides that apply while the feature has this state. */
   configure?(state: State, config: NodeConfig): Partial<NodeConfig>;
-  /** A user asks a gateway: how well the request is protected from others, or why it is refused. Null: the feature does not say. */
+  /** Assigns a priority to a user's request at a gateway, or rejects it. Null expresses no preference. */
   rank?(step: Step<State>, request: AnsweredRequest): Ranking | null;
-  /**
-   * A gateway has the answer to a request. True: it stays there until the feature calls `step.release`, or until its deadline. Whoever asks
-   * again meanwhile hears that the request is held.
-   */
+  /** Return true to hold an answer at the gateway until `step.release` or the deadline. Retries are told to keep waiting. */
   holdsAnswer?(step: Step<State>, request: AnsweredRequest, answer: Answer): boolean;
-  /** A gateway tells whoever asked for it the answer to a request. */
+  /** Called when a gateway sends an answer to its client. */
   onAnswer?(step: Step<State>, request: AnsweredRequest, answer: Answer): void;
-  /** A compute node has the result of a step of an agent on its disk. It says so again after each start. */
+  /** Called when a compute node has stored an agent step's result, and again after each restart. */
   onStepDone?(step: Step<State>, done: StepDone): void;
-  /** A bridge has an answer of another cluster for its own, or has had one computed for another. */
+  /** Called when a bridge receives an answer from another cluster or serves one to it. */
   onCrossed?(step: Step<State>, request: AnsweredRequest, answer: Answer, crossed: Crossed): void;
-  /** Another cluster, by the hash of its genesis record, asks a bridge for something that is exported to it: why it is not served now, or null. */
+  /** Returns a reason for a bridge to reject another cluster's request, or null. `cluster` is its genesis hash. */
   findExportFault?(step: Step<State>, cluster: string, priority: Priority | null): string | null;
 }
 
-/** One step of one feature: what it may read, and what it can do. */
+/** The context of one hook call: the feature's state and the actions available to it. */
 export class Step<State> {
   readonly node: Node;
-  /** `wallUs` dates what outlasts a boot; `monoUs` never leaps, and begins anew with each boot. */
+  /** Use `wallUs` for times that outlive a restart. `monoUs` never jumps, but resets at each boot. */
   readonly now: Now;
   readonly out: Outbox;
   private readonly feature: Feature<State>;
@@ -112,29 +110,28 @@ export class Step<State> {
     if (feature.configure !== undefined) node.config = node.hooks.configInForce(node);
   }
 
-  // Functions, not methods: they may be taken out of the step. Made when asked for, since most steps use few of them.
+  // These getters return closures, so they can be destructured. They are lazy because most steps use few of them.
 
-  /** Says something of its own accord. Returns the number under which it does. */
+  /** Sends a message and returns its request number. */
   get send(): (kind: number, to: Peer, body: unknown) => number {
     return (kind, to, body) => send(this.node, this.out, kind, to, body);
   }
 
-  /** Answers whoever sent `envelope`, under the number of its request. */
   get reply(): (envelope: Asked, kind: number, body: unknown) => void {
     return (envelope, kind, body) => reply(this.node, this.out, envelope, kind, body);
   }
 
-  /** So many live members of the cluster, drawn by chance, to be told something; all others, where there are no more. */
+  /** Returns up to `count` other live members of the cluster, chosen at random. */
   get drawMembers(): (count: number) => readonly Peer[] {
     return (count) => drawMembers(this.node, count);
   }
 
-  /** Of a bridge: one of each peered cluster that it hears, drawn by chance, to be told what is for all. Others have nobody to tell. */
+  /** On a bridge, returns one random reachable bridge of each peered cluster. Elsewhere it returns none. */
   get drawPeeredBridges(): () => readonly Peer[] {
     return () => drawPeeredBridges(this.node, this.now);
   }
 
-  /** Has the disk keep something under a key of the feature in the place of what is there, or null: nothing. Returns the number for `onKept`. */
+  /** Stores a record under one of the feature's keys; null deletes it. Returns the write id for `onKept`. */
   get keep(): (key: string, saved: unknown) => number {
     return (key, saved) => {
       const { node, out, feature } = this;
@@ -143,12 +140,12 @@ export class Step<State> {
     };
   }
 
-  /** Lets an answer leave that the feature has held back. False: it was too late, and the request has been refused. */
+  /** Sends a held answer. Returns false if the request has already failed, e.g. at its deadline. */
   get release(): (request: Pick<AnsweredRequest, 'origin' | 'originBoot' | 'n'>) => boolean {
     return (request) => releaseAnswer(this.node, this.now, this.out, request);
   }
 
-  /** Has KEYS sign the hash of a document with the key of the node. Returns the number for `onSigned`. */
+  /** Signs a hash with the node's key, using the KEYS device. Returns the id for `onSigned`. */
   get sign(): (hash: string) => number {
     return (hash) => {
       const { node, feature } = this;

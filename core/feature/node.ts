@@ -5,9 +5,9 @@ import type { NodeConfig } from '../schema/config.ts';
 import { diskKey, featureName } from '../schema/disk-records.ts';
 import { writeShape } from './feature-writes.ts';
 
-/** What nodes hold for all features: which of them has KEYS sign what, what the disk has yet to keep, the newest of it by key, and when it is asked again. */
+/** State shared by all features: pending signatures and writes, the latest write per key, and the retry time. */
 export const FOR_ALL = {
-  /** When the first feature has something to do; null: it is to be found out, since one of them has had a step. */
+  /** Cached earliest wake-up time of any feature. Null means that it must be recomputed. */
   nextUs: derived<number | null>(),
   asked: added(table(integer, featureName)),
   writes: added(table(integer, writeShape)),
@@ -15,19 +15,18 @@ export const FOR_ALL = {
   writeAgainUs: added(integer),
 };
 
-/** What all features of a node hold, by name. Nodes that hold nothing share one: it is changed through `hooks.ownFeatures`. */
+/** Each feature's state, by name. Nodes without any share one object, so modify it only via `hooks.ownFeatures`. */
 export type Features = Readonly<OwnFeatures>;
 export type OwnFeatures = { [Name in keyof typeof FOR_ALL]: Of<(typeof FOR_ALL)[Name]> } & Record<
   string,
   unknown
 >;
 
-/** To be called when a feature gets a step: it may have something else to do afterwards. */
+/** Invalidates the cached wake-up time. Call it whenever a feature runs. */
 export function forgetNextWake(node: Node): void {
   if (node.features.nextUs !== null) node.hooks.ownFeatures(node).nextUs = null;
 }
 
-/** A node that may have features. */
 export interface Node extends directory.Node {
   config: NodeConfig;
   features: Features;
@@ -35,8 +34,8 @@ export interface Node extends directory.Node {
 }
 
 export interface FeatureHooks extends AgentHooks {
-  /** What the node goes by, with all that its features change of it. */
+  /** Returns the node's configuration with all feature overrides applied. */
   configInForce(node: Pick<Node, 'given' | 'features'>): NodeConfig;
-  /** What its features hold, to be changed. */
+  /** Returns a writable version of the node's feature state. */
   ownFeatures(node: Pick<Node, 'features'>): OwnFeatures;
 }

@@ -8,25 +8,25 @@ import type { Chain } from './log/chain.ts';
 import { CHANGES, type ChangeName } from './rules/changes.ts';
 import { rulesAt } from './rules/rules.ts';
 
-/** Things that decisions of one cluster can settle at once. */
+/** Maximum settings that decisions can have in force at once. */
 const MAX_SETTLED = 1_024;
-/** Changes of operators that are remembered: what was signed before has run out long since. */
+/** Maximum operator sets remembered. Anything signed by an older set has long expired. */
 const MAX_TERMS = 256;
 
 const settledShape = record({
   what: upTo(CHANGES.length - 1),
   name: text(256),
   value: optional(integer),
-  /** The entry of the chain that settled it, and when it took effect. */
+  /** Hash of the log entry that made the decision. */
   decision: text(128),
   fromWallUs: integer,
 });
 export type Settled = Readonly<Of<typeof settledShape>>;
 
-/** R8.2-6: what decisions have changed for a node, and when that may be different again. */
+/** The decisions in force for a node, valid until `untilWallUs` (R8.2-6). */
 export const inForceShape = record({
   settled: list(settledShape, MAX_SETTLED),
-  /** Who admits nodes, from when on: the last of them now. */
+  /** The history of operator sets that may admit nodes. The last one is current. */
   terms: list(
     record({ fromWallUs: integer, operators: list(peer, MAX_OPERATORS), threshold: integer }),
     MAX_TERMS,
@@ -71,7 +71,7 @@ function termsUntil(chain: Chain, wallUs: number): InForce['terms'] {
     });
 }
 
-/** What a node goes by while this is in force, in a cluster that has decided together since then. */
+/** Returns the configuration overrides for these decisions. `sinceWallUs` is the date of the cluster's charter. */
 export function configure(
   { settled, terms, removedNodes }: InForce,
   { genesis, parameters }: NodeConfig,
@@ -85,7 +85,7 @@ export function configure(
     );
   const isOff = ([, value]: [string, number]): boolean => value === 0;
   const offOf = (change: ChangeName): string[] => [...valuesOf(change)].filter(isOff).map(([name]) => name);
-  // Another release may know other parameters.
+  // Ignore parameters that only another release knows.
   const values = [...valuesOf('parameter')].filter(([name]) => Object.hasOwn(PARAMETERS, name));
   const tariffs = settled.filter(({ what }) => CHANGES[what] === 'tariff');
   const decided = {
@@ -111,7 +111,7 @@ export function configure(
   };
 }
 
-/** The value nearest to one of the parameter that a limit is about which it allows. */
+/** Clamps a parameter value to a limit. */
 export function keepWithin({ name, value }: Settled, of: number): number {
   return name.endsWith('.most') ? Math.min(of, value!) : Math.max(of, value!);
 }

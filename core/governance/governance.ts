@@ -1,3 +1,13 @@
+/**
+ * Governance (R8.2). Operators vote on proposals, and their validators (tellers) agree on the results in a replicated
+ * decision log (chain). A cluster, a region and a council each have their own log.
+ *
+ * - documents/ defines, validates, stores and gossips the signed documents.
+ * - voting/ counts ballots, delegations and elections.
+ * - consensus/ orders the results with Tendermint, and log/ verifies and applies each entry.
+ * - rules/ defines the tracks and changes, and councils/ adds decisions above the cluster level.
+ * - effects.ts turns the decisions in force into node configuration.
+ */
 import type { Peer } from '../kernel/peers.ts';
 import { integer, late, list, optional, record, shared, text, type Of } from '../kernel/shape.ts';
 import { NEVER_US } from '../kernel/time.ts';
@@ -52,27 +62,26 @@ import {
 } from './documents/gossip.ts';
 import { onClosingKept, onSigned, tellAsTeller, UNSTORED } from './consensus/validator.ts';
 
-/** Anybody brings documents, which say themselves whose they are, and hears why one was not taken; or asks for all that there are. */
+/** Anyone may submit signed documents and get an error for each rejected one, or read all documents in pages. */
 export const GOVERNANCE_BROUGHT = kindOf('REQUEST', 10);
 export const GOVERNANCE_TAKEN = kindOf('RESPONSE', 8);
 export const GOVERNANCE_ASKED = kindOf('DISCOVER', 6);
 export const GOVERNANCE_PAGE = kindOf('RESPONSE', 15);
 
-/** Documents of one answer: anybody may ask, and it is longer than the question. */
+/** Documents per page. Kept small because anyone may ask, and the reply is larger than the request. */
 const MAX_PAGE = 8;
 const takenShape = record({ faults: list(text(256), MAX_TOLD) });
 export type Taken = Readonly<Of<typeof takenShape>>;
 const askedShape = record({
-  /** Of the charter, all entries by height, and all else by name: from this place on. */
+  /** Offset into the list that `documentsIn` returns. */
   from: integer,
-  /** Of which chain, by the name of its charter; null: of the cluster's. */
+  /** Hash of the log's charter, or null for the cluster's log. */
   chain: late(documentId),
 });
 export type Asked = Readonly<Of<typeof askedShape>>;
 const pageShape = record({ documents: list(shared(documentShape), MAX_PAGE), next: optional(integer) });
 export type Page = Readonly<Of<typeof pageShape>>;
 
-/** R8.2: a cluster decides by tracks, and what it has decided acts on its nodes. */
 export const governance: Feature<Scopes, Kept> = {
   name: 'governance',
   state: scopesShape,
@@ -105,7 +114,7 @@ export const governance: Feature<Scopes, Kept> = {
       ...{ kind: GOVERNANCE_PAGE, operation: 'decisions', direction: 'node → anybody', section: 'R8.2-2' },
       ...{ body: pageShape, class: CONTROL, costUs: 10, saidBy: 'anybody' },
       on: (step, { documents, next }: Page, { from }) => {
-        // Members tell one another.
+        // Ignore pages from members, which use gossip instead.
         if ((step.node.membership?.table.find(from) ?? -1) >= 0) return;
         const isNew = documents.map((document) => bring(step, document)).includes(null);
         act(step);
@@ -161,7 +170,7 @@ export const governance: Feature<Scopes, Kept> = {
   },
 };
 
-/** All chains that it has ever followed, in an order that does not depend on which was heard of first. */
+/** Returns every log that the node has ever followed, in a deterministic order. */
 function knownTo({ state }: GovernanceStep): Governance[] {
   const scopes = state?.scopes ?? new Map<string, Governance>();
   return [...scopes.keys()].sort((left, right) => (left < right ? -1 : 1)).map((key) => scopes.get(key)!);
@@ -175,13 +184,13 @@ function findChain(step: GovernanceStep, id: string): Governance | null {
   return allOf(step).find(({ archive }) => archive.chain.id === id) ?? null;
 }
 
-/** Whether the node would take a chain that it does not know: its cluster's, of which members tell, or one that it follows. */
+/** Returns true if the node wants an unknown log: one that it follows, or its cluster's, unless a peer bridge offers it. */
 function isWanted({ state, node }: GovernanceStep, id: string, from: Peer): boolean {
   if (state?.scopes.has(CLUSTER) === true) return findFollowed(state).some(({ charter }) => charter === id);
   return node.bridge?.sessions.sessions.some(({ peer }) => peer === from) !== true;
 }
 
-/** Where a document belongs. */
+/** Returns the log that a document belongs to. */
 function findHome(step: GovernanceStep, document: GovernanceDocument): Governance | null {
   const { proposal, ballot, delegation, appointment, poll, offer, vote, decision, resolution, position } =
     document;
@@ -195,7 +204,7 @@ function findHome(step: GovernanceStep, document: GovernanceDocument): Governanc
   return one === undefined || one === null ? null : findChain(step, one.chain);
 }
 
-/** Null, or why a document is not taken. */
+/** Adds a document to its log. Returns the error, or null. */
 function bring(step: GovernanceStep, document: GovernanceDocument): string | null {
   const { charter } = document;
   if (charter !== null) return found(step, document, charter);
@@ -224,7 +233,7 @@ function found(step: GovernanceStep, document: GovernanceDocument, charter: Char
   return null;
 }
 
-/** Reads what the disk has, in the order of its keys: the charter, what tellers remember, entries by height, and what is open. */
+/** Restores one record. Keys arrive in order: charter, consensus state, decisions by height, open documents. */
 function restore(step: GovernanceStep, key: string, { document, wallUs, closing, epoch, boot }: Kept): void {
   if (document?.charter) Object.assign(begin(step, document.charter), { epoch, sinceBoot: boot });
   const [place, sort] = key.split('/');
@@ -251,15 +260,15 @@ function resume(step: GovernanceStep): void {
     const { chain } = state.archive;
     state.inForce = findInForce(chain, now.wallUs);
     if (state.closing === null) continue;
-    // A backup has brought it back: the teller has forgotten what it has signed since.
+    // A different epoch means that the disk was restored from a backup, so later votes may be forgotten.
     const isOld = state.epoch !== node.epoch;
-    // The next start is to know that, too.
+    // Store the reset state, so that the next boot also runs recovery.
     if (isOld) state.storing = UNSTORED;
     state.closing = isOld
       ? beginHeight(state.closing.height, null)
       : resumeHeight(state.closing, chain.electorate.length);
   }
-  // What the node goes by is found out again.
+  // Assigning the state recomputes the node's configuration.
   step.state = { ...step.state };
   act(step);
 }
@@ -269,7 +278,7 @@ function act(step: GovernanceStep): void {
   for (const state of allOf(step)) if (isOfCouncil(state.archive.charter)) tellReadiness(step, state);
 }
 
-/** All that is due, and what follows from it. */
+/** Runs all due work for one log. */
 function actFor(step: GovernanceStep, state: Governance): void {
   const { now } = step;
   const { chain } = state.archive;
@@ -280,12 +289,12 @@ function actFor(step: GovernanceStep, state: Governance): void {
     const before = state.inForce;
     const divergences = findDivergences(step.state!, region);
     state.inForce = findInForce(state.archive.chain, now.wallUs);
-    // What the node goes by, and which chains it follows, is found out again.
+    // Assigning the state recomputes the node's configuration and the followed logs.
     step.state = { ...step.state! };
     if (!isOfRegion(chain.charter)) noteSettings(step, state, before);
     noteDivergences(step, divergences, findDivergences(step.state, region));
     if (state.inForce.removedNodes.includes(step.node.self)) {
-      // It may be the first to know, and has nobody to tell once it is no member.
+      // Gossip now: this node may be the first to know of its removal, and cannot tell anyone after it leaves.
       state.nextPassUs = Math.min(state.nextPassUs, now.monoUs);
       spread(step, state);
     }
@@ -295,7 +304,7 @@ function actFor(step: GovernanceStep, state: Governance): void {
     state.nextLookUs = Math.min(state.nextLookUs, now.monoUs + state.inForce.untilWallUs - now.wallUs);
 }
 
-/** Of a cluster that lets the node in: from the first entry on that it lacks. */
+/** While joining, asks a member for the cluster's log from the first missing entry. */
 function askWhatIsDecided(step: GovernanceStep, member: Peer): void {
   const known = step.state?.scopes.get(CLUSTER)?.archive.chain.names ?? [];
   step.send(GOVERNANCE_ASKED, member, { from: known.length, chain: null });
@@ -303,7 +312,7 @@ function askWhatIsDecided(step: GovernanceStep, member: Peer): void {
 
 function pageFrom(step: GovernanceStep, { from, chain }: Asked): Page {
   const state = chain === null ? step.state?.scopes.get(CLUSTER) : findChain(step, chain);
-  // One more says whether there is a next page.
+  // Fetch one extra document to learn whether there is a next page.
   const some = state ? documentsIn(state.archive, from, MAX_PAGE + 1) : [];
   return { documents: some.slice(0, MAX_PAGE), next: some.length > MAX_PAGE ? from + MAX_PAGE : null };
 }

@@ -44,10 +44,10 @@ import {
 } from './state.ts';
 import { pageFrom, USES_ASKED, USES_PAGE, usesAskedShape, usesPageShape, type UsesAsked } from './queries.ts';
 
-/** R2-7: what a subscriber gets with each answer, and can show to anybody. */
+/** The signed usage record that a subscriber receives with each answer. Anyone can verify it (R2-7). */
 export const RECEIPT = kindOf('RESPONSE', 29);
 
-/** R2-7: where a tariff is in force, an answer of a subscriber leaves when its use is on a disk. */
+/** The usage feature. Under a tariff, a gateway holds each answer until its usage record is on a disk (R2-7). */
 export const usage: Feature<Usage, Use> = {
   name: 'usage',
   state: usageShape,
@@ -122,7 +122,7 @@ export const usage: Feature<Usage, Use> = {
     if (write === undefined) return;
     const { use, from } = write;
     if (!isKept) {
-      // The disk will be asked again. An answer that waits for it leaves when a keeper has the use.
+      // The write will be retried. Meanwhile, a keeper's acknowledgement can release the waiting answer.
       if (pending.has(use.id)) passOn(step, use, [], 0);
     } else if (from === node.self) {
       writes.delete(n);
@@ -132,21 +132,21 @@ export const usage: Feature<Usage, Use> = {
   },
 };
 
-/** What is used without a request: it is signed, stored, and brought to those who keep the account. */
+/** Signs, stores and replicates a usage record that has no waiting answer, e.g. for storage. */
 export function countUse(step: UsageStep, use: Omit<Use, 'cluster' | 'gateway' | 'signature'>): void {
   const { self, config } = step.node;
   sign(step, { ...use, cluster: config.genesis.cluster, gateway: self, signature: '' }, null);
 }
 
-/** Where nobody pays nothing is counted, nor for people without an account: strangers cannot fill disks. */
+/** Usage is recorded only under a tariff and for subscribers, so anonymous users cannot fill the disk. */
 function isCounted({ node, now }: UsageStep, subscriber: Peer, wallUs = now.wallUs): boolean {
   return tariffAt(node, wallUs) !== null && subscriptionOf(node, subscriber, wallUs) !== null;
 }
 
-/** What an agent does for its owner costs what its owner would pay for asking. */
+/** Bills an agent step to its owner like an ordinary request. */
 function countStep(step: UsageStep, done: StepDone): void {
   const { owner: subscriber, beginByWallUs, contextTokens, generatedTokens } = done;
-  // R2-8: a step is never dated in the future, when another tariff may be in force.
+  // Never date a step in the future, when another tariff may apply (R2-8).
   const wallUs = Math.min(beginByWallUs, step.now.wallUs);
   const id = nameOfStep(step.node.pure, done);
   if (!isCounted(step, subscriber) || findUse(step, { subscriber, id }) !== undefined) return;
@@ -178,11 +178,11 @@ function store(step: UsageStep, use: Use): void {
   startRounds(step);
   const kept = takeUse(step, use);
   if (kept !== null) writeUse(step, kept, self);
-  // The same request has been answered here before.
+  // This gateway has already answered the same request.
   else if (isOnDisk(step, use)) leave(step, use.id, self);
 }
 
-/** The use lies on the disk of `holder`: the answer leaves, and with it the receipt. */
+/** Releases the held answer and sends the receipt, now that `holder` has the usage record on disk. */
 function leave(step: UsageStep, id: string, holder: Peer): void {
   const usage = usageOf(step);
   const found = usage.pending.get(id);
@@ -197,7 +197,7 @@ function leave(step: UsageStep, id: string, holder: Peer): void {
   } else if (isNew) withdraw(step, use);
 }
 
-/** What has been refused is not billed. Where a keeper has the use already, another without tokens counts before it. */
+/** Cancels the charge for an answer that was never sent. If the record may be replicated, a zero-token one replaces it. */
 function withdraw(step: UsageStep, use: Use): void {
   if (usageOf(step).fresh.has(use.id)) {
     sign(step, { ...use, contextTokens: 0, generatedTokens: 0, signature: '' }, null);

@@ -7,25 +7,25 @@ import { isOperator } from '../ledger/accounts.ts';
 import { documentId, useShape, type Use } from '../ledger/documents.ts';
 import { gatewaysOf, keepersOf, type UsageStep } from './state.ts';
 
-/** What a node has of the uses of a cluster: a subscriber reads its own, operators all. */
+/** Paged reads of a node's usage records. Subscribers see their own, and operators see all. */
 export const USES_ASKED = kindOf('DISCOVER', 11);
 export const USES_PAGE = kindOf('RESPONSE', 30);
 
 const MAX_PAGE = 16;
-/** The last use of the page before. */
+/** A cursor: the last record of the previous page. */
 const placeShape = record({ subscriber: peer, month: integer, id: documentId });
 type Place = Readonly<Of<typeof placeShape>>;
 export const usesAskedShape = record({
-  /** Null: of all that whoever asks may read. */
+  /** Null selects every subscriber that the caller may read. */
   subscriber: optional(peer),
   after: optional(placeShape),
 });
 export type UsesAsked = Readonly<Of<typeof usesAskedShape>>;
 export const usesPageShape = record({
   uses: list(shared(useShape), MAX_PAGE),
-  /** Null: that was all. */
+  /** Null on the last page. */
   next: optional(placeShape),
-  /** Who keeps the account, where one was asked for: they have what this node may lack. */
+  /** The subscriber's keepers, which may have records that this node lacks. */
   keepers: list(peer, 2),
 });
 export type UsesPage = Readonly<Of<typeof usesPageShape>>;
@@ -48,7 +48,7 @@ export function pageFrom(
     asked === null ? [...(state?.accounts.keys() ?? [])] : [asked],
     after,
   )) {
-    // Its answer waits for a disk, and may still be refused: operators keep what they have read.
+    // Hide a record whose answer is still held. It may yet be cancelled, and operators keep what they read.
     if (state?.pending.get(use.id)?.isNew === true) continue;
     if (uses.length === MAX_PAGE) return { uses, next, keepers };
     uses.push(use);
@@ -57,7 +57,7 @@ export function pageFrom(
   return { uses, next: null, keepers };
 }
 
-/** In the order of subscribers, months and ids. */
+/** Yields usage records ordered by subscriber, month and id. */
 function* usesAfter(
   { node, state }: UsageStep,
   subscribers: readonly Peer[],

@@ -21,7 +21,7 @@ import {
   type UsageStep,
 } from './state.ts';
 
-/** R2-5: how well a request is protected. Null where no tariff is in force. */
+/** Assigns a request's priority, or rejects it (R2-5). Returns null if no tariff is in force. */
 export function rankRequest(step: UsageStep, request: AnsweredRequest): Ranking | null {
   const { node, now } = step;
   const { origin, want } = request;
@@ -34,7 +34,7 @@ export function rankRequest(step: UsageStep, request: AnsweredRequest): Ranking 
   const { parameters } = node.config;
   const day = dayOf(parameters, now.wallUs);
   const known = account.day === day ? account.requests : 0;
-  // Those that are under way are no uses yet, but for those whose answer waits for a disk, or was lost.
+  // Also count requests in progress, except those that already have a usage record.
   const isOpen = (search: Search): boolean =>
     dayOf(parameters, acceptedAt(step, search)) === day && dayCounted(step, search) === null;
   const used = known + (node.gateway?.searcher.searches.of(origin).filter(isOpen).length ?? 0);
@@ -43,12 +43,12 @@ export function rankRequest(step: UsageStep, request: AnsweredRequest): Ranking 
   return { priority: isInArrears(step, origin, account) ? ARREARS : PAID, refused: null };
 }
 
-/** R2-8: when the gateway accepted a request. If it knew of no tariff then, it has not noted the time, and goes by when the request was sent. */
+/** Returns when the gateway accepted a request (R2-8). If it had no tariff then, the send time is used instead. */
 export function acceptedAt({ now }: UsageStep, { acceptedWallUs, want }: AnsweredRequest): number {
   return acceptedWallUs ?? Math.max(0, Math.min(now.wallUs, want.notAfterWallUs - want.timeLeftUs));
 }
 
-/** The id of a request's use. A request that this gateway has billed before keeps its id, whether or not it streams this time. */
+/** Returns a request's usage record id. A retry keeps the id that this gateway billed, whether or not it streams. */
 export function idOfUse(step: UsageStep, request: AnsweredRequest): string {
   const { pure, self } = step.node;
   const plain = nameOfRequest(pure, request);
@@ -64,7 +64,7 @@ function dayCounted(step: UsageStep, request: AnsweredRequest): number | null {
   return use !== undefined && requestsOf(use) > 0 ? dayOf(step.node.config.parameters, use.wallUs) : null;
 }
 
-/** Who has no account shares so many requests a day of this gateway with all others who have none. */
+/** Users without an account share one daily quota per gateway. */
 function rankStranger(step: UsageStep): Ranking {
   const { parameters } = step.node.config;
   const { strangers } = usageOf(step);
@@ -79,10 +79,10 @@ function rankStranger(step: UsageStep): Ranking {
   return { priority: NO_ACCOUNT, refused: null };
 }
 
-/** Keepers work out so many times a day who is in arrears. */
+/** How often per day a keeper recomputes a subscriber's arrears. */
 const LOOKS_A_DAY = 24;
 
-/** Whether a subscriber owes more than notice allows. Who keeps the account works it out; others go by what a keeper has told. */
+/** Returns true if a subscriber's debt is past the notice period. Keepers compute this; other nodes cache their answer. */
 export function isInArrears(step: UsageStep, subscriber: Peer, account: Account): boolean {
   const { node, now } = step;
   const { parameters } = node.config;

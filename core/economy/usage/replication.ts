@@ -28,22 +28,23 @@ import {
 } from './state.ts';
 
 /**
- * R2-10: each use lies with two keepers of its subscriber. Who has made it brings it to them until both say that it is on their disks. Now
- * and then keepers compare what they have, so that a disk that was lost, a backup, or a new keeper gets the rest.
+ * Each usage record is replicated to the subscriber's two keepers, which are gateways (R2-10). The node that created it
+ * retries until both acknowledge the write. Periodic anti-entropy between keepers repairs lost disks, restored backups
+ * and new keepers.
  */
 export const USES_BROUGHT = kindOf('REPLICATE', 7);
 export const USES_HELD = kindOf('REPLICATE', 8);
 export const USES_COMPARED = kindOf('DISCOVER', 15);
 
-/** Uses are gathered for so long, and brought again after so long. */
+/** Batching delay. AGAIN_US is the retry interval, and ROUND_US the anti-entropy interval. */
 const GATHER_US = 1_000_000;
 const AGAIN_US = 5_000_000;
 const ROUND_US = 60_000_000;
-/** What is younger may be on its way: a request holds for a minute, and clocks differ by half of one. */
+/** Newer records may still be in transit: a request lasts up to 60 s, and clocks differ by up to 30 s. */
 const SETTLED_US = 120_000_000;
 
 const MAX_BROUGHT = 16;
-/** Messages that are sent to one keeper at once. */
+/** Maximum messages sent to one keeper at once. */
 const MAX_MESSAGES = 8;
 const ACCOUNTS_A_ROUND = 64;
 const MAX_COMPARED = 256;
@@ -53,19 +54,19 @@ export type Brought = Readonly<Of<typeof broughtShape>>;
 
 const toldShape = record({ subscriber: peer, day: integer, requests: integer, isInArrears: flag });
 export const heldShape = record({
-  /** Of what counts for each now: an earlier one may have been on its way. */
+  /** The token count of the version that the keeper holds, which may differ from the version last sent. */
   uses: list(record({ id: documentId, tokens: integer }), MAX_BROUGHT),
-  /** What whoever keeps the accounts of these subscribers knows of them. */
+  /** The keeper's view of these subscribers' accounts. */
   accounts: list(toldShape, MAX_BROUGHT),
 });
 export type Held = Readonly<Of<typeof heldShape>>;
 
 const monthShape = record({ subscriber: peer, month: integer, sum: text(16) });
 export const comparedShape = record({
-  /** Later uses are left out. */
+  /** The checksums exclude later records. */
   untilWallUs: integer,
   months: list(monthShape, MAX_COMPARED),
-  /** 1: an answer, which is not answered. */
+  /** 0 for the initial message, 1 for the reply, which ends the exchange. */
   step: upTo(1),
 });
 export type Compared = Readonly<Of<typeof comparedShape>>;
@@ -79,7 +80,7 @@ export function startRounds(step: UsageStep): void {
   if (usage.nextRoundUs === NEVER_US) usage.nextRoundUs = step.now.monoUs + ROUND_US;
 }
 
-/** Has a use brought to its keepers, soon or at once. */
+/** Queues a usage record to be sent to its keepers after `inUs`. */
 export function passOn(step: UsageStep, use: Use, heldBy: readonly Peer[], inUs = GATHER_US): void {
   const usage = usageOf(step);
   const fresh = usage.fresh.get(use.id);
@@ -88,7 +89,7 @@ export function passOn(step: UsageStep, use: Use, heldBy: readonly Peer[], inUs 
   usage.nextBringUs = Math.min(usage.nextBringUs, step.now.monoUs + inUs);
 }
 
-/** A use is on the disk of a node, or another that counts before it. */
+/** Records that `holder` has stored this record, or a version that supersedes it. */
 export function noteHolder(step: UsageStep, id: string, tokens: number, holder: Peer): void {
   const fresh = usageOf(step).fresh.get(id);
   if (fresh !== undefined && tokens <= tokensOf(fresh.use) && !fresh.heldBy.includes(holder))
@@ -109,11 +110,11 @@ function bring(step: UsageStep, usage: Usage): void {
     const { use, heldBy } = usage.fresh.get(id)!;
     const keepers = keepersOf(step, gateways, use.subscriber);
     const lacking = keepers.filter((keeper) => !heldBy.includes(keeper));
-    // Another keeper may be away, and have something else under the same id; later on, rounds find that.
+    // A second keeper may be down and hold another version. Keep a recent record queued until anti-entropy covers it.
     const isSettled = keepers.length > 1 || use.wallUs <= step.now.wallUs - SETTLED_US;
     if (lacking.length === 0 && isSettled) {
       usage.fresh.delete(id);
-      // What both keepers have need not lie here, too.
+      // Both keepers have the record, so other nodes can delete it.
       if (!keepers.includes(self)) dropUse(step, use);
     }
     for (const keeper of lacking) if (keeper !== self) append(missing, keeper, use);
@@ -130,7 +131,7 @@ function rankOf({ node }: UsageStep, peer: Peer): number {
   return node.pure.rank(peer);
 }
 
-/** Another member brings uses: it hears which of them are on the disk, when they are. */
+/** Stores records from another member, and acknowledges them once they are on disk. */
 export function receiveUses(step: UsageStep, { uses }: Brought, from: Peer): void {
   const { pure, config } = step.node;
   const usage = usageOf(step);
@@ -152,7 +153,7 @@ export function isOnDisk(step: UsageStep, use: Use): boolean {
   return !isWriting && findUse(step, use) !== undefined;
 }
 
-/** The disk has a use that another has brought. */
+/** Handles a finished write of a received record. Acknowledges when all of that sender's writes are done. */
 export function onReceivedKept(step: UsageStep, n: number): void {
   const { writes } = usageOf(step);
   const { use, from } = writes.get(n)!;
@@ -185,7 +186,7 @@ function tellHeld(step: UsageStep, to: Peer, uses: readonly Use[]): void {
   }
 }
 
-/** Uses of a day that a member has brought, and counts itself until it hears that they are on the disk. */
+/** Counts a member's unacknowledged records for a day. That member still counts them itself. */
 function countUntold(step: UsageStep, subscriber: Peer, day: number, member: Peer): number {
   const { parameters } = step.node.config;
   let count = 0;
@@ -195,22 +196,22 @@ function countUntold(step: UsageStep, subscriber: Peer, day: number, member: Pee
   return count;
 }
 
-/** A keeper has uses on its disk, and says what it knows of whose they are. */
+/** Handles a keeper's acknowledgement and its view of the accounts. */
 export function hearHeld(step: UsageStep, { uses, accounts }: Held, from: Peer): void {
   const usage = usageOf(step);
   for (const { id, tokens } of uses) noteHolder(step, id, tokens, from);
   for (const { subscriber, day, requests, isInArrears } of accounts) {
     const account = accountOf(usage, subscriber);
-    // Whoever keeps an account counts the uses themselves: some of them may be in both sums.
+    // A keeper counts its own records. Adding the other keeper's count could count some twice.
     if (day < account.day || isKeeper(step, subscriber)) continue;
     account.day = day;
-    // What is under way to a disk is not fresh yet, and a keeper may have lost what it had.
+    // Use the local count as a floor: records being written are not yet in `fresh`, and the keeper may have lost data.
     account.requests = Math.max(requests + countFresh(step, subscriber, day, from), countOwn(step, account));
     account.isInArrears = isInArrears;
   }
 }
 
-/** Uses of a day that a keeper does not know yet. */
+/** Counts the day's records that a keeper has not acknowledged. */
 function countFresh(step: UsageStep, subscriber: Peer, day: number, keeper: Peer): number {
   const { parameters } = step.node.config;
   let count = 0;
@@ -220,7 +221,7 @@ function countFresh(step: UsageStep, subscriber: Peer, day: number, keeper: Peer
   return count;
 }
 
-/** What is here of the last day on which something was used. */
+/** Counts this node's records for the account's latest day. */
 function countOwn({ node }: UsageStep, { months, day }: Account): number {
   let count = 0;
   for (const uses of months.values())
@@ -229,7 +230,7 @@ function countOwn({ node }: UsageStep, { months, day }: Account): number {
   return count;
 }
 
-/** Tells the other keepers of some accounts what is here, and hands over what is not for this node to keep. */
+/** Runs anti-entropy for the next batch of accounts, and hands over accounts that belong to other keepers. */
 function compareAccounts(step: UsageStep, usage: Usage): void {
   const { self } = step.node;
   const gateways = gatewaysOf(step);
@@ -264,7 +265,7 @@ function tellSums(
     step.send(USES_COMPARED, to, { untilWallUs, months: months.slice(i, i + MAX_COMPARED), step: at });
 }
 
-/** Another keeper says what it has: where that differs each brings the other what it has itself. */
+/** Handles another keeper's checksums. For each month that differs, both keepers resend their records. */
 export function compareUses(step: UsageStep, { untilWallUs, months, step: at }: Compared, from: Peer): void {
   const differing = months
     .map(({ subscriber, month, sum }) => ({ sum, own: sumOf(step, subscriber, month, untilWallUs) }))
@@ -288,13 +289,13 @@ function sumOf(
   const uses = state?.accounts.get(subscriber)?.months.get(month);
   const { total, terms } = uses === undefined ? beginSum() : sumUp(uses, beginSum, addToSum);
   const sum = Object.assign(new Digest(), total);
-  // Uses come nearly in the order of their dates, so those that are left out are among the last.
+  // Records arrive roughly in date order, so the excluded ones are near the end.
   for (let i = terms.length - 1; i >= 0 && terms[i].latestWallUs > untilWallUs; i--)
     if (terms[i].wallUs > untilWallUs) sum.subtract(terms[i].high, terms[i].low);
   return { subscriber, month, sum: sum.hex() };
 }
 
-/** The digests of a month's uses as they came, each with the latest date so far. Kept, so that a round need not read the whole month. */
+/** A cached checksum of a month, with one term per record in arrival order, so that rounds need not rehash it. */
 interface MonthSum {
   readonly total: Digest;
   readonly terms: { high: number; low: number; wallUs: number; latestWallUs: number }[];
@@ -305,7 +306,7 @@ function beginSum(): MonthSum {
 }
 
 function addToSum({ total, terms }: MonthSum, { signature, wallUs }: Use): void {
-  // Whoever has signed a use has signed all of it.
+  // The signature covers the whole record, so hashing it is enough.
   const { high, low } = new Digest().text(signature);
   total.add(high, low);
   terms.push({ high, low, wallUs, latestWallUs: Math.max(wallUs, terms.at(-1)?.latestWallUs ?? 0) });

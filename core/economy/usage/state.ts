@@ -11,54 +11,53 @@ import { dayOf, monthOf } from '../billing/calendar.ts';
 import { documentId, useShape, type Use } from '../ledger/documents.ts';
 import { joinUse, joinUses, tokensOf, type Records } from '../ledger/records.ts';
 
-/** What a node has of one subscriber. */
 const accountShape = record({
-  /** Uses on its disk, or on their way there, by month and id. */
+  /** Usage records, stored or being written, by month and id. */
   months: table(integer, table(documentId, shared(useShape))),
-  /** The last day on which something was used, and how many requests of it are known here. */
+  /** The latest day with usage. `requests` is the number of requests known for that day. */
   day: integer,
   requests: integer,
-  /** As whoever keeps the account has worked it out, and when that was. */
+  /** As computed by a keeper at `judgedWallUs`. */
   isInArrears: flag,
   judgedWallUs: integer,
 });
 export type Account = Of<typeof accountShape>;
 
-/** A use whose answer waits at this gateway: for KEYS first, and then for a disk. */
+/** A usage record whose answer is held at this gateway until the record is signed and stored. */
 const pendingShape = record({
   use: shared(useShape),
   originBoot: integer,
   n: integer,
-  /** Whether nothing was known here of the same request. */
+  /** True if this gateway had no earlier record for the request. */
   isNew: flag,
 });
 export type Pending = Readonly<Of<typeof pendingShape>>;
-/** Null: no answer waits for it. */
+/** `pending` is null if no answer is waiting. */
 const signingShape = record({ use: shared(useShape), pending: optional(pendingShape) });
 
-/** Nodes that a use can have been brought to, this one included. */
+/** Maximum recorded holders of a usage record, including this node. */
 const MAX_HOLDERS = 16;
-/** A use that has yet to reach a keeper, and on whose disks it is. */
+/** A record that some keeper still lacks, and the nodes that have stored it. */
 const freshShape = record({ use: shared(useShape), heldBy: list(peer, MAX_HOLDERS) });
-/** What the disk is writing, and who has brought it: this node itself, if it is its own. Those of one peer are answered together. */
+/** A pending write. `from` is the sender, or this node. One sender's writes are acknowledged together. */
 const writeShape = record({ use: shared(useShape), from: peer, isKept: flag });
 
 export const usageShape = record({
   accounts: table(peer, accountShape),
-  /** Of all accounts together. */
+  /** Total number of usage records. */
   uses: integer,
-  /** By the number under which KEYS was asked. */
+  /** Keyed by signing request id. */
   signing: table(integer, signingShape),
   pending: table(documentId, pendingShape),
   fresh: table(documentId, freshShape),
-  /** By the number under which the disk was asked. */
+  /** Keyed by write id. */
   writes: table(integer, writeShape),
-  /** Requests of people without an account, on that day. */
+  /** The day's requests from users without an account. */
   strangers: record({ day: integer, requests: integer }),
-  /** By the steady clock. */
+  /** Monotonic times. */
   nextBringUs: integer,
   nextRoundUs: integer,
-  /** The account with which the next round begins. */
+  /** The first account of the next anti-entropy round. */
   roundFrom: optional(peer),
 });
 export type Usage = Of<typeof usageShape>;
@@ -88,7 +87,7 @@ export function accountOf({ accounts }: Usage, subscriber: Peer): Account {
   return account;
 }
 
-/** The use that this node holds under an id. Gateways date a retried request differently, so it may be in any month. */
+/** Finds a usage record by id. It searches every month, because gateways date a retried request differently. */
 export function findUse(
   { state }: UsageStep,
   { subscriber, id }: Pick<Use, 'subscriber' | 'id'>,
@@ -100,7 +99,7 @@ export function findUse(
   return undefined;
 }
 
-/** R2-7: takes in a use. Null, if this node has had it, or one that counts before it. */
+/** Merges in a usage record (R2-7). Returns null if this node already has it or a version that supersedes it. */
 export function takeUse(step: UsageStep, use: Use): Use | null {
   const usage = usageOf(step);
   const { pure, config } = step.node;
@@ -128,7 +127,7 @@ function removeUse({ node }: UsageStep, { months }: Account, { id, wallUs }: Use
   if (uses.size === 0) months.delete(month);
 }
 
-/** What was refused is no request of its day. */
+/** A cancelled record has no tokens and does not count as a request. */
 export function requestsOf(use: Use): number {
   return tokensOf(use) > 0 ? 1 : 0;
 }
@@ -138,7 +137,7 @@ function countRequests(account: Account, day: number, more: number): void {
   if (day === account.day) account.requests += more;
 }
 
-/** Forgets the use of an answer that has not left. */
+/** Deletes the record of an answer that was never sent. */
 export function takeBack(step: UsageStep, use: Use): void {
   const account = accountOf(usageOf(step), use.subscriber);
   const held = findUse(step, use) ?? use;
@@ -146,14 +145,14 @@ export function takeBack(step: UsageStep, use: Use): void {
   dropUse(step, use);
 }
 
-/** Has the disk keep a use in the place of what it had, or was to have, under its id. */
+/** Writes a usage record, replacing any stored or pending version. */
 export function writeUse(step: UsageStep, use: Use, from: Peer): void {
   const { writes } = usageOf(step);
   forgetWrites(writes, use.id);
   writes.set(step.keep(use.id, use), { use, from, isKept: false });
 }
 
-/** The disk says nothing of what has been replaced before it was written. */
+/** A write that is superseded before it completes may never be reported. */
 function forgetWrites(writes: Usage['writes'], id: string): void {
   for (const [n, { use, isKept }] of writes) if (use.id === id && !isKept) writes.delete(n);
 }
@@ -168,10 +167,7 @@ export function dropUse(step: UsageStep, use: Use): void {
   step.keep(use.id, null);
 }
 
-/**
- * The two nodes that keep what a subscriber has used: those gateways of the cluster, of all that are there, that a hash of both ranks
- * highest. A cluster where nobody knows who is there has one keeper, the gateway that was asked.
- */
+/** Returns a subscriber's keepers: two live gateways, chosen by rendezvous hashing. Without any, this node is the keeper. */
 export function keepersOf(
   { node }: Pick<UsageStep, 'node'>,
   gateways: readonly Peer[],
@@ -188,7 +184,6 @@ export function keepersOf(
     .map(({ gateway }) => gateway);
 }
 
-/** Those of the cluster that are there. */
 export function gatewaysOf({ node }: Pick<UsageStep, 'node'>): Peer[] {
   return liveMembersOf(node, 'gateway');
 }
@@ -197,7 +192,7 @@ export function isKeeper(step: Pick<UsageStep, 'node'>, subscriber: Peer): boole
   return keepersOf(step, gatewaysOf(step), subscriber).includes(step.node.self);
 }
 
-/** All that a node knows of a subscriber: what operators have signed, and what it has used until then. */
+/** Returns the ledger records together with one subscriber's usage records up to a date. */
 export function recordsOfSubscriber(
   node: UsageStep['node'],
   subscriber: Peer,

@@ -9,25 +9,25 @@ import type { Ledger } from '../ledger/state.ts';
 import { countUse, usage } from './metering.ts';
 import { nameOfPodDay } from '../ledger/names.ts';
 
-/** Pods that are counted in one step, and the time until the next. */
+/** Pods metered per step. PAUSE_US is the delay between steps. */
 const AT_ONCE = 64;
 const PAUSE_US = 100_000;
 const MIB = 1_048_576;
 
 const storageShape = record({
-  /** The day that is counted when it is over. */
+  /** The day to meter once it ends. */
   day: integer,
-  /** The pod of which that was done last; '': of none. */
+  /** The last pod metered, or ''. */
   after: podId,
-  /** By the steady clock. */
+  /** Monotonic time. */
   nextUs: integer,
 });
 type Storage = Of<typeof storageShape>;
 type StorageStep = Step<Storage>;
 
 /**
- * R2-7: where pods cost something, what lies there at the end of a day counts for all of it. Each host that has a copy says so, since any may
- * be down then; whoever says it, it is one use.
+ * The storage feature bills a pod's end-of-day size for the whole day (R2-7). Every host with a replica reports it,
+ * because any of them may be down. The reports share an id, so they are billed once.
  */
 export const storage: Feature<Storage> = {
   name: 'storage',
@@ -37,7 +37,7 @@ export const storage: Feature<Storage> = {
   onWake: countPods,
 };
 
-/** A tariff may have become known that has a price for pods. */
+/** Starts daily metering if any known tariff has a storage price. */
 export function startCounting(step: StorageStep): void {
   const { features, pods } = step.node;
   if (pods === null || step.state !== null) return;
@@ -58,7 +58,7 @@ function countPods(step: StorageStep): void {
   const { parameters } = node.config;
   const { day, after } = state!;
   const wallUs = startOfDay(parameters, day + 1) - 1;
-  // The clock may have been set. Of days that are over for long nobody knows how they ended.
+  // The clock may have jumped. Meter only the day that just ended, because earlier sizes are unknown.
   const isOver = dayOf(parameters, now.wallUs) === day + 1;
   const isPriced = (tariffAt(node, wallUs)?.storageMicros ?? null) !== null;
   const entries = isOver && isPriced ? entriesInOrder(node.pods!, after, AT_ONCE) : [];

@@ -7,22 +7,28 @@ import { liarsAmong } from './quorum.ts';
 import { NONE, VoteGroups, type OfferTerms } from './vote-groups.ts';
 
 /**
- * R8.2-5: tellers agree on the entry of one height of a chain, by the rules of Tendermint (Buchman, Kwon, Milosevic: The latest gossip on
- * BFT consensus, arXiv 1807.04938, algorithm 1).
+ * Tendermint consensus on one height of the decision log (R8.2-5). See Buchman, Kwon and Milosevic, "The latest gossip
+ * on BFT consensus", arXiv 1807.04938, algorithm 1. The code calls a validator a teller, and a Tendermint proposal an
+ * offer.
  *
- * Why no two entries are decided: a quorum has precommitted A in round r. Take the first later round in which a quorum prevotes for another
- * entry B. The two quorums share a teller that is true. When it precommitted A it locked A, and a lock gives way only to a quorum of
- * prevotes for something else in a round after r, of which there is none yet. So it has not prevoted for B.
+ * Safety: suppose that a quorum precommits entry A in round r, and take the first later round in which a quorum
+ * prevotes another entry B. The two quorums share a correct validator, which locked A when it precommitted. Only a
+ * quorum of prevotes for another entry after round r releases that lock, and there is none yet. So that validator
+ * cannot have prevoted B, which is a contradiction.
  *
- * What if it has forgotten its lock? A teller without its memory signs votes for no entry only. They help rounds to pass, and no entry, so
- * they contradict nothing. First it hears what a quorum (itself included) knows. One of these was in the round before any in which it
- * can have voted for an entry, so the second round from there is new to it. Then it hears a quorum again, all of them in that round or
- * later: nobody among them will precommit anything in the rounds before. If A can still be decided with its old precommit, one of them has
- * precommitted A by now and shows it the prevotes, and it locks A again. This holds while, at any time, those who lie and those who
- * have yet to recover are together fewer than a third; of up to three operators: while nobody lies and one at a time forgets.
+ * Recovery: a validator that may have lost its lock signs only nil votes, which advance rounds but contradict nothing.
+ * It first collects the state of a quorum, counting itself. If it ever voted for an entry in some round, one of them
+ * has reached at least the round before. So it cannot have voted two rounds after the latest round that they show
+ * (`entriesFrom`). It then collects the state of a quorum again, all in that round or later, so none of them will
+ * precommit in an earlier round. If its old precommit could still help to decide A, one of them has precommitted A and
+ * shows the prevotes, and the validator locks A again.
  *
- * Unlike the paper: votes name an entry by its hash, and suffice without the offer; the valid value is looked up among the votes, so late
- * ones count; the proposer, too, stops waiting, as it may have nothing to offer; and who has signed in later rounds need not be in the same.
+ * This holds while Byzantine and recovering validators together are fewer than a third. With up to three operators, it
+ * holds if none is Byzantine and only one at a time loses its state.
+ *
+ * Differences from the paper: votes name an entry by hash and count without the offer. The valid value is derived from
+ * the votes, so late votes count. The proposer also times out, because it may have nothing to offer. To skip rounds,
+ * the validators that are ahead need not all be in the same round.
  */
 
 export const OFFER = 0;
@@ -31,59 +37,59 @@ export const PRECOMMIT = 2;
 
 const answerShape = record({ operator: peer, round: integer });
 
-/** What a teller remembers of the height that it is at. */
+/** A validator's consensus state for its current height. */
 export const closingShape = record({
   height: integer,
   round: integer,
-  /** What it has signed last in this round. */
+  /** The last step that it took in this round. */
   step: upTo(PRECOMMIT),
-  /** The entry that it has precommitted last, and when. */
+  /** The last entry that it precommitted, and the round. */
   locked: optional(record({ entry: documentId, round: integer })),
-  /** Until when it waits for others in this step, and in this round, by the clock of this boot. */
+  /** Step and round timeouts, by the monotonic clock. */
   stepEndsUs: optional(integer),
   roundEndsUs: optional(integer),
-  /** To be signed and said as soon as this is on disk: what is not yet among the documents of this height. */
+  /** Offers and votes to sign and send once this state is on disk. They are removed once they are in the archive. */
   offers: list(offerTermsShape, 2),
   votes: list(voteTermsShape, 4),
-  /** Whether it knows all that its earlier votes at this height bind it to. */
+  /** True if the validator knows every lock from its earlier votes at this height. False during recovery. */
   isWhole: flag,
-  /** The first round in which it votes for entries, and the first height at which it cannot have voted before; null: not known yet. */
+  /** First round in which it may vote for entries, and first height at which it cannot have voted. Null if unknown. */
   entriesFrom: optional(integer),
   wholeFrom: optional(integer),
-  /** While it is not whole: who has shown it all documents of this height since it started, and in which round they were then. */
+  /** During recovery: the operators that have sent all their documents since this boot, and their rounds. */
   answers: list(answerShape, MAX_OPERATORS),
 });
 export type Closing = Readonly<Of<typeof closingShape>>;
 type Draft = Of<typeof closingShape>;
 
-/** What a teller goes by. Offers and votes are those of this height, rightly signed, and on disk. */
+/** The input to consensus. Offers and votes belong to this height and are verified and on disk. */
 export interface Sight {
   readonly chain: string;
-  /** In the order of their ranks: all tellers have the same. */
+  /** Sorted by rank, so all validators have the same order. */
   readonly operators: readonly Peer[];
-  /** For whom it counts. */
+  /** The operator that this validator represents. */
   readonly self: Peer;
   readonly offers: readonly OfferTerms[];
   readonly votes: readonly Vote[];
-  /** What it would offer itself. */
+  /** Hash of the entry that this validator would offer. */
   readonly entry: string | null;
-  /** Null: that entry has not come yet. */
+  /** Returns null if the entry has not arrived yet. */
   isValid(entry: string): boolean | null;
-  /** How long it waits for others in a step of round 0, and how much longer in each later round. */
+  /** Step timeout in round 0. It grows by `growthUs` each round. */
   readonly waitUs: number;
   readonly growthUs: number;
 }
 
 export interface Progress {
   readonly closing: Closing;
-  /** The entry of this height, and the precommits that prove it. */
+  /** The decided entry and the precommits that prove it. */
   readonly decided: { readonly entry: string; readonly votes: readonly Vote[] } | null;
-  /** Who is to be asked, now and then, for all documents of this height and for its round: some have to come further before it helps. */
+  /** The operators to ask for their round and documents during recovery. */
   readonly ask: readonly Peer[];
   readonly wakeAtUs: number;
 }
 
-/** `wholeFrom`: of the height before; null for a teller that starts without memory, 0 for one that cannot have voted ever. */
+/** Starts a height. `wholeFrom` is the previous height's value, null after state loss, or 0 for a new validator. */
 export function beginHeight(height: number, wholeFrom: number | null): Closing {
   const isWhole = wholeFrom !== null && height >= wholeFrom;
   return {
@@ -103,31 +109,28 @@ export function beginHeight(height: number, wholeFrom: number | null): Closing {
 }
 
 /**
- * A disk may hold an older copy. With four operators or more a teller that starts again asks the others, as if it had forgotten something.
- * With fewer it would have to wait for all of them each time, and trusts its disk.
+ * Returns true if a restarted validator trusts its disk, which could be stale. With four or more operators it runs
+ * recovery instead. With fewer, recovery would have to wait for every other validator.
  */
 export function trustsDisk(operators: number): boolean {
   return operators <= 3;
 }
 
-/** What a teller that starts again reads from its disk. */
+/** Prepares stored consensus state for use after a restart. */
 export function resumeHeight(closing: Closing, operators: number): Closing {
   const awake = { ...closing, stepEndsUs: null, roundEndsUs: null };
   if (trustsDisk(operators) && closing.isWhole) return awake;
   return { ...awake, isWhole: false, entriesFrom: null, wholeFrom: null, answers: [] };
 }
 
-/**
- * An operator's teller has sent all documents that it has of this height, and they are in sight. `round` is where it was then, by its disk;
- * 0 if it has not come to this height.
- */
+/** Records a recovery answer whose documents have all arrived. `round` is the sender's stored round at this height, or 0. */
 export function hearAnswer(closing: Closing, operator: Peer, round: number): Closing {
   if (closing.isWhole) return closing;
   const others = closing.answers.filter((answer) => answer.operator !== operator);
   return { ...closing, answers: [...others, { operator, round }] };
 }
 
-/** Does what is due. The new state is to be on disk before its offers and votes are signed, and before others are told of its round. */
+/** Advances consensus. The caller must store the new state before it signs offers and votes or reveals the round. */
 export function advanceHeight(before: Closing, sight: Sight, nowUs: number): Progress {
   const groups = new VoteGroups(sight.operators, sight.offers, sight.votes);
   const carried = groups.carried(true).find(({ entry }) => sight.isValid(entry) === true);
@@ -149,12 +152,12 @@ export function advanceHeight(before: Closing, sight: Sight, nowUs: number): Pro
   return { closing, decided: null, ask: whomToAsk(closing, sight, groups), wakeAtUs };
 }
 
-/** Else a single false vote would keep all tellers busy for ever. Whoever has an entry to offer spreads what others need to have one. */
+/** Rounds run only if a valid entry exists. Otherwise one Byzantine vote would keep all validators busy forever. */
 function isAnythingToDecide({ entry, offers, isValid }: Sight): boolean {
   return entry !== null || offers.some((offer) => isValid(offer.entry) === true);
 }
 
-/** How many others a teller without memory must hear: with it they are a quorum; of up to three operators, all. */
+/** Returns the number of answers that recovery needs: a quorum minus one, or all others for up to three operators. */
 function othersToHear({ operators }: Sight): number {
   return operators.length - 1 - liarsAmong(operators.length);
 }
@@ -168,7 +171,7 @@ function recover(closing: Draft, sight: Sight, groups: VoteGroups): void {
     const shared = groups.sharedRound();
     const latest = groups.isQuorum(shared, true) ? shared + 1 : shared;
     closing.entriesFrom = Math.max(closing.round, latest) + 2;
-    // The others may be one height behind where it was.
+    // The others may be one height behind the height that this validator had reached.
     closing.wholeFrom ??= closing.height + 2;
   }
   const { entriesFrom } = closing;
@@ -183,7 +186,7 @@ function isOther({ operators, self }: Sight, operator: Peer): boolean {
   return operator !== self && operators.includes(operator);
 }
 
-/** Whoever has not answered yet, or has since come to a round that counts. */
+/** Returns the operators that have not answered, or that have reached `entriesFrom` since they answered. */
 function whomToAsk(closing: Draft, sight: Sight, { latest }: VoteGroups): Peer[] {
   if (closing.isWhole) return [];
   const from = closing.entriesFrom;
@@ -243,13 +246,13 @@ function offer(closing: Draft, sight: Sight, groups: VoteGroups): void {
   closing.offers = [...closing.offers, terms];
 }
 
-/** The entry to prevote for, NONE if what is offered will not do, null while that is open. */
+/** Returns the entry to prevote, NONE if the offers are unacceptable, or null if it cannot tell yet. */
 function choose(closing: Draft, sight: Sight, groups: VoteGroups): string | null {
   const proposer = proposerOf(closing, sight);
   const offers = sight.offers.filter((one) => one.round === closing.round && one.operator === proposer);
   const verdicts = offers.map((one) => judge(one, closing, sight, groups));
   const good = offers.filter((_, i) => verdicts[i] === true).map(({ entry }) => entry);
-  // Of two that a false proposer has made, any; but the same in whatever order they came.
+  // If a Byzantine proposer made several offers, choose one independently of arrival order.
   if (good.length > 0) return good.reduce((least, entry) => (entry < least ? entry : least));
   return offers.length === 0 || verdicts.includes(null) ? null : NONE;
 }
@@ -291,7 +294,7 @@ function vote(closing: Draft, { chain, self }: Sight, step: number, entry: strin
   closing.stepEndsUs = null;
 }
 
-/** What is among the documents need not be signed again, and nobody waits for what is older than the round before. */
+/** Drops pending offers and votes that are already in the archive or older than the previous round. */
 function dropSaid(closing: Draft, { offers, votes, self }: Sight): void {
   const isRecent = ({ round }: { readonly round: number }): boolean => round >= closing.round - 1;
   closing.offers = closing.offers.filter(

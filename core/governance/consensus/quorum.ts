@@ -1,12 +1,9 @@
-/**
- * R8.2-5: how many operators it takes. Up to three withstand crashes but nobody who signs twice; four or more also withstand fewer than a
- * third that say whatever they like.
- */
+/** Returns how many Byzantine operators are tolerated: none among up to three, else fewer than a third (R8.2-5). */
 export function liarsAmong(operators: number): number {
   return operators <= 3 ? 0 : Math.ceil(operators / 3) - 1;
 }
 
-/** Any two quorums share an operator that tells everybody the same. */
+/** Returns the quorum size. Any two quorums share at least one correct operator. */
 export function quorumOf(operators: number): number {
   return operators <= 3 ? Math.floor(operators / 2) + 1 : operators - liarsAmong(operators);
 }

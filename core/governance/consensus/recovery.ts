@@ -5,17 +5,17 @@ import { MAX_IN_SIGHT, type Position } from '../documents/documents.ts';
 import { sign, type Governance, type GovernanceStep } from '../state.ts';
 
 /**
- * What a teller that may have forgotten something asks, and what the others answer, are documents: all pass them on, and nobody can change
- * them. Tellers of a region or of a council lie in different clusters, and no message goes from one to the other.
+ * Recovery questions and answers (positions) for a validator that may have lost state; see consensus.ts. They are
+ * signed, gossiped documents, because validators in different clusters cannot message each other.
  */
 
-/** Asks all other tellers where they are. */
+/** Asks all other validators for their round and documents. */
 export function askOthers(step: GovernanceStep, state: Governance, operator: Peer): void {
   const isAsking = [...state.signing.values()].some(({ position }) => position?.isQuestion === true);
   if (!isAsking) sign(step, state, { position: newPosition(step, state, operator, true) });
 }
 
-/** Answers what is new, and hears what others have answered. */
+/** Answers new recovery questions, and processes answers to this validator's own question. */
 export function comparePositions(step: GovernanceStep, state: Governance, operator: Peer): void {
   answer(step, state, operator);
   const { open, chain } = state.archive;
@@ -24,14 +24,14 @@ export function comparePositions(step: GovernanceStep, state: Governance, operat
     const { isQuestion, operator: other, round, has, heard } = position;
     const isToThis = heard.some((one) => one.operator === operator && one.boot === step.node.bootCount);
     const isKnown = state.closing.answers.some((one) => one.operator === other && one.round === round);
-    // It counts when all that the other has is here, too.
+    // An answer counts only once every document that it lists has arrived.
     if (!isQuestion && isToThis && !isKnown && has.every((name) => open.has(name)))
       state.closing = hearAnswer(state.closing, other, round);
   }
 }
 
 function answer(step: GovernanceStep, state: Governance, operator: Peer): void {
-  // Where it is has to be on its disk before it is told: whoever asks relies on it.
+  // The asker relies on the reported round, so it must be on disk first.
   if (state.storing !== null) return;
   const questions = openOf(state.archive, 'position').filter(
     (one) => one.isQuestion && one.operator !== operator,
@@ -60,7 +60,7 @@ function newPosition(
   isQuestion: boolean,
 ): Position {
   const { chain } = state.archive;
-  // Wall clocks may step back.
+  // The version must increase even if the wall clock steps back.
   const before = ownPositions(state, operator, isQuestion).at(-1)?.version ?? 0;
   return {
     chain: chain.id,
@@ -76,7 +76,7 @@ function newPosition(
   };
 }
 
-/** Those that are being signed are the last. */
+/** Returns this validator's positions, oldest first, including those still being signed. */
 function ownPositions({ archive, signing }: Governance, operator: Peer, isQuestion: boolean): Position[] {
   const signed = [...signing.values()].flatMap(({ position }) => position ?? []);
   return [...openOf(archive, 'position'), ...signed]

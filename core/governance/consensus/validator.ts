@@ -25,23 +25,23 @@ import { isProven, isSeating } from '../councils/seating.ts';
 import { isSettled } from '../voting/tally.ts';
 import type { Track } from '../rules/tracks.ts';
 
-/** What a node does that counts for an operator. */
+/** The duties of a validator (teller): the node that counts ballots and runs consensus for one operator. */
 
-/** How long tellers wait for one another in a step of the first round, and how much longer in each one after. */
+/** Step timeout in the first round. It grows by GROWTH_US each round. */
 const WAIT_US = 2_000_000;
 const GROWTH_US = 1_000_000;
-/** Wall clocks may step: whoever waits for a date looks again after so long. */
+/** Longest sleep while waiting for a wall-clock time, because the clock may jump. */
 const LOOK_US = 30_000_000;
-/** Between two times that a teller asks others what it may have forgotten. */
+/** Interval between recovery questions within a cluster. */
 const ASK_US = 2_000_000;
-/** The same where questions and answers cross borders. */
+/** Interval between recovery questions across clusters. */
 const ASK_AFAR_US = 10_000_000;
-/** What a teller names comes within so long, or never: its disk was lost before others had it, or it has made it up. */
+/** A ballot that a poll lists is presumed lost or invented if it has not arrived after this long. */
 const LOST_US = 20_000_000;
-/** Until a disk that has failed is asked again. */
+/** Retry delay after a failed write. */
 const RETRY_US = 1_000_000;
 
-/** Says what it has of ballots that are over, and takes its part in closing the next entry. Returns when it is to look again. */
+/** Signs polls for finished ballots and runs consensus on the next entry. Returns the next wake-up time. */
 export function tellAsTeller(step: GovernanceStep, state: Governance): number {
   const { chain } = state.archive;
   const seat = chain.electorate.find(({ teller }) => teller === step.node.self);
@@ -54,8 +54,8 @@ export function tellAsTeller(step: GovernanceStep, state: Governance): number {
 }
 
 /**
- * In the boot in which it was appointed a teller has nothing to remember, and says so to its disk for later ones. If it only hears of it in a
- * later one, a disk that is as old as that would know of any vote.
+ * Returns true if this validator cannot have voted before: it was appointed in this boot, or it trusts its disk and the
+ * disk dates from the appointment or earlier, so any vote would be on it.
  */
 function hasNeverCounted({ node }: GovernanceStep, state: Governance, { boot }: Seat): boolean {
   if (boot === node.bootCount) return true;
@@ -64,7 +64,7 @@ function hasNeverCounted({ node }: GovernanceStep, state: Governance, { boot }: 
   return isOldEnough && trustsDisk(archive.chain.electorate.length);
 }
 
-/** Signs which ballots it has, shortly before and at the end of each. */
+/** Signs a poll (the list of ballots received) shortly before the end of each vote, and again at the end. */
 function signPolls(step: GovernanceStep, state: Governance, operator: Peer): number {
   const { now } = step;
   const { archive } = state;
@@ -83,10 +83,10 @@ function signPolls(step: GovernanceStep, state: Governance, operator: Peer): num
     const endsWallUs = endOf(archive, id, proposal, track);
     const isOver = now.wallUs >= endsWallUs || isSettled(track, electorate, ballots);
     const isEarly = !isOver && earlyWallUs !== null && now.wallUs >= earlyWallUs;
-    // What it has said as soon as the outcome seemed settled may not have sufficed: at the end it says it again.
+    // A poll signed when the outcome seemed certain may not have been enough, so sign again at the end.
     const hasEnded = now.wallUs >= endsWallUs;
     const lostWallUs = endsWallUs + LOST_US;
-    // So it does if a ballot that it has named was lost with its disk: the others may be too few to count without this teller.
+    // Also sign again if a listed ballot was lost with the disk. The other validators may not form a quorum.
     const isLost = (poll: Poll): boolean =>
       now.wallUs >= lostWallUs &&
       now.wallUs > poll.wallUs &&
@@ -100,7 +100,7 @@ function signPolls(step: GovernanceStep, state: Governance, operator: Peer): num
     const isBeforeEarly = !isOver && earlyWallUs !== null && now.wallUs < earlyWallUs;
     if (!hasEnded) nextWallUs = Math.min(nextWallUs, isBeforeEarly ? earlyWallUs : endsWallUs);
     else if (now.wallUs < lostWallUs) nextWallUs = Math.min(nextWallUs, lostWallUs);
-    // It is counted without what has not come.
+    // Rebuild the next entry, now without the ballots that never arrived.
     else if (state.next === null) state.next = undefined;
     if (isSaid || !(isOver || isEarly)) continue;
     const poll: Poll = {
@@ -123,7 +123,7 @@ function signPolls(step: GovernanceStep, state: Governance, operator: Peer): num
     : now.monoUs + Math.min(LOOK_US, Math.max(0, nextWallUs - now.wallUs));
 }
 
-/** When its ballot is over for this node. */
+/** Returns when the vote ends for this node. */
 function endOf({ chain, heard }: Archive, id: string, proposal: Proposal, track: Track): number {
   const { discussionUs, ballotUs, extensionUs } = track;
   const wholeUs = chain.extended.has(id) ? extensionUs : discussionUs + ballotUs;
@@ -131,7 +131,7 @@ function endOf({ chain, heard }: Archive, id: string, proposal: Proposal, track:
   return Math.max(closesWallUs, heard.get(id)! + owedUs(wholeUs), answeredWallUs(chain, id, track));
 }
 
-/** The entry that this teller would have next, or null if nothing is to be decided. */
+/** Returns the entry that this validator would offer next, or null if there is nothing to decide. */
 function findNext(step: GovernanceStep, state: Governance): Entry | null {
   if (state.next === undefined) state.next = makeNext(step, state);
   return state.next;
@@ -154,7 +154,7 @@ function makeNext(step: GovernanceStep, state: Governance): Entry | null {
   return makeRoster(chain, openOf(state.archive, 'appointment'));
 }
 
-/** Long after the end: without the polls that name a ballot which nobody has. */
+/** Once LOST_US has passed after the vote, builds an entry without the polls that list missing ballots. */
 function makeLate(step: GovernanceStep, state: Governance, proposal: Proposal, heard: Heard): Entry | null {
   const { archive } = state;
   const { chain } = archive;
@@ -209,7 +209,7 @@ function close(step: GovernanceStep, state: Governance, self: Peer): number {
   return whom.length === 0 ? wakeAtUs : Math.min(wakeAtUs, state.nextAskUs);
 }
 
-/** All pass on what is asked: once enough have answered, only who has come to a round that counts can say anything new. */
+/** Questions are gossiped to all, so repeat one only for an operator that has reached `entriesFrom`. */
 function isWorthAsking({ entriesFrom }: Closing, votes: readonly Vote[], operator: Peer): boolean {
   if (entriesFrom === null) return true;
   return votes.some((vote) => vote.operator === operator && vote.round >= entriesFrom);
@@ -219,7 +219,7 @@ function atHeight(closing: Closing, height: number): Closing {
   return closing.height === height ? closing : beginHeight(height, closing.wholeFrom);
 }
 
-/** The order that all tellers have. */
+/** Returns the operators in the order that all validators share. */
 function byRank({ node }: GovernanceStep, { electorate }: Chain): Peer[] {
   return electorate
     .map(({ operator }) => operator)
@@ -241,10 +241,10 @@ function judge(
   return verdict;
 }
 
-/** The disk has failed to keep what a teller must not forget: it is to be asked again. */
+/** Value of `storing` after a failed write of consensus state. The write must be retried. */
 export const UNSTORED = 0;
 
-/** What is signed next must be on the disk before. */
+/** Stores the consensus state. Nothing derived from it may be signed until the write completes. */
 function remember(step: GovernanceStep, state: Governance, closing: Closing): void {
   const isSame = state.closing !== null && isEqual(state.closing, closing);
   state.closing = closing;
@@ -255,7 +255,7 @@ function remember(step: GovernanceStep, state: Governance, closing: Closing): vo
     );
 }
 
-/** Times are of one boot, and not worth a write. */
+/** Ignores timeouts, which are valid for one boot only and so need no write. */
 function isEqual(left: Closing, right: Closing): boolean {
   const timeless = { stepEndsUs: null, roundEndsUs: null };
   return diffValues(closingShape, { ...left, ...timeless }, { ...right, ...timeless }, 1).length === 0;
@@ -279,7 +279,7 @@ function signVotes(step: GovernanceStep, state: Governance, next: Entry | null):
   for (const terms of votes) sign(step, state, { vote: { ...terms, signature: '' } });
 }
 
-/** KEYS has signed a document: it is said like any other. */
+/** Adds a newly signed document to the archive, which gossips it. */
 export function onSigned(step: GovernanceStep, state: Governance, n: number, signature: string): void {
   const document = state.signing.get(n);
   if (document === undefined) return;

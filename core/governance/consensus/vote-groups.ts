@@ -6,10 +6,9 @@ import { liarsAmong, quorumOf } from './quorum.ts';
 export type OfferTerms = Readonly<Of<typeof offerTermsShape>>;
 export type VoteTerms = Readonly<Of<typeof voteTermsShape>>;
 
-/** What a vote for no entry names. */
+/** The entry hash of a nil vote. */
 export const NONE = '';
 
-/** Who has voted in one step of a round, and for what. */
 interface StepVotes {
   readonly voters: Set<Peer>;
   readonly byEntry: Map<string, Set<Peer>>;
@@ -17,13 +16,13 @@ interface StepVotes {
 type Rounds = Map<number, StepVotes>;
 
 /**
- * The votes of one height. Who has voted for two entries in one step counts for each, and once where it does not matter for what: a
- * quorum that somebody has seen is then a quorum for all who come to see its votes, whatever else they see.
+ * The votes of one height. An equivocating validator counts for each entry that it voted for, and once in the total. A
+ * quorum therefore stays a quorum for every node that sees its votes, whatever else that node sees.
  */
 export class VoteGroups {
   private readonly prevotes: Rounds = new Map();
   private readonly precommits: Rounds = new Map();
-  /** The latest round in which an operator has signed anything. */
+  /** The latest round in which each operator signed anything. */
   readonly latest = new Map<Peer, number>();
   private readonly operators: readonly Peer[];
   private readonly votes: readonly Vote[];
@@ -40,14 +39,14 @@ export class VoteGroups {
     }
   }
 
-  /** Whether a quorum has voted so in that round; for whatever, if no entry is named. */
+  /** Returns true if a quorum voted for `entry` in this step, or voted at all if `entry` is null. */
   isQuorum(round: number, isPrecommit: boolean, entry: string | null = null): boolean {
     const step = this.roundsOf(isPrecommit).get(round);
     const voters = entry === null ? step?.voters : step?.byEntry.get(entry);
     return voters !== undefined && voters.size >= this.quorum;
   }
 
-  /** The entries for which a quorum has voted, those of the latest round first. */
+  /** Returns the entries that have a quorum, latest round first. */
   carried(isPrecommit: boolean): { round: number; entry: string }[] {
     const found: { round: number; entry: string }[] = [];
     for (const [round, { voters, byEntry }] of this.roundsOf(isPrecommit)) {
@@ -59,13 +58,13 @@ export class VoteGroups {
     return found.sort((left, right) => right.round - left.round || (left.entry < right.entry ? -1 : 1));
   }
 
-  /** The latest round in which, or after which, so many have signed that one of them tells the truth. */
+  /** Returns the latest round that at least one correct validator must have reached. */
   sharedRound(): number {
     const rounds = [...this.latest.values()].sort((left, right) => right - left);
     return Math.max(0, rounds[liarsAmong(this.operators.length)]);
   }
 
-  /** One precommit for the entry of each who has signed one in that round. */
+  /** Returns one precommit for the entry from each operator that signed one in that round. */
   proofOf(round: number, entry: string): Vote[] {
     const proof = new Map<Peer, Vote>();
     for (const vote of this.votes) {
@@ -96,8 +95,8 @@ function addVote(rounds: Rounds, round: number, operator: Peer, entry: string): 
 }
 
 /**
- * Proof, among the votes of one height, that an operator or its teller is false: two for different entries in one step of a round. One for
- * an entry and one for none prove nothing: a teller that has lost its memory may have signed both.
+ * Finds equivocation: pairs of votes by one operator for different entries in the same step and round. Nil votes are
+ * ignored, because a correct validator that lost its state may sign both nil and an entry.
  */
 export function contradictionsIn<T extends VoteTerms>(votes: readonly T[]): [T, T][] {
   const first = new Map<string, T>();

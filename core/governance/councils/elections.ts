@@ -11,12 +11,12 @@ import { heardBy, type Heard } from '../voting/tally.ts';
 import type { Track } from '../rules/tracks.ts';
 import { weighBallots, type Paper } from '../voting/delegation.ts';
 
-/** R8.2-9: how a region elects to its council. What is proposed are candidates; a ballot has their places, the most preferred first. */
+/** A region's election to its council (R8.2-9). The proposal lists candidates, and ballots rank them by index. */
 
-/** What was voted: also a seat that falls vacant later is filled from it. */
+/** An election's ballots. They are kept to fill seats that fall vacant later. */
 export interface Returns {
   readonly candidates: readonly Change[];
-  /** Whether each stands: it is on its own ballot, and so has agreed to it. */
+  /** Whether each candidate has agreed to stand, by naming itself on its own ballot. */
   readonly stands: readonly boolean[];
   readonly papers: readonly Paper[];
 }
@@ -56,7 +56,7 @@ export function countElection({ electorate }: Chain, track: Track, { papers, sta
   return { outcome: isQuorum ? outcome : NO_QUORUM, yes, no: 0, abstained, electorate: electorate.length };
 }
 
-/** Who has been elected to each seat of a region, by number from 0; undefined: nobody, or its time is over. */
+/** Returns the holder of each of a region's seats, or undefined for a vacant seat. */
 function sittingBy(region: string, { effects }: Rules): (Change | undefined)[] {
   return Array.from({ length: SEATS_OF_REGION }, (_, i) => {
     const change = effects.get(`seat ${region}.${i + 1}`)?.change;
@@ -64,7 +64,7 @@ function sittingBy(region: string, { effects }: Rules): (Change | undefined)[] {
   });
 }
 
-/** Who gets the seats that are vacant under these rules, those apart that are to stay so. `terms` is all that their effects share. */
+/** Fills the vacant seats. `terms` holds the fields that the resulting effects share. */
 export function fillSeats(
   pure: Pure,
   chain: Chain,
@@ -80,7 +80,7 @@ export function fillSeats(
     (subject: Peer | null) =>
     (one: Change): boolean =>
       one.subject === subject;
-  // Who sits by an earlier election is on no paper.
+  // Add members from earlier elections, who are not on these ballots.
   const all = [...candidates, ...sitting.filter(({ subject }) => !candidates.some(isOf(subject)))];
   const controllers = all.map(({ what, name, subject }) => {
     const controller = CHANGES[what] === 'seat' ? controllerOfSeat(name) : name;
@@ -106,7 +106,7 @@ export function fillSeats(
   });
 }
 
-/** The same without somebody, who stands no more. */
+/** Returns the election results with one candidate withdrawn. */
 export function withdraw(returns: Returns, subject: Peer | null): Returns {
   const stands = returns.stands.map((one, place) => one && returns.candidates[place].subject !== subject);
   return { ...returns, stands };

@@ -4,8 +4,8 @@ import type { Governance, Scopes } from '../state.ts';
 import { isOfRegion, joinedBy, type Joined } from '../rules/scopes.ts';
 
 /**
- * Which chains a node follows besides that of its cluster: the operators of the cluster have decided so, and nobody else can. Who follows a
- * council follows the regions that it names, and those that it has named: a node that comes late checks the council's seats by them.
+ * Returns the other logs that a node follows, which only its cluster's operators can decide. Following a council
+ * includes its current and former regions, whose logs a new node needs to verify the council's seats.
  */
 export function findFollowed({ scopes }: Scopes): Joined[] {
   const own = joinsOf(scopes.get(CLUSTER)?.inForce.settled ?? []);
@@ -15,7 +15,7 @@ export function findFollowed({ scopes }: Scopes): Joined[] {
   return all.filter((one, place) => all.findIndex(({ charter }) => charter === one.charter) === place);
 }
 
-/** All that has come into force, the latest first. */
+/** Returns every change that has taken effect, latest first. */
 function pastOf({ archive, inForce }: Governance): Change[] {
   const past = archive.chain.effects.filter(({ fromWallUs }) => fromWallUs < inForce.untilWallUs);
   return past.map(({ change }) => change).reverse();
@@ -27,10 +27,10 @@ function joinsOf(changes: readonly Pick<Change, 'what' | 'name' | 'value'>[]): J
   );
 }
 
-/** By the state, which is replaced whenever that may be different: nodes ask for it in each step. */
+/** A cache, since every step needs this list. The state object is replaced whenever the list may change. */
 const followed = new WeakMap<Scopes, readonly Governance[]>();
 
-/** What a node knows of the chains that it follows, its cluster's first. It forgets none that the cluster has left: that may join again. */
+/** Returns the state of each followed log, the cluster's first. Unfollowed logs stay stored in case of a rejoin. */
 export function followedOf(state: Scopes): readonly Governance[] {
   let all = followed.get(state);
   if (all === undefined) {

@@ -6,7 +6,7 @@ import { keepWithin, type InForce, type Settled } from '../effects.ts';
 import { releaseOf } from './model-reviews.ts';
 import { isOfCouncil } from '../rules/scopes.ts';
 
-/** What decisions of a council do to the nodes of a cluster, besides what they do to the council itself. */
+/** The kinds of council decision that affect the nodes of member clusters. */
 const ACTING: readonly ChangeName[] = [
   'parameter',
   'limit',
@@ -17,18 +17,18 @@ const ACTING: readonly ChangeName[] = [
   'protocol',
 ];
 
-/** R8.2-4: what a cluster has decided otherwise than its council. It holds there. */
+/** A cluster decision that differs from the council's. The cluster's decision wins (R8.2-4). */
 export interface Divergence {
   readonly own: Settled;
   readonly council: Settled;
 }
 
-/** What a node goes by: what its cluster has decided, and for the rest its council; null while nobody has. */
+/** Returns the cluster's decisions, with the council's as defaults. Null if the cluster has no charter. */
 export function findGuidance(state: Scopes, region: string): InForce | null {
   const own = state.scopes.get(CLUSTER)?.inForce;
   if (own === undefined) return null;
   const council = settledByCouncil(state, region);
-  // Of two about the same thing the later in this list holds.
+  // Later items override earlier ones.
   return council.length === 0 ? own : { ...own, settled: [...council, ...own.settled] };
 }
 
@@ -41,18 +41,18 @@ export function findDivergences(state: Scopes, region: string): Divergence[] {
   });
 }
 
-/** Whether a node goes by what the council has settled: its cluster has decided nothing else. */
+/** Returns true if a council decision applies here, because the cluster has not overridden it. */
 export function doesCouncilSettle(state: Scopes, council: Settled): boolean {
   return isActing(council) && findOwn(state, council).length === 0;
 }
 
-/** What a cluster has decided about the same thing, or beyond the same limit. */
+/** Returns the cluster's decisions on the same subject, or outside the council's limit. */
 function findOwn({ scopes }: Scopes, council: Settled): Settled[] {
   const settled = scopes.get(CLUSTER)?.inForce.settled ?? [];
   return settled.filter((one) => isActing(one) && (isSameThing(one, council) || isBeyond(one, council)));
 }
 
-/** As it is for a cluster that lies in this region: elsewhere than where a version of a model is tried it may not run yet. */
+/** Returns the council's decisions for a region. A model version on trial may run only in the trial region. */
 function settledByCouncil(state: Scopes, region: string): Settled[] {
   const council = followedOf(state).find(({ archive }) => isOfCouncil(archive.charter));
   return (council?.inForce.settled ?? []).filter(isActing).map((one) => {

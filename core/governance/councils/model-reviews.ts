@@ -5,17 +5,14 @@ import type { Proposal } from '../documents/documents.ts';
 import { drawOrder } from '../log/lottery.ts';
 import type { Effect } from '../rules/rules.ts';
 
-/** R8.2-1: how a council approves versions of models: those drawn to review them decide, and one region goes first. */
+/** A council approves a model version by a vote of randomly drawn reviewers and a trial in one region (R8.2-1). */
 const REVIEWERS = 5;
 
 export function isReview({ changes }: Proposal): boolean {
   return changes.some(({ what }) => CHANGES[what] === 'release');
 }
 
-/**
- * Whose ballots count. All may vote, as nobody knows before the end who is drawn, if another entry comes in between; and whoever proposes it
- * has no say.
- */
+/** Draws the reviewers, excluding the author. Everyone may vote, because any intervening entry changes the draw. */
 export function drawReviewers(pure: Pure, chain: Chain, { author }: Pick<Proposal, 'author'>): Peer[] {
   const others = chain.electorate.map(({ operator }) => operator).filter((operator) => operator !== author);
   const order = drawOrder(
@@ -25,13 +22,13 @@ export function drawReviewers(pure: Pure, chain: Chain, { author }: Pick<Proposa
   return order.slice(0, REVIEWERS).map((place) => others[place]);
 }
 
-/** A release, as `eu lifeos/summary-v1@sha256:…`: the region that goes first, and the version. Null: it is none. */
+/** Parses a trial region and version, e.g. `eu lifeos/summary-v1@sha256:…`. Returns null if malformed. */
 export function releaseOf(name: string): { readonly region: string; readonly version: string } | null {
   const [, region, version] = /^([^ /@]+) ([^ @]+@[^ @]+)$/.exec(name) ?? [];
   return region === undefined ? null : { region, version };
 }
 
-/** The trial holds until the timelock is over, and then the version is approved everywhere. */
+/** The trial lasts until the timelock ends. The version is then approved everywhere. */
 export function releaseEffects(release: Effect, wallUs: number): Effect[] {
   const { version } = releaseOf(release.change.name)!;
   const approval: Change = { ...release.change, what: numberOfChange('model'), name: version };
@@ -41,7 +38,7 @@ export function releaseEffects(release: Effect, wallUs: number): Effect[] {
   ];
 }
 
-/** Whatever is decided on a version while it is tried ends that. */
+/** Any new decision on a version ends its trial and cancels its pending approval. */
 export function endTrials(effects: readonly Effect[], changes: readonly Change[], wallUs: number): Effect[] {
   const versions = changes.flatMap(({ what, name }) => {
     if (CHANGES[what] === 'model') return [name];

@@ -9,7 +9,7 @@ import { MAX_OPEN } from '../documents/intake.ts';
 
 const READY = numberOfChange('ready');
 
-/** Tells a council which changes of the protocol the cluster is ready for: its operators have decided so, and this release can do it. */
+/** Declares to a council the protocol changes that this release supports and the cluster's operators approved. */
 export function tellReadiness(step: GovernanceStep, council: Governance): void {
   const { now, node } = step;
   const { chain } = council.archive;
@@ -27,7 +27,7 @@ export function tellReadiness(step: GovernanceStep, council: Governance): void {
       subject: null,
       teller: null,
     };
-    // What it has said last, whether or not that has been counted.
+    // This node's latest declaration that has not been counted yet.
     const last = said.findLast(({ changes }) => changes[0].name === change.name);
     const wasReady = last === undefined ? ready.includes(cluster) : last.changes[0].value === 1;
     if (wasReady === isReady || said.length >= MAX_OPEN) continue;

@@ -8,9 +8,9 @@ import { inOrder, type Effect, type Rules } from '../rules/rules.ts';
 import { isOfCouncil } from '../rules/scopes.ts';
 
 /**
- * R8.2-1: how the protocol changes. A council signs a change off, and a time for a final comment begins, which an objection stops. What
- * follows nobody votes on: who has implemented it, and which clusters are ready, is declared on the council's chain, and the entry that
- * completes it puts the change in force. So it may wait for long, and no two nodes ever go by different entries.
+ * Protocol changes (R8.2-1). A council's sign-off starts a final comment period, which an objection suspends.
+ * Implementations and cluster readiness are then declared in the council's log without a vote. The entry that completes
+ * the requirements enacts the change, so all nodes enact it at the same entry, however long that takes.
  */
 
 const LEAST_IMPLEMENTATIONS = 2;
@@ -19,23 +19,23 @@ const READY_PPM = 800_000;
 export interface Implementation {
   readonly maker: Peer;
   readonly program: string;
-  /** The operator who has named it. */
+  /** The operator that declared it. */
   readonly namedBy: Peer;
 }
 
-/** A change of the protocol that has been signed off. */
+/** A protocol change that the council has signed off. */
 export interface Rfc {
   readonly proposal: string;
-  /** The entry that did so. */
+  /** Hash of the sign-off entry. */
   readonly decision: string;
   readonly height: number;
-  /** How long a final comment takes, and when it ends; NEVER_US: somebody objects. */
+  /** Length of the final comment period. Its end is NEVER_US while an objection stands. */
   readonly commentUs: number;
   readonly commentEndsWallUs: number;
-  /** Who has objected, and whether that still stands. */
+  /** For each objector, whether the objection still stands. */
   readonly objections: ReadonlyMap<Peer, boolean>;
   readonly implementations: readonly Implementation[];
-  /** Names of clusters. */
+  /** Names of the clusters that are ready. */
   readonly ready: readonly string[];
   readonly isInForce: boolean;
 }
@@ -44,12 +44,11 @@ export type Rfcs = ReadonlyMap<string, Rfc>;
 const DECLARED: readonly ChangeName[] = ['ready', 'implementation', 'objection'];
 const OF_COUNCIL: readonly ChangeName[] = ['protocol', 'cluster', 'implementation', 'objection'];
 
-/** Whether nobody votes on a proposal: it says what somebody has done. */
+/** Returns true if a proposal is a declaration, which is recorded without a vote. */
 export function isDeclaration({ charter }: Pick<Chain, 'charter'>, { changes }: Proposal): boolean {
   return isOfCouncil(charter) && changes.some(({ what }) => DECLARED.includes(CHANGES[what]));
 }
 
-/** What is wrong with a proposal about the protocol, or null. */
 export function findRfcFault(pure: Pure, chain: Chain, proposal: Proposal): string | null {
   if (isDeclaration(chain, proposal)) return findDeclarationFault(pure, chain, proposal, chain.wallUs);
   const isForCouncil = proposal.changes.some(({ what }) => OF_COUNCIL.includes(CHANGES[what]));
@@ -83,7 +82,7 @@ function findDeclarationFault(pure: Pure, chain: Chain, proposal: Proposal, wall
     : 'its maker has not signed that';
 }
 
-/** For which cluster a node speaks; undefined: for none. */
+/** Returns the cluster that a node represents in the council, if any. */
 export function clusterOf({ effects }: Pick<Rules, 'effects'>, node: Peer): string | undefined {
   return [...effects.values()]
     .map(({ change }) => change)
@@ -94,25 +93,25 @@ function isCounted({ what, value }: Change): boolean {
   return CHANGES[what] === 'cluster' && value === 1;
 }
 
-/** The clusters that must be ready. */
+/** Returns the clusters that count towards the readiness threshold. */
 function clustersOf({ effects }: Pick<Rules, 'effects'>): string[] {
   return [...effects.values()].flatMap(({ change }) => (isCounted(change) ? [change.name] : []));
 }
 
-/** A cluster may be ready early: that counts from when nobody can object any more. */
+/** Returns when a declaration counts. Readiness counts only after the final comment period. */
 export function declaredFromWallUs({ rfcs }: Chain, { changes, wallUs }: Proposal): number {
   const [{ what, name }] = changes;
   const rfc = CHANGES[what] === 'ready' ? rfcs.get(name.split(' ')[0]) : undefined;
   return Math.max(wallUs, rfc?.commentEndsWallUs ?? 0);
 }
 
-/** By the date that tellers give it. */
+/** Validates a declaration at the time that the validators assigned to it. */
 export function countDeclaration(pure: Pure, chain: Chain, proposal: Proposal, wallUs: number): Count {
   const outcome = findDeclarationFault(pure, chain, proposal, wallUs) === null ? PASSED : REJECTED;
   return { outcome, yes: 0, no: 0, abstained: 0, electorate: chain.electorate.length };
 }
 
-/** What has been said of changes of the protocol after a declaration more. */
+/** Returns the RFCs with one more declaration applied. */
 export function declare({ rfcs }: Chain, { author, changes }: Proposal, wallUs: number): Rfcs {
   const [{ what, name: words, value, subject }] = changes;
   const [name, who] = words.split(' ');
@@ -129,13 +128,13 @@ export function declare({ rfcs }: Chain, { author, changes }: Proposal, wallUs: 
       return { ready: value === 1 ? [...others, who] : others };
     }
     const objections = new Map(rfc.objections).set(author, value === 1);
-    // Others may have kept silent because somebody had objected: they have the whole time again.
+    // Restart the full comment period, because others may have relied on the withdrawn objection.
     const isOpen = ![...objections.values()].includes(true);
     return { objections, commentEndsWallUs: isOpen ? wallUs + rfc.commentUs : NEVER_US };
   }
 }
 
-/** After a council has voted on changes. What was objected to before has been answered by the vote, and is not said again. */
+/** Applies a council vote on protocol changes. The vote overrules earlier objections, which cannot be repeated. */
 export function signOff(
   { rfcs }: Chain,
   proposal: string,
@@ -166,7 +165,7 @@ export function signOff(
   return signed;
 }
 
-/** What the last entry has completed is in force; null: nothing. */
+/** Enacts the protocol changes that the last entry completed. Returns null if there are none. */
 export function enact({ rfcs, rules, effects, wallUs }: Chain): Pick<Chain, 'rfcs' | 'effects'> | null {
   const clusters = clustersOf(rules);
   const complete = [...rfcs].filter(([, rfc]) => !rfc.isInForce && isComplete(rfc, clusters, wallUs));

@@ -6,17 +6,17 @@ import type { Governance, Scopes } from '../state.ts';
 import { isOfCouncil, isOfRegion, placeOfSeat } from '../rules/scopes.ts';
 
 /**
- * R8.2-9: who sits in a council its regions decide, each on its own chain. Whoever was elected brings what its region has decided, and the
- * council has no vote on it: its tellers only look whether that is so.
+ * Each region elects its council members in its own log (R8.2-9). An elected member submits that result to the council,
+ * whose validators verify it without a vote.
  */
 
-/** Whether a proposal on a council's chain does that, and nothing else. */
+/** Returns true if a council proposal contains only seat and recall changes. */
 export function isSeating({ charter }: Chain, { changes }: Proposal): boolean {
   const isOfSeat = ({ what }: Change): boolean => ['seat', 'recall'].includes(CHANGES[what]);
   return isOfCouncil(charter) && changes.length > 0 && changes.every(isOfSeat);
 }
 
-/** Candidates, what regions have decided, and reviews are counted in ways of their own: anything else would slip through with them. */
+/** Rejects mixed proposals. Elections, seatings and reviews are counted differently, so other changes could slip through. */
 export function findSeatsFault({ charter }: Chain, { changes }: Proposal): string | null {
   const kinds = changes.map(({ what }) => {
     if (CHANGES[what] === 'stand' || CHANGES[what] === 'release') return CHANGES[what];
@@ -42,13 +42,13 @@ export function makeSeating(chain: Chain, proposal: Proposal): Entry {
   };
 }
 
-/** Whether the regions have decided so, as far as the node knows. */
+/** Returns false for a seating that this node cannot find in the region's log. */
 export function isProven(state: Scopes, chain: Chain, proposal: Proposal | null): boolean {
   if (proposal === null || !isSeating(chain, proposal)) return true;
   return proposal.changes.every((change) => {
     const [region] = placeOfSeat(change.name).split('.');
     const isOfIt = ({ archive }: Governance): boolean => archive.charter.scope === `region ${region}`;
-    // Who follows the region no more still knows what it had decided by then.
+    // A log that the node no longer follows still proves earlier decisions.
     const known = followedOf(state).find(isOfIt) ?? [...state.scopes.values()].find(isOfIt);
     return known?.archive.chain.effects.some((effect) => isSame(effect.change, change)) === true;
   });

@@ -6,30 +6,30 @@ export const TRANSFERABLE = 0;
 export const PLURALITY = 1;
 export const LOT = 2;
 
-/** R8.2-9: how seats are filled, as data. */
+/** Election rules (R8.2-9). */
 export const electionShape = record({
   method: upTo(METHODS.length - 1),
   seats: upTo(MAX_OPTIONS),
-  /** Candidates of one controller can have so many of them. */
+  /** Maximum seats for candidates with the same controller. */
   seatsOfController: upTo(MAX_OPTIONS),
 });
 export type Election = Readonly<Of<typeof electionShape>>;
 
 export const STANDS = 0;
-/** Papers are read as if it were not on them. */
+/** The candidate is skipped on every ballot. */
 export const WITHDRAWN = 1;
-/** It has one of the seats and keeps it. */
+/** The candidate already has a seat and keeps it. */
 export const SITS = 2;
 
 export interface Candidate {
   readonly standing: typeof STANDS | typeof WITHDRAWN | typeof SITS;
-  /** The same number for all that are run by one organisation. */
+  /** Equal for all candidates that one organisation controls. */
   readonly controller: number;
-  /** That of its id. */
+  /** The rank of the candidate's id. */
   readonly rank: number;
 }
 
-/** Who can still have one of the seats that are vacant. Candidates are known by their places on the ballot. */
+/** Tracks the vacant seats and remaining candidates during a count. Candidates are identified by ballot index. */
 export class Seats {
   readonly elected: number[] = [];
   readonly sitting: readonly number[];
@@ -64,19 +64,19 @@ export class Seats {
     return this.vacant > 0 && this.roomOf(place) > 0;
   }
 
-  /** Whether all who are left can have a seat. */
+  /** Returns true if every remaining candidate can be seated. */
   hasRoomForAll(): boolean {
     return this.contenders.length <= this.vacant && this.contenders.every((place) => !this.isCrowded(place));
   }
 
-  /** Whether as many seats can be filled without it: who else is left may be of one controller. */
+  /** Returns true if excluding a candidate leaves as many seats fillable, given the limit per controller. */
   canSpare(place: number): boolean {
     if (this.isCrowded(place)) return true;
     const seatable = this.contenders.filter((one) => this.comradesOf(one).indexOf(one) < this.roomOf(one));
     return seatable.length > this.vacant;
   }
 
-  /** Whether more of its controller contend than can be elected. */
+  /** Returns true if the candidate's controller has more candidates than available seats. */
   private isCrowded(place: number): boolean {
     return this.comradesOf(place).length > this.roomOf(place);
   }

@@ -6,12 +6,12 @@ import { isOfCouncil, regionsOf } from '../rules/scopes.ts';
 import type { Track } from '../rules/tracks.ts';
 import { weighBallots } from '../voting/delegation.ts';
 
-/** With whom clusters deal, and what they let out, is theirs to say. */
+/** Changes that affect a cluster's sovereignty: its exports and its peers. */
 const SOVEREIGN: readonly ChangeName[] = ['export', 'peering'];
 
 /**
- * R8.2-1: most seats of one region can stop what touches the sovereignty of clusters, whatever the others want. An emergency does not wait
- * for them; they can stop its confirmation.
+ * Returns true if most seats of any one region voted against a change to cluster sovereignty (R8.2-1). An emergency
+ * decision cannot be vetoed, but its confirmation can.
  */
 export function isVetoed(
   chain: Chain,

@@ -14,29 +14,29 @@ import {
 } from './documents.ts';
 import { nameOf, type Sort } from './hashes.ts';
 
-/** Entries that one chain can have: years of decisions. */
+/** Maximum entries per log, enough for years of decisions. */
 const MAX_HEIGHT = 1 << 16;
 
 type Named = readonly [name: string, document: GovernanceDocument];
 
-/** Lists that are made when they are first asked for, of all and by sort: documents with their names, and what they say. */
+/** Lazily built sorted lists of the open documents: `named` has hashes and documents, `said` only their contents. */
 export interface Order {
   readonly named: Map<'all' | keyof GovernanceDocument, readonly Named[]>;
   readonly said: Map<keyof GovernanceDocument, readonly unknown[]>;
 }
 
-/** What a node holds of its cluster's decisions. All honest nodes come to hold the same. */
+/** A node's documents for one decision log. The archives of all correct nodes converge. */
 export const archiveShape = record({
   charter: shared(charterShape),
-  /** By height, from 1. */
+  /** Ordered by height, starting at 1. */
   decisions: list(shared(decisionShape), MAX_HEIGHT),
-  /** All that is not decided, by name; and of a height with two entries both, until operators have settled it. */
+  /** Undecided documents by hash. This includes both branches of a fork until the operators resolve it. */
   open: table(documentId, shared(documentShape)),
-  /** When the node first heard of each open proposal, or that its ballot is extended, by its wall clock. */
+  /** Local wall time at which the node first saw each open proposal, or its extension. */
   heard: table(documentId, integer),
-  /** What follows from the charter and the decisions. */
+  /** The state derived from the charter and the decisions. */
   chain: derived<Chain>(),
-  /** What is open in its order, all and by sort; replaced with each change. */
+  /** Replaced on each change. */
   order: derived<Order>(),
 });
 export type Archive = Of<typeof archiveShape>;
@@ -60,12 +60,12 @@ export function documentOf(one: Partial<GovernanceDocument>): GovernanceDocument
   return { ...NO_DOCUMENT, ...one };
 }
 
-/** One node's archive in one step. */
+/** An archive with the context needed to modify it in one step. */
 export interface Keeper {
   readonly pure: Pure;
   readonly now: Now;
   readonly archive: Archive;
-  /** Has the disk keep a document under a key, or nothing there any more. */
+  /** Stores a document under a key, or deletes the key if `document` is null. */
   keep(key: string, document: GovernanceDocument | null): void;
 }
 
@@ -82,7 +82,7 @@ export function openArchive(pure: Pure, genesis: Genesis, charter: Charter): Arc
   };
 }
 
-/** All that it holds, or so many from a place on: the charter, all entries by height, and all else by name. */
+/** Returns a range of the archive: the charter, then decisions by height, then open documents by hash. */
 export function documentsIn(archive: Archive, from = 0, most = Infinity): GovernanceDocument[] {
   const { charter, decisions } = archive;
   const partOf = <T>(items: readonly T[], first: number): T[] =>
@@ -94,13 +94,12 @@ export function documentsIn(archive: Archive, from = 0, most = Infinity): Govern
   ];
 }
 
-/** Which sort of document it is. */
 export function sortOf(document: GovernanceDocument): Sort | 'decision' {
   return SORTS.find((sort) => document[sort] !== null) ?? 'charter';
 }
 const SORTS = Object.keys(NO_DOCUMENT) as (Sort & keyof GovernanceDocument)[];
 
-/** The name under which a document is kept: what its author has signed. */
+/** Returns the hash that identifies a document and that its author signed. */
 export function nameOfDocument(pure: Pure, document: GovernanceDocument): string {
   const sort = sortOf(document);
   return sort === 'decision'
@@ -108,20 +107,20 @@ export function nameOfDocument(pure: Pure, document: GovernanceDocument): string
     : nameOf(pure, sort, document[sort as keyof GovernanceDocument] as never);
 }
 
-/** Puts it where it belongs, in memory and on the disk. */
+/** Adds an open document and writes it to disk. */
 export function put({ archive, keep, now }: Keeper, name: string, document: GovernanceDocument): void {
   open(archive, name, document, now.wallUs);
   keep(`open/${name}`, document);
 }
 
-/** Puts it where it belongs in memory. */
+/** Adds an open document in memory only. */
 export function open(archive: Archive, name: string, document: GovernanceDocument, wallUs: number): void {
   archive.open.set(name, document);
   if (document.proposal !== null) archive.heard.set(name, wallUs);
   reorder(archive, name, document);
 }
 
-/** Has the lists follow what has come or gone under a name: where many vote, sorting anew each time was a third of a run. */
+/** Updates the sorted lists incrementally. Sorting after each change is too slow with many voters. */
 function reorder(archive: Archive, name: string, document: GovernanceDocument): void {
   const sort = sortOf(document) as keyof GovernanceDocument;
   const order = { named: new Map(archive.order.named), said: new Map(archive.order.said) };
@@ -136,7 +135,7 @@ function reorder(archive: Archive, name: string, document: GovernanceDocument): 
   archive.order = order;
 }
 
-/** Where a name is, or would be. */
+/** Returns the index of a hash, or its insertion point. */
 function placeIn(all: readonly Named[], name: string): number {
   let [low, high] = [0, all.length];
   while (low < high) {
@@ -147,7 +146,7 @@ function placeIn(all: readonly Named[], name: string): number {
   return low;
 }
 
-/** All that is open, or all of one sort, in an order that does not depend on what came first. */
+/** Returns the open documents, optionally of one kind, sorted by hash. */
 export function openInOrder(
   archive: Archive,
   sort: 'all' | keyof GovernanceDocument = 'all',
@@ -163,7 +162,6 @@ export function openInOrder(
   return named;
 }
 
-/** What is open of one sort. */
 export function openOf<S extends keyof GovernanceDocument>(
   archive: Archive,
   sort: S,

@@ -15,44 +15,36 @@ import { MAX_OPERATORS, operatorSignatureShape } from '../../schema/admission-do
 import { changeShape } from '../rules/changes.ts';
 import { trackShape } from '../rules/tracks.ts';
 
-/**
- * What operators, and the nodes that they have appointed as tellers, sign. Documents are merged by union: they may come in any order, by
- * any way, and more than once.
- */
+/** Documents signed by operators and their validators (tellers). They are merged by set union, in any order. */
 
-/** The hash of a document's terms, which is its name. */
+/** The hash of a document's terms. The code calls it the document's name. */
 export const documentId = text(128);
 const signature = text(256);
 
 export const MAX_TRACKS = 16;
-/** Changes that one proposal can make together. */
+/** Maximum changes per proposal. */
 export const MAX_CHANGES = 8;
-/** Options of one ballot, and so places in an order of preference. */
+/** Maximum options per ballot. */
 export const MAX_OPTIONS = 16;
-/** Of what one electorate says about one question: two of each operator, if it contradicts itself. */
+/** Two per operator, to leave room for contradictory documents. */
 const MAX_SAID = 2 * MAX_OPERATORS;
 
-/**
- * A node that counts for an operator, and the boot in which it was chosen: in that one it knows that it has never counted before, and has
- * nothing to remember.
- */
+/** An operator's validator. `boot` is the boot in which it was appointed, so it needs no recovery in that boot. */
 const seatShape = record({ operator: peer, teller: peer, boot: integer });
 
-/** The operators of a cluster decide for it. Other scopes are in `scopes.ts`. */
+/** The scope in which a cluster's own operators decide. See scopes.ts for the others. */
 export const CLUSTER = 'cluster';
 
 const charterTerms = {
-  /** Whose decisions it is about. */
   scope: text(64),
-  /** The hash of the genesis record of the cluster; '' for other scopes. */
+  /** Hash of the cluster's genesis record, or '' for other scopes. */
   genesis: documentId,
   wallUs: integer,
-  /** The node that counts for each operator. */
   tellers: list(seatShape, MAX_OPERATORS),
   tracks: list(trackShape, MAX_TRACKS),
 };
 export const charterTermsShape = record(charterTerms);
-/** All operators of the genesis record, or else all that it names, agree to decide by tracks from now on. It is the beginning of the cluster's chain of decisions. */
+/** Starts a decision log. All genesis operators must sign it, or for other scopes all the operators that it names. */
 export const charterShape = record({
   ...charterTerms,
   signatures: list(operatorSignatureShape, MAX_OPERATORS),
@@ -61,13 +53,13 @@ export type Charter = Readonly<Of<typeof charterShape>>;
 
 export const MAX_TITLE_BYTES = 256;
 const proposalTerms = {
-  /** The charter that began the chain. */
+  /** Hash of the log's charter. */
   chain: documentId,
   author: peer,
   track: text(32),
   title: text(MAX_TITLE_BYTES),
   changes: list(changeShape, MAX_CHANGES),
-  /** When discussion begins. */
+  /** Start of the discussion period. */
   wallUs: integer,
 };
 export const proposalTermsShape = record(proposalTerms);
@@ -76,20 +68,20 @@ export type Proposal = Readonly<Of<typeof proposalShape>>;
 
 export const NO = 0;
 export const YES = 1;
-/** `[YES]`, `[NO]`, nothing for an abstention; of an election the places of candidates, the most preferred first. */
+/** `[YES]`, `[NO]`, or empty to abstain. In an election, candidate indices in order of preference. */
 const choice = list(upTo(MAX_OPTIONS - 1), MAX_OPTIONS);
 const ballotTerms = { proposal: documentId, operator: peer, choice };
 export const ballotTermsShape = record(ballotTerms);
-/** R8.2-2: it has no date and cannot be changed. Two different ones of one operator count for nobody. */
+/** A ballot has no date and is final. Two different ballots from one operator cancel each other (R8.2-2). */
 export const ballotShape = record({ ...ballotTerms, signature });
 export type Ballot = Readonly<Of<typeof ballotShape>>;
 
 const delegationTerms = {
   chain: documentId,
   operator: peer,
-  /** Who votes for the operator where it does not; null: nobody any more. */
+  /** The delegate, which votes if the operator does not. Null ends the delegation. */
   to: optional(peer),
-  /** The highest holds. */
+  /** The highest version wins. */
   version: integer,
 };
 export const delegationTermsShape = record(delegationTerms);
@@ -101,28 +93,28 @@ const appointmentTerms = {
   operator: peer,
   teller: peer,
   boot: integer,
-  /** The highest holds. */
+  /** The highest version wins. */
   version: integer,
 };
 export const appointmentTermsShape = record(appointmentTerms);
-/** An operator lets another node count for it. It does from the next entry of the chain. */
+/** Appoints an operator's new validator, effective once it is recorded in the log. */
 export const appointmentShape = record({ ...appointmentTerms, signature });
 export type Appointment = Readonly<Of<typeof appointmentShape>>;
 
 const pollTerms = {
   proposal: documentId,
-  /** For whom the teller counts. */
+  /** The operator that the validator represents. */
   operator: peer,
-  /** It is signed before the end, to tell a late swing. */
+  /** True for the poll signed before the end, which is used to detect a late swing. */
   isEarly: flag,
-  /** When the teller signed it, by its clock. */
+  /** Signing time, by the validator's clock. */
   wallUs: integer,
-  /** All of a ballot and of a delegation but what they share, and their signatures, which stand in the entry. */
+  /** Abbreviated ballots and delegations. The log entry supplies their signatures where needed. */
   ballots: list(record({ operator: peer, choice }), MAX_SAID),
   delegations: list(record({ operator: peer, to: optional(peer), version: integer }), MAX_SAID),
 };
 export const pollTermsShape = record(pollTerms);
-/** Which ballots and delegations a teller has at a ballot's end. */
+/** A validator's signed list of the ballots and delegations that it had when a vote ended. */
 export const pollShape = record({ ...pollTerms, signature });
 export type Poll = Readonly<Of<typeof pollShape>>;
 
@@ -134,7 +126,7 @@ export const EXTENDED = 3;
 
 export const countShape = record({
   outcome: upTo(OUTCOMES.length - 1),
-  /** Of ballots, those of whoever delegated included. */
+  /** Vote counts, including delegated votes. */
   yes: integer,
   no: integer,
   abstained: integer,
@@ -142,12 +134,12 @@ export const countShape = record({
 });
 export type Count = Readonly<Of<typeof countShape>>;
 
-/** The next entry of a chain: a proposal with all that it takes to count it again, or new tellers and nothing else. */
+/** A log entry: either a proposal with the evidence needed to recount it, or only validator appointments. */
 export const entryShape = record({
   chain: documentId,
   /** The charter has height 0. */
   height: integer,
-  /** The entry before, or the charter. */
+  /** Hash of the previous entry or the charter. */
   before: documentId,
   proposal: optional(proposalShape),
   polls: list(pollShape, 2 * MAX_OPERATORS),
@@ -155,24 +147,24 @@ export const entryShape = record({
   delegations: list(delegationShape, MAX_SAID),
   appointments: list(appointmentShape, MAX_OPERATORS),
   count: optional(countShape),
-  /** The median of the dates of its polls, or of what was appointed before. */
+  /** The median time of the entry's polls. Without polls, the time of the previous entry. */
   wallUs: integer,
 });
 export type Entry = Readonly<Of<typeof entryShape>>;
 
-/** How tellers agree on an entry, see closing.ts. Rounds begin with 0. */
+/** A consensus proposal; see consensus.ts. Rounds start at 0. */
 const offerTerms = {
   chain: documentId,
   height: integer,
   round: integer,
-  /** For whom its teller counts. */
+  /** The operator that the validator represents. */
   operator: peer,
-  /** The round in which a quorum has prevoted for it; null: it is new. */
+  /** The round in which a quorum prevoted this entry, or null for a new entry. */
   validRound: optional(integer),
   entry: documentId,
 };
 export const offerTermsShape = record(offerTerms);
-/** With the entry itself, of which `entry` is the name. */
+/** `content` is the entry whose hash is `entry`. */
 export const offerShape = record({ ...offerTerms, content: entryShape, signature });
 export type Offer = Readonly<Of<typeof offerShape>>;
 
@@ -182,54 +174,53 @@ const voteTerms = {
   round: integer,
   operator: peer,
   isPrecommit: flag,
-  /** '': for none. */
+  /** '' for a nil vote. */
   entry: text(128),
 };
 export const voteTermsShape = record(voteTerms);
 export const voteShape = record({ ...voteTerms, signature });
 export type Vote = Readonly<Of<typeof voteShape>>;
 
-/** An entry, and the precommits of a quorum of tellers in one round: anybody can check it who knows the entry before. */
+/** An entry with a quorum of precommits from one round. Anyone with the preceding log can verify it. */
 export const decisionShape = record({ entry: entryShape, votes: list(voteShape, MAX_OPERATORS) });
 export type Decision = Readonly<Of<typeof decisionShape>>;
 
 const resolutionTerms = { chain: documentId, height: integer, entry: documentId, operator: peer };
 export const resolutionTermsShape = record(resolutionTerms);
-/** R8.2-5: of two entries after one, an operator says which is to stand. */
+/** An operator's choice between two conflicting entries at one height (R8.2-5). */
 export const resolutionShape = record({ ...resolutionTerms, signature });
 export type Resolution = Readonly<Of<typeof resolutionShape>>;
 
-/** Offers and votes that one height can have in sight. */
+/** Maximum offers and votes that a position can list. */
 export const MAX_IN_SIGHT = 1_024;
 const positionTerms = {
   chain: documentId,
   height: integer,
   operator: peer,
-  /** The highest holds. */
+  /** The highest version wins. */
   version: integer,
-  /** The teller may have forgotten something, and asks the others where they are; or it answers, and all that follows is said. */
+  /** True for a recovery question. `round`, `has` and `heard` are used only in answers. */
   isQuestion: flag,
-  /** That of its node. */
+  /** The boot count of the validator's node. */
   boot: integer,
-  /** Where it is at that height, as its disk has it; names of all offers and votes that it has; and whose questions it has heard. */
+  /** The validator's stored round. `has` lists its offers and votes, and `heard` the questions being answered. */
   round: integer,
   has: list(documentId, MAX_IN_SIGHT),
   heard: list(record({ operator: peer, boot: integer, version: integer }), MAX_OPERATORS),
 };
 export const positionTermsShape = record(positionTerms);
-/** What tellers ask one another: those in different clusters meet in documents only. */
+/** A recovery question or answer; see recovery.ts. */
 export const positionShape = record({ ...positionTerms, signature });
 export type Position = Readonly<Of<typeof positionShape>>;
 
-/** What one can say at once about a proposal. */
 export const MAX_COMMENT_BYTES = 1_000;
 const commentTerms = { proposal: documentId, operator: peer, wallUs: integer, text: text(MAX_COMMENT_BYTES) };
 export const commentTermsShape = record(commentTerms);
-/** It counts for nothing: operators discuss a proposal before they vote, and after. */
+/** A discussion comment, before or after the vote. It does not affect the outcome. */
 export const commentShape = record({ ...commentTerms, signature });
 export type Comment = Readonly<Of<typeof commentShape>>;
 
-/** One of them. */
+/** A governance document. Exactly one field is set. */
 export const documentShape = record({
   charter: optional(charterShape),
   proposal: optional(proposalShape),

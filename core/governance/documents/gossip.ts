@@ -9,13 +9,13 @@ import { documentId, documentShape, type GovernanceDocument } from './documents.
 import { findDocument, type Governance, type GovernanceStep } from '../state.ts';
 import { isOfCluster } from '../rules/scopes.ts';
 
-/** Members pass on what is new to them, and compare all that they have with one another now and then. */
+/** Members gossip new documents (GOVERNANCE_TOLD) and run periodic anti-entropy (GOVERNANCE_HELD). */
 export const GOVERNANCE_TOLD = kindOf('REPLICATE', 2);
 export const GOVERNANCE_HELD = kindOf('REPLICATE', 3);
 
 const PASS_US = 200_000;
 const ROUND_US = 5_000_000;
-/** So many documents, and such a part of a message, at once. */
+/** Maximum documents per message. */
 export const MAX_TOLD = 32;
 const MAX_HELD = 4_096;
 
@@ -24,23 +24,23 @@ export type Told = Readonly<Of<typeof toldShape>>;
 
 export const heldShape = record({
   chain: documentId,
-  /** Entries that it has, the charter included. */
+  /** Length of the sender's log, including the charter. */
   entries: integer,
-  /** A hash of all that; where it is the same nothing else is said. */
+  /** Checksum of the log head and the open documents. If it matches, the exchange ends. */
   sum: text(128),
-  /** Of the last entries, and of all else that it has. */
+  /** Hashes of the latest entries and the open documents. */
   names: list(documentId, MAX_HELD),
-  /** See below: an exchange has three steps at most, or two nodes that refuse what the other has would never end. */
+  /** An exchange has at most three steps, so it ends even if each side rejects the other's documents. */
   step: upTo(2),
 });
 export type Held = Readonly<Of<typeof heldShape>>;
 
-/** Somebody says a sum; who has another answers with names; and who has heard these, with its own if it lacks something. */
+/** Anti-entropy steps: a checksum, then the peer's hashes on a mismatch, then the initiator's hashes if it lacks any. */
 const SUM = 0;
 const NAMES = 1;
 const NAMES_TOO = 2;
 
-/** What a node says of a chain that it hears of for the first time. */
+/** Returns the reply for an unknown log, which makes the peer send it from the start. */
 export function holdNothingOf({ chain }: Held): Held {
   return { chain, entries: 0, sum: '', names: [], step: NAMES };
 }
@@ -78,7 +78,7 @@ export function spread(step: GovernanceStep, state: Governance): void {
   }
 }
 
-/** What a cluster decides for itself does not leave it. */
+/** A cluster's own log is never sent to other clusters. */
 function drawAbroad(step: GovernanceStep, isOwn: boolean): readonly Peer[] {
   return isOwn ? [] : step.drawPeeredBridges();
 }
@@ -87,7 +87,7 @@ export function tell(step: GovernanceStep, to: Peer, documents: readonly Governa
   if (documents.length > 0) step.send(GOVERNANCE_TOLD, to, { documents });
 }
 
-/** Another member says what it has: it gets what it lacks. */
+/** Handles one anti-entropy step, sending the peer the documents that it lacks. */
 export function compare(step: GovernanceStep, state: Governance, from: Peer, held: Held): void {
   const { archive } = state;
   const own = heldBy(state, held.step === SUM ? NAMES : NAMES_TOO);
@@ -99,7 +99,7 @@ export function compare(step: GovernanceStep, state: Governance, from: Peer, hel
   const theirs = new Set(held.names);
   const lacks = own.names.flatMap((name) => (theirs.has(name) ? [] : (archive.open.get(name) ?? [])));
   const chain = [{ charter: archive.charter }, ...archive.decisions.map((decision) => ({ decision }))];
-  // Where tellers have signed twice, two chains may have parted before the end of either (R8.2-5).
+  // If validators equivocated, the logs may have forked, so find the last common entry (R8.2-5).
   const { names } = archive.chain;
   const common = names.findLastIndex((name, height) => height < held.entries && theirs.has(name));
   const first = common < 0 ? held.entries : common + 1;
@@ -110,7 +110,7 @@ export function compare(step: GovernanceStep, state: Governance, from: Peer, hel
   if (held.step === NAMES && hasMore) step.send(GOVERNANCE_HELD, from, own);
 }
 
-/** What others are about comes first. */
+/** Proposals go first, because other documents refer to them. */
 function byDependence(left: GovernanceDocument, right: GovernanceDocument): number {
   return Number(left.proposal === null) - Number(right.proposal === null);
 }

@@ -29,10 +29,10 @@ const TERMS = {
   position: positionTermsShape,
   entry: entryShape,
   comment: commentTermsShape,
-  /** Not a document of its own: it stands in a proposal, see `rfcs.ts`. */
+  /** Not a separate document: the signature is embedded in a proposal. See rfcs.ts. */
   implementation: record({ chain: documentId, protocol: text(32), program: text(64), maker: peer }),
 };
 export type Sort = keyof typeof TERMS;
 
-/** The name of a document, by which others call it, and which its author signs. */
+/** Returns a document's name: the hash that identifies it and that its author signs. */
 export const nameOf = nameBy(TERMS);

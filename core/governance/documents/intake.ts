@@ -3,14 +3,14 @@ import { dropWhatIsOver, settle, takeDecision } from '../log/decisions.ts';
 import { findDocumentFault } from './validation.ts';
 import type { GovernanceDocument } from './documents.ts';
 
-/** Proposals of one operator that are open at once; offers and votes of one at one height. */
+/** Limits per operator: open proposals, and offers and votes at one height. */
 export const MAX_OPEN = 8;
 const MAX_OFFERS = 16;
 const MAX_VOTES = 128;
-/** Comments of one operator, on whatever: the latest. */
+/** Comments kept per operator, across all proposals. The newest are kept. */
 const MAX_COMMENTS = 32;
 
-/** Takes in a document, whoever brings it. Null, or why not; KNOWN if there is nothing new in it. */
+/** Validates and stores a document from any source. Returns null, an error, or KNOWN for a duplicate. */
 export function takeDocument(keeper: Keeper, document: GovernanceDocument): string | null {
   const { pure, archive } = keeper;
   const name = nameOfDocument(pure, document);
@@ -28,9 +28,9 @@ export function takeDocument(keeper: Keeper, document: GovernanceDocument): stri
   if (!left.some(([one]) => one === name)) return 'there are enough of its kind';
   for (const [one] of others) if (!left.some(([kept]) => kept === one)) drop(keeper, one);
   put(keeper, name, document);
-  // What was said of a proposal that has had to make room goes with it.
+  // If a proposal was evicted, drop the documents that refer to it.
   if (document.proposal !== null && left.length < all.length) dropWhatIsOver(keeper);
-  // It may be the last that it takes.
+  // This may be the last resolution needed to end a fork.
   if (document.resolution !== null) settle(keeper);
   return null;
 }
@@ -42,8 +42,8 @@ function compare([leftName, left]: Named, [rightName, right]: Named): number {
 }
 
 /**
- * Of documents that are about the same there are so many at most, the same at all nodes: those of the highest version, and of these those
- * whose place is lowest. Two are enough to prove that somebody contradicts itself.
+ * A quota group. Every node keeps the same `most` documents of a group: those with the highest version, then the lowest
+ * `place`. Two documents are enough to prove a contradiction.
  */
 interface Crowd {
   readonly of: string;
@@ -52,7 +52,7 @@ interface Crowd {
   readonly place: number;
 }
 
-/** Documents never change, and each is compared with all that come after it. */
+/** A cache. Documents are immutable, and each is compared with every later one. */
 const crowds = new WeakMap<GovernanceDocument, Crowd>();
 
 function crowdOf(document: GovernanceDocument): Crowd {

@@ -7,11 +7,11 @@ import { nameOf } from './hashes.ts';
 import { isSettled } from '../voting/tally.ts';
 import type { Track } from '../rules/tracks.ts';
 
-/** Clocks of honest nodes differ by less. */
+/** Upper bound on the clock skew between correct nodes. */
 export const SKEW_US = 30_000_000;
 export const FORGED = 'it is not signed by whom it names, or that one has no say';
 
-/** What is wrong with a document, as things are at the head of the chain, or null. */
+/** Validates a document against the current head of the log. Returns the error, or null. */
 export function findDocumentFault(
   { pure, archive, now }: Keeper,
   name: string,
@@ -58,15 +58,15 @@ export function findDocumentFault(
   return isWhole && isOfTeller(pure, chain, 'offer', offer!) ? null : FORGED;
 }
 
-/** Proposals that were counted lately: people still talk about them. */
+/** Number of recently counted proposals that still accept comments. */
 const RECENT = 16;
 
-/** Whether there is something to say about a proposal. */
+/** Returns true if a proposal accepts comments. */
 export function isDiscussed(pure: Pure, archive: Archive, proposal: string): boolean {
   const { chain, open } = archive;
   if (open.has(proposal) || [...chain.outcomes.keys()].slice(-RECENT).includes(proposal)) return true;
   if ([...chain.rfcs.values()].some((rfc) => !rfc.isInForce && rfc.proposal === proposal)) return true;
-  // An entry that is contested, or comes after such a one, may stand again.
+  // An entry on a contested branch may be reinstated.
   return openOf(archive, 'decision').some(
     ({ entry }) => entry.proposal !== null && nameOf(pure, 'proposal', entry.proposal) === proposal,
   );
@@ -80,7 +80,7 @@ function isOfVoter({ electorate }: Chain, { operator }: { readonly operator: Pee
   return electorate.some((seat) => seat.operator === operator);
 }
 
-/** What it is about may be long past, and its author no operator any more. */
+/** Includes former operators, because a resolution may concern an old entry. */
 function hasBeenOperator({ charter, effects }: Chain, { operator }: { readonly operator: Peer }): boolean {
   return (
     charter.tellers.some((seat) => seat.operator === operator) ||
@@ -88,7 +88,7 @@ function hasBeenOperator({ charter, effects }: Chain, { operator }: { readonly o
   );
 }
 
-/** Whether a teller could have signed it: not before the time, nor for a ballot that has been extended since. */
+/** Returns true if a poll was not signed too early, taking any extension of the vote into account. */
 export function isOfTime(chain: Chain, proposal: Proposal, poll: Poll): boolean {
   const track = trackOf(chain, proposal);
   if (track === undefined) return false;
@@ -100,8 +100,8 @@ export function isOfTime(chain: Chain, proposal: Proposal, poll: Poll): boolean 
 }
 
 /**
- * R8.2-9: until when operators can answer a late swing at least; 0: there was none. The first count may come after the date of the second,
- * and its lists would then do for both.
+ * Returns the earliest end of an extended vote, or 0 without an extension (R8.2-9). If the first count is late, its
+ * polls could otherwise also serve as the second count, leaving no time to respond.
  */
 export function answeredWallUs({ extended }: Chain, proposal: string, { extensionUs }: Track): number {
   const wallUs = extended.get(proposal);
@@ -109,8 +109,8 @@ export function answeredWallUs({ extended }: Chain, proposal: string, { extensio
 }
 
 /**
- * How long a ballot that is to last so long is open from when a node first hears of it, whatever date it has: nobody can end it before others
- * hear of it. Clocks differ, and news takes a while.
+ * Returns how long a vote stays open after a node first sees it, so that backdating a proposal cannot end the vote
+ * before others learn of it. The result is below `wholeUs` to allow for clock skew and gossip delay.
  */
 export function owedUs(wholeUs: number): number {
   return Math.max(Math.floor(wholeUs / 2), wholeUs - SKEW_US);

@@ -26,30 +26,30 @@ import { findScopeFault, isOfCluster, isOfCouncil, SEATS_OF_REGION } from '../ru
 import { isSeating } from '../councils/seating.ts';
 import { findTrackFault, type Track } from '../rules/tracks.ts';
 
-/** The decisions of one scope, one after the other (R8.2-5). Replaced, and never changed. */
+/** The immutable state derived from one scope's decision log (R8.2-5). */
 export interface Chain extends Founding {
-  /** The name of the charter, which begins it. */
+  /** Hash of the charter. */
   readonly id: string;
   readonly height: number;
-  /** The names of all entries, from the charter on; the last, and its date. */
+  /** Hashes of the charter and all entries. `head` and `wallUs` describe the last one. */
   readonly names: readonly string[];
   readonly head: string;
   readonly wallUs: number;
   readonly effects: readonly Effect[];
-  /** Of proposals that have been counted: what came of them, see OUTCOMES. */
+  /** The outcome of each counted proposal, as an index into OUTCOMES. */
   readonly outcomes: ReadonlyMap<string, number>;
-  /** Of proposals whose ballots have been extended: the date of the entry that says so. */
+  /** For each extended vote, the time of the entry that extended it. */
   readonly extended: ReadonlyMap<string, number>;
-  /** Of a region: what was voted last on its seats in the council. */
+  /** For a region, the ballots of its last council election. */
   readonly returns: Returns | null;
-  /** Of a council: changes of the protocol that it has signed off, by name. */
+  /** For a council, the protocol changes that it has signed off, by name. */
   readonly rfcs: Rfcs;
-  /** What is in force at that date, by which the next entry is judged, and who can vote on it and count it. */
+  /** The rules and voters as of `wallUs`. The next entry is validated against them. */
   readonly rules: Rules;
   readonly electorate: readonly Seat[];
 }
 
-/** What is wrong with a charter, or null. Those of other scopes than a cluster's name their operators themselves, all of whom sign. */
+/** Validates a charter, and returns the error or null. Outside a cluster, the charter itself names the operators. */
 export function findCharterFault(pure: Pure, genesis: Genesis, charter: Charter): string | null {
   const { scope, tellers, tracks, signatures } = charter;
   const isOwn = isOfCluster(charter);
@@ -97,7 +97,7 @@ function settle(chain: Omit<Chain, 'rules' | 'electorate'>): Chain {
   return { ...chain, rules, electorate: electorateOf(rules, chain.wallUs) };
 }
 
-/** The chain with an entry more, which must be valid: see `isValidDecision`. */
+/** Applies one more entry, which must have passed `isValidDecision`. */
 export function extendChain(pure: Pure, chain: Chain, { entry }: Decision): Chain {
   const { proposal, polls, count, appointments, wallUs, height } = entry;
   const head = nameOf(pure, 'entry', entry);
@@ -139,21 +139,21 @@ function decide(
   const fromWallUs = wallUs + timelockUs;
   const terms = { decision, height, fromWallUs, votesFromWallUs: fromWallUs + probationUs };
   if (isElection(proposal)) return electTo(pure, chain, terms, lastsUs);
-  // What another decision has made impossible since it was proposed has no effect.
+  // Skip changes that an intervening decision has made invalid.
   const changes = proposal.changes.filter((change) => findChangeFault(change, track, rules) === null);
   const untilWallUs = lastsUs === NEVER_US ? NEVER_US : fromWallUs + lastsUs;
   const confirmed = changes.filter(({ what }) => CHANGES[what] === 'confirm').map(({ name }) => name);
   const kept = endTrials(chain.effects, changes, wallUs).map((one) =>
-    // What has run out before it was confirmed is over.
+    // A confirmation does not revive an effect that has already expired.
     confirmed.includes(one.decision) && one.untilWallUs > fromWallUs
       ? { ...one, untilWallUs: NEVER_US }
       : one,
   );
   const made = changes.flatMap((change) => {
-    // What was used before a tariff ran out would cost nothing, of a sudden: it holds until the next one does.
+    // A tariff lasts until the next one, because usage would suddenly become free if it expired.
     const isLasting = CHANGES[change.what] === 'tariff';
     const effect = { ...terms, change, untilWallUs: isLasting ? NEVER_US : untilWallUs };
-    // Nobody has to prepare for who is asked; and what the protocol is to do waits for more than a vote.
+    // Registering a cluster needs no timelock. A protocol change takes effect through `enact` instead.
     if (CHANGES[change.what] === 'cluster') return [{ ...effect, fromWallUs: wallUs }];
     if (CHANGES[change.what] === 'protocol' && change.value === 1) return [];
     return CHANGES[change.what] === 'release' ? releaseEffects(effect, wallUs) : [effect];
@@ -166,7 +166,7 @@ function decide(
 
 type Terms = Omit<Effect, 'change' | 'untilWallUs'>;
 
-/** Seats that are filled together end a third of the time apart: later on one is filled at a time. */
+/** Applies an election. Seats filled together get staggered terms, so later elections fill one seat at a time. */
 function electTo(
   pure: Pure,
   chain: Chain,
@@ -185,7 +185,7 @@ function electTo(
   };
 }
 
-/** Who is next by the last election has the seat for the rest of its time. */
+/** Applies recalls. The runner-up of the last election serves the rest of the term. */
 function recall(pure: Pure, chain: Chain, recalls: readonly Effect[]): Pick<Chain, 'effects' | 'returns'> {
   let { effects, returns } = chain;
   for (const one of recalls) {
@@ -207,10 +207,10 @@ export function trackOf(chain: Chain, proposal: Proposal): Track | undefined {
   return track !== undefined && isUnvoted ? { ...track, ...AT_ONCE } : track;
 }
 
-/** Of what nobody votes on: tellers say when they have heard it. */
+/** Track overrides for proposals without a vote. Validators sign their polls on receipt. */
 const AT_ONCE: Partial<Track> = { discussionUs: 0, ballotUs: 0, swingUs: 0, endsEarly: false, timelockUs: 0 };
 
-/** When ballots are cast, and when tellers sign what they have; `earlyWallUs` is null where nobody looks for a late swing. */
+/** A vote's schedule. `earlyWallUs` is the time of the early poll, or null if late swings are not checked. */
 export interface Times {
   readonly opensWallUs: number;
   readonly earlyWallUs: number | null;
@@ -227,18 +227,16 @@ export function timesOf(chain: Chain, id: string, proposal: Proposal, track: Tra
   return { opensWallUs, closesWallUs, earlyWallUs: isWatched ? closesWallUs - swingUs : null };
 }
 
-/** Whether it has been counted for good. */
+/** Returns true if a proposal has a final outcome. */
 export function isCounted({ outcomes }: Chain, id: string): boolean {
   const outcome = outcomes.get(id);
   return outcome !== undefined && outcome !== EXTENDED;
 }
 
-/** Tellers that it takes for an entry. */
 export function quorumOfChain({ electorate }: Chain): number {
   return quorumOf(electorate.length);
 }
 
-/** The operator's place among those who can vote now, or undefined. */
 export function seatOf({ electorate }: Chain, operator: Peer): Seat | undefined {
   return electorate.find((seat) => seat.operator === operator);
 }

@@ -17,17 +17,17 @@ import { findProposalFault, isOfTeller, isValidDecision } from './entries.ts';
 import { nameOf } from '../documents/hashes.ts';
 import { contradictionsIn } from '../consensus/vote-groups.ts';
 
-/** R8.2-5: a second entry after one that comes later than this is evidence, and changes nothing any more. */
+/** A conflicting entry that arrives after this long no longer changes the log (R8.2-5). */
 const CONTESTABLE_US = 30 * 24 * HOUR_US;
 
-/** Takes in an entry of the chain with its proof. Null, or why not. */
+/** Adds a decided entry, handling forks. Returns the error, or null. */
 export function takeDecision(keeper: Keeper, name: string, decision: Decision): string | null {
   const { pure, archive, now } = keeper;
   const { chain, decisions } = archive;
   const { height } = decision.entry;
   if (chain.names[height] === name) return KNOWN;
   if (height < 1 || height > chain.height + 1) return 'entries before it are missing';
-  // Anybody may bring old entries: the chain is made anew only for what can be one of two.
+  // Anyone may submit old entries, so check the parent hash before the costly replay of the log.
   if (decision.entry.before !== chain.names[height - 1]) return FORGED;
   const held = decisions.at(height - 1);
   if (held !== undefined && now.wallUs > held.entry.wallUs + CONTESTABLE_US) return 'it comes too late';
@@ -39,7 +39,7 @@ export function takeDecision(keeper: Keeper, name: string, decision: Decision): 
     return null;
   }
   if (held !== undefined) {
-    // Two entries after one: neither is in force until operators have settled it.
+    // A fork: neither entry is in force until the operators choose one.
     if (findChosen(keeper, before, [held, decision]) === held) return 'operators have chosen another';
     cutBack(keeper, before);
   }
@@ -49,14 +49,14 @@ export function takeDecision(keeper: Keeper, name: string, decision: Decision): 
   return null;
 }
 
-/** The chain as it was at a height. */
+/** Replays the log up to a height. */
 function chainAt(pure: Pure, { charter, chain, decisions }: Archive, height: number): Chain {
   return decisions
     .slice(0, height)
     .reduce((made, decision) => extendChain(pure, made, decision), beginChain(pure, chain, charter));
 }
 
-/** Keys are in the order of heights. */
+/** Heights are zero-padded so that keys sort in log order. */
 function decisionKey(height: number): string {
   return `decision/${String(height).padStart(6, '0')}`;
 }
@@ -69,18 +69,18 @@ function append(keeper: Keeper, decision: Decision): void {
   if (archive.open.has(archive.chain.head)) drop(keeper, archive.chain.head);
   const { proposal, count } = decision.entry;
   if (count?.outcome === EXTENDED) {
-    // The node hears of it anew: operators have the extension to answer, however long the count has waited.
+    // Reset the proposal's first-seen time, so that operators get the full extension even if the count was late.
     const id = nameOf(pure, 'proposal', proposal!);
     if (archive.open.has(id)) put(keeper, id, documentOf({ proposal }));
   }
   dropWhatIsOver(keeper);
 }
 
-/** Whenever the chain has gone on or been cut back, and at a start: a crash may have come between that and this. */
+/** Drops obsolete documents. Call it after the log changes, and at startup in case a crash interrupted it. */
 export function dropWhatIsOver(keeper: Keeper): void {
   const isProposal = ([, one]: readonly [string, GovernanceDocument]): boolean => one.proposal !== null;
   const all = openInOrder(keeper.archive);
-  // What is about a proposal goes after it.
+  // Check proposals first, because dropping one makes the documents about it obsolete.
   for (const [name, document] of [...all.filter(isProposal), ...all.filter((one) => !isProposal(one))])
     if (isOver(keeper, name, document)) drop(keeper, name);
 }
@@ -94,12 +94,12 @@ function cutBack(keeper: Keeper, to: Chain): void {
   archive.chain = to;
 }
 
-/** Whether a document means nothing any more, now that the chain has gone on. */
+/** Returns true if the current log makes a document obsolete. */
 function isOver({ pure, archive }: Keeper, name: string, document: GovernanceDocument): boolean {
   const { chain, open } = archive;
   const { proposal, ballot, appointment, poll, offer, vote, position, comment } = document;
   const height = (offer ?? vote ?? position)?.height;
-  // Who has not heard of a proposal that has become impossible refuses it: it could wait for ever where somebody has.
+  // Other nodes reject a proposal that has become invalid, so it would stay open here forever.
   if (proposal !== null) return isCounted(chain, name) || findProposalFault(pure, chain, proposal) !== null;
   if (comment !== null) return !isDiscussed(pure, archive, comment.proposal);
   if (height !== undefined) return height <= chain.height;
@@ -112,12 +112,12 @@ function isOver({ pure, archive }: Keeper, name: string, document: GovernanceDoc
   return poll !== null && !(isOfTime(chain, about, poll) && isOfTeller(pure, chain, 'poll', poll));
 }
 
-/** Entries that may come next, of which there is to be one. */
+/** Returns the known decisions that directly extend the head. More than one means a fork. */
 export function rivalsOf(archive: Archive): Decision[] {
   return openOf(archive, 'decision').filter(({ entry }) => entry.before === archive.chain.head);
 }
 
-/** Goes on with what is known of the next heights, as far as it is not contested. */
+/** Appends known decisions until there are no more or a fork is unresolved. */
 export function settle(keeper: Keeper): void {
   const { archive, pure } = keeper;
   for (;;) {
@@ -130,8 +130,8 @@ export function settle(keeper: Keeper): void {
 }
 
 /**
- * The entry that all operators but those who are proved to have signed twice say is to stand. Where that is everybody, as an operator who is
- * alone and has put back a backup, all of them say it.
+ * Returns the entry that all operators have chosen, excluding proven equivocators. If all of them equivocated, e.g. a
+ * sole operator that restored a backup, all must choose.
  */
 function findChosen(
   { archive, pure }: Keeper,
