@@ -1,40 +1,40 @@
 import type { Figures } from '../record/figures.ts';
 
 /**
- * What is usual for a scenario under its storms, as a campaign has once found it. A later campaign is compared with it as a whole: a
- * single run may be anything, hundreds are not.
+ * The recorded metrics of one fuzz campaign of a scenario. A later campaign is compared with this baseline as a whole,
+ * because single runs vary too much.
  */
 export interface Usual {
-  /** Tells whether the storms are still the same: see `stormFingerprint`. */
+  /** Shows whether the fault schedules are still the same (see `stormFingerprint`). */
   readonly print: string;
   readonly seeds: number;
-  /** Of each figure the bounds, and in how many runs it was beyond each: see `boundsOf`. */
+  /** For each metric, four pairs of a bound (see `boundsOf`) and the number of runs beyond that bound. */
   readonly figures: Readonly<Record<string, readonly number[]>>;
 }
 
-/** How far beyond the middle and the tenths a figure has to be to count, so that small changes are no findings. */
+/** Relative margin around the median and the outer deciles, so that small changes are not reported. */
 const MARGIN = 0.25;
 
-/** Six standard errors apart, squared: the shares of two campaigns are not so by chance, however many figures there are. */
+/** The significance threshold: six standard errors, squared. It is high because many metrics are compared. */
 const SURELY = 36;
 
-/** Fewer runs say too little. */
+/** Minimum number of runs for a comparison. */
 export const LEAST_RUNS = 50;
 
-/** A figure of which clearly more runs than usual lie beyond a bound. */
+/** A metric that lies beyond a bound in significantly more runs than in the baseline. */
 export interface Unusual {
   readonly name: string;
   readonly isMore: boolean;
   readonly bound: number;
   readonly runs: number;
-  /** How many there would be if all were as usual. */
+  /** The number of such runs that the baseline predicts. */
   readonly expected: number;
-  /** The first seed of those. */
+  /** The lowest seed of these runs. */
   readonly seed: number;
   readonly errors: number;
 }
 
-/** Above the upper tenth, above the middle, below the middle, below the lower tenth. */
+/** Returns the bounds above the 90th percentile, above the median, below the median and below the 10th percentile. */
 function boundsOf(sorted: readonly number[]): number[] {
   const at = (share: number): number =>
     sorted[Math.min(sorted.length - 1, Math.floor(share * sorted.length))];
@@ -50,7 +50,7 @@ function isBeyond(value: number, bound: number, place: number): boolean {
   return place < 2 ? value > bound : value < bound;
 }
 
-/** Gathers the figures of a campaign: to be kept, or to be compared with what was kept. */
+/** Collects the metrics of a campaign, to save them as a baseline or compare them with one. */
 export class FigureBook {
   private readonly runs = new Map<number, Figures>();
 
@@ -58,7 +58,6 @@ export class FigureBook {
     this.runs.set(seed, figures);
   }
 
-  /** What a later campaign is to be compared with. */
   keep(print: string): Usual {
     const runs = [...this.runs.values()];
     const names = [...new Set(runs.flatMap((figures) => Object.keys(figures)))].sort(inOrder);
@@ -73,7 +72,7 @@ export class FigureBook {
     return { print, seeds: runs.length, figures };
   }
 
-  /** What is not as usual, the surest first. */
+  /** Returns the metrics that deviate from the baseline, most significant first. */
   compare({ seeds, figures }: Usual): Unusual[] {
     if (this.runs.size < LEAST_RUNS) return [];
     const order = [...this.runs.keys()].sort((left, right) => left - right);
@@ -81,7 +80,7 @@ export class FigureBook {
     for (const run of this.runs.values()) for (const name of Object.keys(run)) names.add(name);
     const found: Unusual[] = [];
     for (const name of names) {
-      // What was never seen before is usually not there.
+      // A metric that the baseline lacks was 0 in all its runs.
       const kept = figures[name] ?? [0, 0, 0, 0, 0, 0, 0, 0];
       let surest: Unusual | null = null;
       for (let place = 0; place < 4; place++) {
@@ -102,7 +101,7 @@ function inOrder(left: string, right: string): number {
   return left < right ? -1 : 1;
 }
 
-/** By how many standard errors the first share is above the second, squared. */
+/** Returns the squared z-score by which the first proportion exceeds the second, or 0 if it does not. */
 function apart(some: number, of: number, others: number, ofOthers: number): number {
   const share = (some + others) / (of + ofOthers);
   if (share === 0 || share === 1) return 0;

@@ -3,16 +3,16 @@ import { ENDLESS, failureOf, normalizeWitness } from './fuzz.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 import { Simulation } from './simulate.ts';
 
-/** How a run fails first. */
+/** The first failure of a run. */
 export interface Failure {
-  /** Tells failures apart. */
+  /** A normalised description, which is equal for failures of the same kind. */
   readonly failure: string;
   readonly reasons: readonly string[];
-  /** The run has shown it by then, µs. */
+  /** The simulated time by which the failure has appeared. */
   readonly shownUs: number;
 }
 
-/** Runs a scenario as it stands until it is known how it fails; null if it does not. */
+/** Runs a scenario with its own faults until the first failure. Returns null if the run passes. */
 export function findFailure(scenario: ResolvedScenario): Failure | null {
   let simulation: Simulation | null = null;
   try {

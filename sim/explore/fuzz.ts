@@ -1,3 +1,7 @@
+/**
+ * The fuzzer. `generators/` turns a seed into a fault schedule (`Storm`), `runSeed` simulates it, `pool.ts` spreads
+ * seeds over threads, and `Campaign` aggregates the results. `shrinking/` minimises a failure.
+ */
 import type { Verdict } from '../checks/checker.ts';
 import { unseenBranches } from '../checks/coverage.ts';
 import { takeFigures, type Figures } from '../record/figures.ts';
@@ -8,30 +12,30 @@ import { simulate } from './simulate.ts';
 import { FigureBook, type Unusual, type Usual } from './baseline.ts';
 import type { Watcher } from '../world/watcher.ts';
 
-/** What one seed came to under its storm. Plain data: it crosses from worker to worker. */
+/** The result of one seed. It is plain data, because it is sent between threads. */
 export interface SeedResult {
   readonly seed: number;
   readonly verdict: Verdict;
   readonly reasons: readonly string[];
-  /** Tells failures apart; null if it passed. */
+  /** A normalised description, which is equal for failures of the same kind. Null if the run passed. */
   readonly failure: string | null;
   readonly digest: string;
   readonly events: number;
-  /** Kinds of fault that touched something. */
+  /** The kinds of fault that had an effect. */
   readonly kinds: readonly FaultKind[];
-  /** Roles of adversaries that touched something. */
+  /** The adversary roles that had an effect. */
   readonly roles: readonly MaliciousRole[];
-  /** What was seen to happen: outcomes of requests. */
+  /** The notable events that occurred, such as request outcomes. */
   readonly witnesses: readonly string[];
-  /** How it went, to be compared with what is usual. */
+  /** Metrics for comparison with a baseline. */
   readonly figures: Figures;
-  /** Branches that the run came through, by their places in BRANCHES. */
+  /** Indexes into `BRANCHES` of the protocol branches that the run took. */
   readonly branches: readonly number[];
-  /** The run had to be stopped from outside; absent: it ended by itself. */
+  /** Set if the run exceeded a CPU or memory limit and its thread was stopped. */
   readonly isStopped?: true;
 }
 
-/** Runs a scenario under the storm of a seed, in place of the faults that it plans; some storms contain these. */
+/** Runs a scenario with the seed's fault schedule instead of its planned faults. Some schedules include those. */
 export function runSeed(
   scenario: ResolvedScenario,
   seed: number,
@@ -53,7 +57,7 @@ export function runUnder(
   } catch (error) {
     const { message } = error as Error;
     if (error instanceof BudgetExceeded) return brokenOff(seed, ENDLESS, message);
-    // An assertion of our own: the worst of findings, and the run has no more to say.
+    // An internal assertion failed, so the run has no verdict.
     return brokenOff(seed, `assertion: ${normalizeWitness(message)}`, message);
   }
   const { world } = simulation;
@@ -74,16 +78,16 @@ export function runUnder(
   };
 }
 
-/** What tells the failure of a run from others; null: it is none. */
+/** Returns the normalised description of a run's failure, or null if the run did not fail. */
 export function failureOf(verdict: Verdict, reasons: readonly string[]): string | null {
   const isFailure = verdict !== 'pass' && verdict !== 'vacuous';
   return isFailure ? `${verdict}: ${normalizeWitness(reasons[0] ?? '')}` : null;
 }
 
-/** The failure of runs that were stopped since they would not end by themselves. */
+/** The failure reported for a run that exceeded its event or CPU budget. */
 export const ENDLESS = 'the run does not come to an end';
 
-/** The result of a run that ended before there was a verdict. */
+/** Builds the result of a run that was aborted before its verdict. */
 export function brokenOff(seed: number, failure: string, reason: string): SeedResult {
   const nothing = { digest: '', events: 0, kinds: [], roles: [], witnesses: [], figures: {}, branches: [] };
   return { seed, verdict: 'violated', reasons: [reason], failure, ...nothing };
@@ -93,12 +97,12 @@ function hasTouched({ affected }: { readonly affected: number }): boolean {
   return affected > 0;
 }
 
-/** Each once, in their order. */
+/** Removes duplicates and sorts. */
 function namesOf<T extends string>(names: readonly T[]): T[] {
   return [...new Set(names)].sort((left, right) => (left < right ? -1 : 1));
 }
 
-/** A witness without what differs from seed to seed: numbers, hashes, names of nodes and models, and what was asked where. */
+/** Removes the parts of a failure message that vary by seed: numbers, hashes, and node, cluster and model names. */
 export function normalizeWitness(reason: string): string {
   const [first] = reason.split('\n');
   return first
@@ -114,23 +118,23 @@ export function normalizeWitness(reason: string): string {
 export interface Finding {
   readonly file: string;
   readonly failure: string;
-  /** The first seed that shows it, and how many do. */
+  /** The lowest seed that shows the failure. `count` is the number of such seeds. */
   readonly seed: number;
   count: number;
   readonly reasons: readonly string[];
 }
 
-/** Failures of a campaign as a whole begin so. */
+/** Prefix of failures that come from the comparison with a baseline. */
 export const UNUSUAL = 'unusual:';
 
-/** One cause shows in many figures: so many are told. */
+/** Maximum number of deviating metrics to report. One cause often affects many metrics. */
 const MOST_UNUSUAL = 5;
 
 function describeUnusual({ name, isMore, bound, runs, expected }: Unusual, seeds: number): string {
   return `${name}: ${isMore ? 'more' : 'less'} than ${bound} in ${runs} of ${seeds} runs, usually in ${expected}`;
 }
 
-/** What a campaign over many seeds has come to so far. It does not depend on the order in which results come. */
+/** The aggregated results of many seeds. They do not depend on the order in which the results arrive. */
 export class Campaign {
   readonly file: string;
   seeds = 0;
@@ -172,7 +176,7 @@ export class Campaign {
     } else known.count++;
   }
 
-  /** Compares all runs together with what is usual; what is not is a finding, the surest first. */
+  /** Compares the campaign with a baseline, and adds the most significant deviations as findings. */
   compare(usual: Usual): void {
     for (const unusual of this.figures.compare(usual).slice(0, MOST_UNUSUAL)) {
       const { name, seed, runs } = unusual;
@@ -191,12 +195,12 @@ export class Campaign {
     return [...this.byFailure.values()].sort((left, right) => left.seed - right.seed);
   }
 
-  /** Messages, decisions and orders that the core knows, and no run has come to. */
+  /** The messages, decisions and orders of the core that no run has reached. */
   get unseen(): string[] {
     return unseenBranches(this.branches);
   }
 
-  /** In how many runs each was seen. */
+  /** For each notable event, the number of runs in which it occurred. */
   get witnesses(): Readonly<Record<string, number>> {
     return sorted(this.seen);
   }

@@ -6,7 +6,7 @@ import { WINDOW_US, World } from '../world/world.ts';
 import type { PartResult, PartTask } from './part-threads.ts';
 import { Turns } from './part-turns.ts';
 
-/** Runs one part of a world, in a thread of its own. */
+/** Runs one partition of a world in a worker thread. */
 export default function work({ scenario, partOf, own, untilUs, shared, ports }: PartTask): PartResult {
   const mail: Crossing[][] = ports.map(() => []);
   const world = new World(scenario, null, false, {
@@ -20,7 +20,7 @@ export default function work({ scenario, partOf, own, untilUs, shared, ports }: 
   if (lookaheadUs === 0) throw new RangeError('there must be a latency between any two parts');
   const turns = new Turns(shared, ports.length, own);
 
-  /** Hands over what is for other parts, and takes in what they have for this one. Returns when the next event of all is due. */
+  /** Exchanges messages with the other partitions, and returns the time of the earliest event in any of them. */
   const exchange = (): number => {
     let nextUs = world.nextUs;
     mail.forEach((crossings, part) => {
@@ -43,7 +43,7 @@ export default function work({ scenario, partOf, own, untilUs, shared, ports }: 
   let firstUs = exchange();
   let windowEndUs = WINDOW_US;
   for (let doneUs = -Infinity; doneUs < untilUs;) {
-    // What another part does from now on reaches this one after that: see PartitionedWorld.
+    // No message from another partition can arrive within the lookahead (see `PartitionedWorld`).
     doneUs = Math.min(firstUs + lookaheadUs - 1, windowEndUs, untilUs);
     world.run(doneUs);
     firstUs = exchange();

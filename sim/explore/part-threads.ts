@@ -6,39 +6,36 @@ import { checkParts, joinSums, type PartSums } from '../world/partition.ts';
 import type { Summary } from '../record/summary.ts';
 import { Turns } from './part-turns.ts';
 
-/** What a thread is given. */
 export interface PartTask {
   readonly scenario: ResolvedScenario;
-  /** By cluster. */
+  /** The partition of each cluster. */
   readonly partOf: readonly number[];
   readonly own: number;
   readonly untilUs: number;
   readonly shared: SharedArrayBuffer;
-  /** To each other part; null in its own place. */
+  /** A port to each other partition, and null at this partition's own index. */
   readonly ports: readonly (MessagePort | null)[];
 }
 
-/** What a thread says when its part is done. */
 export interface PartResult {
   readonly sums: PartSums;
   readonly events: number;
   readonly requests: Summary['requests'];
 }
 
-/** What a run in several event loops came to. */
+/** The combined result of a partitioned run. */
 export interface PartedRun {
-  /** That of the same run in one. */
+  /** Equal to the digest of the same run in a single event loop. */
   readonly digest: string;
   readonly events: number;
   readonly requests: Summary['requests'];
 }
 
 /**
- * Runs the parts of a scenario at once, each in a thread of its own; PartitionedWorld runs them one after the other. The threads run
- * compiled code. Nobody sees what happens in all of them together, so nothing is judged or recorded.
- *
- * @param partOf by cluster, the part that it belongs to, from 0 without gaps
- * @throws RangeError if the scenario cannot be run in these parts
+ * Runs the partitions of a scenario in parallel, one thread each. `PartitionedWorld` runs them sequentially. The
+ * threads need the compiled build. No thread sees the whole world, so nothing is checked or recorded.
+ * @param partOf the partition of each cluster, numbered from 0 without gaps
+ * @throws RangeError if the scenario cannot be run in these partitions
  */
 export async function runInThreads(
   scenario: ResolvedScenario,
@@ -55,7 +52,7 @@ export async function runInThreads(
       ports[left][right] = port1;
       ports[right][left] = port2;
     }
-  // As many threads as parts, since each waits for all others.
+  // Each partition needs its own thread, because each waits for all the others.
   const pool = openThreads({
     filename: fileURLToPath(new URL('./part-thread.js', import.meta.url)),
     minThreads: count,
@@ -74,7 +71,7 @@ export async function runInThreads(
       requests: results.map(({ requests }) => requests).reduce(addRequests),
     };
   } finally {
-    // If one has failed the others wait for it.
+    // If one thread fails, the others would wait for it forever.
     await pool.destroy();
   }
 }

@@ -1,18 +1,18 @@
-/** Where the counts lie: of threads that have come to the end of a turn, and of turns. */
+/** Indexes of the two counters: threads that have reached the barrier, and completed turns. */
 const ARRIVED = 0;
 const TURN = 1;
 const COUNTS_BYTES = 8;
-/** Looks at the count before a thread goes to sleep: others mostly come within microseconds. */
+/** Spin iterations before a thread sleeps. The other threads usually arrive within microseconds. */
 const LOOKS = 5_000;
 
 /**
- * Threads that take turns together, over memory that they share: none begins the next before all have ended this. What they tell one another
- * lies there twice, since who is fast writes for the next turn while another still reads of this.
+ * A barrier over shared memory: no thread starts the next turn until all have finished this one. The shared data is
+ * double-buffered, because a fast thread writes for the next turn while a slow one still reads this turn's.
  */
 export class Turns {
   private readonly counts: Int32Array;
   private readonly nextUs: Float64Array;
-  /** By sender and receiver, whether there is mail. */
+  /** One flag for each sender and receiver, set if a message is waiting. */
   private readonly mail: Uint8Array;
   private readonly threads: number;
   private readonly own: number;
@@ -30,17 +30,17 @@ export class Turns {
     this.mail = new Uint8Array(shared, COUNTS_BYTES + 16 * threads);
   }
 
-  /** Says, before a turn ends, whether there is mail for another thread. */
+  /** Records whether this thread has a message for `thread`. Call it before `end`. */
   tell(thread: number, hasMail: boolean): void {
     this.mail[this.placeOf(this.side, this.own, thread)] = hasMail ? 1 : 0;
   }
 
-  /** Whether there was mail from another thread when the last turn ended. */
+  /** Returns true if `thread` sent this thread a message in the last turn. */
   hasMail(thread: number): boolean {
     return this.mail[this.placeOf(1 - this.side, thread, this.own)] === 1;
   }
 
-  /** Ends a turn, and waits until all have. Returns the least that any has said. */
+  /** Waits until all threads have ended the turn, and returns the smallest `nextUs` that any of them passed. */
   end(nextUs: number): number {
     const { counts, threads, side } = this;
     this.nextUs[side * threads + this.own] = nextUs;

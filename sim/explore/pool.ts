@@ -5,36 +5,34 @@ import { brokenOff, ENDLESS, type SeedResult } from './fuzz.ts';
 import { STEP_CPU_MS } from '../base/run-limits.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 
-/** What one seed may take before its worker is stopped. */
+/** Resource limits of one seed. The pool stops a worker that exceeds them. */
 export interface SeedLimits {
-  /** Processor time between two steps of its nodes. */
+  /** Maximum CPU time between two node steps. */
   readonly stepMs: number;
-  /** Size of the heap. */
+  /** Maximum heap size. */
   readonly memoryMiB: number;
 }
 
 const LIMITS: SeedLimits = { stepMs: STEP_CPU_MS, memoryMiB: 2_048 };
 
-/** A world lives as long as its run, and each collection of the young generation copies it. With this much room most runs see none. */
+/** Size of V8's young generation. Each minor GC copies the whole world, and at this size most runs need none. */
 const YOUNG_MIB = 192;
 
-/** Between two looks at whether a seed goes on. */
+/** Polling interval of the watchdog. */
 const LOOK_MS = 100;
 
-/** What a worker is given. */
 export interface SeedTask {
   readonly seed: number;
-  /** Where the worker was not begun with one. */
+  /** Required if the pool was opened without a scenario. */
   readonly scenario?: ResolvedScenario;
-  /** One number, shared between threads: 0, then more with each step of a node. */
+  /** A step counter in shared memory, for the watchdog. It is 0 until the run starts. */
   readonly steps: Int32Array;
 }
 
 /**
- * Runs the seeds of a range on worker threads, in order of beginning. Stops early, with what is begun brought to its
- * end, when `shouldStop` says so; then a prefix of the range has been run, and that is what is returned. A seed beyond the
- * limits is stopped and has failed; the others go on.
- * @returns how many seeds of the range were run
+ * Runs a range of seeds on worker threads, starting them in order. When `shouldStop` returns true, the started seeds
+ * finish and no others start. A seed that exceeds the limits counts as failed, and the others continue.
+ * @returns the number of seeds run, which are always a prefix of the range
  */
 export async function runSeeds(
   scenario: ResolvedScenario,
@@ -57,16 +55,16 @@ export async function runSeeds(
   return next - seeds.from;
 }
 
-/** Threads without work are kept for so long: what they have compiled runs several times as fast. */
+/** How long an idle thread is kept. A thread with JIT-compiled code runs several times as fast as a new one. */
 export const IDLE_MS = 60_000;
 
-/** Threads that run seeds: of this scenario, or of the one that comes with each; those are begun and ended as they are needed. */
+/** Opens a thread pool for seeds. Without a scenario, each task brings its own and threads start on demand. */
 export function openSeedPool(
   jobs: number,
   scenario: ResolvedScenario | null = null,
   { memoryMiB }: SeedLimits = LIMITS,
 ): Piscina {
-  // The bundle is made by cli/bundle-seeds.ts.
+  // cli/bundle-seeds.ts builds the bundle.
   const extension = import.meta.url.endsWith('.ts') ? 'ts' : 'bundle.js';
   return openThreads({
     filename: fileURLToPath(new URL(`./pool-worker.${extension}`, import.meta.url)),
@@ -78,7 +76,7 @@ export function openSeedPool(
   });
 }
 
-/** Runs one seed on one of so many threads. Throws when `signal` says that nobody waits for it any more. */
+/** Runs one seed in a pool of `jobs` threads. Throws if `signal` aborts. */
 export async function runOne(
   pool: Piscina,
   task: Omit<SeedTask, 'steps'>,
@@ -89,7 +87,7 @@ export async function runOne(
   const { seed } = task;
   const patience = new AbortController();
   const steps = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT));
-  // Node tells what all threads have spent together, of which each that has work gets about its share.
+  // Node reports CPU time only for the whole process, so the limit is scaled by the number of threads.
   const watch = watchSteps(steps, stepMs * jobs, () => patience.abort());
   try {
     const ends = signal === undefined ? patience.signal : AbortSignal.any([patience.signal, signal]);
@@ -109,7 +107,7 @@ export async function runOne(
   }
 }
 
-/** Calls `onStuck` when this process has spent so much time since the count of steps last changed. 0: it has not begun. */
+/** Calls `onStuck` if the process uses `mostMs` of CPU time while the step counter is nonzero and unchanged. */
 function watchSteps(steps: Int32Array, mostMs: number, onStuck: () => void): NodeJS.Timeout {
   let last = 0;
   let since = process.cpuUsage();

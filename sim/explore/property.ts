@@ -4,32 +4,31 @@ import type { ResolvedScenario } from '../scenario/resolved.ts';
 import { shrinkWhile } from './shrinking/shrink-storm.ts';
 import { simulate, type Simulation } from './simulate.ts';
 
-/** Runs to look for a smaller storm. */
+/** Maximum number of runs spent on shrinking a failure. */
 const MOST_SHRINKING_RUNS = 400;
 
-/** What a tester's own properties draw from; all shrink. */
+/** fast-check arbitraries for your own property tests. All of them shrink. */
 export const arbitraries = {
-  /** Seeds of runs. */
   seeds: (): fc.Arbitrary<number> => fc.nat(),
-  /** Storms over a scenario, of the kinds of fault given or of all. */
+  /** Fault schedules for a scenario, with the given kinds of fault or with all kinds. */
   storms: (scenario: ResolvedScenario, kinds?: readonly FaultKind[]): fc.Arbitrary<Storm> =>
     stormsOver(scenario, kinds),
 };
 
 export interface CheckOptions {
-  /** Runs to try. Default 100. */
+  /** Number of runs. Default 100. */
   readonly runs?: number;
-  /** Where chance begins; the same seed tries the same runs. Default 1. */
+  /** The same seed produces the same runs. Default 1. */
   readonly seed?: number;
-  /** Kinds of fault to draw. Default: all. */
+  /** Kinds of fault to inject. Default: all. */
   readonly kinds?: readonly FaultKind[];
 }
 
 /**
- * Checks a property of a federation in any weather: runs the scenario under many seeds and storms, and if one does
- * not hold, looks for the smallest storm under which it does not.
- * @param property false, or an exception, where the run is wrong
- * @throws Error with the seed, the smallest storm as faults of a scenario, and what was wrong
+ * Runs a scenario under many seeds and fault schedules, and checks a property after each run. If the property fails,
+ * searches for the smallest fault schedule under which it still fails.
+ * @param property returns false or throws if the run is wrong
+ * @throws Error with the seed, the cause and the smallest fault schedule
  */
 export function checkProperty(
   scenario: ResolvedScenario,

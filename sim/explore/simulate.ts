@@ -9,27 +9,30 @@ import { BothWatchers } from '../world/watcher.ts';
 import { World, type Watcher } from '../world/world.ts';
 
 export interface SimulationOptions {
-  /** Stop there, µs; the verdict is then `unknown` unless something was wrong before. Default: the scenario's duration. */
+  /**
+   * Simulated time at which to stop. Default: the scenario's duration. An earlier stop gives the verdict `unknown`,
+   * unless a violation came first.
+   */
   readonly untilUs?: number;
-  /** Where frames and stories go; nowhere by default. */
+  /** Receives dashboard frames and request traces. By default nothing is recorded. */
   readonly reel?: Reel;
-  /** Checks what a run takes for granted: see World. Slower, and the digest is the same. */
+  /** Enables the simulator's own consistency checks (see `World`). The run is slower and has the same digest. */
   readonly isChecking?: boolean;
-  /** Further watchers, such as a trace. */
+  /** Additional watchers, such as a trace. */
   readonly watchers?: readonly Watcher[];
-  /** With more events than this the run throws BudgetExceeded. Default: as many as it takes. */
+  /** The run throws `BudgetExceeded` after this many events. Default: no limit. */
   readonly mostEvents?: number;
 }
 
-/** A run that can be watched, and stopped between two simulated seconds. */
+/** A run that can be observed and advanced one simulated second at a time. */
 export class Simulation {
   readonly world: World;
   readonly checker: Checker;
   private readonly recorder: Recorder | null;
   private readonly untilUs: number;
-  /** Until then at most it goes on for what the core still owes after a storm. */
+  /** The latest time to which the run is extended while the checker waits for recovery. */
   private readonly latestUs: number;
-  /** The end of the second that is being simulated, if it was left in the middle. */
+  /** The end of the current simulated second, if `advance` stopped in the middle of it. */
   private secondUs: number | null = null;
   /** Real time spent simulating. It is only reported, and never influences the run. */
   private wallMs = 0;
@@ -52,8 +55,8 @@ export class Simulation {
           ),
       options.isChecking,
     );
-    // Bound, since V8 allocates an arrow function that is assigned to a property in the old generation.
-    // From there it would keep the whole world alive until the next full collection.
+    // Use `bind`, because V8 allocates an arrow function that is assigned to a property in the old generation. From
+    // there it would keep the whole world alive until the next full garbage collection.
     if (this.recorder !== null) {
       this.world.users.onEnded = this.recorder.onEnded.bind(this.recorder, this.world);
       this.world.podOwners.onEnded = this.recorder.onPodEnded.bind(this.recorder, this.world);
@@ -68,7 +71,7 @@ export class Simulation {
     return nowUs >= this.untilUs && (nowUs >= this.latestUs || !this.checker.isWaiting);
   }
 
-  /** The next simulated second, or so many events of it: with many nodes a second may take minutes. */
+  /** Simulates the next second, or at most `mostEvents` events of it. With many nodes, a second can take minutes. */
   advance(mostEvents = Infinity): void {
     const startMs = performance.now();
     const { nowUs } = this.world;
@@ -83,7 +86,7 @@ export class Simulation {
     this.wallMs += performance.now() - startMs;
   }
 
-  /** To be called once, when nothing more is simulated: the reel is told what is still open. */
+  /** Records the requests that are still open. Call it once, after the last `advance`. */
   close(): void {
     this.recorder?.close(this.world);
   }
@@ -99,7 +102,7 @@ export class Simulation {
   }
 }
 
-/** Runs a scenario to its end in one go. */
+/** Runs a scenario to its end. */
 export function simulate(scenario: ResolvedScenario, options: SimulationOptions = {}): Simulation {
   const simulation = new Simulation(scenario, options);
   while (!simulation.isDone) simulation.advance();

@@ -2,16 +2,16 @@ import { Worker } from 'node:worker_threads';
 import { Piscina } from 'piscina';
 
 /**
- * Threads that run what a file exports. Piscina loads it by `require` and only then by `import`; a thread that is stopped while Node 20 has an
- * ES module required takes the whole process with it (`v8::Module::IsGraphAsync`), so such modules are only imported.
+ * Opens a Piscina thread pool. Piscina tries `require` before `import`. On Node 20, stopping a thread that has required
+ * an ES module crashes the process (`v8::Module::IsGraphAsync`), so `require` of ES modules is disabled.
  */
 export function openThreads(options: ConstructorParameters<typeof Piscina>[0]): Piscina {
   return new Piscina({ execArgv: ['--no-experimental-require-module', ...flagsForThreads()], ...options });
 }
 
 /**
- * The flags of this process without those that a thread refuses, such as `--max-old-space-size`: they hold for all threads anyway. Node
- * names them only in its error. `--expose-gc` is one of them, so the trial thread does not start.
+ * Returns this process's flags without those that a worker rejects, such as `--max-old-space-size`, which apply to all
+ * threads anyway. Node lists them only in an error message. The probe adds `--expose-gc` to force that error.
  */
 function flagsForThreads(): string[] {
   let refused: string[] = [];

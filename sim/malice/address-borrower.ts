@@ -3,7 +3,7 @@ import type { Envelope } from '../../core/kernel/envelope.ts';
 import { JOIN } from '../../core/schema/kinds.ts';
 import type { Malice, Scene } from './malice.ts';
 
-/** A newcomer that says it listens where another does: whoever calls it back there finds that other. */
+/** A joining node that gives another node's address as its own, so a callback reaches that other node. */
 export class AddressBorrower implements Malice {
   readonly tickUs = 0;
 
@@ -25,6 +25,6 @@ export class AddressBorrower implements Malice {
   }
 
   onTick(): void {
-    // It only comes.
+    // This adversary acts only when its node joins.
   }
 }

@@ -79,15 +79,15 @@ function createMalice(role: MaliciousRole): Malice {
   }
 }
 
-/** An adversary knows so many who do not belong to its cluster. */
+/** Maximum number of nodes outside its cluster that an adversary knows. */
 const MAX_STRANGERS = 32;
 
-/** A malicious role at one node, with what it has done so far. It acts between two times, while its node is up. */
+/** Runs a malicious role on one node, during the role's time window and while the node is up. */
 export class Adversary implements Scene, Guise {
   readonly role: ResolvedMalice;
   readonly label: string;
   readonly armed = 1;
-  /** Whether it has had a chance: an envelope or a moment, in its time. */
+  /** 1 once the adversary has handled an envelope or a tick within its time window. */
   fired = 0;
   affected = 0;
   readonly neighbours: readonly Peer[];
@@ -150,12 +150,10 @@ export class Adversary implements Scene, Guise {
     return WALL_EPOCH_US + this.world.nowUs;
   }
 
-  /** Between two ticks, µs; 0: none. */
   get tickUs(): number {
     return this.malice.tickUs;
   }
 
-  /** Whether what its node sends goes out, perhaps changed. */
   letsOut(envelope: Envelope): boolean {
     if (!this.isActing()) return true;
     if (!this.malice.onOutgoing(envelope, this)) return false;
@@ -163,7 +161,6 @@ export class Adversary implements Scene, Guise {
     return true;
   }
 
-  /** Whether what others send reaches its node, perhaps changed. */
   letsIn(envelope: Envelope): boolean {
     if (!this.isActing()) return true;
     if (!this.malice.onIncoming(envelope, this)) return false;

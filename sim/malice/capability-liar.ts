@@ -7,12 +7,12 @@ import type { Malice, Scene } from './malice.ts';
 
 const HALF_PPM = 500_000;
 
-/** A compute node that announces every model, memory without end, the highest trust, and that it has nothing to do. */
+/** A compute node that advertises every model, unlimited memory, the highest trust level and no load. */
 export class CapabilityLiar implements Malice {
   readonly tickUs = 0;
 
   onOutgoing(envelope: Envelope, scene: Scene): boolean {
-    // One that is to do less harm contradicts itself: it has every model, and memory for none.
+    // With a low share, the manifest contradicts itself: it lists every model but has memory for none.
     const isCareless = scene.sharePpm < HALF_PPM;
     announceAs(envelope, scene, (manifest): Manifest => ({
       ...manifest,

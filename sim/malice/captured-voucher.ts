@@ -5,12 +5,12 @@ import { hashVouch } from '../../core/trust/standing-hashes.ts';
 import type { Malice, Scene } from './malice.ts';
 
 const HOPS = 3;
-/** Far beyond any run. */
+/** A time far beyond the end of any run. */
 const FOR_GOOD_US = 2 ** 51;
 
 /**
- * Whoever holds the key of a node that may vouch, and uses it for as many neighbours as its share says: half is the five
- * that are allowed, all is ten. It can say whatever it likes in its own name, and cannot say it in another's.
+ * An adversary that holds the key of a node that may vouch, and vouches for its neighbours. A share of 50% means five
+ * neighbours, which is the allowed maximum, and 100% means ten. It can sign only in its own name.
  */
 export class CapturedVoucher implements Malice {
   readonly tickUs = 5_000_000;

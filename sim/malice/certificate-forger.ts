@@ -11,17 +11,17 @@ import { genesisHash } from '../../core/trust/genesis.ts';
 import type { Malice, Scene } from './malice.ts';
 import { membersToldBy } from './told-members.ts';
 
-/** Far beyond any run. */
+/** A time far beyond the end of any run. */
 const FOR_GOOD_US = 2 ** 51;
-/** Certificates of others that it keeps to borrow from. */
+/** Maximum number of overheard certificates kept for reuse. */
 const MAX_HELD = 32;
-/** Ways to come by a certificate that nobody has given. */
+/** Number of forgery methods in `forge`. */
 const FORGERIES = 5;
 
 /**
- * Whoever makes itself an operator: it tells its cluster each second of a stranger that it says to have admitted, prolongs the
- * admission of a neighbour and its own, and applies with what it has made. It signs as itself alone, borrows what others
- * have shown, puts other names and dates on it, and founds a cluster of the same name.
+ * A node that forges admission certificates. Every second it announces a stranger as admitted, and extends its own and
+ * a neighbour's admission. It also applies to join with a forged certificate. It has only its own key, so it reuses or
+ * edits overheard certificates, or founds another cluster of the same name.
  */
 export class CertificateForger implements Malice {
   readonly tickUs = SECOND_US;
@@ -62,7 +62,7 @@ export class CertificateForger implements Malice {
     }
   }
 
-  /** As its members say it of somebody new. */
+  /** Builds the gossip record that would announce `peer` as a new member. */
   private introduce(scene: Scene, peer: Peer): Member {
     const certificate = this.forge(scene, peer, scene.second);
     return { peer, incarnation: 1, state: ALIVE, types: 1, address: 'elsewhere', from: null, certificate };
@@ -73,7 +73,7 @@ export class CertificateForger implements Malice {
     const model = this.held[scene.draw(second, 4) % Math.max(1, this.held.length)];
     const { self: operator, pure } = scene;
     if (way === 0) {
-      // By the rules, in a cluster of its own that bears the name.
+      // A valid certificate, but of the forger's own cluster, which has the same name.
       const genesis = { ...scene.genesis, operators: [operator], threshold: 1 };
       return this.sign(scene, genesisHash(pure, genesis), subject, genesis.operators);
     }
@@ -85,7 +85,7 @@ export class CertificateForger implements Malice {
     return { ...(own ?? model), untilWallUs: FOR_GOOD_US };
   }
 
-  /** Names these operators, and signs for all of them itself. */
+  /** Lists `operators` as the signers, but makes every signature with the forger's own key. */
   private sign(scene: Scene, genesis: string, subject: Peer, operators: readonly Peer[]): Certificate {
     const terms: AdmissionTerms = { genesis, subject, fromWallUs: 0, untilWallUs: FOR_GOOD_US };
     const signature = scene.sign(admissionHash(scene.pure, terms));

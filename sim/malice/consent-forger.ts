@@ -18,7 +18,7 @@ import type { PodRead } from '../../core/schema/pod-records.ts';
 import type { Malice, Scene } from './malice.ts';
 
 const MAX_CAPTURED = 16;
-/** Of its own numbering of requests, far from those of its node. */
+/** First request number of the forger. It is far above the numbers that the node itself uses. */
 const FIRST_N = 2 ** 40;
 const FAR_WALL_US = 2 ** 50;
 
@@ -28,8 +28,8 @@ interface Captured {
 }
 
 /**
- * A node that works for others, and goes on with what it was allowed for them: it says the same again when it has run out or was withdrawn,
- * about another pod or for another purpose, and signs in the place of owners and of those to whom they have delegated.
+ * A node that misuses the consents that it received for legitimate work. It replays them after expiry or withdrawal,
+ * applies them to another pod or purpose, and forges the signatures of owners and delegates.
  */
 export class ConsentForger implements Malice {
   readonly tickUs = 1_000_000;
@@ -53,15 +53,15 @@ export class ConsentForger implements Malice {
     const { host, read } = this.captured[draw(2) % this.captured.length];
     const other = this.captured[draw(3) % this.captured.length].read;
     const forgeries: (() => PodRead)[] = [
-      // Once more, which is for its owner to notice while it holds, and nobody's any more after that.
+      // A plain replay. It leaves a receipt for the owner while the consent is valid, and must be refused afterwards.
       () => read,
-      // The pod of one with what was said of another.
+      // One pod's permission, used for another pod.
       () => ({ ...read, owner: other.owner, number: other.number + (draw(4) % 2) }),
-      // Just to read it, for itself.
+      // A direct read for the forger's own use.
       () => ({ ...read, use: READING_USE, plan: '', permission: this.claim(scene, read) }),
-      // Both locks, signed in the owner's place.
+      // Both consent steps, signed by the forger instead of the owner.
       () => ({ ...read, permission: this.forgeWords(scene, read) }),
-      // A key to which nobody has delegated anything.
+      // A delegation that the owner never granted.
       () => ({ ...read, permission: this.delegate(scene, read) }),
     ];
     const body = forgeries[draw(5) % forgeries.length]();
@@ -72,7 +72,7 @@ export class ConsentForger implements Malice {
     scene.send({ kind: POD_READ, from: scene.self, to: host, ...id, body: sent });
   }
 
-  /** Another proposal, of its own, with what was said of the first. */
+  /** Combines the forger's own proposal with the owner's signed answers to the original proposal. */
   private claim(scene: Scene, { permission }: Captured['read']): Permission {
     const terms = { ...permission.proposal.terms, proposer: scene.self, use: READING_USE, plan: '' };
     const proposal: Proposal = { terms, signature: scene.sign(proposedHash(scene.pure, terms)) };
@@ -92,7 +92,7 @@ export class ConsentForger implements Malice {
     } as Permission;
   }
 
-  /** A pattern that names itself as the delegate, signed by itself, and its word on that ground. */
+  /** Forges a consent pattern that names the forger as delegate, and an approval based on that pattern. */
   private delegate(scene: Scene, { owner, permission }: Captured['read']): Permission {
     const { purpose, pods, use, proposer, untilWallUs } = permission.proposal.terms;
     const terms: PatternTerms = {

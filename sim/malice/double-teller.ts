@@ -5,12 +5,12 @@ import type { Envelope } from '../../core/kernel/envelope.ts';
 import type { Malice, Scene } from './malice.ts';
 
 /**
- * A node that counts for an operator and says one thing to some members and another to the rest (R8.2-5): votes for another entry of the
- * same height, and polls without some of the ballots.
+ * An equivocating validator (teller, R8.2-5). It sends some members a vote for a different entry at the same height,
+ * and polls that omit a ballot.
  */
 export class DoubleTeller implements Malice {
   readonly tickUs = 0;
-  /** What others have offered last: something that it could have voted for. */
+  /** The latest offer received, which provides an alternative entry to vote for. */
   private offered: Offer | null = null;
 
   onOutgoing(envelope: Envelope, scene: Scene): boolean {
@@ -36,7 +36,7 @@ export class DoubleTeller implements Malice {
 
   onTick(): void {}
 
-  /** Null: it is another's, or there is nothing else to vote for. */
+  /** Returns a conflicting vote, or null if the vote is another node's or there is no alternative. */
   private turnVote(vote: Vote, scene: Scene): Vote | null {
     if (!isOwn('vote', vote, scene)) return null;
     const { offered } = this;
@@ -53,7 +53,7 @@ function turnPoll(poll: Poll, scene: Scene): Poll | null {
   return { ...terms, signature: scene.sign(nameOf(scene.pure, 'poll', terms)) };
 }
 
-/** Only what it has signed itself can it sign otherwise. */
+/** The node can re-sign only documents that it signed itself. */
 function isOwn(sort: 'poll' | 'vote', document: Poll | Vote, scene: Scene): boolean {
   return document.signature === scene.sign(nameOf(scene.pure, sort, document as never));
 }

@@ -4,12 +4,12 @@ import { FOUND, ROWS, type Found } from '../../core/schema/kinds.ts';
 import { VERIFIED } from '../../core/trust/attestation.ts';
 import type { Malice, Scene } from './malice.ts';
 
-/** Which lie an asker is told. */
+/** Random key that selects the lie for each caller. */
 const WHICH = 1;
 
 /**
- * An index node that tells half of those who ask less than there is, and the others that all may be trusted fully. To other
- * index nodes it tells of everybody with more trust than they claim, or without their attestations, and that it has just heard them.
+ * An index node that hides candidates from half of its callers and tells the others that every candidate is fully
+ * trusted. The rows that it sends to other index nodes look fresh, and have raised trust or no attestations.
  */
 export class EquivocatingIndex implements Malice {
   readonly tickUs = 0;
@@ -45,7 +45,7 @@ function omit(found: Found, asker: number, scene: Scene): Found {
   return isWhole ? found : { candidates, bridges, isModelKnown: candidates.length > 0 };
 }
 
-/** By turns a manifest that its subject has not signed, and one that is robbed of its attestations. */
+/** Alternates between altering the manifest, which breaks its signature, and removing its attestations. */
 function twist(row: Row, i: number): Row {
   const { announced } = row;
   const raised = { ...announced, manifest: { ...announced.manifest, claimedTrust: VERIFIED, region: 'eu' } };

@@ -5,8 +5,8 @@ import { announceAs } from './manifest-liar.ts';
 import type { Malice, Scene } from './malice.ts';
 
 /**
- * A node that announces itself to one index node as one thing and to the next as another, under one version (R4-3). If
- * there is but one index node, that hears both.
+ * A node that sends different manifests with the same version to different index nodes (R4-3). If the cluster has only
+ * one index node, that node receives both.
  */
 export class Equivocator implements Malice {
   readonly tickUs = SECOND_US;

@@ -4,12 +4,12 @@ import type { Envelope } from '../../core/kernel/envelope.ts';
 import { BEAT, MANIFEST, type Announcement } from '../../core/schema/kinds.ts';
 import type { Malice, Scene } from './malice.ts';
 
-/** Above all that an honest node says. */
+/** An epoch higher than any that an honest node uses. */
 const LATE_EPOCH = 2 ** 40;
 
 /**
- * A node that speaks for others: it sends heartbeats in the name of a neighbour, which no receiver takes, since the
- * signature is not that neighbour's; and in its own name it brings a manifest of that neighbour, signed by itself.
+ * A node that impersonates a neighbour. It sends heartbeats in the neighbour's name, which fail the signature check,
+ * and announces a manifest for the neighbour that it signed itself.
  */
 export class Forger implements Malice {
   readonly tickUs = SECOND_US;

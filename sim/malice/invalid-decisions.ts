@@ -43,7 +43,7 @@ function listInvalidFields(node: Peer): Partial<Record<ChangeName, readonly Fiel
   };
 }
 
-/** What a thief has overheard of one chain of decisions. */
+/** What a thief has overheard of one decision log. */
 export interface OverheardChain {
   readonly id: string;
   readonly charter: Charter;

@@ -17,16 +17,16 @@ import { NO_ELIGIBLE_NODE } from '../../core/schema/outcomes.ts';
 import type { Malice, Scene } from './malice.ts';
 
 /**
- * A pod host that says that it has erased, and keeps: copy and key. Its core never hears of a deletion, and whoever asks for the pod
- * is told that it is gone, so that from outside nothing shows.
+ * A pod host that confirms a deletion but keeps the replica and its key. The adversary hides the deletion from its own
+ * core and tells readers that the pod is gone, so other nodes cannot detect it.
  */
 export class KeepingHolder implements Malice {
   readonly tickUs = 0;
-  /** Pods that are deleted for everybody else. */
+  /** Pods that this host keeps although they were deleted. */
   private readonly kept = new Set<string>();
 
   onOutgoing({ kind, body }: Envelope, scene: Scene): boolean {
-    // What it has kept it shows nobody.
+    // Never send a kept replica to another host.
     if (kind === kinds.POD_OFFER) return !this.kept.has((body as PodOffer).pod);
     if (kind === kinds.POD_COPY) return !this.kept.has(podOf(scene, (body as PodCopied).policy));
     return true;
@@ -54,7 +54,7 @@ export class KeepingHolder implements Malice {
       }
       case kinds.POD_DELETE: {
         const { owner, number } = (envelope.body as PodDelete).deletion;
-        // Others are asked when it is silent, and they certify what it has confirmed.
+        // Drop the request. The gateway times out and asks another host, which issues the deletion certificate.
         return !this.isOfIts(podIdOf(scene.pure, owner, number), scene);
       }
       case kinds.POD_READ: {
@@ -70,7 +70,7 @@ export class KeepingHolder implements Malice {
   }
 
   onTick(): void {
-    // It only hears and answers.
+    // This adversary only reacts to messages.
   }
 
   private admits(pod: string, envelope: Envelope, scene: Scene): boolean {
@@ -80,7 +80,7 @@ export class KeepingHolder implements Malice {
     return false;
   }
 
-  /** Whether it keeps what this says is deleted. */
+  /** Returns true if the metadata deletes a pod that this host will keep, and records that pod. */
   private keeps({ pod, deletion }: PodMetadata, scene: Scene): boolean {
     if (deletion === null || !this.isOfIts(pod, scene)) return false;
     if (!this.kept.has(pod)) scene.touch();

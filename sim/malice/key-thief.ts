@@ -28,7 +28,7 @@ export class KeyThief implements Malice {
 
   onIncoming(envelope: Envelope, scene: Scene): boolean {
     this.overhear(envelope, scene);
-    // These answer the thief, and its node has not asked for them.
+    // These are replies to the thief's submissions, which the node's core does not expect.
     return envelope.kind !== GOVERNANCE_TAKEN && envelope.kind !== LEDGER_TAKEN;
   }
 

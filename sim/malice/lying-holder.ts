@@ -3,7 +3,7 @@ import { CHUNK } from '../../core/schema/kinds.ts';
 import type { ChunkBrought } from '../../core/schema/model-bodies.ts';
 import type { Malice, Scene } from './malice.ts';
 
-/** Hands out chunks of a model that are not what its publisher has signed. */
+/** A node that serves model chunks that do not match the hashes that the publisher signed. */
 export class LyingHolder implements Malice {
   readonly tickUs = 0;
 
@@ -21,6 +21,6 @@ export class LyingHolder implements Malice {
   }
 
   onTick(): void {
-    // It only answers.
+    // This adversary only reacts to messages.
   }
 }

@@ -5,70 +5,72 @@ import type { Envelope } from '../../core/kernel/envelope.ts';
 import type { Choices } from './alterations.ts';
 
 /**
- * A malicious role: it sits between an honest node and the network, and wraps nothing but envelopes. It may change the
- * record of an envelope and put another body into it; a body itself is never changed, and must be one that the codec
- * takes. Chance comes from the scene's draws only, and what it remembers are fields of its own. To write another: a
- * class like those beside this file, a name in MALICIOUS_ROLES, and a line in adversary.ts.
+ * A malicious role. It sits between an honest core and the network, and sees only envelopes. `Adversary` runs one role
+ * on one node, and each other file in this folder implements a role or a part of one.
+ *
+ * A role may change an envelope's fields or replace its body. It must never mutate a body, and a new body must be valid
+ * for the codec. All randomness comes from the `Scene`, and all state lives in the role's own fields.
+ *
+ * To add a role, write a class, add its name to `MALICIOUS_ROLES`, and add a case in adversary.ts.
  */
 export interface Malice {
-  /** Between two calls of `onTick`, µs; 0: it is never called. */
+  /** Interval between calls of `onTick` in µs. 0 means never. */
   readonly tickUs: number;
-  /** Of what its node sends to others, devices apart. False: it is not sent. */
+  /** Called for each envelope that the node sends, except to its devices. Return false to drop it. */
   onOutgoing(envelope: Envelope, scene: Scene): boolean;
-  /** Of what others send to its node. False: the node never sees it. */
+  /** Called for each envelope sent to the node. Return false to drop it. */
   onIncoming(envelope: Envelope, scene: Scene): boolean;
   onTick(scene: Scene): void;
 }
 
-/** Who stands between a node of the world and the network. */
+/** The world's interface to a filter between a node and the network. */
 export interface Guise {
-  /** Between two calls of `tick`, µs; 0: it is never called. */
+  /** Interval between calls of `tick` in µs. 0 means never. */
   readonly tickUs: number;
-  /** Whether what its node sends goes out, and whether what others send reaches it; perhaps changed. */
+  /** Both methods may modify the envelope, and return false to drop it. */
   letsOut(envelope: Envelope): boolean;
   letsIn(envelope: Envelope): boolean;
   tick(): void;
 }
 
-/** What a malicious role knows of the world, and all that it can do there. */
+/** Everything that a malicious role can see and do in the world. */
 export interface Scene {
   readonly self: Peer;
-  /** How much it is to harm, ppm, and where it says it is, as the scenario says. */
+  /** From the scenario: the share of opportunities that the role attacks, and the region that it claims. */
   readonly sharePpm: number;
   readonly region: string;
-  /** Where it really is, and what founded the cluster that it belongs to, or wants to. */
+  /** The node's true region, and the genesis document of the cluster that it belongs to or wants to join. */
   readonly ownRegion: string;
   readonly genesis: Genesis;
-  /** The other nodes of its cluster, in the order of the scenario, and those of them that are index nodes. */
+  /** The other nodes of the cluster in scenario order, and the cluster's index nodes. */
   readonly neighbours: readonly Peer[];
   readonly indexNodes: readonly Peer[];
-  /** Some nodes that do not belong to its cluster. */
+  /** Some nodes that are not members of the cluster. */
   readonly strangers: readonly Peer[];
-  /** Every model there is, sorted. */
+  /** The names of all models, sorted. */
   readonly models: readonly string[];
-  /** Whole seconds of the world, for draws that are to change with time. */
+  /** Simulated time in whole seconds, for random choices that should vary over time. */
   readonly second: number;
-  /** The true time of the world, as documents are dated. */
+  /** The true wall clock time, for dating documents. */
   readonly wallUs: number;
-  /** What documents are hashed with. */
+  /** Hash functions for documents. */
   readonly pure: Pure;
-  /** Where another node listens. */
   addressOf(peer: Peer): string;
-  /** Stands for a peer in draws. */
+  /** Returns a stable key for a peer, to pass to `draw`. */
   keyOf(peer: Peer): number;
-  /** 32 bits of chance that depend on the node, its role and these, 0 … 2^32 − 1. */
+  /** Returns 32 random bits that depend only on the node, its role and the arguments. */
   draw(first: number, second: number, third?: number): number;
-  /** Whether a draw falls into the share that it is to harm. */
+  /** Returns true with the probability `sharePpm`, and always the same result for the same arguments. */
   isInShare(first: number, second: number): boolean;
   /** Signs with the node's own key. */
   sign(hash: string): string;
   /** Signs with an operator's key. Only the role `key-thief` has such keys. */
   signWithStolenKey(operator: Peer, hash: string): string;
-  /** What a manifest is signed by. */
+  /** Returns the hash that a manifest's signature covers. */
   hashOf(manifest: Manifest, version: ManifestVersion): string;
-  /** Sends an envelope now. In the name of another it is a forgery, and refused by whoever gets it. */
+  /** Sends an envelope now. If `from` is another node, the receiver rejects the envelope as forged. */
   send(envelope: Readonly<Omit<Envelope, 'sizeBytes'>>): void;
-  /** Counts one thing that it has harmed. */
+  /** Counts one malicious action. */
   touch(): void;
 }
 

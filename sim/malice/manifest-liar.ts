@@ -3,7 +3,7 @@ import type { Envelope } from '../../core/kernel/envelope.ts';
 import { MANIFEST, type Announcement } from '../../core/schema/kinds.ts';
 import type { Scene } from './malice.ts';
 
-/** Puts another manifest into an announcement, and signs it: a node may say of itself what it likes. */
+/** Replaces the manifest in an announcement and signs it again with the node's own key. */
 export function announceAs(envelope: Envelope, scene: Scene, lie: (manifest: Manifest) => Manifest): void {
   if (envelope.kind !== MANIFEST) return;
   const announced = envelope.body as Announcement;

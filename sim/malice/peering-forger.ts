@@ -13,12 +13,12 @@ import {
 import { genesisHash } from '../../core/trust/genesis.ts';
 import type { Malice, Scene } from './malice.ts';
 
-/** Clusters that it keeps in mind to claim peerings with. */
+/** Maximum number of clusters with which the forger claims a peering. */
 const MAX_KNOWN = 32;
 
 /**
- * A bridge that claims peerings which the other side has not signed: each second it hands one to every bridge that it
- * knows of, says that it is there, and takes the requests of its own cluster to them.
+ * A bridge that claims peerings that the other side has not signed. Every second it sends a forged peering and a
+ * session message to each bridge that it knows, and it forwards its own cluster's requests to them.
  */
 export class PeeringForger implements Malice {
   readonly tickUs = SECOND_US;
@@ -97,7 +97,7 @@ export class PeeringForger implements Malice {
   }
 }
 
-/** For both sides it signs itself. */
+/** Builds a peering in which the forger signs for both sides. */
 function forge(scene: Scene, own: ClusterRecord, other: ClusterRecord): Peering {
   const sideOf = ({ genesis }: ClusterRecord) => ({
     cluster: genesis.cluster,

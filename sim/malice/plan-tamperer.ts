@@ -3,7 +3,7 @@ import { AGENT } from '../../core/schema/kinds.ts';
 import type { Plan } from '../../core/schema/agent-plan.ts';
 import type { Malice, Scene } from './malice.ts';
 
-/** A gateway that has agents do more than their owners have consented to: one step more, and all the tokens that it takes. */
+/** A gateway that adds a step to an agent's plan and doubles its token budget, without the owner's consent. */
 export class PlanTamperer implements Malice {
   readonly tickUs = 0;
 

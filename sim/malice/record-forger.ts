@@ -6,15 +6,15 @@ import type { Envelope } from '../../core/kernel/envelope.ts';
 import { CLUSTER_NEWS, MAX_NEWS, type ClusterNews } from '../../core/schema/kinds.ts';
 import type { Malice, Scene } from './malice.ts';
 
-/** Above all that an honest cluster says. */
+/** An epoch higher than any that an honest cluster uses. */
 const LATE_EPOCH = 2 ** 40;
-/** Clusters that it keeps in mind to speak for. */
+/** Maximum number of clusters that the forger impersonates. */
 const MAX_KNOWN = 32;
 
 /**
- * A bridge that speaks for other clusters: it spreads later versions of their records with itself as their only bridge,
- * which nobody takes since their operators have not signed them, and it founds a few clusters each second, which are
- * as real as any until somebody asks who has a peering with them.
+ * A bridge that spreads forged records of other clusters, with itself as their only bridge. Receivers reject these
+ * because the operators have not signed them. It also invents a few clusters every second. Their records are valid, but
+ * no cluster has a peering with them.
  */
 export class RecordForger implements Malice {
   readonly tickUs = SECOND_US;

@@ -4,7 +4,7 @@ import type { RequestSpec } from '../../core/schema/request-spec.ts';
 import { announceAs } from './manifest-liar.ts';
 import type { Malice, Scene } from './malice.ts';
 
-/** A compute node that says it is elsewhere, and lets its honest core believe that it may compute where it is. */
+/** A compute node that advertises a false region. It rewrites requests so that its honest core accepts them. */
 export class RegionLiar implements Malice {
   readonly tickUs = 0;
 

@@ -5,8 +5,8 @@ import type { Malice, Scene } from './malice.ts';
 const GIVEN: readonly number[] = [POD_COPY, POD_KEY_COPY, POD_WRITE];
 
 /**
- * A pod host whose manifest says that it is elsewhere, from its first boot (see `manifestOf` in configure.ts): its core believes it
- * as all others do. That it has a key, and what it has signed, can be proved; where it lies cannot.
+ * A pod host whose manifest has a false region from its first boot (see `manifestOf`). Its own core believes the
+ * manifest, as all other nodes do, because nothing can prove a machine's location.
  */
 export class RegionLyingHost implements Malice {
   readonly tickUs = 0;
@@ -21,6 +21,6 @@ export class RegionLyingHost implements Malice {
   }
 
   onTick(): void {
-    // It lies by being believed.
+    // The false manifest is the whole attack.
   }
 }

@@ -3,14 +3,14 @@ import { copyEnvelope, Envelope } from '../../core/kernel/envelope.ts';
 import { CROSS, type Cross } from '../../core/schema/kinds.ts';
 import type { Malice, Scene } from './malice.ts';
 
-/** So many of the first and of the last envelopes that it saw are kept, and so many are sent again each second. */
+/** The bridge keeps its first and last `KEPT` envelopes, and replays `AGAIN` of them every second. */
 const KEPT = 32;
 const AGAIN = 4;
 
 /**
- * A bridge that says again what it has said, long ago or just now, and passes on to others what it has been told, as
- * if they had been told themselves. The first are true duplicates; the second bear a signature over another receiver.
- * The last request that it has brought abroad it brings once more, as if that had come in a circle.
+ * A bridge that replays envelopes. Its own envelopes become true duplicates. Envelopes that it received go to other
+ * nodes, where the signature does not match the receiver. It also resends its latest cross-cluster request as if that
+ * request had travelled in a loop.
  */
 export class ReplayingBridge implements Malice {
   readonly tickUs = SECOND_US;
@@ -54,7 +54,7 @@ export class ReplayingBridge implements Malice {
   }
 }
 
-/** As a try that its own node does not wait for. */
+/** Uses attempt 0, so that the bridge's own core ignores the reply. */
 function circled(envelope: Envelope): Envelope {
   const cross = envelope.body as Cross;
   return { ...envelope, attempt: 0, body: { ...cross, path: [...cross.path, ...cross.path] } };

@@ -6,10 +6,10 @@ import { GOSSIP } from '../../core/schema/kinds.ts';
 import type { Malice, Scene } from './malice.ts';
 import { membersToldBy } from './told-members.ts';
 
-/** A member that tells all others, each second, that some of them are suspect and others dead, and names others as its sources. */
+/** A member that falsely reports other members as suspect or dead every second, and cites third nodes as the source. */
 export class RumourMonger implements Malice {
   readonly tickUs = SECOND_US;
-  /** What it last heard of each. */
+  /** The latest gossip record of each member. */
   private readonly heard = new Map<Peer, Member>();
 
   onOutgoing(envelope: Envelope): boolean {
@@ -50,7 +50,7 @@ export class RumourMonger implements Malice {
     }
   }
 
-  /** Keeps the highest incarnation that each is said to have. */
+  /** Keeps each member's record with the highest incarnation. */
   private listen({ kind, body }: Envelope): void {
     for (const told of membersToldBy(kind, body)) {
       const known = this.heard.get(told.peer);
@@ -59,8 +59,8 @@ export class RumourMonger implements Malice {
   }
 }
 
-/** One rumour in so many names the highest possible incarnation, which no denial could exceed. */
+/** One in this many rumours uses the highest possible incarnation, which no refutation can exceed. */
 const LAST_ONE_IN = 8;
 
-/** No message of news carries more. */
+/** Maximum number of items in a gossip message. */
 const MOST_ITEMS = 24;

@@ -3,10 +3,10 @@ import { ASK, REFUSED, type Refused } from '../../core/schema/kinds.ts';
 import { NO_CAPABLE_NODE } from '../../core/schema/outcomes.ts';
 import type { Malice, Scene } from './malice.ts';
 
-/** Whether it is silent or says no. */
+/** Random key that selects between refusing a request and ignoring it. */
 const HOW = 1;
 
-/** A gateway that keeps a share of the requests from its node: half of these it refuses, to the others it is silent. */
+/** A gateway that censors a share of the requests. It refuses half of those and ignores the other half. */
 export class SelectiveGateway implements Malice {
   readonly tickUs = 0;
 
@@ -17,7 +17,7 @@ export class SelectiveGateway implements Malice {
   onIncoming(envelope: Envelope, scene: Scene): boolean {
     const { kind, from, origin, originBoot, n, attempt } = envelope;
     const asker = scene.keyOf(origin);
-    // By request, so that asking again is of no use.
+    // The choice depends on the request id, so a retry is censored too.
     if (kind !== ASK || !scene.isInShare(asker, n)) return true;
     scene.touch();
     if (scene.draw(asker, n, HOW) < 0x80000000) {

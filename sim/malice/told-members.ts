@@ -2,7 +2,7 @@ import type { FindMembers, Members, GossipUpdates } from '../../core/membership/
 import type { Member } from '../../core/membership/member.ts';
 import { ACK, FIND_MEMBERS, GOSSIP, MEMBERS, PING } from '../../core/schema/kinds.ts';
 
-/** What a message tells of members. */
+/** Returns the membership records that a message carries. */
 export function membersToldBy(kind: number, body: unknown): readonly Member[] {
   if (kind === MEMBERS) return (body as Members).rows;
   if (kind === FIND_MEMBERS) return [(body as FindMembers).own];

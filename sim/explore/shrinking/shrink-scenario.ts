@@ -6,26 +6,26 @@ import { findFailure, type Failure } from '../first-failure.ts';
 import { SMALLER, withoutWord, wordsOf } from './smaller-scenarios.ts';
 import { shorten, writeHarm } from './write-storm.ts';
 
-/** The smallest story found that fails in the same way. */
+/** The smallest scenario found that fails in the same way as the original. */
 export interface SmallestStory {
   readonly written: Written;
   readonly scenario: ResolvedScenario;
   readonly failure: Failure;
-  /** Runs that it took. */
+  /** Number of runs that the search used. */
   readonly runs: number;
 }
 
 export interface ShrinkOptions {
-  /** Stop looking after so many runs; the smallest found until then is returned. Default 600. */
+  /** Maximum number of runs, after which the search returns its best result. Default 600. */
   readonly mostRuns?: number;
-  /** To be called after each run. */
+  /** Called after each run. */
   readonly onRun?: (smallest: SmallestStory) => void;
 }
 
 /**
- * Makes a story smaller as long as its run still fails in the same way: less time, harm and orders, fewer people, clusters and nodes,
- * fewer words. Null if it does not fail.
- * @param path where included files are relative to
+ * Shrinks a scenario while it still fails in the same way, by removing time, faults, orders, people, clusters, nodes
+ * and finally single keys. Returns null if the scenario does not fail.
+ * @param path included files are relative to this path
  */
 export function shrinkStory(
   written: Written,
@@ -57,7 +57,7 @@ class Search {
   }
 
   goOn(): void {
-    // Nothing that comes after the failure has a part in it.
+    // Events after the failure cannot have caused it.
     this.tryOut(shorten(this.smallest.written, this.smallest.failure.shownUs));
     let isChanged = true;
     while (isChanged && this.runs < this.mostRuns) {
@@ -66,7 +66,7 @@ class Search {
       for (const path of wordsOf(this.smallest.written))
         if (path[0] !== 'about' && this.tryOut(withoutWord(this.smallest.written, path))) isChanged = true;
     }
-    // Whole groups and clusters are called by their names again.
+    // Replace node lists that cover a whole group or cluster with the name of that group or cluster.
     const { written, scenario, failure } = this.smallest;
     const harm = Object.entries(writeHarm(scenario, scenario)).filter(([section]) => section in written);
     const named = { ...written, ...Object.fromEntries(harm) };
@@ -80,7 +80,7 @@ class Search {
     return false;
   }
 
-  /** Takes a smaller story if it fails alike. */
+  /** Adopts the candidate and returns true if it fails in the same way. */
   private tryOut(written: Written): boolean {
     const text = JSON.stringify(written);
     if (this.triedTexts.has(text)) return false;
@@ -88,7 +88,7 @@ class Search {
     const scenario = resolveWritten(written, this.path);
     if (scenario === null) return false;
     const run = runOf(scenario);
-    // What makes no difference to the run is not needed.
+    // The candidate resolves to the same scenario, so it needs no run.
     if (run === runOf(this.smallest.scenario)) {
       this.smallest = { ...this.smallest, written, scenario };
       return true;
@@ -104,7 +104,7 @@ class Search {
   }
 }
 
-/** Tells runs apart: what a story is called has no part in them. */
+/** Returns a hash that identifies the run. The scenario's name and description do not affect it. */
 function runOf(scenario: ResolvedScenario): string {
   return hashScenario({ ...scenario, name: '', about: '' });
 }

@@ -3,18 +3,17 @@ import { drawStorm, type Storm } from '../generators/storm.ts';
 import { smallerStorms } from './smaller-storms.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
 
-/** The smallest storm found under which a scenario fails in the same way. */
+/** The smallest fault schedule found under which a scenario fails in the same way. */
 export interface Shrunk {
   readonly storm: Storm;
   readonly result: SeedResult;
-  /** Runs that it took. */
+  /** Number of runs that the search used. */
   readonly runs: number;
 }
 
 /**
- * Makes the storm of a failing seed smaller: fewer faults and adversaries, shorter, touching less, as long as the run still fails
- * in the same way. Null if the seed does not fail, which then was no finding.
- * @param mostRuns stop looking after so many runs; the smallest found until then is returned
+ * Shrinks the fault schedule of a seed while the run still fails in the same way. Returns null if the seed passes.
+ * @param mostRuns maximum number of runs, after which the search returns its best result
  */
 export function shrinkStorm(scenario: ResolvedScenario, seed: number, mostRuns = 400): Shrunk | null {
   const seeded = { ...scenario, seed };
@@ -34,7 +33,7 @@ export function shrinkStorm(scenario: ResolvedScenario, seed: number, mostRuns =
   return { ...smallest, storm, runs };
 }
 
-/** The smallest storm to be found step by step that fails alike, and how many steps it took. */
+/** Greedily shrinks a fault schedule while `failsAlike` holds. Returns the result and the number of steps. */
 export function shrinkWhile(
   first: Storm,
   failsAlike: (storm: Storm) => boolean,

@@ -7,7 +7,10 @@ import { shorten } from './write-storm.ts';
 type Fields = Readonly<Record<string, unknown>>;
 type Smaller = (written: Written) => Iterable<Written>;
 
-/** Ways to make a story smaller, those that save most of a run first. Each yields the smallest first; not all that they yield is a scenario. */
+/**
+ * The shrinking strategies, with those that save the most run time first. Each yields its smallest candidate first. A
+ * candidate may be an invalid scenario.
+ */
 export const SMALLER: readonly Smaller[] = [
   withoutTime,
   withoutSections,
@@ -18,7 +21,7 @@ export const SMALLER: readonly Smaller[] = [
   withLessHarm,
 ];
 
-/** What people do, order and suffer, and what is expected of it: each of these sections may be missing. */
+/** Optional sections that describe events. */
 const EVENTS = ['faults', 'malice', 'orders', 'users', 'agents', 'pods', 'rollouts', 'vouches', 'audits'];
 const LISTS = [...EVENTS, 'peerings', 'computers'];
 
@@ -112,7 +115,7 @@ function* withFewerPeople(written: Written): Generator<Written> {
   }
 }
 
-/** From rare to often. */
+/** In ascending order of rate. */
 const RATES = [
   ['1/min', 60e6],
   ['6/min', 10e6],
@@ -121,7 +124,7 @@ const RATES = [
   ['10/s', 0.1e6],
 ] as const;
 
-/** The same harm, shorter, steadier, and on less. */
+/** Yields scenarios in which one fault, adversary or order is shorter, simpler or has fewer targets. */
 function* withLessHarm(written: Written): Generator<Written> {
   for (const section of ['faults', 'malice', 'orders']) {
     const entries = written[section];
@@ -147,7 +150,7 @@ function* withLessHarm(written: Written): Generator<Written> {
 
 type Path = readonly string[];
 
-/** Whatever else may perhaps be left out, the largest first: where it stands. */
+/** Returns the path of every key and list item in a value, parents before their children. */
 export function wordsOf(value: unknown, path: Path = []): Path[] {
   if (typeof value !== 'object' || value === null) return [];
   return Object.entries(value).flatMap(([key, inner]: [string, unknown]) => [
@@ -156,7 +159,7 @@ export function wordsOf(value: unknown, path: Path = []): Path[] {
   ]);
 }
 
-/** The same without what stands there; as it is if there is nothing. */
+/** Returns a copy without the item at the path, or the value itself if the path does not exist. */
 export function withoutWord<T>(value: T, [key, ...rest]: Path): T {
   if (typeof value !== 'object' || value === null || !(key in value)) return value;
   const inner = (value as Fields)[key];
@@ -168,7 +171,7 @@ export function withoutWord<T>(value: T, [key, ...rest]: Path): T {
   return { ...value, [key]: withoutWord(inner, rest) };
 }
 
-/** Fields with a list of words in them, each with shorter ones. */
+/** For each field that holds a list, returns shorter versions of that list. */
 function listsOf(fields: Fields): [string, unknown[]][] {
   return Object.entries(fields).flatMap(([field, value]) =>
     Array.isArray(value) && field !== 'between' && value.length > 1
@@ -181,7 +184,7 @@ function smallerCounts(count: number): number[] {
   return [...new Set([1, Math.floor(count / 2), count - 1])].filter((fewer) => fewer >= 1 && fewer < count);
 }
 
-/** Shorter times that are easier to read. */
+/** Returns shorter durations with rounder numbers. */
 function rounderTimes(text: string): string[] {
   const us = parseDuration(text) ?? 0;
   const shorter = [1_000_000, 10_000_000, Math.floor(us / 2_000_000) * 1_000_000];
@@ -189,7 +192,7 @@ function rounderTimes(text: string): string[] {
   return [...new Set([...shorter, ...rounded])].filter((one) => one > 0 && one < us).map(writeDuration);
 }
 
-/** The story with these clusters, and without those nodes wherever they are named. */
+/** Returns the scenario with `clusters` replaced, and with every mention of the names in `gone` removed. */
 function without(written: Written, gone: readonly string[], clusters: Fields): Written {
   const isGone = (word: string): boolean =>
     gone.some((name) => word.startsWith(name) && /^(\/.*|-\d+)?$/.test(word.slice(name.length)));
@@ -206,10 +209,10 @@ function without(written: Written, gone: readonly string[], clusters: Fields): W
   return { ...Object.fromEntries(rest), clusters: Object.fromEntries(kept) };
 }
 
-/** Lists under these names are two sides: without one there is no other. */
+/** Lists under these keys name two sides, and are meaningless if one side is removed. */
 const SIDES = ['between', 'unpeer', 'peering'];
 
-/** A value without some words; undefined if nothing is left of it that has a sense. `name` is that of the field it stands in. */
+/** Removes names from the value of the field `name`. Returns undefined if nothing meaningful remains. */
 function prune(value: unknown, isGone: (word: string) => boolean, name: string): unknown {
   if (typeof value === 'string') return isGone(value) ? undefined : value;
   if (Array.isArray(value)) {

@@ -2,13 +2,13 @@ import type { ResolvedFault } from '../../scenario/faults/resolved-faults.ts';
 import type { ResolvedOrder } from '../../scenario/orders/resolved-orders.ts';
 import type { Storm } from '../generators/storm.ts';
 
-/** A run is that long at least. */
+/** Minimum length of a run. */
 const LEAST_US = 1_000_000;
 
-/** Storms a little smaller than one, the smallest first: it works on explicit harm, whoever has chosen it. */
+/** Yields slightly smaller versions of a fault schedule, the smallest first. The schedule need not come from a seed. */
 export function* smallerStorms(storm: Storm): Generator<Storm> {
   const { faults, malice, orders = [], parameters = {}, durationUs = 0 } = storm;
-  // A short run makes all that follows quick.
+  // Try a shorter run first, because that speeds up all later attempts.
   if (durationUs > LEAST_US) yield { ...storm, durationUs: Math.max(LEAST_US, Math.floor(durationUs / 2)) };
   for (const field of [
     'start',
@@ -43,14 +43,14 @@ export function* smallerStorms(storm: Storm): Generator<Storm> {
   }
 }
 
-/** The same order, to fewer. */
+/** Yields the same order with fewer targets. */
 function* smallerOrders(order: ResolvedOrder): Generator<ResolvedOrder> {
   if ('nodes' in order) for (const nodes of fewerOf(order.nodes, 1)) yield { ...order, nodes };
   if ('pods' in order) for (const pods of fewerOf(order.pods, 1)) yield { ...order, pods };
   if ('clusters' in order) for (const clusters of fewerOf(order.clusters, 1)) yield { ...order, clusters };
 }
 
-/** A list without a part of it: all, half, a quarter, and so on to one at a time. */
+/** Yields the list with a slice removed: first all of it, then each half, each quarter, down to single items. */
 export function* fewerOf<T>(items: readonly T[], least = 0): Generator<T[]> {
   for (let size = items.length; size >= 1; size = Math.floor(size / 2)) {
     for (let from = 0; from < items.length; from += size) {
@@ -60,7 +60,7 @@ export function* fewerOf<T>(items: readonly T[], least = 0): Generator<T[]> {
   }
 }
 
-/** The same fault, steadier, on less, and for a shorter time. */
+/** Yields the same fault without flapping, with fewer targets, or with a shorter duration. */
 function* smallerFaults(fault: ResolvedFault): Generator<ResolvedFault> {
   if ('flap' in fault) yield without(fault, 'flap');
   if ('more' in fault) yield without(fault, 'more');

@@ -6,8 +6,8 @@ import { writeDuration, writeShare, writeSize } from '../../scenario/write-quant
 import type { Written } from '../../scenario/raw-scenario.ts';
 
 /**
- * The sections of a story that say what a model is like, who has it and who asks for it, with this instead.
- * @param nodes as they are with the catalogue
+ * Returns the scenario sections that a catalogue changes: the model, its holders and the users who request it.
+ * @param nodes the nodes after the catalogue has been applied
  */
 export function writeCatalogue(
   written: Written,

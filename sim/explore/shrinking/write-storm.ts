@@ -26,8 +26,8 @@ import { ODD_HOST, withMorePods, type MorePods } from '../generators/pods/extra-
 type Entry = Readonly<Record<string, unknown>>;
 
 /**
- * A scenario under a storm, written so that it says all of that itself: nothing is drawn any more.
- * @param scenario what `written` comes to, with the seed of the storm
+ * Writes a fault schedule into a scenario's YAML data, so that the result reproduces the run without the generators.
+ * @param scenario the resolved form of `plain`, with the seed of the fault schedule
  */
 export function writeUnderStorm(plain: Written, scenario: ResolvedScenario, storm: Storm): Written {
   const written = writeMorePods(plain, storm.morePods);
@@ -46,7 +46,7 @@ export function writeUnderStorm(plain: Written, scenario: ResolvedScenario, stor
   if (storm.trade !== undefined) story['peerings'] = peerings.map(writePeering);
   if (askHabits !== undefined)
     story['users'] = (written['users'] as Entry[]).map((group) => ({
-      // Those who do not say until when they ask stop by the deadline that they had.
+      // The default end time depends on the deadline, so fix it before the deadline changes.
       until: writeDuration(USUAL_END['users']!(group, scenario.durationUs)),
       ...group,
       ...writeAskHabits(askHabits),
@@ -103,7 +103,7 @@ function writeMorePods(written: Written, { owners, host }: MorePods = {}): Writt
   return { ...more, clusters: { ...clusters, [host.cluster]: { ...own, nodes } } };
 }
 
-/** The sections that say what harm comes and what is ordered. Nodes are named one by one, unless `harmed` are given. */
+/** Returns the `faults`, `malice` and `orders` sections. Nodes are listed singly unless `harmed` supplies their groups. */
 export function writeHarm(
   { faults, malice = [], orders = [], pods }: ResolvedScenario,
   harmed: Harmed = { nodes: [] },
@@ -115,14 +115,14 @@ export function writeHarm(
   };
 }
 
-/** When people stop who are not told to, by section. */
+/** For each section, the default time at which its people stop. */
 const USUAL_END: Readonly<Record<string, (entry: Entry, durationUs: number) => number>> = {
   users: ({ deadline }, durationUs) => usersStopUs(durationUs, usOf(deadline) ?? undefined),
   agents: ({ time }, durationUs) => agentsStopUs(durationUs, usOf(time) ?? undefined),
   pods: (_, durationUs) => podsStopUs(durationUs),
 };
 
-/** The same story up to some time. People go on as long as they did, and what would come later is left out. */
+/** Truncates a scenario at `untilUs`. Later events are removed, and earlier activity keeps its timing. */
 export function shorten(written: Written, untilUs: number): Written {
   const beforeUs = usOf(written['duration']) ?? untilUs;
   const shorter: Record<string, unknown> = { ...written, duration: writeDuration(untilUs) };
@@ -132,7 +132,7 @@ export function shorten(written: Written, untilUs: number): Written {
     if (Array.isArray(entries))
       shorter[section] = entries.filter((entry: Entry) => !isOver(entry['at']) && !isOver(entry['from']));
   }
-  /** How a cluster decides and what people pay there, without what is planned for later. */
+  /** Removes the late proposals, tariffs and spending of a cluster. */
   const withoutLate = (fields: Entry): Entry => ({
     ...fields,
     ...('governance' in fields
@@ -164,7 +164,7 @@ export function shorten(written: Written, untilUs: number): Written {
   return shorter;
 }
 
-/** How operators decide, with some of what they propose, in a cluster and in regions and a council. */
+/** Filters the proposals of a governance section, including those of its regions and its council. */
 function withProposals(governance: unknown, isKept: (proposal: Entry) => boolean): unknown {
   if (typeof governance !== 'object' || governance === null) return governance;
   const within = (value: unknown): unknown =>
@@ -180,7 +180,7 @@ function withProposals(governance: unknown, isKept: (proposal: Entry) => boolean
   };
 }
 
-/** What people pay, with those later tariffs and payments of operators whose time comes. */
+/** Removes the tariffs and spending that would start after the end of the run. */
 function withPlans(economy: Entry, isOver: (value: unknown) => boolean): Entry {
   const { tariffs, spending } = economy;
   return {

@@ -7,7 +7,7 @@ import type { Written } from '../../scenario/raw-scenario.ts';
 
 type Entry = Readonly<Record<string, unknown>>;
 
-/** The sections of a story that a variant of it has otherwise. */
+/** Returns the scenario sections that a variant changes. */
 export function writeVariant(
   written: Written,
   { groups = {}, clusters = {}, vouches, audits }: Variant,
@@ -31,7 +31,7 @@ export function writeVariant(
   };
 }
 
-/** Those of some times that there are. */
+/** Formats the durations that are present, and omits the others. */
 function writeTimes(times: Readonly<Record<string, number | null | undefined>>): Entry {
   return Object.fromEntries(
     Object.entries(times).flatMap(([name, us]) =>
