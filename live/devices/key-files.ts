@@ -12,6 +12,7 @@ import {
   openSync,
   readdirSync,
   readFileSync,
+  renameSync,
   statSync,
   unlinkSync,
   writeSync,
@@ -40,8 +41,9 @@ export class KeyFiles {
     makeFolderDurably(folder, 0o700);
     for (const file of readdirSync(folder)) {
       const found = this.read(file);
-      if (found === null) this.erase(file);
-      else this.held.set(found.keyId, found);
+      if (found !== null) this.held.set(found.keyId, found);
+      // A damaged key is not used, but it stays until its pod is deleted: it may be the last copy, with one bit flipped.
+      else if (!FILE.test(file)) this.erase(file);
     }
   }
 
@@ -74,7 +76,9 @@ export class KeyFiles {
   }
 
   private erase(file: string): void {
-    const path = join(this.folder, file);
+    // Renamed first, so that a start after a crash can distinguish this file from a damaged key.
+    const path = join(this.folder, `${file}.erasing`);
+    renameSync(join(this.folder, file), path);
     const { size } = statSync(path);
     const opened = openSync(path, 'r+');
     try {

@@ -187,6 +187,20 @@ describe('KEYS of a live node', () => {
       expect(readdirSync(home)).to.have.length(1);
     }
   });
+
+  it('keeps a damaged key file unused until its pod is deleted', () => {
+    const home = join(folder, 'keys');
+    new KeyFiles(home).add(POD, createKey());
+    const path = join(home, readdirSync(home)[0]);
+    const damaged = readFileSync(path);
+    damaged[0] ^= 1;
+    writeFileSync(path, damaged);
+    const files = new KeyFiles(home);
+    expect(files.held.size).to.equal(0);
+    expect(readFileSync(path)).to.deep.equal(damaged);
+    files.destroy(POD);
+    expect(readdirSync(home)).to.deep.equal([]);
+  });
 });
 
 describe('laws of sealing', () => {
