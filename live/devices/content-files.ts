@@ -97,9 +97,10 @@ export class ContentFiles {
   }
 
   /** Erases what no record names: a crash came between a content and its record, or between a record and its erasure. */
-  sweep(): void {
+  sweep(select = (names: string[]): string[] => names): void {
     if (!existsSync(this.folder)) return;
-    for (const name of readdirSync(this.folder)) if (!this.counts.has(name)) this.erase(name);
+    for (const name of select(readdirSync(this.folder).filter((name) => !this.counts.has(name))))
+      this.erase(name);
   }
 
   private erase(name: string): void {

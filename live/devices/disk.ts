@@ -21,7 +21,7 @@ import type { Contents } from './contents.ts';
 import type { Device, Respond } from './device.ts';
 import { isFull, writeDurably } from '../base/durable-file.ts';
 import { placeOfJournal } from './journal-ring.ts';
-import { listDamagedLogs, RecordLog } from './record-log.ts';
+import { findContentsInDamagedLogs, listDamagedLogs, RecordLog } from './record-log.ts';
 import { withReserve } from './reserve.ts';
 import { BOOT_FILE, checkStoredFormat, RECORDS_FILE, STORED_FORMAT } from './stored-format.ts';
 
@@ -93,7 +93,14 @@ export class Disk implements Device {
     for (const { record } of log.records.values()) this.files.replace(null, record);
     // A damaged log may name the only copy of some content. Keep unreferenced files until the operator deletes that log.
     if (!log.isDamaged && listDamagedLogs(this.folder).length === 0) this.files.sweep();
+    else this.eraseDeleted([...log.records.values()]);
     return log;
+  }
+
+  /** A deletion certificate covers every copy (R6.2-2), so a deletion also erases the files that were kept for a damaged log. */
+  private eraseDeleted(writes: readonly Pick<DiskWrite, 'record'>[]): void {
+    const pods = writes.flatMap(({ record }) => (record?.podLaw?.deletion ? [record.podLaw.pod] : []));
+    if (pods.length > 0) this.files.sweep((hashes) => findContentsInDamagedLogs(this.folder, pods, hashes));
   }
 
   private pageOf({ records, corrupt }: RecordLog, after: string): Loaded {
@@ -129,6 +136,7 @@ export class Disk implements Device {
         // What a pod host has let go of it cannot give to anybody any more, not even for a moment (R6.2-2).
         if (replaced[i]?.pod) erased.forEach((hash) => this.contents.forget(hash));
       });
+      this.eraseDeleted(writes);
       return DISK_FINE;
     } catch (error) {
       if (!isFull(error)) throw error;

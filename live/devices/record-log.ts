@@ -19,6 +19,7 @@ import {
   type DiskRecord,
   type DiskWrite,
 } from '../../core/schema/disk-records.ts';
+import { podKey } from '../../core/schema/pod-records.ts';
 import { VERSION } from '../../core/node/version.ts';
 import { writeDurably } from '../base/durable-file.ts';
 import { hashBytes } from '../base/identity.ts';
@@ -204,6 +205,22 @@ export function listDamagedLogs(folder: string): string[] {
   return readdirSync(folder)
     .filter((name) => name.startsWith(`${RECORDS_FILE}${DAMAGED}`))
     .map((name) => join(folder, name));
+}
+
+/**
+ * Returns the hashes that the damaged logs in a folder mention together with one of these pods. It searches the bytes of each line
+ * instead of decoding them, so that it also finds most contents that only a damaged line names.
+ */
+export function findContentsInDamagedLogs(
+  folder: string,
+  pods: readonly string[],
+  hashes: readonly string[],
+): string[] {
+  const lines = listDamagedLogs(folder)
+    .flatMap((path) => readFileSync(path, 'latin1').split('\n'))
+    .map((line) => Buffer.from(line.slice(CHECK_DIGITS + 1), 'base64').toString('latin1'))
+    .filter((bytes) => pods.some((pod) => bytes.includes(podKey(pod))));
+  return hashes.filter((hash) => lines.some((bytes) => bytes.includes(hash)));
 }
 
 function checked(payload: string): string {

@@ -13,10 +13,12 @@ import { expect } from 'chai';
 import { readDocument } from '../../core/kernel/document-codec.ts';
 import { Envelope } from '../../core/kernel/envelope.ts';
 import { FEATURES } from '../../core/node/features.ts';
-import { LOAD } from '../../core/schema/kinds.ts';
+import { LOAD, STORE } from '../../core/schema/kinds.ts';
 import { VERSION } from '../../core/node/version.ts';
 import { recordOf, type DiskWrite } from '../../core/schema/disk-records.ts';
-import { hashBytes, LiveIds } from '../../live/base/identity.ts';
+import { EMPTY_CONSENT_LOG } from '../../core/schema/consent-documents.ts';
+import { EMPTY_COPY, metadataKey, podKey } from '../../core/schema/pod-records.ts';
+import { hashBytes, LiveIds, passingIdentity } from '../../live/base/identity.ts';
 import { Contents } from '../../live/devices/contents.ts';
 import { Disk, takeBoot } from '../../live/devices/disk.ts';
 import { listDamagedLogs, RecordLog } from '../../live/devices/record-log.ts';
@@ -47,9 +49,9 @@ describe('the stored format of a live node', () => {
     readdirSync(folder, { recursive: true, encoding: 'utf8' })
       .sort()
       .map((name) => [name, statSync(join(folder, name)).isFile() ? read(join(folder, name)) : null]);
-  const openDisk = () =>
+  const openDisk = (kind = LOAD, body: object = { after: '' }) =>
     new Disk(folder, ids, new Contents(), (error) => expect.fail(error.message)).handle(
-      Object.assign(new Envelope(), { kind: LOAD, body: { after: '' } }),
+      Object.assign(new Envelope(), { kind, body }),
       () => undefined,
     );
 
@@ -155,6 +157,35 @@ describe('the stored format of a live node', () => {
         rmSync(listDamagedLogs(folder)[0]!);
         openDisk();
         expect(existsSync(content), 'after the operator has deleted the damaged log').to.equal(false);
+      });
+
+    for (const when of ['while it runs', 'before it starts'])
+      it(`erases the kept contents of a pod that is deleted ${when}, and no others`, () => {
+        const owner = ids.peerOf(passingIdentity().id);
+        const [deleted, other] = [hashBytes('deleted'), hashBytes('other')];
+        const log = new RecordLog(path, ids);
+        mkdirSync(join(folder, 'contents'));
+        for (const pod of [deleted, other]) {
+          const content = { hash: hashBytes(pod), sizeBytes: pod.length, keyId: 0 };
+          writeFileSync(join(folder, 'contents', content.hash), pod);
+          const dot = { host: owner, epoch: 1, n: 1 };
+          const versions = [{ content, dot, context: [], writer: owner, writerBoot: 1, n: 1, wallUs: 1 }];
+          log.append([
+            { key: podKey(pod), record: recordOf({ pod: { pod, copy: { ...EMPTY_COPY, versions } } }) },
+          ]);
+        }
+        log.append(write('a'));
+        log.append(write('b'));
+        writeFileSync(path, garble(3)(garble(1)(read())), 'latin1');
+        const deletion = { owner, number: 1, signature: '' };
+        const podLaw = { pod: deleted, policy: null, deletion, book: EMPTY_CONSENT_LOG };
+        const writes = [{ key: metadataKey(deleted), record: recordOf({ podLaw }) }];
+        if (when === 'while it runs') openDisk(STORE, { writes });
+        else {
+          new RecordLog(path, ids).append(writes);
+          openDisk();
+        }
+        expect(readdirSync(join(folder, 'contents'))).to.deep.equal([hashBytes(other)]);
       });
 
     it('leaves the log alone if the copy cannot be written', () => {
