@@ -10,8 +10,17 @@ import {
   NO_CAPABLE_NODE,
   NO_ELIGIBLE_NODE,
   OVERLOADED,
+  REJECTED_AGENT_LIMIT,
+  REJECTED_REGION,
   type ErrorCode,
 } from '../schema/outcomes.ts';
+
+export interface PlanFault {
+  readonly code: ErrorCode;
+  readonly detail: string;
+  /** The rejection reason, where the error code alone does not identify it. */
+  readonly reason?: number;
+}
 import { WALL_SKEW_BOUND_US } from '../schema/request-spec.ts';
 import { type Plan } from '../schema/agent-plan.ts';
 import { findPlanFault, podsOfStep } from '../consent/agent-proposal.ts';
@@ -21,12 +30,7 @@ import { findPodsFault } from '../consent/request-validation.ts';
 /** The checks that a host applies to a whole plan before it accepts an agent. */
 
 /** Returns the reason to reject an agent, or null. The whole plan is checked before any step runs (R4-6, R5.3-4). */
-export function findFault(
-  node: Node,
-  now: Now,
-  asked: Plan,
-  owner: Peer,
-): { code: ErrorCode; detail: string } | null {
+export function findFault(node: Node, now: Now, asked: Plan, owner: Peer): PlanFault | null {
   const { manifest, parameters } = node.config;
   const { plan, beginByWallUs } = asked;
   const refusal = findPlanFault(node.pure, now, asked, owner);
@@ -34,7 +38,11 @@ export function findFault(
   if (now.wallUs >= beginByWallUs + WALL_SKEW_BOUND_US)
     return { code: DEADLINE_EXCEEDED, detail: 'it was to be begun earlier' };
   if (!isRegionAllowed(plan.allowedRegions, manifest.region))
-    return { code: NO_ELIGIBLE_NODE, detail: 'it may not be at work in this region' };
+    return {
+      code: NO_ELIGIBLE_NODE,
+      detail: 'it may not be at work in this region',
+      reason: REJECTED_REGION,
+    };
   if (plan.steps.length === 0 || plan.steps[0].prompt === null)
     return { code: NO_ELIGIBLE_NODE, detail: 'its first step is given nothing' };
   const shut = findShutPods(node, now, asked, owner);
@@ -43,17 +51,16 @@ export function findFault(
   if (absent !== undefined)
     return { code: NO_CAPABLE_NODE, detail: `the model ${absent.model} is not installed here` };
   if (hostOf(node).agents.size >= parameters.maxAgents)
-    return { code: OVERLOADED, detail: 'there are as many agents here as there may be' };
+    return {
+      code: OVERLOADED,
+      detail: 'there are as many agents here as there may be',
+      reason: REJECTED_AGENT_LIMIT,
+    };
   return null;
 }
 
 /** Checks each step's pod permissions, as far as is possible without contacting the pod hosts (R6.2-4). */
-function findShutPods(
-  node: Node,
-  now: Now,
-  asked: Plan,
-  owner: Peer,
-): { code: ErrorCode; detail: string } | null {
+function findShutPods(node: Node, now: Now, asked: Plan, owner: Peer): PlanFault | null {
   const { region } = node.config.manifest;
   for (const [step, { model }] of asked.plan.steps.entries()) {
     const pods = podsOfStep(node.pure, asked, step);
@@ -62,6 +69,7 @@ function findShutPods(
       return {
         code: NO_ELIGIBLE_NODE,
         detail: 'the owner of a pod that it touches was asked about other places',
+        reason: REJECTED_REGION,
       };
     const detail = findPodsFault(node, now, { model, pods }, owner, AGENT_USE);
     if (detail !== null) return { code: CONSENT_REQUIRED, detail };

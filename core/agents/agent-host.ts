@@ -68,7 +68,7 @@ import { discardJob } from '../inference/stopping.ts';
 import { findPlanUpstreamFault } from '../inference/upstreams.ts';
 import { OVER_BUDGET } from '../schema/infer-failures.ts';
 import { diskFault } from '../pods/errors.ts';
-import { findFault } from './agent-admission.ts';
+import { findFault, type PlanFault } from './agent-admission.ts';
 
 /** Retry delay after a step or a checkpoint write fails. */
 const RETRY_US = 1_000_000;
@@ -85,18 +85,12 @@ export function onAgent(node: Node, now: Now, out: Outbox, envelope: Envelope): 
   }
   const fault = findFault(node, now, plan, origin);
   if (fault !== null) {
-    refuse(node, out, envelope, fault.code, fault.detail);
+    refuse(node, out, envelope, fault);
     return;
   }
   const upstream = findPlanUpstreamFault(node.config, plan.plan);
   if (upstream !== null) {
-    const struck = [{ peer: node.self, cluster: node.config.manifest.cluster, reason: REJECTED_UPSTREAM }];
-    reply(node, out, envelope, REFUSED, {
-      code: NO_ELIGIBLE_NODE,
-      retryAfterUs: 0,
-      detail: upstream,
-      struck,
-    });
+    refuse(node, out, envelope, { code: NO_ELIGIBLE_NODE, detail: upstream, reason: REJECTED_UPSTREAM });
     return;
   }
   const agent = createAgent(agents.takeKey(), envelope, plan, now);
@@ -407,7 +401,9 @@ function setDue(node: Node, agent: Agent, dueUs: number): void {
   node.agents!.agents.deadlines.set(agent.key, isResting ? NEVER_US : Math.min(dueUs, endsUs));
 }
 
-function refuse(node: Node, out: Outbox, envelope: Envelope, code: ErrorCode, detail: string): void {
+function refuse(node: Node, out: Outbox, envelope: Envelope, { code, detail, reason }: PlanFault): void {
+  const struck =
+    reason === undefined ? [] : [{ peer: node.self, cluster: node.config.manifest.cluster, reason }];
   const retryAfterUs = isRetryable(code) ? RETRY_US : 0;
-  reply(node, out, envelope, REFUSED, { code, retryAfterUs, detail, struck: [] });
+  reply(node, out, envelope, REFUSED, { code, retryAfterUs, detail, struck });
 }

@@ -26,6 +26,8 @@ import {
   NOT_ADMITTED,
   NOT_READY,
   OVERLOADED,
+  REJECTED_RATE_LIMIT,
+  REJECTED_REGION,
   REJECTED_UPSTREAM,
   STAGE_CLUSTER,
   TRUST_TOO_LOW,
@@ -281,8 +283,8 @@ interface Reason {
   readonly detail: string;
   /** The retry delay, if it is not simply the time until a running job ends. */
   readonly afterUs?: number;
-  /** True if the model's upstream server is the obstacle, which the asker could not have known. */
-  readonly isOfUpstream?: boolean;
+  /** The rejection reason, where the error code alone does not identify it. */
+  readonly reason?: number;
 }
 
 /** Returns the reason to refuse a job, or null. The node repeats the caller's checks and fails closed (R5.3-4). */
@@ -291,11 +293,15 @@ function findReason(node: Node, compute: Compute, now: Now, want: Run): Reason |
   if (want.timeLeftUs === 0 || isTooLate(want, now))
     return { code: DEADLINE_EXCEEDED, detail: 'no time is left' };
   if (!isRegionAllowed(want.allowedRegions, node.config.manifest.region))
-    return { code: NO_ELIGIBLE_NODE, detail: 'the request may not be computed on in this region' };
+    return {
+      code: NO_ELIGIBLE_NODE,
+      detail: 'the request may not be computed on in this region',
+      reason: REJECTED_REGION,
+    };
   if (findVersion(node, want.model, now) === null)
     return { code: NO_CAPABLE_NODE, detail: 'the model is not installed here' };
   const upstream = findUpstreamFault(node.config, want.model, want.allowedRegions, want.pods.length > 0);
-  if (upstream !== null) return { code: NO_ELIGIBLE_NODE, detail: upstream, isOfUpstream: true };
+  if (upstream !== null) return { code: NO_ELIGIBLE_NODE, detail: upstream, reason: REJECTED_UPSTREAM };
   const level = ownTrust(node, now);
   const minTrust = leastTrust(want.minTrust, want.pods.length > 0);
   const operation = servingOf(minTrust);
@@ -305,7 +311,12 @@ function findReason(node: Node, compute: Compute, now: Now, want: Run): Reason |
     return { code: OVERLOADED, detail: 'the queue is full' };
   const afterUs = isLimitedHere(node, now, want) ? aboveRateUs(node, compute, now) : 0;
   if (afterUs > 0 && findDisplaced(node, compute, now, want) < 0)
-    return { code: OVERLOADED, detail: 'a peer serves the public at a limited rate', afterUs };
+    return {
+      code: OVERLOADED,
+      detail: 'a peer serves the public at a limited rate',
+      afterUs,
+      reason: REJECTED_RATE_LIMIT,
+    };
   return null;
 }
 
@@ -411,12 +422,12 @@ function refuse(
   compute: Compute,
   out: Outbox,
   envelope: Envelope,
-  { code, detail, afterUs, isOfUpstream = false }: Reason,
+  { code, detail, afterUs, reason }: Reason,
 ): void {
   const soonestUs = afterUs ?? roomAfterUs(node, compute);
   const retryAfterUs = isRetryable(code) ? Math.max(LEAST_RETRY_US, soonestUs) : 0;
   const { cluster } = node.config.manifest;
-  const struck = isOfUpstream ? [{ peer: node.self, cluster, reason: REJECTED_UPSTREAM }] : [];
+  const struck = reason === undefined ? [] : [{ peer: node.self, cluster, reason }];
   reply(node, out, envelope, REFUSED, { code, retryAfterUs, detail, struck });
 }
 

@@ -84,6 +84,8 @@ export const REJECTION_REASONS = [
   'would not answer sooner',
   'not eligible',
   'pod data may not leave its cluster',
+  'rate limit for public requests reached',
+  'agent limit reached',
 ] as const;
 
 export type RejectionReason = number;
@@ -110,6 +112,8 @@ export const REJECTED_NOT_SOONER = 19;
 /** The node refused with NO_ELIGIBLE_NODE and gave no rejection reason. */
 export const REJECTED_INELIGIBLE = 20;
 export const REJECTED_PODS = 21;
+export const REJECTED_RATE_LIMIT = 22;
+export const REJECTED_AGENT_LIMIT = 23;
 
 /** Where a request was answered, in the order in which it is tried (§5.3). */
 export const STAGES = ['local', 'cluster', 'federation'] as const;

@@ -10,7 +10,7 @@ import {
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import * as kinds from '../../core/schema/kinds.ts';
 import { DEFAULT_PARAMETERS } from '../../core/schema/parameters.ts';
-import { ERROR_CODES } from '../../core/schema/outcomes.ts';
+import { ERROR_CODES, REJECTED_RATE_LIMIT } from '../../core/schema/outcomes.ts';
 import { bringingOf, mayDo, OPERATIONS, servingOf, type Operation } from '../../core/trust/permissions.ts';
 import { attest, envelopeOf, FEDERATION, manifestOf, OpenRig as Rig } from '../rig.ts';
 import { LIFELINE, NO_ACCOUNT } from '../../core/schema/priority.ts';
@@ -195,6 +195,7 @@ describe('§8 Trust and governance', () => {
       for (let n = 1; n <= 10; n++) expect(ask(rig, n, 2)).to.equal(null);
       const refused = ask(rig, 11, 2)!;
       expect(ERROR_CODES[refused.code]).to.equal('OVERLOADED');
+      expect(refused.struck.map(({ reason }) => reason)).to.deep.equal([REJECTED_RATE_LIMIT]);
       expect(refused.retryAfterUs).to.be.within(1, DEFAULT_PARAMETERS.publicEveryUs);
       rig.isInferring = false;
       rig.advance(refused.retryAfterUs);

@@ -18,7 +18,7 @@ const TRUST_TOO_LOW = 6;
 const TO_BE_RETRIED: readonly number[] = [1, 3, 4, 5, 10, 11, 12];
 /** The reasons for which candidates are passed over, by the error that they come to: the first that there is says most. */
 const BY_REASON: readonly (readonly [code: number, reasons: readonly number[]])[] = [
-  [OVERLOADED, [5, 6, 18, 19]],
+  [OVERLOADED, [5, 6, 18, 19, 22, 23]],
   [CLUSTER_UNREACHABLE, [9]],
   [NO_CAPABLE_NODE, [7, 8, 10, 12]],
   [TRUST_TOO_LOW, [3]],
