@@ -22,7 +22,7 @@ import { MAX_RELAYS, type Membership } from './membership-state.ts';
 import { drawMembers } from './members.ts';
 import { hearUpdates, MAX_PIGGYBACK, takeUpdates } from './gossip-updates.ts';
 
-/** The share of the probe's timeout after which who probes for another gives up: so a nack is there before the asker does. */
+/** A relay sends its NACK after this share of the probe timeout, so that the NACK arrives before the requester gives up. */
 const NACK_AFTER_PERCENT = 80;
 
 export function startProbing(node: Node, membership: Membership, now: Now): void {
@@ -44,7 +44,7 @@ export function onProbeAlarm(node: Node, membership: Membership, now: Now, out: 
   } else if (now.monoUs >= membership.probe.timeoutUs) askOthers(node, membership, out);
 }
 
-/** Probes the next member of the round. Each comes once a round; the dead are left out, the suspect are not. */
+/** Probes the next member of the round. Dead members are skipped, but suspects are probed. */
 function beginProbe(node: Node, membership: Membership, now: Now, out: Outbox): void {
   const { probe, table, score } = membership;
   const { probeUs, probeTimeoutUs, buddy } = node.config.parameters;
@@ -57,7 +57,7 @@ function beginProbe(node: Node, membership: Membership, now: Now, out: Outbox): 
   probe.isAcked = false;
   probe.nacksExpected = 0;
   probe.nacks = 0;
-  // A suspect hears at once that it is one, and can deny it.
+  // Lifeguard's buddy system: tell a suspect that it is suspected, so that it can refute immediately.
   const isToBeTold = buddy > 0 && table.stateAt(row) !== ALIVE;
   const body = takeUpdates(node, membership, MAX_PIGGYBACK, isToBeTold ? row : -1);
   probe.n = send(node, out, PING, probe.peer, body);
@@ -66,7 +66,7 @@ function beginProbe(node: Node, membership: Membership, now: Now, out: Outbox): 
 function nextOfRound(node: Node, { probe, table, isLeaving }: Membership): number {
   const others = table.count - 1;
   if (isLeaving) return -1;
-  // The rest of this round and all of the next: whoever is dead may come last in one and first in the other.
+  // Search up to two rounds, because the dead members may come last in one round and first in the next.
   for (let tries = 0; tries < 2 * others; tries++) {
     if (probe.turn >= others) probe.turn = 0;
     const row = table.takeTurn(probe.turn, probe.turn + drawBelow(node.random, others - probe.turn));
@@ -76,7 +76,7 @@ function nextOfRound(node: Node, { probe, table, isLeaving }: Membership): numbe
   return -1;
 }
 
-/** The member has not answered in time: others are asked to probe it. */
+/** Asks other members to probe a target that has not answered in time. */
 function askOthers(node: Node, membership: Membership, out: Outbox): void {
   const { probe } = membership;
   const { indirectProbes, nacks } = node.config.parameters;
@@ -99,11 +99,11 @@ function endProbe(node: Node, membership: Membership, now: Now, out: Outbox): vo
   membership.score = changeScore(membership.score, change, node.config.parameters.healthMax);
   table.noteProbe(row, PROBED_IN_VAIN);
   accuse(node, membership, now, out, row, table.incarnationAt(row), node.self);
-  // Not at its next turn but now, so that it can deny it: if it was this node that did not hear, its denial comes first.
+  // Notify the suspect now instead of at its next probe. If the fault was local, its refutation then arrives early.
   tellDoubted(node, membership, out, target);
 }
 
-/** Tells a member that is thought suspect or dead that it is: only it can deny it. */
+/** Tells a member that it is considered suspect or dead, because only the member itself can refute that. */
 export function tellDoubted(node: Node, membership: Membership, out: Outbox, peer: Peer): void {
   const { table } = membership;
   const row = table.find(peer);
@@ -122,7 +122,7 @@ export function onPing(node: Node, membership: Membership, now: Now, out: Outbox
   reply(node, out, envelope, ACK, takeUpdates(node, membership, MAX_PIGGYBACK, isToBeTold ? row : -1, true));
 }
 
-/** Whoever speaks and is thought suspect or dead is to hear it: only it can deny it. */
+/** Returns true if a member is suspect or dead. */
 export function isDoubted(table: MemberTable, row: number): boolean {
   const state = table.stateAt(row);
   return state !== ALIVE && state !== LEFT;
@@ -143,7 +143,7 @@ export function onAck(node: Node, membership: Membership, now: Now, out: Outbox,
     noteAnswer(node, membership, now, from);
 }
 
-/** The probed member is there: it says so itself, or another who has heard it. */
+/** Records a direct or indirect ACK for the current probe. */
 function noteAnswer(node: Node, membership: Membership, now: Now, from: Peer): void {
   const { probe, table } = membership;
   const { probeTimeoutUs, healthMax } = node.config.parameters;
@@ -177,7 +177,7 @@ export function onPingReq(
   const { probeTimeoutUs, probeUs, nacks } = node.config.parameters;
   const nackUs = nacks > 0 ? now.monoUs + Math.floor((probeTimeoutUs * NACK_AFTER_PERCENT) / 100) : NEVER_US;
   relays.push({ origin: from, originBoot, n, target, nackUs, untilUs: now.monoUs + probeUs });
-  // Who was asked late may know that the target is a member no more: then it only says that it has heard nothing.
+  // The target may already have been removed here. The requester then gets only a NACK.
   if (membership.table.find(target) < 0) return;
   const updates = takeUpdates(node, membership, MAX_PIGGYBACK, -1, false);
   out.send(PING, node.self, target, from, originBoot, n, 1, updates);
@@ -189,7 +189,7 @@ export function onNack(node: Node, { probe }: Membership, envelope: Envelope): v
   else countRefusal(node, REFUSAL_LATE);
 }
 
-/** An answer to a probe that was made for another goes to that other. */
+/** Forwards the ACK of an indirect probe to the member that requested the probe. */
 function passOn(node: Node, { relays }: Membership, out: Outbox, envelope: Envelope): void {
   const { from, origin, originBoot, n } = envelope;
   const place = relays.findIndex(

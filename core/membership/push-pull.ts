@@ -16,23 +16,23 @@ import { drawMembers } from './members.ts';
 import { isDoubted } from './probe.ts';
 import { send } from '../base/send.ts';
 
-/** Up to so many members tables are compared at the basic rate; with more, ever more rarely. */
+/** Up to 2^5 members, tables are synced at the base interval. Larger clusters sync less often. */
 const UNSCALED_LOG2 = 5;
 
-/** How many times the basic interval lies between two comparisons: ⌈log2 N − 5⌉ + 1 above 32 members (R5.2-2). */
+/** Returns the multiplier for the sync interval: ⌈log2 N − 5⌉ + 1 above 32 members (R5.2-2). */
 export function pushPullScale(members: number): number {
   return Math.max(0, log2Ceiling(members) - UNSCALED_LOG2) + 1;
 }
 
-/** So long before an admission runs out others are asked whether it was renewed. */
+/** This long before a certificate expires, the node asks other members whether it was renewed. */
 const LAST_CALL_US = 5_000_000;
 
-/** How many are asked at once by a node that knows nobody. */
+/** The number of contacts that an isolated node asks at once. */
 const JOIN_ASKS = 3;
-/** The time between two attempts doubles so often. */
+/** The maximum number of times that the join backoff doubles. */
 const MOST_DOUBLINGS = 3;
 
-/** Asks some of those whom the node was told of, or knew before, for the members of the cluster. */
+/** Asks a few seeds or remembered members for their member tables, with exponential backoff. */
 export function joinCluster(node: Node, membership: Membership, now: Now, out: Outbox): void {
   const known = acquaintancesOf(node);
   const { joinUs } = node.config.parameters;
@@ -49,7 +49,7 @@ export function joinCluster(node: Node, membership: Membership, now: Now, out: O
   membership.joinTries++;
 }
 
-/** Those whom it was told of, and those whom it knew when it was last up. */
+/** Returns the configured seeds and the members remembered from the previous boot. */
 export function acquaintancesOf(node: Node): Peer[] {
   const peers: Peer[] = [];
   for (const { peer } of node.config.seeds) if (peer !== null && peer !== node.self) peers.push(peer);
@@ -69,7 +69,7 @@ export function onPushPullAlarm(node: Node, membership: Membership, now: Now, ou
   const usualUs = syncUs * pushPullScale(table.liveCount);
   const restUs = queue.restUs === 0 ? usualUs : Math.min(queue.restUs, usualUs);
   queue.restUs = 2 * restUs < usualUs ? 2 * restUs : 0;
-  // Before an admission runs out tables are compared once more: gossip may have missed that it was renewed.
+  // Sync once more before a certificate expires, because gossip may have missed its renewal.
   const lastCallUs = table.nextExpiryWallUs - LAST_CALL_US - now.wallUs;
   membership.nextSyncUs = now.monoUs + (lastCallUs > 0 ? Math.min(restUs, lastCallUs) : restUs);
   if (membership.isLeaving) return;
@@ -81,7 +81,7 @@ export function onPushPullAlarm(node: Node, membership: Membership, now: Now, ou
   for (const peer of findLeftSeeds(node, membership)) askMembers(node, membership, out, peer);
 }
 
-/** Where no seed is there, one that has left may be back, and know nobody whom it could ask. */
+/** Returns the seeds that have left, if no seed is live. Such a seed may have returned without knowing any member. */
 function findLeftSeeds({ config }: Node, { table }: Membership): Peer[] {
   const rows = config.seeds
     .map(({ peer }) => (peer === null ? -1 : table.find(peer)))
@@ -90,7 +90,7 @@ function findLeftSeeds({ config }: Node, { table }: Membership): Peer[] {
   return rows.filter((row) => table.stateAt(row) === LEFT).map((row) => table.peerAt(row));
 }
 
-/** A few of the live members whose admission runs out: they know best whether it was renewed. */
+/** Returns a few live members whose certificates are about to expire. They are the best source for a renewal. */
 function findExpiring({ table }: Membership, now: Now): Peer[] {
   const expiring: Peer[] = [];
   if (table.nextExpiryWallUs > now.wallUs + LAST_CALL_US) return expiring;
@@ -100,7 +100,7 @@ function findExpiring({ table }: Membership, now: Now): Peer[] {
   return expiring;
 }
 
-/** One of those who are thought dead, or of whom the node was told and that it does not see: a cut may have healed. */
+/** Picks a random dead member or missing contact to sync with, in case a network partition has healed. */
 function drawLost(node: Node, { table, departed }: Membership): Peer | null {
   const lost = acquaintancesOf(node).filter((peer) => table.find(peer) < 0);
   for (const { peer } of departed) if (table.stateAt(table.find(peer)) === DEAD) lost.push(peer);
@@ -108,8 +108,8 @@ function drawLost(node: Node, { table, departed }: Membership): Peer | null {
 }
 
 /**
- * Somebody speaks as a member does, and this node does not know it: it may itself have just come back, and have missed who
- * came. So it asks, now and then; who is a member answers with its certificate.
+ * Asks an unknown sender for its table, subject to a rate limit. This node may have missed the sender's join, and a
+ * real member replies with its certificate.
  */
 export function askStranger(node: Node, membership: Membership, now: Now, out: Outbox, from: Peer): void {
   if (now.monoUs < membership.nextStrangerUs || membership.isLeaving) return;
@@ -128,7 +128,7 @@ function askMembers(node: Node, membership: Membership, out: Outbox, to: Peer): 
   send(node, out, FIND_MEMBERS, to, body);
 }
 
-/** Another asks who is here. Where both tables are equal there is nothing to be said. */
+/** Handles a table sync request. There is no reply if the checksums match. */
 export function onFindMembers(
   node: Node,
   membership: Membership,
@@ -146,13 +146,12 @@ export function onFindMembers(
   hearOf(node, membership, now, out, own, envelope.from);
   const row = table.find(own.peer);
   if (row >= 0) table.see(row, now.monoUs, envelope.originBoot);
-  // Who is refused as a member is told nothing.
+  // A sender that was not admitted gets no information.
   if (row < 0) return;
-  // The sums do not tell suspects from others: one that asks hears that it is one.
+  // The checksum does not distinguish suspect from alive, so a suspected sender gets the table anyway.
   const isSame = table.liveHigh === liveHigh && table.liveLow === liveLow;
   if (isSame && !isDoubted(table, row)) return;
-  // When thousands start at once and gossip has no room, tables are not sent back: each would receive the same one many
-  // times.
+  // During a mass start with a full gossip queue, do not request the table back, since most replies would be identical.
   const wantsBack = membership.queue.restUs === 0 || hasRoom(node, membership);
   sendTable(node, membership, out, envelope.from, wantsBack);
 }
@@ -168,7 +167,7 @@ export function onMembers(
   const { table } = membership;
   const { from } = envelope;
   if (table.find(from) < 0 && !acquaintancesOf(node).includes(from)) {
-    // Whoever is not known is heard on others when its own certificate has been seen.
+    // Accept rows from an unknown sender only after verifying its own certificate.
     const own = rows.find(({ peer, state }) => peer === from && state === ALIVE);
     if (own !== undefined) hearOf(node, membership, now, out, own, from);
     if (table.find(from) < 0) {
@@ -178,19 +177,19 @@ export function onMembers(
   }
   const wasAlone = table.liveCount < 2;
   hearTable(node, membership, now, out, rows, from);
-  // A newcomer has nothing to tell but itself.
+  // A new member only needs to gossip about itself, because the others already know the rest.
   if (wasAlone) membership.queue.keepOnly(node.self);
   const isSame = table.liveHigh === liveHigh && table.liveLow === liveLow;
   if (isLast) {
     membership.isTold = true;
     rememberMembers(node, membership, out);
-    // All may have been admitted again by operators of whom this node has never heard.
+    // The sender was not admitted here. Operators that this node does not know may have readmitted all members.
     if (table.find(from) < 0) node.hooks.onUnknownOperators(node, now, out, from);
   }
   if (isLast && wantsBack && !isSame) sendTable(node, membership, out, from, false);
 }
 
-/** Takes in what another has in its table. */
+/** Merges another member's table. */
 function hearTable(
   node: Node,
   membership: Membership,
@@ -204,20 +203,19 @@ function hearTable(
   let isAnyAccused = false;
   let next = 0;
   for (const told of rows) {
-    // A table that was learnt from one other table has the same order and the same values, so compare the next row
-    // first.
+    // Fast path: a table that was copied from the sender has the same rows in the same order.
     if (next < table.count && table.saidAt(next) === told) next++;
     else if (told.state === ALIVE) next = hearOf(node, membership, now, out, told, from) + 1;
     else isAnyAccused = true;
   }
-  // Accusations come last: by then those who make them are known.
+  // Merge suspicions last, when the accusers are already in the table.
   if (!isAnyAccused) return;
   for (const told of rows)
     if (told.state !== ALIVE && hearOf(node, membership, now, out, told, from) < 0)
       node.hooks.onAbsent(node, told.peer, told.types);
 }
 
-/** Sends all rows, the departed too: whoever is wrongly among those can deny it. */
+/** Sends the whole table. Dead and departed members are included, so that they can refute a wrong state. */
 function sendTable(node: Node, membership: Membership, out: Outbox, to: Peer, wantsBack: boolean): void {
   const { table } = membership;
   const n = node.nextN++;

@@ -14,7 +14,7 @@ import type { Membership } from './membership-state.ts';
 import { confirmationsNeeded, suspicionLastsUs, suspicionTimeoutUs } from './suspicion.ts';
 import { spread, spreadNewcomer, suspicionOf, endSuspicion, forgetOldest, changed } from './updates.ts';
 
-/** Takes in what another member, `speaker`, says of one. Returns the row of that one, or −1: it is no member. */
+/** Merges one update that `speaker` sent. Returns the row of its subject, or −1 if the subject is not a member. */
 export function hearOf(
   node: Node,
   membership: Membership,
@@ -33,12 +33,12 @@ export function hearOf(
   }
   let row = table.find(told.peer);
   if (row < 0) {
-    // Of one who was never here nothing need be remembered.
+    // Ignore the death or departure of an unknown member.
     if (!isLiveState(told.state)) return -1;
     row = addMember(node, membership, now, out, told);
     if (row < 0) return -1;
   }
-  // There is no limit for what a member says of itself: it may have had to deny lies that this node never heard.
+  // A member's own updates may jump by any amount, because it may have refuted forgeries that this node never saw.
   const isTooHigh = told.incarnation > table.incarnationAt(row) + MAX_LEAP;
   if (isTooHigh && told.peer !== speaker) countRefusal(node, REFUSAL_MALFORMED);
   else hearState(node, membership, now, out, row, told);
@@ -57,7 +57,7 @@ function hearState(
   const { table } = membership;
   const incarnation = table.incarnationAt(row);
   const isAccused = told.state === SUSPECT || told.state === DEAD;
-  // Who has left does not deny it: whoever has heard that it went says so again.
+  // A member that has left cannot refute a suspicion, so gossip its departure again on its behalf.
   if (isAccused && table.stateAt(row) === LEFT && told.incarnation <= incarnation)
     spread(node, membership, now, told.peer, told.peer, membership.queue.drop(told.peer));
   else if (isAccused) accuse(node, membership, now, out, row, told.incarnation, told.from ?? NOBODY);
@@ -66,12 +66,12 @@ function hearState(
   else depart(node, membership, now, out, row, told.incarnation, LEFT);
 }
 
-/** Adds a member that is not known yet, as alive. Returns its row, or −1: it is not admitted, or there is no room. */
+/** Adds an unknown member as alive. Returns its row, or −1 if it is not admitted or the table is full. */
 export function addMember(node: Node, membership: Membership, now: Now, out: Outbox, told: Member): number {
   const { table, departed } = membership;
   const { peer, types, certificate } = told;
   const isFull = table.count >= node.config.parameters.maxMembers;
-  // A stranger becomes a member by a certificate of its admission (R5.1-2).
+  // A new member needs a valid admission certificate (R5.1-2).
   if (!isAdmitted(node.pure, node.config.genesis, certificate, peer, now)) {
     countRefusal(node, REFUSAL_UNADMITTED);
     return -1;
@@ -89,7 +89,7 @@ export function addMember(node: Node, membership: Membership, now: Now, out: Out
   return row;
 }
 
-/** Whoever knew of nobody to ask, or to tell, has somebody now. */
+/** Restarts the sync and gossip timers, which stop while a node is alone. */
 function resumeTalking(node: Node, membership: Membership, now: Now): void {
   const { syncUs, gossipUs } = node.config.parameters;
   if (membership.nextSyncUs === NEVER_US) membership.nextSyncUs = now.monoUs + syncUs;
@@ -98,8 +98,8 @@ function resumeTalking(node: Node, membership: Membership, now: Now): void {
 }
 
 /**
- * Says that a member is suspect, at `incarnation`, on the word of `from`: this node itself, or another whose rumour it
- * heard; a rumour of death is no more than that. A second accuser confirms the first.
+ * Marks a member as suspect on the report of `from`, which may be this node. A report of death also counts only as a
+ * suspicion. A further accuser confirms an existing suspicion.
  */
 export function accuse(
   node: Node,
@@ -140,7 +140,7 @@ export function accuse(
   changed(node, membership, peer, table.typesAt(row), state, SUSPECT, now, out);
 }
 
-/** Only a live member's word counts, and not of itself. */
+/** Only a live member other than the suspect counts as an accuser. */
 function isAccuser({ table }: Membership, peer: Peer, from: Peer): boolean {
   if (from === peer || from === NOBODY) return false;
   const row = table.find(from);
@@ -165,21 +165,21 @@ function beginSuspicion(node: Node, membership: Membership, now: Now, peer: Peer
   });
 }
 
-/** Another says the same: the time that is left shrinks, and the word goes round, as long as more are needed. */
+/** Records a confirmation: shortens the timeout and gossips it, until there are enough confirmations. */
 function confirm(node: Node, membership: Membership, now: Now, peer: Peer, accuser: Peer): void {
   const suspicion = suspicionOf(membership, peer);
   if (suspicion === undefined || accuser === NOBODY) return;
   const { accusers, needed, startUs, leastUs, mostUs } = suspicion;
   if (accusers.length > needed || accusers.includes(accuser)) return;
   accusers.push(accuser);
-  // Who was cut off may hear all accusers at once, long after the first: the accused must still have time to deny it.
+  // After a partition, all confirmations may arrive at once and late. The suspect must still get time to refute.
   const graceUs = now.monoUs + node.config.parameters.probeTimeoutUs;
   const lastsUs = suspicionLastsUs(accusers.length - 1, needed, leastUs, mostUs);
   suspicion.dueUs = Math.min(suspicion.dueUs, Math.max(startUs + lastsUs, graceUs));
   spread(node, membership, now, peer, accuser);
 }
 
-/** Those who accuse a member, for the observer. */
+/** Formats accusers for a note to the observer. */
 function namesOf(...accusers: readonly Peer[]): RejectedCandidate[] {
   return accusers.filter((peer) => peer !== NOBODY).map((peer) => ({ peer, cluster: '', reason: 0 }));
 }
@@ -192,7 +192,7 @@ export function declareDead(node: Node, membership: Membership, now: Now, out: O
   depart(node, membership, now, out, row, membership.table.incarnationAt(row), DEAD);
 }
 
-/** A member is gone, for good or until it says otherwise. */
+/** Marks a member as dead or left, and gossips the change. */
 function depart(
   node: Node,
   membership: Membership,
@@ -214,14 +214,14 @@ function depart(
       beginOutage(membership.outages, peer, seenUs === 0 ? now.monoUs : seenUs, table.bootAt(row));
   }
   if (state === LEFT) note(node, out, null, NOTE_LEFT, peer);
-  // Alone again: it asks whomever it knew.
+  // The node is alone again, so it soon contacts the members that it used to know.
   if (table.liveCount < 2) membership.nextSyncUs = now.monoUs + node.config.parameters.joinUs;
   membership.queue.drop(peer);
   spread(node, membership, now, peer, state === DEAD ? node.self : peer);
   changed(node, membership, peer, table.typesAt(row), before, state, now, out);
 }
 
-/** A member says that it is alive, above all that was said of it. */
+/** Applies an ALIVE update with a higher incarnation. */
 function revive(node: Node, membership: Membership, now: Now, out: Outbox, row: number, told: Member): void {
   const { peer, types } = told;
   const { table } = membership;
@@ -232,10 +232,10 @@ function revive(node: Node, membership: Membership, now: Now, out: Outbox, row: 
   const said = { ...told, from: null, certificate: table.certificateAt(row) };
   table.revive(row, node.pure.rank(peer), node.pure.once(memberShape, said));
   const isNew = membership.queue.drop(peer);
-  // Whoever came while it was away has never heard of it.
+  // Include the certificate of a returning member, because nodes that joined during its absence do not know it.
   spread(node, membership, now, peer, peer, isNew || !isLiveState(before));
   if (before !== ALIVE) changed(node, membership, peer, types, before, ALIVE, now, out);
-  // It has started with other roles before anybody missed it: in these it is new.
+  // The member restarted with different roles before it was declared dead, so report it as new.
   if (hasOtherRoles && isLiveState(before)) changed(node, membership, peer, types, null, ALIVE, now, out);
 }
 

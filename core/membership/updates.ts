@@ -9,7 +9,7 @@ import { MemberTable } from './member-table.ts';
 import type { Membership } from './membership-state.ts';
 import type { Suspicion } from './suspicion.ts';
 
-/** What is said of a member; with its certificate, where whoever hears it may not know it. */
+/** Builds the update for a row. Set `isCertified` to include the certificate for receivers that may lack it. */
 export function memberAt(table: MemberTable, row: number, from: Peer | null, isCertified: boolean): Member {
   if (isCertified && from === null && table.stateAt(row) === ALIVE) return table.saidAt(row);
   return {
@@ -23,12 +23,11 @@ export function memberAt(table: MemberTable, row: number, from: Peer | null, isC
   };
 }
 
-/** What a node says of itself. */
 export function ownMember({ table }: Membership): Member {
   return memberAt(table, 0, null, true);
 }
 
-/** Who is to be named as saying what is thought of a member: whoever accused it first, this node itself of the dead. */
+/** Returns the accuser to name in an update: the first accuser of a suspect, or this node for a dead member. */
 export function sayerOf(node: Node, membership: Membership, row: number): Peer | null {
   const state = membership.table.stateAt(row);
   if (state === DEAD) return node.self;
@@ -36,7 +35,7 @@ export function sayerOf(node: Node, membership: Membership, row: number): Peer |
   return suspicionOf(membership, membership.table.peerAt(row))?.accusers[0] ?? node.self;
 }
 
-/** Passes on what is thought of a peer now, as `from` says. */
+/** Queues the current state of a peer for gossip, attributed to `from`. */
 export function spread(
   node: Node,
   membership: Membership,
@@ -50,10 +49,7 @@ export function spread(
     membership.nextGossipUs = now.monoUs + node.config.parameters.gossipUs;
 }
 
-/**
- * Passes on that somebody new is there. When thousands start at once they are more than gossip can carry: those for whom there is no room
- * are found by comparing tables, soon, and then ever more rarely.
- */
+/** Gossips a new member. If a mass start has filled the queue, it schedules early table syncs with backoff instead. */
 export function spreadNewcomer(node: Node, membership: Membership, now: Now, peer: Peer): void {
   if (hasRoom(node, membership)) {
     spread(node, membership, now, peer, peer, true);
@@ -64,7 +60,7 @@ export function spreadNewcomer(node: Node, membership: Membership, now: Now, pee
   membership.nextSyncUs = Math.min(membership.nextSyncUs, now.monoUs + joinUs);
 }
 
-/** Whether the node can pass on that somebody new is there. */
+/** Returns true if the gossip queue has room for another new member. */
 export function hasRoom(node: Node, { queue }: Membership): boolean {
   return queue.size < node.config.parameters.maxNewcomers;
 }
@@ -82,7 +78,7 @@ export function forgetOldest(node: Node, membership: Membership): void {
   forget(node, membership, membership.departed.shift()!.peer);
 }
 
-/** Takes a member out of the table, and what is to be said of it out of the queue. */
+/** Removes a member from the table and from the gossip queue. */
 export function forget(node: Node, membership: Membership, peer: Peer): void {
   const { table, probe } = membership;
   const turn = table.remove(table.find(peer), node.pure.rank(peer));
@@ -113,7 +109,7 @@ function listIndexNodes(node: Node, membership: Membership, peer: Peer, isLive: 
   indexNodes.sort((left, right) => node.pure.rank(left) - node.pure.rank(right));
 }
 
-/** This node has said that it is alive, above what was said of it. */
+/** Gossips this node's refutation and reports it to the observer. */
 export function denied(node: Node, membership: Membership, now: Now, out: Outbox): void {
   const isNew = membership.queue.drop(node.self);
   spread(node, membership, now, node.self, node.self, isNew);

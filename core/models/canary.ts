@@ -1,3 +1,7 @@
+/**
+ * Elects the canary that tries a new version first (R7.2-1): the lowest-ranked node that runs the model and can host
+ * the version. Nodes are polled explicitly, because holding a copy does not imply running it, or the reverse.
+ */
 import { reply, send } from '../base/send.ts';
 import type { Envelope, Outbox } from '../kernel/envelope.ts';
 import type { Now } from '../kernel/time.ts';
@@ -10,19 +14,13 @@ import { entryOf, MOST_POLLED, type Current, type ModelHost } from './model-stat
 import { isCrowdedOut } from './next-pull.ts';
 import type { Node } from './node.ts';
 
-/**
- * Who tries a new version first (R7.2-1): of those that run the model and can take the version, the one of the lowest rank. To have a
- * copy says nothing of that: a publisher's node or a bridge may have one and not run it, and who runs it may not be allowed to hand it out.
- */
+/** The time to wait for poll replies. */
 
 const POLL_US = 2_000_000;
-/**
- * While a node waits for another one to try first, it asks this often whether that one is still there and still runs
- * the model.
- */
+/** The interval at which a waiting node repeats the poll, in case the canary has failed or dropped the model. */
 const POLL_AGAIN_US = 30_000_000;
 
-/** If those who go before it say nothing for too long, the next one tries. */
+/** Returns true if this node should try the version now. If earlier candidates give no verdict in time, the next one tries. */
 export function isOwnTurn(
   node: Node,
   now: Now,
@@ -36,7 +34,7 @@ export function isOwnTurn(
   if (!isNew && (!current.isOvertaken || now.monoUs >= current.waitUntilUs)) return true;
   if (isNew || now.monoUs >= current.pollUntilUs + POLL_AGAIN_US) {
     const others = liveMembersOf(node, 'compute').filter((peer) => peer !== node.self);
-    // Who is alone goes first, until others are there to be asked.
+    // A lone compute node is the canary.
     if (others.length === 0) return true;
     current.pollFor = target;
     current.pollUntilUs = now.monoUs + POLL_US;
@@ -55,11 +53,11 @@ export function onFindCanary(node: Node, host: ModelHost, out: Outbox, envelope:
   reply(node, out, envelope, CANARY, body);
 }
 
-/** Whether to wait for this node. Who has yet to hear of the version says so, too: it is asked again. */
+/** Returns true if others should wait for this node. A node that does not know the version yet says yes, and is polled again. */
 function isWilling(node: Node, host: ModelHost, model: string, id: string): boolean {
   const current = host.currents.get(model);
   if (current === undefined || current.id === '') return false;
-  // The version has been tried, and the verdict will reach whoever asks.
+  // This node has finished the trial, so the caller only needs to wait for the verdict.
   if (host.registry.verdicts.has(id) || host.signing?.terms.id === id) return true;
   if (current.id === id) return current.isTrial;
   const entry = entryOf(host, id);
@@ -72,12 +70,12 @@ function isWilling(node: Node, host: ModelHost, model: string, id: string): bool
 export function onCanary(node: Node, host: ModelHost, { from, body }: Envelope): void {
   const { model, id, isWilling } = body as Canary;
   const current = host.currents.get(model);
-  // Who has been told to update since it asked waits for nobody.
+  // A node that has since received an update command does not wait.
   if (!isWilling || current === undefined || current.pollFor !== id || current.waitUntilUs === 0) return;
   if (node.pure.rank(from) >= node.pure.rank(node.self)) return;
   current.isOvertaken = true;
   if (current.ahead.includes(from) || current.ahead.length >= MOST_POLLED) return;
-  // Each of them is given its time, or all would try at once when the first is passed over.
+  // Wait once per earlier candidate, or all nodes would try at once when the first one times out.
   if (current.ahead.length > 0) current.waitUntilUs += node.config.parameters.canaryWaitUs;
   current.ahead.push(from);
 }

@@ -1,3 +1,4 @@
+/** The operator's model commands: check, pull, update and remove. Each is answered when it completes. */
 import type { Now } from '../kernel/time.ts';
 import { isOrderedBy } from '../membership/affiliation.ts';
 import { replyAddressOf, replyTo } from '../base/reply-address.ts';
@@ -33,10 +34,8 @@ import { noteGone, noteRefused } from './model-notes.ts';
 import { createCurrent, isUsable, storeCurrent, targetOf } from './rollout.ts';
 import { isCrowdedOut } from './next-pull.ts';
 
-/** What whoever runs a node tells it to do with a model: the four verbs of §7.2, each answered when it has been done. */
-
 const RETRY_US = 1_000_000;
-/** Until those who keep another copy must have said so. */
+/** The time limit for other holders to confirm their copies during a removal. */
 const REMOVAL_US = 3_000_000;
 
 export function onModelOrder(node: Node, host: ModelHost, now: Now, out: Outbox, envelope: Envelope): void {
@@ -50,7 +49,7 @@ export function onModelOrder(node: Node, host: ModelHost, now: Now, out: Outbox,
   else have(node, host, now, out, envelope, model, order === ORDER_UPDATE);
 }
 
-/** Pull and update: the model is to be here, and up to date. */
+/** Handles the pull and update commands. */
 function have(
   node: Node,
   host: ModelHost,
@@ -66,7 +65,7 @@ function have(
     refuse(node, out, envelope, fault.code, fault.detail);
     return;
   }
-  // The later order holds: a removal that still waits would take away what this one is told to be there.
+  // The later command wins, so cancel a pending removal of the same model.
   if (host.removal?.name === model) {
     const detail = `${model} has been ordered again meanwhile`;
     replyTo(node, out, host.removal.owed, REFUSED, refusal(NO_ELIGIBLE_NODE, detail));
@@ -77,7 +76,7 @@ function have(
   current.isWanted = true;
   storeCurrent(node, out, model, current);
   if (isUpdate) {
-    // Whoever is told to update tries what is new itself.
+    // An update command makes this node try the new version without waiting for a canary.
     current.pollFor = stableOf(host, model)!;
     current.pollUntilUs = now.monoUs;
     current.isOvertaken = false;
@@ -119,13 +118,13 @@ function findFault(
     : null;
 }
 
-/** Whether a node has nothing of a model, and knows of no version that it may run. */
+/** Returns true if the node runs no version of the model and knows none that it may run. */
 function isWithout(node: Node, host: ModelHost, model: string, now: Now): boolean {
   const current = host.currents.get(model) ?? createCurrent();
   return current.id === '' && targetOf(node, host, model, current, now) === null;
 }
 
-/** Answers the orders that have been carried out, or cannot be. */
+/** Replies to the pending commands that have completed or failed. */
 export function settleOrders(node: Node, host: ModelHost, now: Now, out: Outbox): void {
   for (const waiting of host.waiting.slice()) {
     const { owed, order, name } = waiting;
@@ -177,7 +176,10 @@ export function stateOf(host: ModelHost, model: string): ModelState {
   };
 }
 
-/** R7.2-1: the last copy that a region is promised stays. Who is asked keeps its own for longer than this takes. */
+/**
+ * Removes a model, unless this is the last copy in a region that is guaranteed one (R7.2-1). Holders that confirm a
+ * copy promise to keep it for longer than the removal takes.
+ */
 function remove(node: Node, host: ModelHost, now: Now, out: Outbox, envelope: Envelope, model: string): void {
   const current = host.currents.get(model);
   // A node that runs no version may still store one for its region.
@@ -209,11 +211,11 @@ function remove(node: Node, host: ModelHost, now: Now, out: Outbox, envelope: En
     if (to !== node.self) send(node, out, FIND_HOLDERS, to, body);
 }
 
-/** Somebody keeps a copy: where every region that is promised one has one, this one may go. */
+/** Handles a holder's promise to keep its copy, and completes the removal once all guaranteed regions are covered. */
 export function onKeeper(node: Node, host: ModelHost, out: Outbox, envelope: Envelope): void {
   const { removal } = host;
   const { id, keeps, region } = envelope.body as Holder;
-  // Answers to an earlier boot are about an earlier removal.
+  // A reply to an earlier boot belongs to an earlier removal.
   if (removal === null || !keeps || removal.id !== id || envelope.originBoot !== node.bootCount) return;
   removal.open = removal.open.filter((promised) => !coversRegion(promised, region));
   if (removal.open.length > 0) return;
@@ -239,7 +241,7 @@ function drop(node: Node, host: ModelHost, out: Outbox, model: string, current: 
   current.isTrial = false;
   current.id = '';
   current.previous = '';
-  // If it is installed again, who goes first is asked anew.
+  // A later installation must hold a new canary poll.
   current.pollFor = '';
   storeCurrent(node, out, model, current);
   if (host.pull !== null && entryOf(host, host.pull.id)?.name === model)

@@ -16,20 +16,20 @@ import {
   type VerdictTerms,
 } from '../schema/model-documents.ts';
 
-/** A document says what it is before what it says: no signature can be taken for one under another sort. */
+/** The hash includes the document type, so a signature is never valid for a document of another type. */
 function hasherOf<T>(sort: string, shape: Shape): (pure: Pure, terms: T) => string {
   const signed = record({ sort: text(16), terms: shape });
   return (pure, terms) => hashDocument(pure, signed, { sort, terms });
 }
 
-/** What a version is called by, and its publisher signs. */
+/** Returns the id of a version, which its publisher signs. */
 export const idOfEntry = hasherOf<EntryTerms>('entry', entryTermsShape);
 export const channelHash = hasherOf<ChannelTerms>('channel', channelTermsShape);
 export const withdrawalHash = hasherOf<RevocationTerms>('withdrawal', revocationTermsShape);
 export const verdictHash = hasherOf<VerdictTerms>('verdict', verdictTermsShape);
 export const hashOfPage = hasherOf<Page>('page', pageShape);
 
-/** The lists of a version's chunk hashes. */
+/** Splits a version's chunk hashes into pages. */
 export function pagesOf(hashes: readonly string[]): Page[] {
   const pages: Page[] = [];
   for (let from = 0; from < hashes.length; from += MAX_PAGE)
@@ -37,7 +37,7 @@ export function pagesOf(hashes: readonly string[]): Page[] {
   return pages;
 }
 
-/** What is wrong with the terms of an entry, or null. */
+/** Returns the reason why an entry is invalid, or null. */
 export function findEntryFault(terms: EntryTerms): string | null {
   const { name, sizeBytes, chunkBytes, pages, regions } = terms;
   if (name === '') return 'a model must have a name';

@@ -10,24 +10,24 @@ import { entryOf, LEAVING, LOADED, LOADING, type Current, type ModelHost } from 
 import { planLoad, reservableBytes, type Reservation } from './reservations.ts';
 import { send } from '../base/send.ts';
 
-/** After a load that has failed the next one waits for so long, then for twice as long each time, up to the most. */
+/** The initial and maximum delay of the exponential backoff after a failed load. */
 const FIRST_REST_US = 2_000_000;
 const MOST_REST_US = 600_000_000;
 
-/** What is in the accelerator's memory (R7.2-3): reserved before it is loaded, free when the accelerator has said so. */
+/** Returns true if a version is in the accelerator's memory (R7.2-3). */
 
 export function isLoaded(host: ModelHost, id: string): boolean {
   return host.loads.some((load) => load.id === id && load.state === LOADED);
 }
 
-/** Whether a version could not be loaded, and is not to be tried again yet. */
+/** Returns true during the backoff after a failed load. */
 export function isResting({ setbacks }: ModelHost, id: string, now: Now): boolean {
   return now.monoUs < (setbacks.get(id)?.untilUs ?? 0);
 }
 
 const NONE: readonly string[] = [];
 
-/** Sees to it that a version is loaded, or will be; unloads others that are neither at work nor spared, the least recently used first. */
+/** Starts loading a version if needed. To make room it evicts idle versions that are not `spared`, least recently used first. */
 export function wantLoaded(
   node: Node,
   host: ModelHost,
@@ -51,12 +51,12 @@ export function wantLoaded(
 }
 
 /**
- * Loads what is to run before any request asks for it. Models that do not fit together would unload one another without end: so it takes the
- * place of another model only to be tried, and only of one that is not on trial itself and that no request waits for.
+ * Loads a version before any request needs it. Models that do not fit together would evict each other forever, so only
+ * a version on trial may evict, and only a model that is neither on trial nor needed by a job.
  */
 export function preload(node: Node, host: ModelHost, now: Now, out: Outbox, { id, isTrial }: Current): void {
   const isTried = (other: Current): boolean => other.isTrial && !isLoaded(host, other.id);
-  // The room that is free may have been made for it.
+  // The free memory may have been cleared for a version on trial.
   if (!isTrial && [...host.currents.values()].some(isTried)) return;
   const isAskedFor = (name: string): boolean =>
     node.compute?.jobs.some(({ want }) => want.model === name) === true;
@@ -66,7 +66,7 @@ export function preload(node: Node, host: ModelHost, now: Now, out: Outbox, { id
   wantLoaded(node, host, now, out, id, spared);
 }
 
-/** Whether a version could be loaded if nothing were at work. */
+/** Returns true if this much memory would be available after evicting all unpinned models. */
 export function wouldFit(node: Node, neededBytes: number): boolean {
   return neededBytes + pinnedBytes(node) <= mostBytes(node);
 }
@@ -78,7 +78,7 @@ export function unload(node: Node, host: ModelHost, out: Outbox, id: string): vo
   send(node, out, UNLOAD_MODEL, ACCELERATOR, { id });
 }
 
-/** The accelerator has loaded a version, or has not. Why not, or '' */
+/** Handles the accelerator's reply to a load. Returns the error, or '' if there is none. */
 export function onModelLoaded(node: Node, host: ModelHost, now: Now, envelope: Envelope): string {
   const { id, error, isUnread } = envelope.body as ModelLoaded;
   const load = host.loads.find((one) => one.id === id && one.state === LOADING);
@@ -91,7 +91,7 @@ export function onModelLoaded(node: Node, host: ModelHost, now: Now, envelope: E
     host.setbacks.delete(id);
   } else {
     host.loads.splice(host.loads.indexOf(load), 1);
-    // What the disk has lost is fetched anew, and is another matter then.
+    // Unreadable chunks are fetched again, so this failure needs no backoff.
     if (isUnread) return error;
     const tries = (host.setbacks.get(id)?.tries ?? 0) + 1;
     const restUs = Math.min(MOST_REST_US, FIRST_REST_US * 2 ** Math.min(tries - 1, 20));
@@ -107,7 +107,7 @@ export function onModelUnloaded(node: Node, host: ModelHost, envelope: Envelope)
   else host.loads.splice(host.loads.indexOf(load), 1);
 }
 
-/** Whether jobs of a version are at work. */
+/** Returns true if a running job uses the version. */
 export function isAtWork(node: Node, id: string): boolean {
   return node.compute?.jobs.some((job) => job.isStarted && job.version === id) === true;
 }
@@ -126,7 +126,7 @@ function reservationsOf(node: Node, { loads }: ModelHost, spared = NONE): Reserv
   return reservations;
 }
 
-/** Models that the operator has put into memory for good. */
+/** Returns the memory of the models that the configuration pins. */
 function pinnedBytes({ config }: Node): number {
   let bytes = 0;
   for (const { name, requiredMemoryBytes } of config.models)

@@ -8,7 +8,7 @@ import { entryOf, keysInOrder, type Held, type ModelHost } from './model-state.t
 import { heldKey, modelRecordOf, type HeldRecord, type ModelRecord } from '../schema/model-record.ts';
 import { storeModels } from './model-store.ts';
 
-/** What lies on a node's disk of versions, and how it hands it out (R7.2-1). */
+/** Returns true if every chunk of a version is on the local disk. */
 
 export function isWhole(host: ModelHost, id: string): boolean {
   return host.held.get(id)?.isWhole === true;
@@ -18,7 +18,7 @@ export function refOfChunk(entry: ModelEntry, page: number, place: number, hash:
   return { hash, sizeBytes: chunkBytesAt(entry, page * MAX_PAGE + place), keyId: 0 };
 }
 
-/** Every chunk of a version that is here as a whole. */
+/** Returns references to all chunks of a complete local copy. */
 export function chunksOf(host: ModelHost, id: string): Ref[] {
   const entry = entryOf(host, id);
   const held = host.held.get(id);
@@ -28,7 +28,7 @@ export function chunksOf(host: ModelHost, id: string): Ref[] {
   );
 }
 
-/** Where there is nothing yet of a version, there is room for all of it. */
+/** Returns the local copy of a version, creating an empty one if needed. Its full size counts against the disk quota. */
 export function openHeld(host: ModelHost, id: string, entry: ModelEntry): Held {
   let held = host.held.get(id);
   if (held === undefined) {
@@ -38,7 +38,7 @@ export function openHeld(host: ModelHost, id: string, entry: ModelEntry): Held {
   return held;
 }
 
-/** Takes a list of chunks for true if it hashes to what the publisher has signed. */
+/** Accepts a page of chunk hashes if it matches the hash that the publisher signed. */
 export function takePage(
   node: Node,
   held: Held,
@@ -53,12 +53,12 @@ export function takePage(
   return true;
 }
 
-/** Whether the last chunk has come. */
+/** Returns true if all chunks have arrived. */
 export function completes(held: Held): boolean {
   return held.pages.every((page) => page !== null && page.count === page.hashes.hashes.length);
 }
 
-/** Writes down a list of chunks with those of them that are here; returns the number of the STORE. */
+/** Writes a page and its received chunks to disk. Returns the sequence number of the STORE. */
 export function storePage(
   node: Node,
   out: Outbox,
@@ -75,7 +75,7 @@ export function storePage(
   return storeModels(node, out, [{ key: heldKey(id, page), record: modelRecordOf({ held: record }) }]);
 }
 
-/** What the disk has kept of a version; what does not fit its entry is left out when that is known. */
+/** Restores a page from disk. `checkRestored` validates it later, once the entries are known. */
 export function restoreHeld(host: ModelHost, { id, page, hashes, chunks }: HeldRecord): void {
   let held = host.held.get(id);
   if (held === undefined) host.held.set(id, (held = { pages: [], isWhole: false }));
@@ -85,7 +85,7 @@ export function restoreHeld(host: ModelHost, { id, page, hashes, chunks }: HeldR
   held.pages[page] = { hashes, have, count: have.filter((one) => one).length };
 }
 
-/** Looks at what was restored: what hashes to nothing that a publisher has signed is not taken for a model. */
+/** Discards restored pages that do not match an entry signed by a publisher. */
 export function checkRestored(node: Node, host: ModelHost): void {
   for (const id of keysInOrder(host.held)) {
     const held = host.held.get(id)!;
@@ -103,7 +103,7 @@ export function checkRestored(node: Node, host: ModelHost): void {
   }
 }
 
-/** Erases a copy, or what there is of one. */
+/** Deletes a complete or partial copy. */
 export function eraseHeld(node: Node, host: ModelHost, out: Outbox, id: string): void {
   const held = host.held.get(id);
   if (held === undefined) return;
@@ -112,19 +112,19 @@ export function eraseHeld(node: Node, host: ModelHost, out: Outbox, id: string):
     record: null,
   }));
   host.held.delete(id);
-  // A bridge that computes may be fetching for others what it has left behind itself: it begins anew.
+  // A node that is both bridge and compute node may be relaying the version that it just dropped. That pull restarts.
   if (host.pull?.id === id) host.pull = null;
   storeModels(node, out, records);
 }
 
-/** What lies here of models, whole or not, and is on its way. */
+/** Returns the disk space reserved for models. A partial copy counts at its full size. */
 export function heldBytes(host: ModelHost): number {
   let bytes = 0;
   for (const id of host.held.keys()) bytes += entryOf(host, id)?.sizeBytes ?? 0;
   return bytes;
 }
 
-/** Whether this node may have a copy. */
+/** Returns true if the version's regions allow a copy on this node. */
 export function isAllowedHere(node: Node, entry: ModelEntry): boolean {
   return isRegionAllowed(entry.regions, node.config.manifest.region);
 }

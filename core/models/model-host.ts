@@ -36,9 +36,15 @@ import {
   onPullStored,
 } from './transfer.ts';
 
-/** Models on a node (§7), where publishers are known: on compute nodes, on bridges, which hand them on, and on gateways, which are asked for them. */
+/**
+ * Model distribution on compute nodes, bridges and gateways. This file dispatches messages and timers.
+ *
+ * `registry.ts` replicates the publishers' signed documents. A publisher uploads a version to one node (`upload.ts`).
+ * Other nodes download it (`transfer.ts`) from holders (`serving.ts`), across clusters through bridges (`relay.ts`).
+ * `rollout.ts` and `canary.ts` choose the version to run, `loading.ts` manages accelerator memory, and `commands.ts`
+ * handles operator commands.
+ */
 
-/** Takes over what the disk has kept. */
 export function restoreModel(node: Node, record: ModelRecord): void {
   const host = (node.models ??= createModelHost());
   const { registry } = host;
@@ -71,7 +77,7 @@ export function startModels(node: Node, now: Now, out: Outbox): void {
     storeCurrent(node, out, name, current);
   }
   for (const current of host.currents.values()) {
-    // What a crash or a rotten disk has taken is fetched anew.
+    // If a crash or disk corruption damaged the current version, fall back to the previous one and fetch it again.
     if (current.id !== '' && !isWhole(host, current.id)) {
       current.id = isWhole(host, current.previous) ? current.previous : '';
       current.previous = '';
@@ -83,7 +89,7 @@ export function startModels(node: Node, now: Now, out: Outbox): void {
   host.nextRoundUs = now.monoUs + 1 + drawBelow(node.random, 1 << 20);
 }
 
-/** False if the envelope is none for this node. */
+/** Dispatches a model message. Returns false if it does not apply to this node. */
 export function onModels(node: Node, now: Now, out: Outbox, envelope: Envelope): boolean {
   const host = node.models;
   if (host === null) return false;
@@ -131,7 +137,7 @@ export function onModels(node: Node, now: Now, out: Outbox, envelope: Envelope):
       return true;
     case kinds.MODEL_LOADED:
     case kinds.MODEL_UNLOADED:
-      // A peer that sends what only a device can say is not believed.
+      // Accept these replies only from the local accelerator, in the current boot.
       if (envelope.from !== ACCELERATOR || envelope.originBoot !== node.bootCount) return false;
       if (envelope.kind === kinds.MODEL_LOADED) onLoadEnded(node, host, now, out, envelope);
       else onModelUnloaded(node, host, envelope);
@@ -142,7 +148,7 @@ export function onModels(node: Node, now: Now, out: Outbox, envelope: Envelope):
   }
 }
 
-/** A version that cannot even be loaded has not proven itself; one that this disk has lost is fetched anew. */
+/** Handles a load result. A version on trial that fails to load gets a bad verdict; an unreadable one is fetched again. */
 function onLoadEnded(node: Node, host: ModelHost, now: Now, out: Outbox, envelope: Envelope): void {
   if (onModelLoaded(node, host, now, envelope) === '') return;
   const { id, isUnread } = envelope.body as ModelLoaded;
@@ -155,13 +161,13 @@ function onLoadEnded(node: Node, host: ModelHost, now: Now, out: Outbox, envelop
   if (isUnread) eraseHeld(node, host, out, id);
 }
 
-/** Records are written without waiting for them, but for what is pulled, and what publishers put here. */
+/** Handles the disk's reply. Only pulls and uploads wait for their writes. */
 export function onModelStored(node: Node, now: Now, out: Outbox, n: number, condition: number): void {
   const host = node.models!;
   if (!onPullStored(node, host, now, out, n, condition)) onStockStored(node, host, now, out, n, condition);
 }
 
-/** KEYS has signed a verdict. False if nobody waits for it any more. */
+/** Handles the signature for a verdict. Returns false if no verdict is waiting for it. */
 export function onModelSigned(node: Node, now: Now, out: Outbox, n: number, signature: string): boolean {
   return onVerdictSigned(node, node.models!, now, out, n, signature);
 }
@@ -183,13 +189,13 @@ export function nextModelsUs(node: Node): number {
   return host.removal === null ? nextUs : Math.min(nextUs, host.removal.untilUs);
 }
 
-/** Which version of a model a request is to run: '' one that is held for good, null none. */
+/** Returns the version to run for a model: '' for a pinned model, or null if the model is unavailable. */
 export function findVersion(node: Node, model: string, now: Now): string | null {
   if (node.config.installedModels.includes(model)) return '';
   return node.models === null ? null : versionFor(node, node.models, model, now);
 }
 
-/** Whether a job of a version can start; if not, the version will be loaded when there is room. */
+/** Returns true if the version is loaded. Otherwise it starts loading the version as soon as there is room. */
 export function isReadyToRun(node: Node, now: Now, out: Outbox, id: string): boolean {
   if (id === '') return true;
   const host = node.models!;
@@ -197,7 +203,7 @@ export function isReadyToRun(node: Node, now: Now, out: Outbox, id: string): boo
   return isLoaded(host, id);
 }
 
-/** How a job of a version has gone; what an accelerator has not done counts for nothing but a failure. */
+/** Records a job's result for the health check. A failed job contributes no time or tokens. */
 export function countJob(
   node: Node,
   id: string,
@@ -219,7 +225,7 @@ export function countJob(
 
 const NO_NAMES: readonly string[] = [];
 
-/** The models of a node that move, sorted: those that run here, and those of them that are loaded. */
+/** Returns the sorted names of the managed (unpinned) models that are installed here, and of those that are loaded. */
 export function movingModels(
   node: Node,
   now: Now,

@@ -12,16 +12,16 @@ import type { Node } from './node.ts';
 import { noteWhy } from '../base/send.ts';
 import { entryOf, type Current, type ModelHost, type ModelTally, type Pull } from './model-state.ts';
 
-/** What a node tells its observer of the models that it has, and why: nothing here changes what it does. */
+/** Explanatory notes about models for the observer. Nothing here affects the node's behaviour. */
 
-/** A version in words: its number, as its publisher gave it. */
+/** Returns a label for a version, using the publisher's version number if it is known. */
 export function nameVersion(host: ModelHost, id: string): string {
   if (id === '') return 'none';
   const entry = entryOf(host, id);
   return entry === null ? `version ${id.slice(0, 8)}` : `version ${entry.version}`;
 }
 
-/** Another version runs here; it is told before `current` changes. */
+/** Reports a switch to another version. Call it before changing `current`. */
 export function noteRuns(
   node: Node,
   host: ModelHost,
@@ -43,7 +43,7 @@ export function noteRuns(
   noteWhy(node, out, NOTE_MODEL_RUNS, name, judge, `${nameVersion(host, id)}${after}: ${reason}`);
 }
 
-/** What was on disk when the node started runs on. */
+/** Reports the version that was restored from disk at startup. */
 export function noteStarted(node: Node, host: ModelHost, out: Outbox, name: string): void {
   const { id, isTrial } = host.currents.get(name)!;
   if (id === '') return;
@@ -52,7 +52,7 @@ export function noteStarted(node: Node, host: ModelHost, out: Outbox, name: stri
   noteWhy(node, out, NOTE_MODEL_RUNS, name, node.self, why);
 }
 
-/** The node goes back to what ran before; it is told before `current` changes. */
+/** Reports a rollback. Call it before changing `current`. */
 export function noteBack(
   node: Node,
   host: ModelHost,
@@ -79,7 +79,7 @@ export function noteProven(
   noteWhy(node, out, NOTE_MODEL_PROVEN, name, node.self, `${nameVersion(host, id)}: ${figures}`);
 }
 
-/** How two versions have fared here, in words. */
+/** Describes the job statistics of the new and the previous version. */
 export function compareTallies(tried: ModelTally, before: ModelTally): string {
   const speak = ({ jobs, failures, us, readTokens, writtenTokens }: ModelTally): string => {
     const work = `${readTokens} tokens read and ${writtenTokens} written`;

@@ -26,7 +26,7 @@ import {
   type ModelEntry,
 } from '../schema/model-documents.ts';
 
-/** What a cluster knows of models: signed documents, of each sort at most MAX_TOLD; more are refused and counted. */
+/** The signed documents about models. Each table holds at most MAX_TOLD; further documents are rejected and counted. */
 export const registryShape = record({
   entries: table(versionId, shared(entryShape)),
   /** The pointer of each model's stable channel. */
@@ -38,44 +38,44 @@ export type Registry = Of<typeof registryShape>;
 
 const heldPageShape = record({
   hashes: shared(pageShape),
-  /** Which of them are here. */
+  /** One flag per chunk, set if the chunk is stored here. */
   have: list(flag, MAX_PAGE),
   count: integer,
 });
-/** What lies here of a version. */
+/** A complete or partial local copy of a version. */
 export const heldShape = record({
   pages: list(optional(heldPageShape), MAX_PAGES),
-  /** Whether every chunk is on disk: before, nobody is shown anything of it. */
+  /** True once every chunk is on disk. An incomplete copy is never served. */
   isWhole: flag,
 });
 export type Held = Of<typeof heldShape>;
 
-/** Others that are asked whether they go first, before a node tries something new. */
+/** The maximum number of nodes polled in a canary election. */
 export const MOST_POLLED = 64;
 
 export const currentShape = record({
-  /** What runs here; '' nothing yet. */
+  /** The running version, or '' if there is none. */
   id: versionId,
-  /** What ran before: it stays until the new one has proven itself. */
+  /** The previous version, kept for rollback until the new one has passed its trial. */
   previous: versionId,
-  /** Whether this node tries the version for its cluster, and since when. */
+  /** True while this node is the cluster's canary for the version. `sinceUs` is the start of the trial. */
   isTrial: flag,
   sinceUs: integer,
   isWanted: flag,
-  /** Who else may try what is new is asked first: until when answers are waited for, and whether anybody goes before this node. */
+  /** The canary poll: its deadline, its version, and whether another node goes first. */
   pollUntilUs: integer,
   pollFor: versionId,
   isOvertaken: flag,
-  /** Whoever goes before this node and says nothing is passed over then. */
+  /** The time at which this node stops waiting for the verdict of earlier candidates. */
   waitUntilUs: integer,
-  /** All who have said that they go before it. */
+  /** The willing candidates with a lower rank. */
   ahead: list(peer, MOST_POLLED),
-  /** The last version of which it was noted that the accelerator is too small for it. */
+  /** The last version that was reported as too large for the accelerator. */
   unfit: versionId,
 });
 export type Current = Of<typeof currentShape>;
 
-/** How the jobs of a version have gone here. */
+/** The job statistics of one version on this node. */
 export const tallyShape = record({
   jobs: integer,
   failures: integer,
@@ -101,19 +101,19 @@ export const loadStateShape = record({
 export type LoadState = Of<typeof loadStateShape>;
 const MAX_LOADS = 64;
 
-/** A version that the accelerator has not loaded: how often in a row, and until when nobody asks it again. */
+/** The backoff state after failed loads: the number of consecutive failures, and the time of the next attempt. */
 const setbackShape = record({ tries: integer, untilUs: integer });
 
 export const MAX_HOLDERS = 32;
-/** A chunk, or a list of chunks, that is on its way. */
+/** An outstanding request for a chunk or a page of chunk hashes. */
 const wantedShape = record({
   holder: peer,
   n: integer,
   page: integer,
-  /** −1 is written as MAX_PAGE: the list itself. */
+  /** The chunk's index in the page, or MAX_PAGE for the page itself. */
   place: upTo(MAX_PAGE),
   dueUs: integer,
-  /** The STORE that is under way; 0: it has not come yet. */
+  /** The sequence number of the pending STORE, or 0 if the data has not arrived yet. */
   storing: integer,
 });
 export type Wanted = Of<typeof wantedShape>;
@@ -121,30 +121,30 @@ export const pullShape = record({
   id: versionId,
   holders: list(record({ peer, busy: integer, given: integer }), MAX_HOLDERS),
   wanted: list(wantedShape, 16),
-  /** When to ask again who has it, and how often that has been in vain. */
+  /** The backoff state of the search for holders. */
   nextAskUs: integer,
   restUntilUs: integer,
   tries: integer,
 });
 export type Pull = Of<typeof pullShape>;
 
-/** A copy that is to go, if every region that is promised one keeps another. */
+/** A pending removal. It proceeds once every region that is guaranteed a copy has another one. */
 export const removalShape = record({
   owed: replyAddressShape,
   name,
   id: versionId,
-  /** Regions that are promised a copy, and where nobody has said yet that it keeps one. */
+  /** The guaranteed regions in which no other holder has confirmed a copy yet. */
   open: list(name, 32),
   untilUs: integer,
 });
 
 export const MAX_ASKERS = 32;
 const passingShape = record({
-  /** It is erased when nobody has asked for it until then. */
+  /** The copy is deleted if no request for it arrives by this time. */
   untilUs: integer,
-  /** Whether the node's own cluster wants it: only then is it fetched over a border, so that it crosses one and not two. */
+  /** True if the local cluster wants the version. Only then is it fetched from a peer cluster, so it crosses one border only. */
   isForOwn: flag,
-  /** Who has asked and is told when it is here. */
+  /** The nodes to notify when the copy is complete. */
   askers: list(peer, MAX_ASKERS),
 });
 
@@ -154,7 +154,7 @@ export const MAX_STOCKING = 16;
 const waitingShape = record({ owed: replyAddressShape, order: integer, name });
 export const MAX_WAITING = 16;
 
-/** Models on a node (§7): what is known of them, what lies here, what runs, what is under way. */
+/** A node's model state: the registry, local copies, running versions and pending operations. */
 export const modelHostShape = record({
   registry: registryShape,
   held: table(versionId, heldShape),
@@ -163,23 +163,23 @@ export const modelHostShape = record({
   loads: list(loadStateShape, MAX_LOADS),
   setbacks: table(versionId, setbackShape),
   pull: optional(pullShape),
-  /** Who has handed out what is not true: it is asked no more. */
+  /** The holders that served corrupt data. They are not asked again. */
   liars: list(peer, MAX_HOLDERS),
-  /** What a bridge has, or fetches, to hand it on. */
+  /** The versions that a bridge holds or fetches in order to relay them. */
   passing: table(versionId, passingShape),
-  /** What publishers have put here, and the disk has not kept yet. */
+  /** Uploaded pages whose disk writes are pending. */
   stocking: list(stockingShape, MAX_STOCKING),
   removal: optional(removalShape),
-  /** Orders that are answered when they have been carried out. */
+  /** Operator commands that are answered on completion. */
   waiting: list(waitingShape, MAX_WAITING),
-  /** Copies that others rely on, and until when. */
+  /** Copies that this node has promised to keep while another node removes its own, with the expiry of each promise. */
   kept: table(versionId, integer),
-  /** A verdict that is being signed: the number of the SIGN, 0 none. */
+  /** The verdict that is being signed, with the sequence number of the SIGN. */
   signing: optional(record({ n: integer, terms: verdictTermsShape })),
   nextRoundUs: integer,
-  /** When rollouts are next looked at. */
+  /** The time of the next rollout check. */
   nextLookUs: integer,
-  /** Chunks handed out, now and in the second before. */
+  /** The number of chunks served recently. It is halved in each anti-entropy round. */
   handed: integer,
 });
 export type ModelHost = Of<typeof modelHostShape>;
@@ -211,7 +211,7 @@ export function createModelHost(): ModelHost {
   };
 }
 
-/** The keys of a table in an order of their own: that of insertion means nothing. */
+/** Returns a map's keys in sorted order, so that behaviour never depends on insertion order. */
 export function keysInOrder(of: ReadonlyMap<string, unknown>): string[] {
   return [...of.keys()].sort((left, right) => (left < right ? -1 : 1));
 }
@@ -220,7 +220,7 @@ export function entryOf({ registry }: ModelHost, id: string): ModelEntry | null 
   return registry.entries.get(id) ?? null;
 }
 
-/** What the stable channel of a model points at, if that is known; or null. */
+/** Returns the version that a model's stable channel points to, or null if the pointer or its entry is unknown. */
 export function stableOf({ registry }: ModelHost, model: string): string | null {
   const pointer = registry.channels.get(model);
   return pointer === undefined || !registry.entries.has(pointer.id) ? null : pointer.id;

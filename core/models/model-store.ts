@@ -4,7 +4,7 @@ import type { Outbox } from '../kernel/envelope.ts';
 import type { Node } from './node.ts';
 import type { ModelRecord } from '../schema/model-record.ts';
 
-/** Writes or erases records of models; returns the number of the last STORE. What is more than one can hold goes in several. */
+/** Writes or deletes model records, in several STOREs if needed. Returns the sequence number of the last one. */
 export function storeModels(
   node: Node,
   out: Outbox,

@@ -6,9 +6,8 @@ import { entryOf, keysInOrder, type Held, type ModelHost, type Pull } from './mo
 import { startPull, stopPull } from './pull.ts';
 
 /**
- * Which version is pulled, of all that are to be here. One at a time; one that nobody is found to have lets the others have
- * their turn, and one that is not wanted any more is given up.
- * @param withinUs until this is asked again
+ * Chooses which of the `due` versions to pull, one at a time. A pull yields its turn if it finds no holders, and is
+ * abandoned if its version is no longer due. `withinUs` is the time until the next call.
  */
 export function choosePull(
   node: Node,
@@ -23,7 +22,7 @@ export function choosePull(
   const isStuck = pull !== null && due.length > 1 && isInVain(pull, now.monoUs + withinUs);
   if (at >= 0 && !isStuck) return;
   stopPull(host);
-  // A node that finds holders for none of several versions does not ask more often than for one.
+  // Carry the backoff over, so that rotating between unavailable versions does not increase the query rate.
   const tries = pull !== null && at >= 0 ? pull.tries : 0;
   for (let i = 1; i <= due.length; i++) {
     const id = due[(at + i) % due.length];
@@ -33,14 +32,14 @@ export function choosePull(
   }
 }
 
-/** Whether holders have been looked for twice, the bridges among them, and would be looked for again before `untilUs`. */
+/** Returns true if two searches, one including bridges, found no holder, and the next search is due by `untilUs`. */
 export function isInVain({ holders, wanted, tries, restUntilUs }: Pull, untilUs: number): boolean {
   return (
     tries > 1 && holders.length === 0 && wanted.length === 0 && restUntilUs > 0 && restUntilUs <= untilUs
   );
 }
 
-/** Whether a version has no room beside those that stay, and nothing is under way after which there may be some. */
+/** Returns true if a version does not fit on the disk and no pending operation could free space. */
 export function isCrowdedOut(node: Node, host: ModelHost, id: string): boolean {
   const entry = entryOf(host, id);
   if (entry === null || host.held.has(id) || host.pull !== null || host.removal !== null) return false;
@@ -49,7 +48,7 @@ export function isCrowdedOut(node: Node, host: ModelHost, id: string): boolean {
   return heldBytes(host) + entry.sizeBytes > node.config.modelDiskBytes;
 }
 
-/** Whether there is room on the disk for a version, once what nobody is to run any more has made way. */
+/** Deletes obsolete versions until this one fits on the disk. Returns false if it still does not fit. */
 function makeRoom(node: Node, host: ModelHost, out: Outbox, id: string, due: readonly string[]): boolean {
   const neededBytes = host.held.has(id) ? 0 : entryOf(host, id)!.sizeBytes;
   const isRoom = (): boolean => heldBytes(host) + neededBytes <= node.config.modelDiskBytes;
@@ -60,7 +59,7 @@ function makeRoom(node: Node, host: ModelHost, out: Outbox, id: string, due: rea
   return isRoom();
 }
 
-/** Whether a copy, or what there is of one, is of a version that the publisher has left behind, and serves nobody. */
+/** Returns true if a local copy is of a superseded version and is not needed for anything. */
 function isLeftOver(
   { registry, held, currents, passing, kept, stocking, removal }: ModelHost,
   id: string,
@@ -69,14 +68,14 @@ function isLeftOver(
   const pointer = entry && registry.channels.get(entry.name);
   const pointed = pointer && registry.entries.get(pointer.id);
   if (entry === undefined || pointed === undefined || entry === pointed) return false;
-  // A version newer than the current one was probably brought to become the next.
+  // Keep an uploaded version that is newer than the stable one, because it will probably be released next.
   if (entry.version >= pointed.version && !isBrokenOff(held.get(id)!)) return false;
   if (pointer!.previous === id || passing.has(id) || kept.has(id) || removal?.id === id) return false;
   if (stocking.some((one) => one.id === id)) return false;
   return [...currents.values()].every((current) => current.id !== id && current.previous !== id);
 }
 
-/** Whether it is what a pull has left: publishers bring whole lists of chunks. */
+/** Returns true if the copy comes from an interrupted pull. Uploads always consist of complete pages. */
 function isBrokenOff({ pages }: Held): boolean {
   return (
     pages.every((page) => page === null) ||

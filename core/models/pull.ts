@@ -4,26 +4,25 @@ import { openHeld } from './local-copies.ts';
 import type { ModelHost, Pull, Wanted } from './model-state.ts';
 
 /**
- * A pull (R7.2-1): lists of chunks, then chunks, from several holders, each checked against what the publisher has signed, and
- * each on disk before the next is asked for. So a crash costs at most as many chunks as are on their way at once, which is one
- * unless a parameter says otherwise; and nobody is shown anything of the version before all of it is there.
+ * Starts downloading a version from several holders: pages of chunk hashes, then the chunks (R7.2-1). Each item is
+ * verified and stored before another is requested, so a crash loses at most `pullInFlight` chunks.
  */
 export function startPull(host: ModelHost, now: Now, id: string, entry: ModelEntry, tries: number): void {
   openHeld(host, id, entry);
   host.pull = { id, holders: [], wanted: [], nextAskUs: now.monoUs, restUntilUs: 0, tries };
 }
 
-/** Gives up a pull; what has come stays, and is gone on with. */
+/** Abandons a pull. The stored chunks remain, so a later pull resumes from them. */
 export function stopPull(host: ModelHost): void {
   const { pull } = host;
   host.pull = null;
   if (pull === null || host.held.get(pull.id)?.isWhole !== false) return;
-  // These STOREs are still open and their answers will be ignored, so treat the chunks as missing: the version would
-  // never become complete.
+  // The replies to these STOREs will be ignored, so mark their chunks as missing. Otherwise the copy could never
+  // complete.
   for (const one of pull.wanted) if (one.storing !== 0) forget(host, pull, one);
 }
 
-/** What the disk did not keep has not come. */
+/** Marks a chunk or page as missing, because its write was not confirmed. */
 export function forget(host: ModelHost, pull: Pull, { page, place }: Wanted): void {
   const held = host.held.get(pull.id)!;
   if (place === MAX_PAGE) {

@@ -32,19 +32,18 @@ import { storeModels } from './model-store.ts';
 import { send } from '../base/send.ts';
 
 /**
- * The registry of models (R7.1-1): a CRDT of signed documents. Of a version it keeps the entry with that hash, of a
- * channel the highest sequence number, of a withdrawal the earliest date, and bad verdicts before good ones. Nodes that
- * have heard the same documents hold the same registry.
+ * The model registry, a CRDT of signed documents (R7.1-1). Entries are keyed by hash. In a merge, the channel with the
+ * highest sequence number wins, the earliest withdrawal wins, and a bad verdict beats a good one.
  */
 
-/** Nodes that keep a registry: those that have models, hand them on, or are asked for them. */
+/** The node types that keep a registry. */
 const KEEPERS = ['compute', 'bridge', 'gateway'] as const;
 
 export function keepsRegistry({ config }: Node): boolean {
   return config.publishers.length > 0 && KEEPERS.some((type) => hasType(config.manifest, type));
 }
 
-/** Whether a document counts, and comes in the place of what is held. */
+/** Merges an entry. Returns its id if it is valid and new, or null. */
 export function learnEntry(node: Node, registry: Registry, entry: ModelEntry): string | null {
   const { signature, ...terms } = entry;
   const id = idOfEntry(node.pure, terms);
@@ -62,7 +61,7 @@ export function learnChannel(node: Node, registry: Registry, channel: Channel): 
   return isSigned && put(node, registry.channels, channel.name, channel);
 }
 
-/** A channel only moves forward; of two pointers under one number all take the same. */
+/** The higher sequence number wins. Ties are broken in the same way on all nodes. */
 function goesBefore(one: Channel, other: Channel): boolean {
   if (one.sequence !== other.sequence) return one.sequence > other.sequence;
   return one.id !== other.id ? one.id < other.id : one.signature < other.signature;
@@ -79,7 +78,7 @@ export function learnWithdrawal(node: Node, registry: Registry, withdrawal: With
   return isSigned && put(node, registry.withdrawals, withdrawal.id, withdrawal);
 }
 
-/** Only nodes of the cluster judge for it. */
+/** Merges a verdict. Only verdicts of this cluster's compute nodes are accepted. */
 export function learnVerdict(node: Node, registry: Registry, verdict: Verdict): boolean {
   const { signature, ...terms } = verdict;
   const known = registry.verdicts.get(verdict.id);
@@ -95,7 +94,7 @@ function isPublished(node: Node, publisher: Peer, hash: string, signature: strin
   return node.config.publishers.includes(publisher) && node.pure.verify(publisher, hash, signature);
 }
 
-/** A full table takes no new keys; known ones can still change. */
+/** A full table rejects new keys, but still updates existing ones. */
 function put<V>(node: Node, into: Map<string, V>, key: string, value: V): boolean {
   if (into.size >= MAX_TOLD && !into.has(key)) {
     countRefusal(node, REFUSAL_FULL);
@@ -105,7 +104,7 @@ function put<V>(node: Node, into: Map<string, V>, key: string, value: V): boolea
   return true;
 }
 
-/** Takes in documents, keeps what is new on disk, and passes it on. */
+/** Merges received documents, and gossips the new ones. */
 export function onModelNews(node: Node, host: ModelHost, now: Now, out: Outbox, envelope: Envelope): void {
   const news = envelope.body as ModelNews;
   const { registry } = host;
@@ -120,7 +119,7 @@ export function onModelNews(node: Node, host: ModelHost, now: Now, out: Outbox, 
   if (countNews(others) > 0) tell(node, out, [envelope.from], others, false);
 }
 
-/** What of it was new. */
+/** Merges documents and stores the new ones on disk. Returns the new ones. */
 export function learnNews(node: Node, host: ModelHost, out: Outbox, news: ModelNews): ModelNews {
   const { registry } = host;
   const kept: { key: string; record: ModelRecord }[] = [];
@@ -150,7 +149,7 @@ export function learnNews(node: Node, host: ModelHost, out: Outbox, news: ModelN
   return { entries, channels, withdrawals, verdicts, asks: false };
 }
 
-/** Compares what is known with another member, drawn by chance. */
+/** Starts an anti-entropy round with a random member. */
 export function onRoundAlarm(node: Node, host: ModelHost, now: Now, out: Outbox): void {
   if (now.monoUs < host.nextRoundUs) return;
   host.nextRoundUs = now.monoUs + node.config.parameters.modelRoundUs;
@@ -165,7 +164,7 @@ export function onModelRound(node: Node, host: ModelHost, out: Outbox, envelope:
   tell(node, out, [envelope.from], allOf(host.registry), true);
 }
 
-/** Tells what this node has come to know by itself. */
+/** Gossips a verdict of this node. */
 export function spreadVerdict(node: Node, out: Outbox, verdict: Verdict): void {
   const news = { entries: [], channels: [], withdrawals: [], verdicts: [verdict], asks: false };
   tell(node, out, drawKeepers(node, node.config.parameters.gossipNodes), news, false);
@@ -176,7 +175,7 @@ function tell(node: Node, out: Outbox, to: readonly Peer[], news: ModelNews, ask
   for (const one of to) send(node, out, MODEL_NEWS, one, body);
 }
 
-/** Of models that a peering exports, the other cluster is told: documents travel, verdicts are a cluster's own. */
+/** Sends the documents of exported models to one peered bridge. Verdicts never leave the cluster. */
 function tellPeers(node: Node, out: Outbox, news: ModelNews, now: Now): void {
   const { bridge } = node;
   if (bridge === null) return;
@@ -191,7 +190,7 @@ function tellPeers(node: Node, out: Outbox, news: ModelNews, now: Now): void {
   }
 }
 
-/** The memory that a model needs, as far as is known here: by the configuration, or by what its publisher points at; null: unknown. */
+/** Returns a model's memory requirement from the configuration or its stable version, or null if it is unknown. */
 export function memoryOf({ config, models }: Node, model: string): number | null {
   const configured = config.models.find(({ name }) => name === model);
   if (configured !== undefined) return configured.requiredMemoryBytes;
@@ -199,7 +198,7 @@ export function memoryOf({ config, models }: Node, model: string): number | null
   return id === null ? null : entryOf(models!, id)!.requiredMemoryBytes;
 }
 
-/** Members that keep a registry, drawn by chance. */
+/** Samples live members that keep a registry. */
 function drawKeepers(node: Node, count: number): readonly Peer[] {
   const members = new Set(KEEPERS.flatMap((type) => liveMembersOf(node, type)));
   members.delete(node.self);
@@ -222,7 +221,7 @@ function countNews({ entries, channels, withdrawals, verdicts }: ModelNews): num
   return entries.length + channels.length + withdrawals.length + verdicts.length;
 }
 
-/** What the one has that the other has not, told apart by signatures. */
+/** Returns the documents of `all` that are not in `told`, compared by signature. */
 function without(all: ModelNews, told: ModelNews): ModelNews {
   const rest = <V extends { readonly signature: string }>(of: readonly V[], from: readonly V[]): V[] =>
     of.filter(({ signature }) => !from.some((one) => one.signature === signature));
@@ -235,7 +234,7 @@ function without(all: ModelNews, told: ModelNews): ModelNews {
   };
 }
 
-/** Equal for equal registries: a sum, so that no order matters. */
+/** Returns an order-independent checksum of the registry. */
 export function sumOf(registry: Registry): string {
   const sum = new Digest();
   const each = new Digest();

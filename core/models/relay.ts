@@ -18,22 +18,24 @@ import { stopPull } from './pull.ts';
 import { send } from '../base/send.ts';
 
 /**
- * Who hands a copy to whom (R7.2-1, R8.1-2), and how versions come over borders (R5.2-4). Only bridges speak between clusters, so a
- * bridge that is asked for a version that it has not fetches it, like other nodes, from nodes of its own cluster, or for them from
- * bridges of a peered one; it is a holder then like others, until nobody has asked for a while. So a version crosses a border once,
- * however many nodes wait for it, and each chunk is checked by whoever takes it, against what the publisher has signed.
+ * Relays model versions between clusters, and enforces export rules (R5.2-4, R7.2-1, R8.1-2).
+ *
+ * Only bridges communicate across clusters. A bridge that is asked for a missing version fetches it from its own
+ * cluster or, for local nodes, from a peered cluster's bridge. It then serves the copy until it has been idle for a
+ * while. A version therefore crosses a border once, however many nodes want it. Every receiver verifies each chunk
+ * against the publisher's signed hashes.
  */
 
-/** A cluster may know so many versions that it has no copy of. */
+/** The maximum number of versions that a bridge relays at once. */
 const MAX_PASSING = 64;
 
-/** Whether a copy may go to whoever asks: to members of its cluster, and over a border what a peering exports. */
+/** Returns true if `to` may receive a copy: always within the cluster, and across a border only if the peering exports it. */
 export function mayGoTo(node: Node, host: ModelHost, now: Now, to: Peer, id: string): boolean {
   const session = sessionOver(node, to);
   return session === null || isHandedOver(node, host, now, session, id);
 }
 
-/** The session with a bridge of another cluster; null: it is of this one, since strangers are turned away before. */
+/** Returns the session with a foreign bridge. Null means that the peer is local, because unknown senders are rejected earlier. */
 function sessionOver({ bridge, membership }: Node, peer: Peer): SessionState | null {
   if (bridge === null || (membership !== null && membership.table.find(peer) >= 0)) return null;
   return sessionWith(bridge.sessions, peer);
@@ -52,7 +54,7 @@ function isHandedOver(
   return doesExport(sideOf(agreement.peering, node.bridge!.agreements.own)!, entry.name);
 }
 
-/** A bridge is asked for what it has not, or has only to hand it on: it sees to it, and keeps it for a while. */
+/** Starts or extends the relaying of a version that this bridge was asked for. */
 export function wantToPass(node: Node, host: ModelHost, now: Now, from: Peer, id: string): void {
   if (node.bridge === null || entryOf(host, id) === null) return;
   if (!mayGoTo(node, host, now, from, id) || !mayDo(ownTrust(node, now), 'seed-model')) return;
@@ -65,19 +67,19 @@ export function wantToPass(node: Node, host: ModelHost, now: Now, from: Peer, id
   if (known === undefined || known.isForOwn !== isForOwn) host.nextLookUs = now.monoUs;
 }
 
-/** What is being fetched from a bridge is still asked for, however long that takes. */
+/** Extends the life of a relayed copy, so that it does not expire during a long download. */
 export function keepPassing(node: Node, host: ModelHost, now: Now, id: string): void {
   const passing = host.passing.get(id);
   if (passing !== undefined) passing.untilUs = now.monoUs + node.config.parameters.passModelUs;
 }
 
-/** It is here: whoever waits for it need not ask once more to hear so. */
+/** Notifies the waiting nodes that the copy is complete, so that they need not poll again. */
 export function tellAskers(node: Node, host: ModelHost, now: Now, out: Outbox, id: string): void {
   const passing = host.passing.get(id);
   if (passing === undefined) return;
   const { region } = node.config.manifest;
   const body: Holder = { id, region, isWhole: true, keeps: false, busy: host.handed };
-  // Of a bridge whose session has ended since it asked nobody can tell any more what it may have.
+  // Skip a foreign bridge whose session has ended, because its export rules can no longer be checked.
   const isKnown = (peer: Peer): boolean =>
     node.membership === null || node.membership.table.find(peer) >= 0 || sessionOver(node, peer) !== null;
   for (const to of passing.askers)
@@ -85,14 +87,14 @@ export function tellAskers(node: Node, host: ModelHost, now: Now, out: Outbox, i
   passing.askers = [];
 }
 
-/** After a boot, versions that a bridge has and does not run were there to be handed on. */
+/** After a boot, treats all copies on a bridge that is not a compute node as relayed copies. */
 export function resumePassing(node: Node, host: ModelHost, now: Now): void {
   if (node.bridge === null || node.compute !== null) return;
   const untilUs = now.monoUs + node.config.parameters.passModelUs;
   for (const id of host.held.keys()) host.passing.set(id, { untilUs, isForOwn: false, askers: [] });
 }
 
-/** The versions that are still to be fetched, in an order of their own; what nobody has asked for any more goes. */
+/** Drops expired relays, and returns the sorted versions that still need fetching. */
 export function duePassing(node: Node, host: ModelHost, now: Now, out: Outbox): string[] {
   return keysInOrder(host.passing).filter((id) => {
     if (now.monoUs < host.passing.get(id)!.untilUs) return !isWhole(host, id);
@@ -104,13 +106,12 @@ export function duePassing(node: Node, host: ModelHost, now: Now, out: Outbox): 
   });
 }
 
-/** Bridges of other clusters that may have a version and export it, if the own cluster wants it. */
+/** Returns the foreign bridges that may hold and export a version, if the local cluster wants it. */
 export function findBeyond(node: Node, host: ModelHost, now: Now, id: string): Peer[] {
   const { bridge } = node;
   const entry = entryOf(host, id);
   if (bridge === null || entry === null) return [];
-  // A version for another cluster is fetched from the own cluster only. What a bridge runs itself counts as wanted
-  // here, whoever else asks for it.
+  // A version relayed for another cluster is fetched locally only, unless this node also runs the model itself.
   const isRun = host.currents.get(entry.name)?.isWanted === true;
   if (!isRun && host.passing.get(id)?.isForOwn === false) return [];
   return bridge.sessions.sessions
@@ -124,7 +125,7 @@ function isHadFrom(node: Node, session: SessionState, entry: ModelEntry, now: No
   return doesExport(otherSideOf(agreement.peering, node.bridge!.agreements.own)!, entry.name);
 }
 
-/** Whether somebody can be a holder at all: a node of the cluster that has models, or a bridge that is asked over a border. */
+/** Returns true if a peer is an acceptable source: a local compute node or bridge, or an exporting foreign bridge. */
 export function canHold(node: Node, host: ModelHost, now: Now, peer: Peer, id: string): boolean {
   if (node.membership === null) return true;
   if (hasMemberType(node, peer, 'compute') || hasMemberType(node, peer, 'bridge')) return true;

@@ -1,30 +1,29 @@
-/** Memory of an accelerator is reserved before a model is loaded (R7.2-3). Pure: what to do is said, and done elsewhere. */
+/** Plans the reservation of accelerator memory (R7.2-3). These functions are pure; `loading.ts` executes the plans. */
 
-/** A model that memory is reserved for: on its way in, in, or on its way out. */
+/** The memory of a model that is loading, loaded or unloading. */
 export interface Reservation {
   readonly id: string;
   readonly memoryBytes: number;
-  /** Whether it may not be unloaded now: it is at work, on its way in, or always held. */
+  /** True if the model cannot be evicted now, such as when it is in use, loading or pinned. */
   readonly isHeld: boolean;
-  /** Whether it is on its way out: its memory is free when the accelerator has said so, and not before. */
+  /** True while the model is unloading. Its memory is free only after the accelerator confirms the unload. */
   readonly isLeaving: boolean;
   readonly lastUsedUs: number;
 }
 
-/** What comes before a model can be loaded. */
 export interface LoadPlan {
-  /** What is to be unloaded, the least recently used first. */
+  /** The models to evict, least recently used first. */
   readonly unload: readonly string[];
-  /** Whether there is room now: whoever must wait for unloading asks again after it. */
+  /** True if there is room now. Otherwise the caller plans again after the unloads finish. */
   readonly isRoom: boolean;
 }
 
-/** What may be reserved of an accelerator's memory: some stays free for what models need beside their weights. */
+/** Returns the memory available for weights. The reserve is left for the models' working memory. */
 export function reservableBytes(gpuMemoryBytes: number, reservePpm: number): number {
   return gpuMemoryBytes - Math.ceil((gpuMemoryBytes / 1_000_000) * reservePpm);
 }
 
-/** Null: it cannot be loaded now, whatever is unloaded that may be. */
+/** Returns null if the model does not fit even after evicting everything that may be evicted. */
 export function planLoad(
   reservations: readonly Reservation[],
   mostBytes: number,

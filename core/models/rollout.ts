@@ -34,12 +34,13 @@ import { learnVerdict, spreadVerdict } from './registry.ts';
 import { duePassing } from './relay.ts';
 
 /**
- * Which version of a model runs here (R7.2-1, R7.2-2). Nodes follow the publisher's pointer, but not all at once: of those that
- * run the model, one tries the new version on its own requests, and says how it fared in a verdict that it signs. A good
- * one lets the others follow, a bad one keeps them where they are, and the one that tried goes back to what it has kept.
+ * Canary rollout and rollback (R7.2-1, R7.2-2).
+ *
+ * When the publisher's pointer moves, one node tries the new version on its own requests and signs a verdict. After a
+ * good verdict the others upgrade. After a bad one they keep their version, and the canary rolls back.
  */
 
-/** Between two looks at what is to run here. */
+/** The interval between rollout checks. */
 const LOOK_US = 1_000_000;
 
 export function createCurrent(): Current {
@@ -71,7 +72,7 @@ export function onLookAlarm(node: Node, host: ModelHost, now: Now, out: Outbox):
   for (const [id, untilUs] of [...host.kept]) if (now.monoUs >= untilUs) host.kept.delete(id);
 }
 
-/** Sees to what runs here of a model. Returns the versions that are to be fetched for it, the first of them if it is to be had. */
+/** Advances the rollout of one model. Returns the versions to fetch, in order of preference. */
 function look(
   node: Node,
   host: ModelHost,
@@ -92,13 +93,13 @@ function look(
   const pointer = host.registry.channels.get(name);
   noteUnfit(node, host, out, name, current);
   const target = targetOf(node, host, name, current, now);
-  // If its publisher points at it again, who goes first is asked anew: or all would find the wait over, and try it at once.
+  // Reset the poll. If the publisher pointed to that version again, all nodes would otherwise try it at once.
   if (current.id !== '' && target !== current.pollFor) current.pollFor = '';
   if (pointer === undefined || target === null || target === current.id) {
     settle(node, host, now, out, current);
     return NONE;
   }
-  // What ran here before its publisher has thought better of the next one has been tried.
+  // No trial is needed for a first installation, a return to the previous version, or a proven version.
   const isFree = current.id === '' || target === current.previous || isProven(host, pointer, target);
   if (!isFree && !isOwnTurn(node, now, out, name, current, target)) return NONE;
   if (isWhole(host, target)) {
@@ -107,7 +108,7 @@ function look(
   }
   const { id } = pointer;
   if (current.id !== '' || id === target || !isUsable(node, host, id, now)) return [target];
-  // If nothing runs here and nobody has the previous version any more, take the new one.
+  // If nothing runs here and no holder of the previous version can be found, use the new one.
   if (!isWhole(host, id)) return [target, id];
   if (host.pull?.id !== target || !isInVain(host.pull, now.monoUs + LOOK_US)) return [target];
   switchTo(node, host, now, out, name, id, false);
@@ -116,7 +117,7 @@ function look(
 
 const NONE: readonly string[] = [];
 
-/** Whoever runs the node is told once why it does not follow the publisher. */
+/** Reports once that the stable version is too large for this node. */
 function noteUnfit(node: Node, host: ModelHost, out: Outbox, name: string, current: Current): void {
   const id = stableOf(host, name);
   if (id === null || id === current.unfit || wouldFit(node, entryOf(host, id)!.requiredMemoryBytes)) return;
@@ -125,7 +126,7 @@ function noteUnfit(node: Node, host: ModelHost, out: Outbox, name: string, curre
   noteRefused(node, out, name, node.self, why);
 }
 
-/** What the node is to run by what it knows: what the channel points at, or before that what it pointed at before; null: nothing. */
+/** Returns the version that this node should run: the channel's current one, else its previous one, else null. */
 export function targetOf(
   node: Node,
   host: ModelHost,
@@ -147,13 +148,13 @@ export function targetOf(
   return isGood || !isUsable(node, host, current.id, now) ? previous : null;
 }
 
-/** Whether a version may run here at all. */
+/** Returns true if a version is allowed here, fits in memory and has no bad verdict. */
 export function isUsable(node: Node, host: ModelHost, id: string, now: Now): boolean {
   if (!isFit(node, host, id, now) || isBad(host, id) || !isApproved(node, host, id)) return false;
   return wouldFit(node, entryOf(host, id)!.requiredMemoryBytes);
 }
 
-/** R8.2-3: what operators have decided on; where they have approved a version of a model, the next one waits until they do again. */
+/** Applies the operators' decisions (R8.2-3). Once they have approved one version of a model, all others need approval too. */
 function isApproved({ config }: Node, host: ModelHost, id: string): boolean {
   const versions = config.decided?.versions;
   if (versions === undefined) return true;
@@ -164,13 +165,13 @@ function isApproved({ config }: Node, host: ModelHost, id: string): boolean {
   );
 }
 
-/** Whether a copy of it may be here, to run or to be handed on. */
+/** Returns true if this node may store a copy of the version. */
 function isFit(node: Node, host: ModelHost, id: string, now: Now): boolean {
   const entry = entryOf(host, id);
   return entry !== null && !isWithdrawn(host, id, now) && isAllowedHere(node, entry);
 }
 
-/** R7.2-2: from the bound that its publisher has set nobody serves it. */
+/** Returns true from the withdrawal time that the publisher set. No node serves the version after that (R7.2-2). */
 export function isWithdrawn({ registry }: ModelHost, id: string, { wallUs }: Now): boolean {
   const withdrawal = registry.withdrawals.get(id);
   return withdrawal !== undefined && wallUs >= withdrawal.untilWallUs;
@@ -180,14 +181,14 @@ function isBad({ registry }: ModelHost, id: string): boolean {
   return registry.verdicts.get(id)?.isGood === false;
 }
 
-/** The first version needs no comparison, and the previous one has had its own. */
+/** Returns true if a version needs no trial: it is the first, the channel's previous one, or has a good verdict. */
 function isProven({ registry }: ModelHost, { id: pointed, previous }: Channel, id: string): boolean {
-  // Pointing at the same version twice is no trial of it.
+  // Pointing to the same version twice does not count as a trial.
   const wasBefore = id === previous && id !== pointed;
   return previous === '' || wasBefore || registry.verdicts.get(id)?.isGood === true;
 }
 
-/** Lets another version run. What ran before stays. */
+/** Switches to another version, and keeps the current one for rollback. */
 function switchTo(
   node: Node,
   host: ModelHost,
@@ -215,7 +216,7 @@ export function storeCurrent(node: Node, out: Outbox, name: string, current: Cur
   storeModels(node, out, [{ key: currentKey(name), record }]);
 }
 
-/** Back to what ran before, if that may still run; what is given up is erased. */
+/** Rolls back to the previous version if it is still usable, and deletes the abandoned one. */
 function stepBack(
   node: Node,
   host: ModelHost,
@@ -229,9 +230,9 @@ function stepBack(
   const isLeft = previous !== '' && isWhole(host, previous) && isUsable(node, host, previous, now);
   noteBack(node, host, out, name, current, isLeft ? previous : '', why);
   current.id = isLeft ? previous : '';
-  // Those that it has asked who goes first were those that run what it gives up. An order to update to another version stands.
+  // The last canary poll is outdated now. A pending update command for another version stays in effect.
   if (current.pollFor === id || current.waitUntilUs > 0) current.pollFor = '';
-  // R7.2-1: this may be the last copy that the region was promised. It stays on disk until another version runs here.
+  // This may be the region's last guaranteed copy, so keep it until another version runs here (R7.2-1).
   const isKept = !isLeft && !isWithdrawn(host, id, now) && isPromisedHere(node, host, id);
   current.previous = isKept ? id : '';
   current.isTrial = false;
@@ -244,7 +245,7 @@ function isPromisedHere({ config }: Node, host: ModelHost, id: string): boolean 
   return isRegionAllowed(entryOf(host, id)?.keptIn ?? [], config.manifest.region);
 }
 
-/** What ran here is not on the disk any more: until it has been fetched anew, what ran before runs. */
+/** Handles an unreadable current version: the previous one runs until it has been fetched again. */
 export function loseCurrent(node: Node, host: ModelHost, out: Outbox, name: string, current: Current): void {
   const left = isWhole(host, current.previous) ? current.previous : '';
   noteBack(node, host, out, name, current, left, 'its chunks cannot be read from the disk any more');
@@ -255,7 +256,7 @@ export function loseCurrent(node: Node, host: ModelHost, out: Outbox, name: stri
   storeCurrent(node, out, name, current);
 }
 
-/** All is as it should be: what runs is loaded, and what ran before makes room once that is so. */
+/** In the steady state, loads the current version and then deletes the previous one. */
 function settle(node: Node, host: ModelHost, now: Now, out: Outbox, current: Current): void {
   if (current.id === '') return;
   if (host.loads.every(({ id }) => id !== current.id)) preload(node, host, now, out, current);
@@ -267,7 +268,7 @@ function settle(node: Node, host: ModelHost, now: Now, out: Outbox, current: Cur
   current.previous = '';
 }
 
-/** What no model runs any more leaves the accelerator. */
+/** Unloads the versions that are no longer used. */
 function sweepLoads(node: Node, host: ModelHost, out: Outbox): void {
   const running = new Set<string>();
   for (const { id, previous } of host.currents.values()) if (id !== '') running.add(id).add(previous);
@@ -277,7 +278,7 @@ function sweepLoads(node: Node, host: ModelHost, out: Outbox): void {
     if (!running.has(id) && !isAtWork(node, id)) unload(node, host, out, id);
 }
 
-/** R7.2-1: the health gate. Enough jobs, or enough time, and then: not many more failures than before, and not much slower. */
+/** The canary's health check (R7.2-1). After enough jobs or time, it compares failure rate and speed with the old version. */
 function judge(node: Node, host: ModelHost, now: Now, out: Outbox, name: string, current: Current): void {
   if (host.signing !== null) return;
   if (!isLoaded(host, current.id)) {
@@ -301,10 +302,9 @@ function isWorseThan(node: Node, tried: ModelTally, before: ModelTally): boolean
   const sharePpm = ({ jobs, failures }: ModelTally): number =>
     jobs === 0 ? 0 : Math.floor((failures * 1_000_000) / jobs);
   if (sharePpm(tried) > sharePpm(before) + trialWorsePpm) return true;
-  // Too few requests to compare speeds: one long answer would condemn a version.
+  // With too few requests, a single long answer could fail the speed comparison.
   if (2 * Math.min(tried.jobs, before.jobs) < trialJobs) return false;
-  // Reading and writing tokens take different times, which are not known apart. So allow for the larger of the two
-  // increases.
+  // The separate costs of input and output tokens are unknown, so scale the allowance by the larger of the two ratios.
   const more = Math.max(
     ratioOf(tried.readTokens, before.readTokens),
     ratioOf(tried.writtenTokens, before.writtenTokens),
@@ -316,7 +316,7 @@ function ratioOf(tokens: number, before: number): number {
   return tokens === 0 ? 0 : tokens / before;
 }
 
-/** Says how the version has fared, and acts on it at once: what is signed later is for the others. */
+/** Ends a trial. This node acts on the verdict immediately, and gossips it once it is signed. */
 export function pass(
   node: Node,
   host: ModelHost,
@@ -337,7 +337,7 @@ export function pass(
   } else stepBack(node, host, now, out, name, current, `this node has tried it: ${figures}`);
 }
 
-/** False if nobody waits for it any more. */
+/** Stores and gossips a signed verdict. Returns false if no verdict is waiting for this signature. */
 export function onVerdictSigned(
   node: Node,
   host: ModelHost,
@@ -357,19 +357,19 @@ export function onVerdictSigned(
   return true;
 }
 
-/** Which version a request for a model is to run here; null: the model is not to be had here. */
+/** Returns the version that should serve a request, or null if the model is unavailable here. */
 export function versionFor(node: Node, host: ModelHost, model: string, now: Now): string | null {
   const current = host.currents.get(model);
   if (current === undefined || current.id === '') return null;
   const isLoading = host.loads.some(({ id, state }) => id === current.id && state === LOADING);
   const { previous } = current;
   const isLate = isLoading || isResting(host, current.id, now);
-  // While the new one is on its way in, what is in memory serves.
+  // While the new version is loading, the previous one serves requests.
   if (isLate && previous !== '' && isLoaded(host, previous) && !isWithdrawn(host, previous, now))
     return previous;
   if (isWithdrawn(host, current.id, now) || !isWhole(host, current.id)) return null;
-  // It may have come when there was more memory. Requests would wait for it until their deadlines.
+  // The node may have less memory than when it installed the version. Requests would then wait until their deadlines.
   if (!wouldFit(node, entryOf(host, current.id)?.requiredMemoryBytes ?? 0)) return null;
-  // Others may be able to run it meanwhile.
+  // During the load backoff, refuse requests so that they go to other nodes.
   return isResting(host, current.id, now) ? null : current.id;
 }

@@ -11,7 +11,7 @@ import type { Peer } from '../kernel/peers.ts';
 import { ownTrust } from '../trust/attestation.ts';
 import { mayDo } from '../trust/permissions.ts';
 
-/** Who looks for holders hears who has the whole of it; whoever is asked to keeps its copy for a while. */
+/** Tells the caller whether this node can serve a version, and promises to keep the copy for a while if asked to. */
 export function onFindHolders(node: Node, host: ModelHost, now: Now, out: Outbox, envelope: Envelope): void {
   const { id, isToKeep, isToPass } = envelope.body as FindHolders;
   if (isToPass) wantToPass(node, host, now, envelope.from, id);
@@ -53,7 +53,7 @@ export function onChunkWanted(node: Node, host: ModelHost, now: Now, out: Outbox
   reply(node, out, envelope, CHUNK, body);
 }
 
-/** Whether this node hands a version out: it has all of it, and is worth it (R8.1-2), and the copy may go there. */
+/** Returns true if this node has a complete copy, is trusted to serve it (R8.1-2), and may send it to `to`. */
 function maySeed(node: Node, host: ModelHost, now: Now, to: Peer, id: string): boolean {
   if (!mayGoTo(node, host, now, to, id)) return false;
   return isWhole(host, id) && mayDo(ownTrust(node, now), 'seed-model');

@@ -24,7 +24,7 @@ export function nextPullUs({ pull }: ModelHost): number {
   return nextUs;
 }
 
-/** Whoever is silent for too long is left out until holders are looked for again. */
+/** Drops the holders that have timed out, until the next search, and continues the pull. */
 export function onPullAlarm(node: Node, host: ModelHost, now: Now, out: Outbox): void {
   const { pull } = host;
   if (pull === null) return;
@@ -36,7 +36,7 @@ export function onPullAlarm(node: Node, host: ModelHost, now: Now, out: Outbox):
   if (late.length > 0 || now.monoUs >= pull.nextAskUs) proceed(node, host, pull, now, out);
 }
 
-/** Somebody says whether it has the version. */
+/** Handles a node's reply about whether it holds the version. */
 export function onHolder(node: Node, host: ModelHost, now: Now, out: Outbox, envelope: Envelope): void {
   const { pull } = host;
   const { id, region, isWhole, busy } = envelope.body as Holder;
@@ -80,7 +80,7 @@ export function onChunk(node: Node, host: ModelHost, now: Now, out: Outbox, enve
   const held = host.held.get(id)!;
   const list = held.pages[page]!;
   const due = refOfChunk(entry, page, place, list.hashes.hashes[place]);
-  // That the bytes are those of the reference was checked on delivery; here, that it is the reference that was asked for.
+  // The driver has checked the bytes against the reference. Check that this is the reference that was requested.
   if (chunk.hash !== due.hash || chunk.sizeBytes !== due.sizeBytes || chunk.keyId !== 0) {
     rejectHolder(node, host, pull, wanted, out);
   } else {
@@ -107,7 +107,7 @@ export function onFalseContent(node: Node, host: ModelHost, now: Now, out: Outbo
   proceed(node, host, pull, now, out);
 }
 
-/** What was asked of just this peer and has not come, or null. */
+/** Returns the outstanding request that this reply matches, or null. */
 function takeWanted(
   node: Node,
   { pull, registry }: ModelHost,
@@ -134,7 +134,7 @@ function takeWanted(
   return { pull, wanted, entry };
 }
 
-/** What a pull has asked the disk to keep is there, or is not. False if that was no STORE of a pull. */
+/** Handles the disk's reply for a pulled item. Returns false if the STORE does not belong to the pull. */
 export function onPullStored(
   node: Node,
   host: ModelHost,
@@ -168,7 +168,7 @@ export function onPullStored(
   return true;
 }
 
-/** Asks for what is missing, as much as may be on its way at once; and who has it, when nobody is known to. */
+/** Requests missing items up to the concurrency limit, and searches for holders if none is known. */
 function proceed(node: Node, host: ModelHost, pull: Pull, now: Now, out: Outbox): void {
   const { parameters } = node.config;
   pull.nextAskUs = NEVER_US;
@@ -192,7 +192,7 @@ function proceed(node: Node, host: ModelHost, pull: Pull, now: Now, out: Outbox)
   }
 }
 
-/** The first list, and then the first chunk of it, that is not here and not on its way. */
+/** Returns the first page or chunk that is neither stored nor requested. */
 function findMissing(host: ModelHost, pull: Pull): { page: number; place: number } | null {
   const { pages } = host.held.get(pull.id)!;
   const isWanted = (page: number, place: number): boolean =>
@@ -203,7 +203,7 @@ function findMissing(host: ModelHost, pull: Pull): { page: number; place: number
       if (!isWanted(page, MAX_PAGE)) return { page, place: MAX_PAGE };
       continue;
     }
-    // A list that is being written down is not built upon.
+    // Do not request a page's chunks until the page itself is on disk.
     if (list.count === list.have.length || isWanted(page, MAX_PAGE)) continue;
     for (let place = 0; place < list.have.length; place++)
       if (!list.have[place] && !isWanted(page, place)) return { page, place };
@@ -211,7 +211,7 @@ function findMissing(host: ModelHost, pull: Pull): { page: number; place: number
   return null;
 }
 
-/** Of those that have it the one with the least to do, counting what it has been asked for here; at most so much of each at once. */
+/** Chooses the least loaded holder, counting this pull's requests. Each holder gets one request at a time. */
 function chooseHolder(pull: Pull): Peer | null {
   let best: Pull['holders'][number] | null = null;
   for (const holder of pull.holders) {
@@ -224,8 +224,8 @@ function chooseHolder(pull: Pull): Peer | null {
 }
 
 /**
- * Asks some of the live compute nodes who has the whole of it, and waits longer each time in vain. A second time it asks the
- * bridges, too: they fetch what they have not, to hand it on. Bridges themselves ask those of other clusters, and one another for what is there.
+ * Asks a sample of compute nodes for a complete copy, with exponential backoff. From the second attempt it also asks
+ * the bridges, which fetch missing versions. A bridge also asks the bridges of peered clusters.
  */
 function lookForHolders(node: Node, host: ModelHost, pull: Pull, now: Now, out: Outbox): void {
   pull.restUntilUs = now.monoUs + backOffUs(node, pull);
@@ -246,7 +246,7 @@ function lookForHolders(node: Node, host: ModelHost, pull: Pull, now: Now, out: 
     for (const to of peers) if (isAskable(node, host, to)) send(node, out, FIND_HOLDERS, to, body);
   };
   ask([...others, ...beyond], true);
-  // Bridges do not have other bridges fetch a version for them.
+  // A bridge never asks another local bridge to fetch a version on its behalf.
   ask(bridges, !isBridge);
 }
 
@@ -254,13 +254,12 @@ function isAskable(node: Node, { liars }: ModelHost, peer: Peer): boolean {
   return peer !== node.self && !liars.includes(peer);
 }
 
-/** Doubles with each try in vain. */
 function backOffUs(node: Node, { tries }: Pull): number {
   const { pullWaitUs, pullWaitMostUs } = node.config.parameters;
   return Math.min(pullWaitMostUs, pullWaitUs * 2 ** Math.min(tries, 16));
 }
 
-/** R7.2-1: who has handed out what is not true is told of, and not asked again. */
+/** Reports a holder that served corrupt data, and stops using it (R7.2-1). */
 function rejectHolder(node: Node, host: ModelHost, pull: Pull, wanted: Wanted, out: Outbox): void {
   pull.wanted.splice(pull.wanted.indexOf(wanted), 1);
   dropHolder(pull, wanted.holder);

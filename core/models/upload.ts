@@ -1,3 +1,7 @@
+/**
+ * A publisher uploads a version to its first holder, one page of chunks at a time (R7.1-1). The driver has already
+ * received the bytes when the message arrives. The node replies once they are on disk.
+ */
 import type { Now } from '../kernel/time.ts';
 import { replyAddressOf, replyTo } from '../base/reply-address.ts';
 import { DISK_FINE } from '../schema/disk-conditions.ts';
@@ -30,11 +34,6 @@ import type { Holder, Stock } from '../schema/model-bodies.ts';
 import { MAX_STOCKING, type ModelHost } from './model-state.ts';
 import { learnNews } from './registry.ts';
 import { stopPull } from './pull.ts';
-
-/**
- * How a version comes to its first holder (R7.1-1): its publisher puts it on the disk of a node, a list of chunks at a time. The
- * node has their bytes by the time it hears of them, and answers when its disk has kept them. From there others pull.
- */
 
 const RETRY_US = 1_000_000;
 
@@ -74,7 +73,7 @@ export function onModelStock(node: Node, host: ModelHost, now: Now, out: Outbox,
   host.nextLookUs = Math.min(host.nextLookUs, now.monoUs);
 }
 
-/** What a publisher has put here is on disk, or is not. */
+/** Handles the disk's reply for an uploaded page. */
 export function onStockStored(
   node: Node,
   host: ModelHost,
@@ -95,7 +94,7 @@ export function onStockStored(
   }
   if (completes(held) && !host.stocking.some((one) => one.id === id)) {
     held.isWhole = true;
-    // What was being fetched meanwhile is here.
+    // The upload has made a concurrent pull unnecessary.
     if (host.pull?.id === id) stopPull(host);
     host.nextLookUs = now.monoUs;
   }
@@ -106,7 +105,7 @@ function isStocking({ stocking }: ModelHost, id: string, page: number): boolean 
   return stocking.some((one) => one.id === id && one.page === page);
 }
 
-/** Whether the list is what the publisher has signed, and the contents that the envelope brings are those that it names. */
+/** Returns true if the page matches the signed entry, and the attached chunks match the page. */
 function isTrue(node: Node, { entry, page, hashes, chunks }: Stock): boolean {
   if (hashOfPage(node.pure, hashes) !== entry.pages[page]) return false;
   if (hashes.hashes.length !== countOnPage(entry, page) || chunks.length !== hashes.hashes.length)

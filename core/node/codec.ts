@@ -4,13 +4,13 @@ import { measureVarint, type Refusal } from '../kernel/bytes.ts';
 import { Envelope } from '../kernel/envelope.ts';
 import { typeOfKind, isKnownType } from '../schema/kinds.ts';
 import { KINDS } from './protocol.ts';
-/** The version of the wire format; a reader refuses any other. */
+/** The wire format version. The decoder rejects any other. */
 export const WIRE_VERSION = 1;
 const MAGIC = 0x57;
-/** No envelope is larger than this, contents apart. */
+/** The maximum size of an envelope, excluding referenced content. */
 export const MAX_ENVELOPE_BYTES = 1 << 20;
 
-/** Turns envelopes into bytes, and documents. One a driver: it reuses its buffer. */
+/** Encodes envelopes and documents into a reused buffer. Each driver has one encoder. */
 export class Encoder extends DocumentEncoder {
   envelope(envelope: Envelope): Uint8Array {
     const writer = this.begin();
@@ -29,8 +29,8 @@ export class Encoder extends DocumentEncoder {
 }
 
 /**
- * Reads an envelope into `into`. Returns null, or why the bytes were refused; then `into` means nothing.
- * Peers not heard of before are given numbers by `ids`, which only happens when the whole message is good.
+ * Decodes an envelope into `into`. Returns null, or the reason for rejecting the bytes, in which case `into` is
+ * invalid. `ids` allocates numbers for new peers only if the whole message is valid.
  */
 export function decodeEnvelope(bytes: Uint8Array, ids: Ids, into: Envelope): Refusal | null {
   if (bytes.length > MAX_ENVELOPE_BYTES) return 'too-large';
@@ -61,15 +61,12 @@ export function decodeEnvelope(bytes: Uint8Array, ids: Ids, into: Envelope): Ref
   return null;
 }
 
-/**
- * The bytes of an envelope on the wire, contents apart, without writing them. Peers count as if each were
- * named for the first time, so that the size does not depend on who is who.
- */
+/** Returns an envelope's wire size without encoding it. Every peer counts at full length, so identities do not affect it. */
 export function sizeOfEnvelope(envelope: Envelope): number {
   return sizeOfHead(envelope) + sizeOfValue(KINDS[envelope.kind]!.body, envelope.body);
 }
 
-/** What comes before the body. */
+/** Returns the size of the envelope's header. */
 export function sizeOfHead({ kind, originBoot, n, attempt }: Envelope): number {
   const idsBytes = 3 * 33;
   return (

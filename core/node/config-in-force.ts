@@ -2,7 +2,7 @@ import { plainConfig, type NodeConfig } from '../schema/config.ts';
 import { FEATURES } from './features.ts';
 import type { Node } from './node-state.ts';
 
-/** What a node goes by: what its operator has given it, and what features have changed since, each upon those before it. */
+/** Returns the effective configuration: the operator's, with each feature's changes applied in order. */
 export function configInForce({ given, features }: Pick<Node, 'given' | 'features'>): NodeConfig {
   let config = given;
   for (const { name, configure } of FEATURES) {

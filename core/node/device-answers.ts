@@ -12,7 +12,7 @@ import type { Signed, Stored } from '../schema/kinds.ts';
 import { onFeatureSigned, onFeatureStored } from './feature-steps.ts';
 import type { Node } from './node-state.ts';
 
-/** What the disk and KEYS answer goes to the part of the node that has asked. */
+/** Replies from the disk and KEYS devices are routed to the subsystem that made the call. */
 
 type OnStored = (node: Node, now: Now, out: Outbox, n: number, condition: number) => void;
 const ON_STORED: Readonly<Record<Asker, OnStored>> = {
@@ -38,14 +38,14 @@ export function onStored(node: Node, now: Now, out: Outbox, envelope: Envelope):
   if (asker !== null) ON_STORED[asker](node, now, out, envelope.n, (envelope.body as Stored).condition);
 }
 
-/** False if nobody waits for it. */
+/** Routes a signature. Returns false if no subsystem is waiting for it. */
 export function onSigned(node: Node, now: Now, out: Outbox, envelope: Envelope): boolean {
   const asker = takeAsker(node, envelope);
   if (asker === null) return false;
   return ON_SIGNED[asker]!(node, now, out, envelope.n, (envelope.body as Signed).signature);
 }
 
-/** Works out the askers from the state of a node that was restored from a file. */
+/** Rebuilds the map of pending device calls for a node that was restored from a file. */
 export function findAskers({
   affiliation,
   agents,
@@ -64,7 +64,7 @@ export function findAskers({
   note('agents', agents?.agents.entries().map(({ storing }) => storing) ?? []);
   note('directory', [index?.keepsakes.storing]);
   note('features', features.asked?.keys() ?? []);
-  // What the disk has refused it is asked again, under another number.
+  // A failed write is not pending. Its retry gets a new sequence number.
   for (const [n, { hasFailed }] of features.writes ?? []) if (!hasFailed) note('features', [n]);
   note('known-hosts', [podClient?.circleStoring]);
   note('membership', [membership?.storing]);

@@ -3,13 +3,13 @@ import { added, record, type Shape } from '../kernel/shape.ts';
 import { FOR_ALL, type Features, type OwnFeatures } from '../feature/node.ts';
 import { FEATURES } from './features.ts';
 
-/** What other parts of a node begin the keys of their records with: see `disk-records.ts`. */
+/** The disk key prefixes that other subsystems use; see `disk-records.ts`. */
 const ON_DISKS = [
   ...['node', 'membership', 'affiliation', 'agent', 'pods', 'pod', 'pod-law', 'pod-past'],
   ...['model', 'evidence', 'conduct'],
 ];
 
-/** Two features of one name would lose what they hold, and so would one that is called like something else. */
+/** Asserts that feature names are valid and unique, because a collision would overwrite state or disk records. */
 export function checkNames(names: readonly string[]): void {
   const taken = [...Object.keys(FOR_ALL), ...ON_DISKS];
   for (const name of names) {
@@ -24,19 +24,19 @@ export function checkNames(names: readonly string[]): void {
 
 checkNames(FEATURES.map(({ name }) => name));
 
-/** What all features of a node hold, by name. What is null is in no digest. */
+/** The state of all features, by name. A null state does not affect the digest. */
 export const featuresShape = record({
   ...FOR_ALL,
   ...Object.fromEntries(FEATURES.map(({ name, state }) => [name, added(state as Shape)])),
 });
 
-/** Never changed: all nodes begin with this one. */
+/** The immutable initial state that all nodes share. */
 export const NO_FEATURES = Object.fromEntries(
   [...Object.keys(FOR_ALL), ...FEATURES.map(({ name }) => name)].map((name) => [name, null]),
 ) as Features;
 
 export function ownFeatures(node: { features: Features }): OwnFeatures {
-  // Not by a spread, whose result the engine would lay out otherwise than the original.
+  // A spread would give the copy a different hidden class from the original.
   if (node.features === NO_FEATURES) node.features = Object.assign({}, NO_FEATURES);
   return node.features;
 }

@@ -15,7 +15,7 @@ import type { Priority } from '../schema/priority.ts';
 import type { Node } from './node-state.ts';
 import { countRefusal, REFUSAL_UNADMITTED } from '../base/refusals.ts';
 
-/** Where the steps of a node reach its features. */
+/** The feature that handles each message kind. */
 
 const HANDLERS = new Map(
   FEATURES.flatMap((feature) =>
@@ -23,14 +23,14 @@ const HANDLERS = new Map(
   ),
 );
 
-/** Those that have a part in every request, or in every alarm. Most features have none. */
+/** Precomputes the features that implement a hot-path hook. Most features implement none. */
 const having = (hook: keyof Feature): Feature[] => FEATURES.filter((feature) => feature[hook] !== undefined);
 const WAKING = having('nextWakeUs');
 const RANKING = having('rank');
 const HOLDING = having('holdsAnswer');
 const ANSWERED = having('onAnswer');
 
-/** Before its disk is read, and read again: until then it goes by what its operator has given it. */
+/** Resets all features and the effective configuration, before the disk is read. */
 export function forgetFeatures(node: Node): void {
   node.config = node.given;
   node.features = NO_FEATURES;
@@ -45,7 +45,7 @@ export function restoreFeature(
 ): void {
   const feature = FEATURES.find(({ name }) => name === saved?.feature);
   if (feature?.disk === undefined) return;
-  // Another release may have kept something else.
+  // Skip a record that another release wrote in a different format.
   const value = readDocument(node.pure, feature.disk, saved!.document);
   if (value !== null)
     feature.onRestored?.(new Step(feature, node, now, out), key.slice(feature.name.length + 1), value);
@@ -56,14 +56,14 @@ export function startFeatures(node: Node, now: Now, out: Outbox): void {
 }
 
 export function wakeFeatures(node: Node, now: Now, out: Outbox): void {
-  // Most nodes of a large federation have nothing to do for any feature, and wake every second.
+  // Fast path: in a large federation, most nodes wake every second with no feature work due.
   if (now.monoUs < nextFeaturesUs(node)) return;
   writeAgain(node, now, out);
   for (const feature of WAKING)
     if (now.monoUs >= nextFeatureUs(feature, node)) feature.onWake?.(new Step(feature, node, now, out));
 }
 
-/** Each step of a node asks for it. */
+/** Returns the earliest feature timer. The result is cached, because every step needs it. */
 export function nextFeaturesUs(node: Node): number {
   const { features } = node;
   if (features === NO_FEATURES) return NEVER_US;
@@ -78,7 +78,7 @@ function nextFeatureUs({ name, nextWakeUs }: Feature, { features }: Node): numbe
   return nextWakeUs === undefined || features[name] === null ? NEVER_US : nextWakeUs(features[name]);
 }
 
-/** False if the envelope is none that a feature takes. */
+/** Dispatches an envelope to a feature. Returns false if no feature handles its kind. */
 export function receiveForFeature(node: Node, now: Now, out: Outbox, envelope: Envelope): boolean {
   const handler = HANDLERS.get(envelope.kind);
   if (handler === undefined) return false;
@@ -90,7 +90,6 @@ export function receiveForFeature(node: Node, now: Now, out: Outbox, envelope: E
   return true;
 }
 
-/** The disk has answered a feature. */
 export function onFeatureStored(node: Node, now: Now, out: Outbox, n: number, condition: number): void {
   const isKept = condition === DISK_FINE;
   const write = endWrite(node, now, n, isKept);
@@ -99,7 +98,6 @@ export function onFeatureStored(node: Node, now: Now, out: Outbox, n: number, co
   feature.onKept?.(new Step(feature, node, now, out), write.n, isKept);
 }
 
-/** KEYS has answered a feature. */
 export function onFeatureSigned(node: Node, now: Now, out: Outbox, n: number, signature: string): boolean {
   const features = ownFeatures(node);
   const name = features.asked!.get(n);

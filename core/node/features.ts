@@ -7,7 +7,7 @@ import { settings } from '../settings/settings.ts';
 import type { Feature } from './feature.ts';
 
 export const FEATURES: readonly Feature[] = [
-  // One a line. Where two change the same of a configuration, the later has its way.
+  // One feature per line. If two change the same configuration value, the later one wins.
   settings,
   governance,
   ledger,

@@ -12,7 +12,7 @@ import {
 } from './feature-steps.ts';
 import { onAbsent, onMemberChanged } from './member-changes.ts';
 
-/** What rooms below ask of those above them. A node has them from its birth: see `createNode`. */
+/** The callbacks through which lower layers call higher ones. `createNode` gives them to every node. */
 export const HOOKS: FeatureHooks = {
   onMemberChanged,
   onAbsent,

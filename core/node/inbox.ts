@@ -2,27 +2,27 @@ import { CLASSES, type MessageClass } from '../schema/message-classes.ts';
 import { KINDS } from './protocol.ts';
 
 /**
- * How many envelopes of each class may wait; more are dropped and counted. Answers of devices are never dropped: there
- * are no more of them than questions, and whoever asked would wait for ever.
+ * The queue limit per message class. Excess envelopes are dropped and counted. Device replies are never dropped: they
+ * are bounded by the number of calls, and the caller would otherwise wait forever.
  */
 export const INBOX_LIMITS: readonly number[] = [Infinity, 4_096, 2_048, 1_024, 512, 256];
 
-/** So many envelopes are served at once; then an alarm that is due has its turn, however much goes on waiting. */
+/** After this many envelopes, a due alarm runs even if more are waiting. */
 export const STEPS_A_TURN = 64;
 
 /**
- * What waits for a busy node, by class: devices before membership, before control, before requests, replication and telemetry.
- * Inside a class it is first come, first served. Both drivers use it; what waits is theirs to say.
+ * A busy node's priority queue, used by both drivers. Classes are served in this order: devices, membership, control,
+ * requests, replication, telemetry. Each class is FIFO.
  */
 export class Inbox<T> {
   size = 0;
-  /** Served since nothing waited, or since an alarm had its turn. */
+  /** The number of items served since the inbox was empty or an alarm ran. */
   served = 0;
   readonly dropped: number[] = CLASSES.map(() => 0);
   private readonly queues: T[][] = CLASSES.map(() => []);
   private readonly heads: number[] = CLASSES.map(() => 0);
 
-  /** False if the class is full: then the item is not kept. */
+  /** Adds an item. Returns false, and drops the item, if its class is full. */
   offer(messageClass: MessageClass, item: T): boolean {
     const queue = this.queues[messageClass];
     if (queue.length - this.heads[messageClass] >= INBOX_LIMITS[messageClass]) {
@@ -34,7 +34,6 @@ export class Inbox<T> {
     return true;
   }
 
-  /** The next to be served, or undefined. */
   take(): T | undefined {
     for (let i = 0; i < this.queues.length; i++) {
       const queue = this.queues[i];
@@ -42,7 +41,7 @@ export class Inbox<T> {
       if (head >= queue.length) continue;
       const item = queue[head];
       this.heads[i]++;
-      // Shifting the whole queue once in a while costs less than shifting it each time.
+      // Compact the queue in batches, which is cheaper than shifting on every call.
       if (this.heads[i] === queue.length || this.heads[i] >= 512) {
         queue.splice(0, this.heads[i]);
         this.heads[i] = 0;
@@ -59,7 +58,7 @@ export function classOfKind(kind: number): MessageClass {
   return KINDS[kind]?.class ?? 5;
 }
 
-/** What handling an envelope costs a node of that speed, µs (1,000,000 ppm: speed 1). */
+/** Returns the simulated CPU time for handling an envelope. A `speedPpm` of 1,000,000 is normal speed. */
 export function stepCostUs(kind: number, speedPpm: number): number {
   return Math.ceil(((KINDS[kind]?.costUs ?? 0) * 1_000_000) / speedPpm);
 }

@@ -11,14 +11,14 @@ import { witnessPodHost } from '../pods/metadata/witness.ts';
 import { indexNodesOf } from '../membership/members.ts';
 
 /**
- * A member has become alive, suspect, dead, or has left. Whoever in the node depends on who is there is told here: nodes
- * announce themselves to index nodes that appear, and directories drop who is gone.
+ * Notifies the subsystems of a member's state change. The node announces itself to new index nodes, records pod hosts,
+ * and drops dead or departed members from its directory.
  */
 export function onMemberChanged(
   node: Node,
   peer: Peer,
   types: number,
-  /** Null: it was not known. */
+  /** Null for a new member. */
   before: number | null,
   state: number,
   now: Now,
@@ -34,11 +34,11 @@ export function onAbsent(node: Node, peer: Peer, types: number): void {
   if (node.pods !== null && (types & bitOfType('pod-host')) !== 0) missHost(node.pods, peer);
 }
 
-/** The first index nodes that it meets hear of it, and pass it on (R5.2-3); of whoever misses it they will ask it. */
+/** Announces this node to the first few index nodes, which forward it (R5.2-3). Others request it on a heartbeat. */
 function meetIndexNode(node: Node, now: Now, out: Outbox, peer: Peer): void {
   const others = indexNodesOf(node).filter((one) => one !== node.self).length;
   if (peer === node.self || others <= node.config.parameters.announceTo) announceTo(node, out, peer);
-  // Directories are compared as soon as there are two.
+  // Start anti-entropy as soon as there is a second index node.
   if (node.index !== null && peer !== node.self && node.index.nextExchangeUs === NEVER_US)
     startExchange(node, node.index, now);
 }

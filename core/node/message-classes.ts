@@ -1,2 +1,2 @@
-/** Features that others have written import it from here. */
+/** Re-exported because third-party features import this path. */
 export * from '../schema/message-classes.ts';

@@ -25,48 +25,48 @@ import { MAX_KNOWN } from '../schema/disk-records.ts';
 import { integer, list, optional, record, text, upTo, word, type Of } from '../kernel/shape.ts';
 import { NO_REFUSALS, REFUSALS } from '../base/refusals.ts';
 
-/** A node is down until it is booted, loads what its disk kept, stores and signs what it will say, and is ready. */
+/** The startup phases: down, loading from disk, storing the new version numbers, signing the manifest, ready. */
 export const DOWN = 0;
 export const LOADING = 1;
 export const STORING = 2;
 export const SIGNING = 3;
 export const READY = 4;
 
-/** All that a step may change. */
+/** All the mutable state of a node. */
 export const nodeStateShape = record({
   phase: upTo(READY),
   bootCount: integer,
-  /** Numbers the requests that this node opens itself. */
+  /** The next sequence number for a request that this node originates. */
   nextN: integer,
   epoch: integer,
   manifestVersion: integer,
-  /** This boot's incarnations as a member of its cluster begin here, and above all of earlier boots. */
+  /** The first membership incarnation of this boot. It exceeds all incarnations of earlier boots. */
   incarnation: integer,
-  /** Members that its disk remembers. */
+  /** The members that are remembered on disk as contacts for the next boot. */
   known: list(seedShape, MAX_KNOWN),
   signature: text(256),
   random: record({ a: word, b: word, c: word, d: word }),
-  /** When the driver is to call `wake`, by the steady clock of this boot. Waking early is harmless. */
+  /** The monotonic time at which the driver must call `wake`. Waking early is harmless. */
   wakeAtUs: integer,
-  /** While it starts: when to ask its disk again, which has failed; NEVER_US if it has not. */
+  /** The time to retry a failed disk operation during startup, or NEVER_US. */
   retryAtUs: integer,
   presence: presenceShape,
-  /** What was not taken in since it was booted, by reason: see REFUSALS. */
+  /** The counts of rejected input since boot, indexed like REFUSALS. */
   refusals: list(integer, REFUSALS.length),
-  /** Null until something has happened. */
+  /** Created on first use. */
   affiliation: optional(affiliationShape),
-  /** Null until the node is ready, and where the cluster only hears heartbeats. */
+  /** Null until the node is ready, and always null with the heartbeat detector. */
   membership: optional(membershipShape),
   gateway: optional(gatewayShape),
   index: optional(indexNodeShape),
   compute: optional(computeShape),
   bridge: optional(bridgeShape),
-  /** Null until there is one. */
+  /** Null until the node hosts an agent. */
   agents: optional(agentHostShape),
   pods: optional(podHostShape),
-  /** Of a gateway, null until somebody asks for a pod. */
+  /** Created on the first pod request. */
   podClient: optional(podClientShape),
-  /** Null where models do not move. */
+  /** Null if the node keeps no model registry. */
   models: optional(modelHostShape),
   features: featuresShape,
 });
@@ -74,25 +74,25 @@ export const nodeStateShape = record({
 export interface Node extends Of<typeof nodeStateShape> {
   features: Features;
   readonly self: Peer;
-  /** What its operator has given it at boot. */
+  /** The configuration that the operator supplied at boot. */
   readonly given: NodeConfig;
-  /** What it goes by: the same, but for parameters that it has been told since. */
+  /** The effective configuration: `given` plus the changes that features have made since boot. */
   config: NodeConfig;
   readonly pure: Pure;
   readonly hooks: FeatureHooks;
   askers: Map<number, Asker> | null;
 }
 
-/** Shared by nodes whose disks remember no members. It is replaced, never changed. */
+/** An immutable empty list, shared by all nodes that remember no members. */
 export const NO_KNOWN: Node['known'] = [];
 
-/** Shared by all nodes that have not been booted yet. It is never changed: a boot replaces it. */
+/** Immutable placeholders, shared by all nodes that have not booted yet. */
 const NOTHING = { random: createRandom([0, 0, 0, 0]), presence: createPresence() };
 
-/** A node that is down. The one birthplace of the shape of a node. */
+/** Creates a node in the DOWN phase. All nodes are created here, so that they have the same object layout. */
 export function createNode(self: Peer, config: NodeConfig, pure: Pure): Node {
   return {
-    // First what every step reads, side by side.
+    // The fields that every step reads come first, for cache locality.
     self,
     config,
     given: config,
@@ -127,27 +127,27 @@ export function createNode(self: Peer, config: NodeConfig, pure: Pure): Node {
 }
 
 /**
- * Reads from a node, here and there, and returns a number of no meaning: the whole of it is then near. A driver of very many nodes calls
- * it for the next few, and then `readAhead`, for what nearly every step begins with: what is read together is waited for together.
+ * Prefetches a node into the CPU cache; the result is meaningless. A driver with very many nodes calls this and then
+ * `readAhead` for the next few nodes, so that their cache misses overlap.
  */
 export function touch({ phase, epoch, wakeAtUs, nextN }: Node): number {
   return phase + epoch + wakeAtUs + nextN;
 }
 
-/** See `touch`. */
+/** Prefetches the objects that most steps read first; see `touch`. */
 export function readAhead({ config, presence, compute }: Node): number {
   const { nextBeatUs, said } = presence;
   const beats = nextBeatUs + config.indexNodes.length + (said?.load.running ?? 0);
   return compute === null ? beats : beats + compute.nextWorkingUs + compute.jobs.length;
 }
 
-/** Reads where a node finds what it knows of others, for `readAheadFrom`. */
+/** Prefetches the member table and the directory, before `readAheadFrom`. */
 export function touchTables({ index, membership }: Node): number {
   const members = membership === null ? 0 : membership.table.count + membership.nextGossipUs;
   return index === null ? members : members + index.directory.size;
 }
 
-/** The same for an envelope that is about to come from a peer. */
+/** Prefetches the table rows for the sender of an upcoming envelope. */
 export function readAheadFrom({ index, membership }: Node, from: Peer): number {
   const seenUs = membership === null ? 0 : readMember(membership.table, from);
   if (index === null) return seenUs;
@@ -161,21 +161,21 @@ function readMember(table: MemberTable, peer: Peer): number {
   return row < 0 ? 0 : table.seenUsAt(row);
 }
 
-/** A node that shares nothing that can change with the original: the ground of checkpoints and forks. */
+/** Returns a deep copy of a node, for checkpoints and forks. */
 export function cloneNode(node: Node): Node {
   const { self, given, config, pure } = node;
   const askers = node.askers === null ? null : new Map(node.askers);
   return Object.assign(createNode(self, given, pure), { config, askers }, cloneValue(nodeStateShape, node));
 }
 
-/** The state of a node in a canonical digest. `rank` is that of the node's driver. */
+/** Returns the canonical digest of a node's state. `rank` must come from the node's own driver. */
 export function foldNode(node: Node, rank: Rank = (peer) => node.pure.rank(peer)): Digest {
   const digest = new Digest();
   foldValue(nodeStateShape, node, digest, rank);
   return digest;
 }
 
-/** Where the states of two nodes differ, a line each. */
+/** Returns the differences between two nodes' states, one per line. */
 export function diffNodes(left: Node, right: Node): string[] {
   return diffValues(nodeStateShape, left, right);
 }

@@ -1,3 +1,10 @@
+/**
+ * The node state machine. A driver (the simulator or the live runtime) calls `boot`, `receive` and `wake`. Each call is
+ * one deterministic step that updates the state and fills an outbox.
+ *
+ * This folder connects the lower layers. `node-state.ts` defines the state, `protocol.ts` lists the message kinds,
+ * `codec.ts` encodes them, `startup.ts` restores the node from disk, and `features.ts` registers the plug-in features.
+ */
 import { ACCELERATOR, DISK, KEYS, NETWORK, type Peer } from '../kernel/peers.ts';
 import { createRandom } from '../kernel/rng.ts';
 import { NEVER_US, type Now } from '../kernel/time.ts';
@@ -50,15 +57,14 @@ import { receiveCancel, receiveResend } from './streams.ts';
 import { refusalOfKind } from './protocol.ts';
 import { askDiskAgain, load, receiveWhileStarting } from './startup.ts';
 
-/** What a driver supplies with each boot. */
 export interface Boot {
-  /** The number of this boot: above that of every earlier one, whatever has become of the disk (see numberBoot). */
+  /** Must exceed the number of every earlier boot, even after a disk loss; see `numberBoot`. */
   readonly bootCount: number;
-  /** Four fresh words of chance. */
+  /** Four fresh 32-bit words to seed the random generator. */
   readonly seedWords: readonly number[];
 }
 
-/** Starts a node. Whatever it held in memory before is gone; it says nothing until its disk has answered. */
+/** Starts a node and discards its in-memory state. The node contacts no peer until it has read its disk. */
 export function boot(node: Node, _now: Now, { bootCount, seedWords }: Boot, out: Outbox): void {
   const { manifest } = node.config;
   node.phase = LOADING;
@@ -84,9 +90,9 @@ export function boot(node: Node, _now: Now, { bootCount, seedWords }: Boot, out:
   setAlarm(node);
 }
 
-/** Takes in one envelope. */
+/** Handles one envelope. */
 export function receive(node: Node, now: Now, envelope: Envelope, out: Outbox): void {
-  // A peer that says what only a device can say is not believed.
+  // Reject device messages that come from a network peer.
   if (envelope.from >= 0 && envelope.kind >= kinds.STORE) countRefusal(node, REFUSAL_IMPOSTOR);
   else if (node.phase !== READY) receiveWhileStarting(node, now, envelope, out);
   else {
@@ -98,7 +104,7 @@ export function receive(node: Node, now: Now, envelope: Envelope, out: Outbox): 
   setAlarm(node);
 }
 
-/** Does what is due by now. Waking early is harmless. */
+/** Runs all timers that are due. Waking early is harmless. */
 export function wake(node: Node, now: Now, out: Outbox): void {
   if (node.phase === READY) {
     expireMembers(node, now, out);
@@ -118,7 +124,7 @@ export function wake(node: Node, now: Now, out: Outbox): void {
   setAlarm(node);
 }
 
-/** The one switch. False if the envelope is none for this node. */
+/** Dispatches an envelope by kind. Returns false if it does not apply to this node. */
 function receiveByRole(node: Node, now: Now, envelope: Envelope, out: Outbox): boolean {
   const { gateway, index, compute, bridge } = node;
   switch (envelope.kind) {
@@ -208,7 +214,7 @@ function receiveByRole(node: Node, now: Now, envelope: Envelope, out: Outbox): b
       bridges.onOffered(node, bridge, out, envelope);
       return true;
     case kinds.AGENT:
-      // From its owner it comes to a gateway, from a gateway to a host.
+      // The owner sends this message to a gateway, and the gateway forwards it to a host.
       if (gateway !== null && envelope.from === envelope.origin)
         gateways.onAskAgent(node, gateway, now, out, envelope);
       else if (compute !== null) agents.onAgent(node, now, out, envelope);
@@ -269,7 +275,7 @@ function receiveByRole(node: Node, now: Now, envelope: Envelope, out: Outbox): b
   }
 }
 
-/** Nobody listens where a peer was: what waits for its answer goes on at once, as it would after a silence. */
+/** Handles a refused connection: requests that wait for the peer proceed immediately, as after a timeout. */
 function onConnectionRefused({ gateway, bridge, podClient }: Node, now: Now, peer: Peer | null): void {
   if (peer === null) return;
   if (gateway !== null) onUnreached(gateway.searcher, now, peer);
@@ -278,7 +284,7 @@ function onConnectionRefused({ gateway, bridge, podClient }: Node, now: Now, pee
   if (podClient !== null) onPodHostUnreached(podClient, now, peer);
 }
 
-/** Finds the search that waits for this; one that nothing waits for comes too late and changes nothing. */
+/** Routes a reply to the operation that awaits it. If there is none, the reply is counted as late. */
 function receiveAnswer(node: Node, now: Now, envelope: Envelope, out: Outbox): void {
   if (envelope.from === node.self && agents.onStepAnswered(node, now, out, envelope)) return;
   if (receivePodRefusal(node, now, out, envelope)) return;
@@ -343,12 +349,12 @@ function outcomeOf(
   }
 }
 
-/** All deadlines of a node reduce to one. */
+/** Sets the node's single alarm to the earliest of its timers. */
 function setAlarm(node: Node): void {
   const { presence, gateway, index, compute, bridge } = node;
   let nextUs = Math.min(presence.nextBeatUs, nextDetectorUs(node), nextAffiliationUs(node));
   if (node.phase !== READY) nextUs = Math.min(nextUs, node.retryAtUs);
-  // What features have read of the disk is not begun yet.
+  // Feature timers run only once the node is ready.
   else nextUs = Math.min(nextUs, nextFeaturesUs(node));
   nextUs = Math.min(nextUs, agents.nextAgentUs(node), nextPodsUs(node), models.nextModelsUs(node));
   if (gateway !== null) {

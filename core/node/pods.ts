@@ -30,9 +30,9 @@ import { checkRunningUse } from '../pods/access/reads.ts';
 import type { PodCheck } from '../schema/pod-records.ts';
 import { nextPodHostUs, onPodHostAlarm, onPodKeys, onPods } from '../pods/host.ts';
 
-/** Both sides of pods in a node: the gateway's client, and the host. */
+/** Dispatches pod messages to a node's two pod roles: client and host. */
 
-/** What owners, gateways and pod hosts say of pods. False if it is none for this node. */
+/** Dispatches a pod message. Returns false if it does not apply to this node. */
 export function receivePods(node: Node, now: Now, out: Outbox, envelope: Envelope): boolean {
   const { pods, gateway, podClient } = node;
   const { kind, from, origin } = envelope;
@@ -44,7 +44,7 @@ export function receivePods(node: Node, now: Now, out: Outbox, envelope: Envelop
     if (checked !== null) reply(node, out, envelope, POD_CHECKED, checked);
     return true;
   }
-  // A compute node that reads for its models has been its own gateway: it asks this node as a pod host.
+  // A compute node that reads for a model runs its own pod client, so its request is meant for the pod host role.
   const isPodRequest =
     from === node.self ? isOwnReading(node, envelope) : gateway !== null && !isReadForModel(envelope);
   if (isPodRequest && from === origin && POD_REQUESTS.includes(kind)) {
@@ -53,7 +53,7 @@ export function receivePods(node: Node, now: Now, out: Outbox, envelope: Envelop
   }
   if (podClient !== null) {
     if (kind === LEASED && onPodClientLeased(node, podClient, now, envelope)) return true;
-    // Of a gateway that is a pod host, too, the request itself comes by here on its way from the one to the other.
+    // If a gateway is also a pod host, its client's requests to itself pass through here too. Match only replies.
     const isAnswer = kind >= POD_WRITTEN && kind <= POD_KEY_GIVEN;
     if (isAnswer && onPodAnswer(node, podClient, now, out, envelope)) return true;
   }
@@ -62,7 +62,7 @@ export function receivePods(node: Node, now: Now, out: Outbox, envelope: Envelop
   return pods !== null && onPods(node, pods, now, out, envelope);
 }
 
-/** What KEYS answers of the keys of pods. False if nobody here has asked. */
+/** Routes a KEYS reply about pod keys. Returns false if the node has no pod role. */
 export function receiveKeys(node: Node, now: Now, out: Outbox, envelope: Envelope): boolean {
   const { pods, podClient } = node;
   if (podClient !== null) onPodClientKeys(node, podClient, now, out, envelope);
@@ -73,7 +73,7 @@ export function receiveKeys(node: Node, now: Now, out: Outbox, envelope: Envelop
   return podClient !== null || pods !== null;
 }
 
-/** Of refusals: false if no request about a pod waits for it. */
+/** Routes a refusal to the pod client. Returns false if no pod request is waiting for it. */
 export function receivePodRefusal(node: Node, now: Now, out: Outbox, envelope: Envelope): boolean {
   return node.podClient !== null && onPodAnswer(node, node.podClient, now, out, envelope);
 }
@@ -88,7 +88,7 @@ export function nextPodsUs({ pods, podClient }: Node): number {
   return podClient === null ? hostUs : Math.min(hostUs, nextPodClientUs(podClient));
 }
 
-/** A compute node fetches what a request may use as a gateway would, for itself: its first word goes to its own client. */
+/** Returns true for a compute node's initial read, which goes to its own pod client. */
 function isOwnReading({ self, compute }: Node, { kind, from, attempt }: Envelope): boolean {
   return compute !== null && kind === POD_READ && from === self && attempt === 0;
 }

@@ -23,15 +23,14 @@ import { acquaintancesOf, askStranger } from '../membership/push-pull.ts';
 import { sessionWith } from '../peering/sessions.ts';
 
 const REQUEST = TYPES.indexOf('REQUEST');
-/** What asks for an answer besides requests. */
+/** The kinds other than requests whose senders expect a reply. */
 const ASKING: readonly number[] = [FIND, FIND_OFFERS, AGENTS];
-/** By then who has just started knows the members, or another node has been found. */
+/** The retry delay, long enough for a starting node to learn the members. */
 const AGAIN_US = 500_000;
 
 /**
- * Refuses messages between members from nodes that are none, and all work if this node is none itself. Requests are
- * answered with NOT_ADMITTED, which is definite. With the heartbeat detector nobody knows who is a member, and nothing
- * is refused.
+ * Rejects member-only messages if the sender or this node is not a member. Requests get NOT_ADMITTED, which is final,
+ * or NOT_READY if a retry could succeed. The heartbeat detector has no member list, so it rejects nothing.
  */
 export function isTurnedAway(node: Node, now: Now, out: Outbox, envelope: Envelope): boolean {
   const { kind, from } = envelope;
@@ -50,7 +49,7 @@ export function isTurnedAway(node: Node, now: Now, out: Outbox, envelope: Envelo
   return true;
 }
 
-/** A retry of a request that is under way here: a refusal would say that nothing comes of it. */
+/** Returns true for a retry of an open request. Refusing it would wrongly imply that the request has no effect. */
 function isUnderWay({ gateway, podClient }: Node, { origin, originBoot, n }: Envelope): boolean {
   return (
     gateway?.searcher.searches.holds(origin, originBoot, n) === true ||
@@ -58,7 +57,7 @@ function isUnderWay({ gateway, podClient }: Node, { origin, originBoot, n }: Env
   );
 }
 
-/** Users are no nodes: what they ask for themselves gateways hear from all. What comes over a border, bridges judge by their peerings. */
+/** Returns true for a member. Gateways also accept users' own requests, and bridges accept cross-border traffic to check it. */
 function isFromMember(node: Node, envelope: Envelope): boolean {
   const { kind, from, origin, body } = envelope;
   const isOfUser = KINDS[kind]!.isOfUsers && from === origin && !isReadForModel(envelope);
@@ -72,11 +71,11 @@ function isFromMember(node: Node, envelope: Envelope): boolean {
   return (body as Cross).path.length > 0 || sessionWith(node.bridge.sessions, from) !== null;
 }
 
-/** Whether it may have missed who its members are: it has just started, or whoever could tell it does not reach it. */
+/** Returns true if the member table may be incomplete, because the node has just started or cannot reach its contacts. */
 function isYoung(node: Node, now: Now): boolean {
   const { startedUs, table, isTold } = node.membership!;
   if (isTold) return false;
-  // One that starts again may have been greeted by a member, and its disk may have lost the others.
+  // A restarted node may have heard from one member while its disk has lost the others.
   const mayLack = table.liveCount <= 1 || node.bootCount > 1;
   const isNew = now.monoUs < startedUs + node.config.parameters.warmUs && mayLack;
   return isNew || acquaintancesOf(node).some((peer) => table.find(peer) < 0);
@@ -90,7 +89,7 @@ function turnAway(node: Node, now: Now, out: Outbox, envelope: Envelope, why: nu
   const certificate = isStranger ? null : certificateOf(node);
   const isOver = certificate !== null && hasRunOut(certificate, now);
   const isNew = isStranger && isYoung(node, now);
-  // Another node of its cluster may do it: who asks is not to blame.
+  // The caller is not at fault in these cases, so let it retry on another node.
   const isElsewhere = isNew || (!isStranger && (hasLeft(node) || isOver));
   const code = isElsewhere ? NOT_READY : NOT_ADMITTED;
   const outside = isOver ? 'its admission has run out' : 'this node is in no cluster';
