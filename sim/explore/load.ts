@@ -8,7 +8,7 @@ import {
 } from '../scenario/read-scenario.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 import { ScenarioError } from '../scenario/scenario-error.ts';
-import type { Written } from './written.ts';
+import type { Written } from '../scenario/raw-scenario.ts';
 
 export type { LoadOptions };
 
