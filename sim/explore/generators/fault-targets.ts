@@ -2,22 +2,22 @@ import fc from 'fast-check';
 import type { ResolvedCluster, ResolvedNode, ResolvedScenario } from '../../scenario/resolved.ts';
 import type { ResolvedFault, ResolvedFlap } from '../../scenario/faults/resolved-faults.ts';
 
-/** What harm can be done to, and when. */
+/** The targets and the time window for random faults. */
 export interface Ground {
   readonly clusters: readonly ResolvedCluster[];
   readonly nodes: readonly ResolvedNode[];
-  /** Whether anybody has work done with pods of others: what is there to forge otherwise? */
+  /** True if agents read other people's pods. Otherwise there are no consents to forge. */
   readonly hasPodUsers: boolean;
-  /** Names of nodes that count for operators. */
+  /** Names of the validator nodes. */
   readonly tellers: readonly string[];
-  /** What is drawn begins and ends in between. */
+  /** Every fault starts and ends within this window. */
   readonly fromUs: number;
   readonly untilUs: number;
-  /** Where given, everything begins within seconds of one of these moments, and nodes that are harmed are among these. */
+  /** If set, faults start within seconds of the focus times, and prefer the focus nodes. */
   readonly focus?: Focus;
 }
 
-/** What takes seconds to go wrong, and needs several things at once, hardly ever does so where harm is spread over minutes and many nodes. */
+/** Concentrates faults in time and on few nodes. Faults that are spread over minutes and many nodes rarely overlap. */
 export interface Focus {
   readonly momentsUs: readonly number[];
   readonly nodes: readonly string[];
@@ -32,22 +32,21 @@ export function groundOf(
   return { clusters, nodes, hasPodUsers, tellers, fromUs, untilUs };
 }
 
-/** Faults that belong together: one, or one and what lets it show. */
+/** One fault, or a fault together with another that exposes its effect. */
 export type Misfortune = readonly ResolvedFault[];
 
-/** How a kind of harm is drawn; null: there is nothing here that it could harm. */
+/** The generator of one kind of fault. It returns null if the scenario has no possible target. */
 export type Draw = (ground: Ground) => fc.Arbitrary<Misfortune> | null;
 
 export const MS_US = 1_000;
 const MOST_LENGTH_MS = 60_000;
 
-/** From when until when. */
 export interface Span {
   readonly atUs: number;
   readonly untilUs: number;
 }
 
-/** So long after a moment in focus everything has begun. */
+/** Maximum delay between a focus time and the start of a fault. */
 const NEAR_MS = 8_000;
 
 export function momentOf({ fromUs, untilUs, focus }: Ground): fc.Arbitrary<number> {
@@ -65,12 +64,12 @@ export function spanOf(ground: Ground): fc.Arbitrary<Span> {
   }));
 }
 
-/** Inside a span, and before its end where there is room. */
+/** Returns the time at the fraction `placePpm` of a span, before its end if possible. */
 export function placeIn({ atUs, untilUs }: Span, placePpm: number): number {
   return atUs + Math.floor(((untilUs - atUs - 1) * placePpm) / 1_000_000);
 }
 
-/** A span, and now and then by turns. */
+/** Samples a span. One in five also flaps on and off. */
 export function turnsOf(ground: Ground): fc.Arbitrary<Span & { readonly flap?: ResolvedFlap }> {
   const turn = quantilesOf(100 * MS_US, 10_000 * MS_US);
   const flap = fc.tuple(turn, turn).map(([onUs, offUs]) => ({ flap: { onUs, offUs } }));
@@ -80,14 +79,14 @@ export function turnsOf(ground: Ground): fc.Arbitrary<Span & { readonly flap?: R
     .map(([span, flaps]) => ({ ...span, ...flaps }));
 }
 
-/** Values at evenly spaced quantiles. */
+/** Samples a distribution, given as values at evenly spaced quantiles. */
 export function quantilesOf(min: number, max: number): fc.Arbitrary<number[]> {
   return fc
     .array(fc.integer({ min, max }), { minLength: 2, maxLength: 5 })
     .map((values) => values.toSorted((left, right) => left - right));
 }
 
-/** Some nodes, of a type or of any: a fifth of them at most. Null: there are none. */
+/** Samples up to a fifth of the nodes of a type, or of all nodes. Returns null if there are none. */
 export function nodesOf({ nodes, focus }: Ground, type: string | null = null): fc.Arbitrary<string[]> | null {
   const able = nodes.filter(({ types }) => type === null || types.includes(type)).map(({ name }) => name);
   if (able.length === 0) return null;
@@ -96,7 +95,6 @@ export function nodesOf({ nodes, focus }: Ground, type: string | null = null): f
   return fc.shuffledSubarray(fit, { minLength: 1, maxLength: Math.ceil(fit.length / 5) });
 }
 
-/** A chance, or a share. */
 export function ppmOf(max: number, min = 1_000): fc.Arbitrary<number> {
   return fc.integer({ min, max });
 }

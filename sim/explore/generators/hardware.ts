@@ -6,29 +6,29 @@ import type {
 } from '../../scenario/resolved.ts';
 import { createRoots, drawKeyed } from '../../engine/seeds.ts';
 
-/** On what nodes run under a storm, as far as the scenario does not say so itself. */
+/** Random hardware and network properties, for those that the scenario does not set. */
 export interface Hardware {
   readonly startsWithinUs?: number;
   readonly computers?: readonly ResolvedComputer[];
-  /** Of every node. */
+  /** Processing costs, applied to every node. */
   readonly costs?: ResolvedCosts;
-  /** How much of all that is said arrives twice. */
+  /** The share of messages that are delivered twice. */
   readonly duplicatePpm?: number;
-  /** How many jobs every node takes: few, so that queues fill. */
+  /** Small job limits for every node, so that queues fill. */
   readonly room?: Pick<ResolvedNode, 'slots' | 'queueLimit'>;
 }
 
-/** Words of chance are told apart by these. */
+/** Keys of the random streams. */
 const [STARTS, COMPUTERS, COSTS, ROOM, DOUBLES] = [401, 402, 403, 404, 405];
-/** Each is drawn under one seed in so many. */
+/** Each property is changed in one of this many seeds. */
 const ONE_IN = 4;
 
 const MOST_APART_US = 5_000_000;
-/** What was measured live is below these. */
+/** These limits are above the costs measured on live nodes. */
 const MOST_MESSAGE_US = 1_500;
 const MOST_REQUEST_US = 5_000;
 const MOST_FRAMING_BYTES = 500;
-/** So many nodes find room on one core for what members say to one another, with costs as above. */
+/** At these costs, one core can handle the membership traffic of this many nodes. */
 const MOST_TOGETHER = 8;
 const MOST_CORES = 4;
 const MOST_DOUBLED_PERCENT = 10;
@@ -37,7 +37,7 @@ const SHORT_QUEUE = 3;
 
 export function drawHardware(scenario: ResolvedScenario, seed: number): Hardware {
   const { nemesis } = createRoots(seed);
-  /** From 0 to `most`. */
+  /** Returns a whole number from 0 to `most`. */
   const draw = (about: number, what: number, most: number): number =>
     Math.floor((drawKeyed(nemesis, about, what) * (most + 1)) / 4294967296);
   const isDrawn = (about: number): boolean => draw(about, 0, ONE_IN - 1) === 0;

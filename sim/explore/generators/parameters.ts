@@ -5,9 +5,9 @@ const MS = 1_000;
 const S = 1_000 * MS;
 
 /**
- * Between which values the protocol keeps its promises, each parameter for itself and with any other of these: short memories and terms,
- * small tables, other fan-outs. What others lean on stays near its default: three heartbeats fit into a silence, three renewals into a
- * lease, and whoever is asked says that it works on it well before it is passed over.
+ * Ranges in which the protocol keeps its invariants, for any combination of these parameters. Dependent timeouts stay
+ * near their defaults: three heartbeats fit into the failure timeout, three renewals into a lease, and several
+ * keep-alives into a request timeout.
  */
 export const PARAMETER_RANGES: Readonly<Partial<Record<ParameterName, readonly [number, number]>>> = {
   heartbeatUs: [500 * MS, 1_200 * MS],
@@ -85,12 +85,12 @@ export const PARAMETER_RANGES: Readonly<Partial<Record<ParameterName, readonly [
   maxPodRequests: [6, 64],
 };
 
-/** Words of chance are told apart by these. */
+/** Keys of the random streams. */
 const [IS_CHANGED, VALUE, AT_ALL] = [1, 2, 3];
-/** Of those that are drawn about one in so many differs. */
+/** About one parameter in this many is changed. */
 const ONE_IN = 5;
 
-/** What a node may be told while it is at work, and while others keep theirs. The rest is changed for all of a cluster, before anything runs by it. */
+/** Parameters that may change on a single running node. All others must be equal across a cluster from the start. */
 const SET_ALONE: readonly ParameterName[] = [
   ...(['retries', 'retryBudgetLeast', 'leaveAfterUs', 'maxSearches', 'maxAgents', 'maxPodRequests'] as const),
   ...(['gossipUs', 'gossipNodes', 'retransmitMult', 'syncUs', 'indirectProbes'] as const),
@@ -98,12 +98,12 @@ const SET_ALONE: readonly ParameterName[] = [
   ...(['modelRoundUs', 'pullInFlight', 'askHolders', 'podPushUs', 'podRepairUs'] as const),
 ];
 
-/** What an operator tells a node while it runs: about three of these. */
+/** Samples about three settings for an operator to change on a running node. */
 export function drawSettings(root: number): Partial<Parameters> {
   return drawAmong(SET_ALONE, root, SET_ALONE.length / 3);
 }
 
-/** Other parameters than those of the scenario: for about half of the seeds some, and none for the others. */
+/** Samples overrides of the scenario's parameters. Half of the seeds get none. */
 export function drawParameters(root: number): Partial<Parameters> {
   if (drawKeyed(root, 0, AT_ALL) % 2 === 0) return {};
   return drawAmong(Object.keys(PARAMETER_RANGES) as ParameterName[], root, ONE_IN);

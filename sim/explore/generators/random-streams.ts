@@ -1,6 +1,6 @@
 import { createDice, createRoots } from '../../engine/seeds.ts';
 
-/** Words of chance of a storm are told apart by these: with one number two parts would always come and stay away together. */
+/** The key of each generator's random stream. Keys must be unique, or two generators would be correlated. */
 export const PURPOSES = {
   habits: 501,
   agents: 502,
@@ -47,7 +47,7 @@ export const PURPOSES = {
   mixedHabits: 952,
 } as const;
 
-/** What a part of the storm under a seed is drawn with: numbers from 0 to the one that is asked for. */
+/** Returns a generator's random stream for a seed. Each call of the stream returns a whole number from 0 to `most`. */
 export function diceFor(seed: number, purpose: keyof typeof PURPOSES): (most: number) => number {
   return createDice(createRoots(seed).nemesis, PURPOSES[purpose]);
 }

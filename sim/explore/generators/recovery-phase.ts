@@ -8,27 +8,29 @@ import type {
 } from '../../scenario/resolved.ts';
 import { createRoots, drawKeyed, keyOfName } from '../../engine/seeds.ts';
 
-/** Words of chance of a calm are told apart by these. */
+/** Keys of the random streams. */
 const WHEN = 101;
 const CLUSTER = 102;
 const NODE = 103;
 const WHOLE = 104;
 
-/** Three quarters, as a word of chance. */
+/** A probability of 3/4, as a 32-bit threshold. */
 const WHOLE_SHARE = 0xc0000000;
 
-/** What a core has to recover from a storm, however brief: the run goes on for it. */
+/** Minimum time allowed for recovery. A short run is extended to provide it. */
 const LEAST_WITHIN_US = 44_000_000;
 
-/** Probes of each cluster: a queue may be full once. */
+/** Probe requests per cluster. There are several because one may meet a full queue. */
 const PROBES = 3;
 
 /**
- * The scenario with its calm settled: when it comes and for whom is drawn, faults on the core end then and begin no more,
- * all others that act at the time stay for good, and each cluster of the core gets users who do nothing but probe.
- * No adversary is of the core, at any time: others may have found it out, and rightly shun it from then on.
- * The calm is harm and demand as data, so it replays and shrinks as they do. Without a calm, or settled: as it was.
- * @param mayBeWhole whether the core may be everybody: much is owed only where nobody is missing
+ * Fixes the time of the recovery phase (`calm`) and its core, the set of nodes that must recover. At that time, faults
+ * on the core end and active faults elsewhere become permanent. Each core cluster gets users that send probe requests.
+ * Adversaries are never in the core, because other nodes may rightly have excluded them.
+ *
+ * The result is plain faults and workloads, so it replays and shrinks like any scenario. A scenario without `calm`, or
+ * with one already fixed, is returned unchanged.
+ * @param mayBeWhole allows the core to be all nodes; many liveness checks apply only then
  */
 export function settleCalm(scenario: ResolvedScenario, mayBeWhole = false): ResolvedScenario {
   const { calm } = scenario;
@@ -50,7 +52,7 @@ export function settleCalm(scenario: ResolvedScenario, mayBeWhole = false): Reso
   for (const cluster of clusters) core.add(cluster);
   const probes = clusters.flatMap((cluster) => probeOf(scenario, cluster, nodes, fromUs, withinUs) ?? []);
   const first = scenario.workloads.length;
-  // No spreads: what begins as one has a layout of its own each time, and these are read throughout each of thousands of runs.
+  // Avoid object spread here: V8 gives each result its own hidden class, which slows every run that reads it.
   return Object.assign({}, scenario, {
     workloads: [...scenario.workloads, ...probes],
     faults: scenario.faults.flatMap((fault) =>
@@ -65,7 +67,7 @@ export function settleCalm(scenario: ResolvedScenario, mayBeWhole = false): Reso
   });
 }
 
-/** A majority of the clusters; one with an adversary in it only if there are not enough others. */
+/** Samples a majority of the clusters, preferring those without an adversary. */
 function drawClusters(
   { clusters, nodes }: ResolvedScenario,
   adversaries: ReadonlySet<string>,
@@ -76,7 +78,7 @@ function drawClusters(
   return drawMost(clusters, root, CLUSTER, isBetrayed).map(({ name }) => name);
 }
 
-/** The smallest majority, drawn by name; of those that are to come last only as many as it takes. */
+/** Samples the smallest majority, keyed by name. Items for which `comesLast` is true are used only if needed. */
 function drawMost<T extends { readonly name: string }>(
   items: readonly T[],
   root: number,
@@ -94,7 +96,7 @@ function drawMost<T extends { readonly name: string }>(
   return items.filter((item) => chosen.includes(item));
 }
 
-/** All gateways, since users cannot choose theirs, and of all other nodes of a kind a majority. */
+/** Returns all gateways, because users cannot choose their gateway, and a majority of every other kind of node. */
 function drawNodes(
   nodes: readonly ResolvedNode[],
   clusters: readonly string[],
@@ -114,10 +116,10 @@ function drawNodes(
   );
 }
 
-/** Without one of these nothing of a cluster is to be had in others. */
+/** A cluster needs both of these node types to serve other clusters. */
 const BRIDGED = ['bridge', 'index'] as const;
 
-/** A user of the cluster who asks for something that the core has; null if it has nothing to offer there. */
+/** Returns a probe workload for a model that the core can serve to this cluster, or null if there is none. */
 function probeOf(
   scenario: ResolvedScenario,
   cluster: string,
@@ -159,7 +161,7 @@ function probeOf(
   });
   const offer = offers.find(({ isAtHome }) => isAtHome) ?? offers[0];
   if (offer === undefined) return null;
-  // Bridges cross only to where the answer may be computed, and that is said of the place of the bridge.
+  // Bridges forward only to a bridge in an allowed region, so allow every region of the serving cluster.
   const allowedRegions = [
     ...new Set(nodes.filter((node) => node.cluster === offer.node.cluster).map(({ region }) => region)),
   ];
@@ -180,20 +182,20 @@ function probeOf(
   };
 }
 
-/** Nodes, clusters and models by name that operators may decide to do without. */
+/** Returns the names of the nodes, clusters and models that a proposal could exclude. */
 function disputedIn({ clusters, assemblies = [] }: ResolvedScenario): ReadonlySet<string> {
   const deciding = [...clusters.map(({ governance }) => governance), ...assemblies];
   const changes = deciding.flatMap((one) => one?.proposals ?? []).flatMap((proposal) => proposal.changes);
   return new Set(
     changes.flatMap(({ what, name, node }) => {
       if (what === 'node') return [node!];
-      // `eu lifeos/summary-v1@2`
+      // Extracts the model name from a value such as `eu lifeos/summary-v1@2`.
       return ['export', 'peering', 'model', 'release'].includes(what) ? [name.replace(/^.* |@.*$/g, '')] : [];
     }),
   );
 }
 
-/** What a cluster gets of another for good: peerings that end or begin later promise nothing to whoever probes. */
+/** Returns the models that `exporter` exports to `cluster`. Only permanent peerings count. */
 function exportedTo(
   peerings: ResolvedScenario['peerings'],
   cluster: string,
@@ -206,13 +208,13 @@ function exportedTo(
   });
 }
 
-/** What becomes of a fault: nothing, its end, or that it stays. */
+/** Adapts a fault to the recovery phase, which drops it, ends it or makes it permanent. */
 function calmDown(fault: ResolvedFault, fromUs: number, core: ReadonlySet<string>): ResolvedFault[] {
   const isAnchored = fault.after !== undefined;
   if (fault.atUs >= fromUs) return [];
   if (!('untilUs' in fault)) return isAnchored ? [] : [fault];
   if (!isAnchored && fault.untilUs !== null && fault.untilUs <= fromUs) return [fault];
-  // When an anchored fault begins nobody knows yet: it must keep off the core from the start.
+  // The start time of an anchored fault is unknown, so that fault must never touch the core.
   const ended = isAnchored ? [] : partOf(fault, core, true).map((part) => ({ ...part, untilUs: fromUs }));
   const lasting = partOf(fault, core, false).map((part) => (isAnchored ? part : { ...part, untilUs: null }));
   return [...ended, ...lasting];
@@ -220,7 +222,7 @@ function calmDown(fault: ResolvedFault, fromUs: number, core: ReadonlySet<string
 
 type LastingFault = Extract<ResolvedFault, { readonly untilUs: number | null }>;
 
-/** The part of a fault that touches the core and nothing else, or all the rest of it; none if there is nothing of it. */
+/** Returns the part of a fault inside the core, or the part outside it. The list is empty if there is no such part. */
 function partOf(fault: LastingFault, core: ReadonlySet<string>, isOfCore: boolean): LastingFault[] {
   if ('nodes' in fault) {
     const nodes = fault.nodes.filter((name) => core.has(name) === isOfCore);
@@ -238,7 +240,7 @@ function partOf(fault: LastingFault, core: ReadonlySet<string>, isOfCore: boolea
 
 type Sides = Pick<LinkFault, 'from' | 'to'>;
 
-/** A link is of the core if both its ends are. */
+/** A link belongs to the core if both its ends do. */
 function splitSides(
   from: readonly string[],
   to: readonly string[],

@@ -2,30 +2,30 @@ import type { ResolvedScenario, StartKind } from '../../scenario/resolved.ts';
 import { createRoots, drawKeyed } from '../../engine/seeds.ts';
 import { leastOfTradeUs } from './economy/settlement-faults.ts';
 
-/** How a scenario begins under a storm, and how much of it is run. */
+/** The start mode and the duration of a fuzz run. */
 export interface Beginning {
   readonly start: StartKind;
   readonly durationUs: number;
 }
 
-/** Words of chance are told apart by these. */
+/** Keys of the random streams. */
 const START = 301;
 const LENGTH = 302;
 
 /**
- * Most bugs take one rare order or meeting and show within seconds of it, so many seeds find more than long runs. Of six seeds three are
- * brief, two run for two minutes, in which what the protocol waits for comes to pass, and one for so many seconds of all nodes together.
+ * Most bugs appear within seconds of a rare event order, so many short runs find more than a few long ones. Half of the
+ * seeds run for 40 s, a third for two minutes so that timeouts expire, and a sixth for `MOST_NODE_SECONDS`.
  */
 const BRIEF_US = 40_000_000;
 const USUAL_US = 120_000_000;
 const MOST_NODE_SECONDS = 30_000;
 
-/** Under half of the seeds nodes begin settled, unless the scenario says how they do. Then the tenth of the run is saved in which they find one another. */
+/** Unless the scenario sets `start`, nodes start settled in half of the seeds, which saves the discovery phase. */
 export function drawBeginning(scenario: ResolvedScenario, seed: number): Beginning {
   const { durationUs, nodes, swarm, calm } = scenario;
   const isSettled = drawKeyed(createRoots(seed).nemesis, START, 0) < 0x80000000;
   const start = scenario.start ?? (isSettled ? 'settled' : 'cold');
-  // Who says when harm or calm come has planned for the whole run.
+  // A scenario that times its own faults or recovery phase needs its full duration.
   if (swarm !== undefined || calm !== undefined) return { start, durationUs };
   const neededUs = start === 'settled' ? Math.floor((durationUs * 9) / 10) : durationUs;
   const wholeUs = Math.max(USUAL_US, Math.floor((MOST_NODE_SECONDS * 1_000_000) / nodes.length));

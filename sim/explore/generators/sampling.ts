@@ -1,9 +1,9 @@
 import { MS_US, SECOND_US } from '../../../core/kernel/time.ts';
 import type { ResolvedSwarm } from '../../scenario/resolved.ts';
 
-/** What a plot is drawn with, and between when and when it comes. */
+/** A random stream together with the time window for faults. */
 export interface Chance extends Pick<ResolvedSwarm, 'fromUs' | 'untilUs'> {
-  /** From 0 to `most`. */
+  /** Returns a whole number from 0 to `most`. */
   readonly draw: (most: number) => number;
 }
 
@@ -11,18 +11,18 @@ export function drawOne<T>({ draw }: Chance, items: readonly T[]): T {
   return items[draw(items.length - 1)];
 }
 
-/** So many, or all if there are no more. */
+/** Samples `count` items without replacement, or all of them if there are fewer. */
 export function drawSome<T>({ draw }: Chance, items: readonly T[], count: number): T[] {
   const left = [...items];
   return Array.from({ length: Math.min(count, left.length) }, () => left.splice(draw(left.length - 1), 1)[0]);
 }
 
-/** A time between so many seconds, to the millisecond. */
+/** Samples a duration between `leastS` and `mostS` seconds, in whole milliseconds. */
 export function drawUs({ draw }: Chance, leastS: number, mostS: number): number {
   return leastS * SECOND_US + draw((mostS - leastS) * 1_000) * MS_US;
 }
 
-/** In the first half of the storm, so that there is time for what follows from it. */
+/** Samples a time in the first half of the fault window, which leaves time for the consequences. */
 export function drawMoment({ fromUs, untilUs, draw }: Chance): number {
   return fromUs + SECOND_US + draw(Math.floor((untilUs - fromUs) / (2 * MS_US))) * MS_US;
 }

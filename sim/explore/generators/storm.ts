@@ -50,31 +50,31 @@ import { drawPodTroubles } from './pods/targeted-faults.ts';
 export type { FaultKind, MaliciousRole };
 
 /**
- * Who chooses harms. Each kind of fault and each malicious role has one arbitrary, from which seeds draw storms and
- * testers' properties draw cases. What is drawn is explicit harm, as a scenario would write it.
+ * A random fault schedule, with the workload and settings that go with it. It is plain data that a scenario file could
+ * also express.
+ *
+ * `drawStorm` builds one from a seed by calling the generators in the subfolders, each with its own random stream.
+ * `underStorm` applies it to a scenario. Property tests use `stormsOver`, which samples only faults and adversaries.
  */
 export interface Storm extends Partial<Beginning>, Hardware, Habits, Pick<Keepers, 'gateways'> {
-  /** In order of time. */
+  /** Sorted by time. */
   readonly faults: readonly ResolvedFault[];
   readonly malice: readonly ResolvedMalice[];
-  /** All that people order besides what they do anyway, planned or drawn; absent: what the scenario plans. */
+  /** All orders, both planned and random. If absent, the scenario's orders apply. */
   readonly orders?: readonly ResolvedOrder[];
   readonly trade?: Trade;
-  /** Faults and orders may name them. */
+  /** Faults and orders may refer to these pods and hosts. */
   readonly morePods?: MorePods;
-  /** Numbers of the protocol that are others than in the scenario; absent: none. */
+  /** Overrides of the scenario's protocol parameters. */
   readonly parameters?: Partial<Parameters>;
-  /** How operators decide, and on what; absent: as the scenario plans. */
+  /** This field and those below replace parts of the scenario. If one is absent, that part is unchanged. */
   readonly deciding?: Deciding;
-  /** Absent: people pay as the scenario says. */
   readonly economies?: Economies;
-  /** Absent: nodes and clusters are as the scenario says. */
   readonly variant?: Variant;
-  /** Absent: models are as the scenario says. */
   readonly catalogue?: Catalogue;
 }
 
-/** How each kind of fault is drawn. */
+/** The generator of each kind of fault. */
 export const NEMESES: Readonly<Record<FaultKind, Draw>> = { ...LINK_NEMESES, ...NODE_NEMESES };
 
 export const DRAWN_KINDS = Object.keys(NEMESES) as FaultKind[];
@@ -84,12 +84,12 @@ const DRAWN_ROLES = MALICIOUS_ROLES.filter((role) => !DOCUMENT_ROLES.includes(ro
 const MOST_MOMENTS = 3;
 const HARMED_NODES = 4;
 
-/** The bounds of what is drawn over a scenario. */
+/** Returns the scenario's bounds on random faults, or the default bounds. */
 export function swarmOf({ swarm, durationUs, start }: ResolvedScenario): ResolvedSwarm {
   return swarm ?? usualSwarm(durationUs, start);
 }
 
-/** Storms over a scenario, of these kinds and roles only. */
+/** Returns an arbitrary of fault schedules that use only the given kinds of fault and adversary roles. */
 export function stormsOver(
   scenario: ResolvedScenario,
   kinds: readonly FaultKind[] = swarmOf(scenario).kinds,
@@ -134,7 +134,7 @@ function maliceOver(
   return fc.uniqueArray(fc.oneof(...drawn), { maxLength: most, size: 'max', selector: ({ node }) => node });
 }
 
-/** What each fault keeps to and all of them together would not: the wall clock of a node is harmed once at most. */
+/** Keeps at most one clock fault per node, because several could add up to more than the assumed clock error. */
 function keepAssumptions(faults: readonly ResolvedFault[]): ResolvedFault[] {
   const harmed = new Set<string>();
   return faults.filter((fault) => {
@@ -145,12 +145,12 @@ function keepAssumptions(faults: readonly ResolvedFault[]): ResolvedFault[] {
   });
 }
 
-/** Words of chance of a storm are told apart by these. */
+/** Keys of the random streams. */
 const ORDERS = 201;
 const PARAMETERS = 202;
 const FOCUS = 203;
 
-/** Those that a seed draws from: about half are left out altogether, so that rare mixtures come up too. */
+/** Selects about half of the names for a seed (swarm testing), so that rare combinations also occur. */
 function drawHalf<T extends string>(names: readonly T[], seed: number): T[] {
   const { nemesis } = createRoots(seed);
   const half = names.filter((name) => drawKeyed(nemesis, keyOfName(name), 0) < 0x80000000);
@@ -166,7 +166,7 @@ export function drawRoles(seed: number): MaliciousRole[] {
   return drawHalf(DRAWN_ROLES, seed);
 }
 
-/** The storm of a seed, how the scenario begins under it, and on what it runs. */
+/** Returns the fault schedule of a seed, including its start mode, workload and hardware. */
 export function drawStorm(scenario: ResolvedScenario, seed: number): Storm {
   const { faults: lostUses, ...keepers } = drawKeepers(scenario, seed);
   const beginning = { ...drawBeginning(scenario, seed), ...keepers };
@@ -190,7 +190,7 @@ export function drawStorm(scenario: ResolvedScenario, seed: number): Storm {
   const decided = drawDeciding(deciders, swarmOf(begun).untilUs);
   const counting = drawCountings(deciders, decided.deciding ?? {}, swarmOf(begun));
   const absence = drawAbsence(begun, swarmOf(begun), seed);
-  // What is planned for after the end of a shorter run cannot be written.
+  // A scenario file cannot express faults that start after the end of the run.
   const planned = own.faults.filter(({ atUs }) => atUs < beginning.durationUs);
   const others = [
     ...planned,
@@ -258,7 +258,7 @@ export function drawStorm(scenario: ResolvedScenario, seed: number): Storm {
   };
 }
 
-/** For half of the seeds, harm and orders meet within seconds, on few nodes. */
+/** In half of the seeds, concentrates faults and orders on a few moments and a few nodes. */
 function drawFocus({ nodes, fromUs, untilUs }: Ground, root: number): Focus | undefined {
   if (drawKeyed(root, 0, 0) < 0x80000000) return undefined;
   const momentsUs = Array.from({ length: 1 + (drawKeyed(root, 0, 1) % MOST_MOMENTS) }, (_, i) =>
@@ -281,7 +281,7 @@ function drawOver(scenario: ResolvedScenario, seed: number): Storm {
   const { orders: planned = [] } = scenario;
   const drawn = drawOrders(scenario, ground, drawKeyed(nemesis, ORDERS, 0));
   const orders = [...planned, ...drawn].toSorted((left, right) => left.atUs - right.atUs);
-  // fast-check takes 32 bits for a seed.
+  // fast-check takes a 32-bit seed.
   const parameters = drawParameters(drawKeyed(nemesis, PARAMETERS, 0));
   return { ...fc.sample(storms, { seed: nemesis, numRuns: 1 })[0], orders, parameters };
 }
@@ -290,7 +290,7 @@ function drawOrders(scenario: ResolvedScenario, ground: Ground, seed: number): R
   return fc.sample(ordersOver(scenario, ground, swarmOf(scenario)), { seed, numRuns: 1 })[0];
 }
 
-/** The scenario with what its swarm draws by its seed, besides what it plans. */
+/** Adds the faults, adversaries and orders that the scenario's `swarm` section yields for its seed. */
 export function withSwarm(scenario: ResolvedScenario): ResolvedScenario {
   const { faults, malice, orders = [] } = drawOver(scenario, scenario.seed);
   const planned = scenario.malice ?? [];
@@ -305,10 +305,10 @@ export function withSwarm(scenario: ResolvedScenario): ResolvedScenario {
   };
 }
 
-/** After the storm a core that is drawn must be well again within a minute, or by the end of the run. */
+/** The default recovery phase: a random core of nodes must recover within a minute, or by the end of the run. */
 const DRAWN_CALM: ResolvedCalm = { fromUs: null, withinUs: 60_000_000, clusters: null, settled: null };
 
-/** The scenario with harm of another's choosing, judged by what must hold in any weather, and calm after it. */
+/** Applies a fault schedule and a recovery phase to a scenario. Invariants replace the scenario's own expectations. */
 export function underStorm(
   story: ResolvedScenario,
   { variant, catalogue, gateways, morePods, ...storm }: Storm,
@@ -353,7 +353,7 @@ export function underStorm(
   );
 }
 
-/** A storm may be shorter than the story. While the run goes on for what is still owed nobody begins anything new. */
+/** Stops all new activity at the end of a shortened run, because the run may continue while recovery completes. */
 function withoutLate(scenario: ResolvedScenario): Partial<ResolvedScenario> {
   const { durationUs, workloads, pods, agents, orders, rollouts } = scenario;
   const stop = <Group extends { readonly untilUs: number }>(group: Group): Group =>
@@ -381,7 +381,7 @@ function decideBy(
   };
 }
 
-/** Without the promises that such harm is known to break. */
+/** Suspends the invariants that these faults and adversaries are known to break. */
 function suspended(expectations: ResolvedExpectations, { faults, malice }: Storm): ResolvedExpectations {
   const harms = [...faults.map(({ kind }) => kind), ...malice.map(({ as }) => as)];
   const broken = harms.flatMap((harm) => BROKEN_PROMISES[harm] ?? []);

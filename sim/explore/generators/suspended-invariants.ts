@@ -3,17 +3,17 @@ import type { FaultKind } from '../../scenario/faults/resolved-faults.ts';
 import type { MaliciousRole } from '../../scenario/malice/resolved-malice.ts';
 
 /**
- * What today's protocol cannot promise while somebody harms it in this way; whoever draws it judges the run without. All
- * other promises hold in any weather, and whatever one adversary does.
+ * The invariants that the protocol cannot keep under each fault or adversary. A run with that fault or adversary skips
+ * them. All other invariants must hold under any faults and any single adversary.
  */
 export const BROKEN_PROMISES: Readonly<Partial<Record<FaultKind | MaliciousRole, readonly InvariantName[]>>> =
   {
-    // Attestations say nothing of regions, so a manifest is believed.
+    // Attestations do not cover regions, so nodes trust the manifest.
     'region-liar': ['regions-honoured'],
-    // A gateway believes its index node about what others are worth.
+    // A gateway relies on its index node for the trust levels of other nodes.
     'equivocating-index': ['trust-honoured'],
-    // A certificate rests on the word of every pod host, and what lies on its own disk only that host sees.
+    // A deletion certificate relies on every pod host's confirmation, and no other node can inspect a host's disk.
     'keeping-holder': ['deletion-true'],
-    // Where a machine stands nothing proves: its manifest is believed.
+    // Nothing proves a machine's location, so nodes trust the manifest.
     'region-lying-host': ['pods-at-home'],
   };

@@ -10,7 +10,7 @@ import { diceFor } from '../random-streams.ts';
 import { momentOf, ppmOf, type Ground } from '../fault-targets.ts';
 import { takesPlots } from '../membership/plots.ts';
 
-/** One malicious node; null: nobody here could play the role. */
+/** Samples an adversary with the given role. Returns null if no node can play it. */
 export function malicesOf(role: MaliciousRole, ground: Ground): fc.Arbitrary<ResolvedMalice> | null {
   const type = TYPE_OF_ROLE[role];
   const fit = ground.nodes.filter(({ types }) => type === null || types.includes(type));
@@ -24,7 +24,7 @@ export function malicesOf(role: MaliciousRole, ground: Ground): fc.Arbitrary<Res
     return role !== 'lying-holder' || wantedModels.length > 0;
   });
   if (liars.length === 0) return null;
-  // A manifest is said at boot, so whoever lies about itself does best to begin with it.
+  // A node sends its manifest at boot, so a role that lies in the manifest should be active from the start.
   const isBorn = role === 'region-lying-host';
   const fromUs = isBorn ? fc.constant(0) : fc.oneof(fc.constant(0), momentOf(ground));
   return fc
@@ -42,18 +42,18 @@ export function malicesOf(role: MaliciousRole, ground: Ground): fc.Arbitrary<Res
     });
 }
 
-/** Those that forge, repeat and spread rumours. They do no harm as long as others check what they are told, however many they are. */
+/** Roles that only forge, replay or spread rumours. Any number of them is harmless if receivers validate messages. */
 const FORGERS: readonly MaliciousRole[] = [
   ...(['forger', 'certificate-forger', 'address-borrower', 'rumour-monger'] as const),
   ...(['record-forger', 'peering-forger', 'replaying-bridge'] as const),
 ];
 const ALL_PPM = 1_000_000;
-/** Most nodes are to be honest, and judged. */
+/** At most one accomplice per this many nodes, so that most nodes stay honest and are checked. */
 const NODES_AN_ACCOMPLICE = 10;
 
 /**
- * There are many roles, and each puts other checks to the test. Where there is an adversary, in a story that takes plots, one or two of
- * those that forge come with it, from the start.
+ * Adds one or two forgers to a run that already has an adversary, so that each run tests more roles. This applies only
+ * to scenarios for which `takesPlots` is true.
  */
 export function withAccomplices(
   scenario: ResolvedScenario,
@@ -61,7 +61,8 @@ export function withAccomplices(
   seed: number,
 ): ResolvedMalice[] {
   const { nodes, vouches = [] } = scenario;
-  // Who vouches anyway is not captured: of two vouches of one key under one version any may hold, and nothing could be judged.
+  // Never capture a node that has planned vouches. Either of two vouches with one key and version may win, so the
+  // result could not be checked.
   const malice = drawn.filter(
     ({ as, node }) => as !== 'captured-voucher' || vouches.every(({ by }) => by !== node),
   );

@@ -4,22 +4,25 @@ import type { ResolvedNode, ResolvedScenario } from '../../../scenario/resolved.
 import { diceFor } from '../random-streams.ts';
 import { groupOf } from '../membership/variants.ts';
 
-/** Keepers compare uses once a minute, and leave out those of the last three: so long it takes until a lost disk has all of them again. */
+/**
+ * The time that a wiped gateway needs to recover all usage records. Gateways run anti-entropy once a minute, and skip
+ * the records of the last three minutes.
+ */
 const COMPARING_US = 360 * SECOND_US;
-/** A larger federation would take too long to run for so long. */
+/** A larger federation would make such a long run too slow. */
 const MOST_NODES = 10;
 
-/** Who keeps the accounts of people under a storm. */
+/** Changes to the set of gateways that keep accounts. */
 export interface Keepers {
-  /** Groups of nodes, as `france/index`, that are gateways besides what the scenario says. */
+  /** Node groups, such as `france/index`, that also become gateways. */
   readonly gateways?: readonly string[];
   readonly durationUs?: number;
   readonly faults: readonly ResolvedFault[];
 }
 
 /**
- * Where people pay, under half of the seeds index nodes are gateways, too: of more than two some count uses that they do not keep. And
- * under one in eight a gateway loses its disk, and the run goes on until it has all from the others.
+ * In half of the seeds, the index nodes of billing clusters also become gateways, so that some gateways meter accounts
+ * that they do not keep. In one seed of eight, a gateway loses its disk and the run lasts until it has recovered.
  */
 export function drawKeepers({ clusters, nodes, swarm, calm }: ResolvedScenario, seed: number): Keepers {
   const draw = diceFor(seed, 'keepers');

@@ -14,7 +14,7 @@ import type { ResolvedGovernance } from '../../../scenario/resolved-governance.t
 import type { ResolvedCluster, ResolvedScenario } from '../../../scenario/resolved.ts';
 import { diceFor } from '../random-streams.ts';
 
-/** What people pay under a storm, by cluster. */
+/** The economy settings of each cluster. */
 export type Economies = Readonly<Record<string, ResolvedEconomy>>;
 
 export interface Money {
@@ -22,7 +22,10 @@ export interface Money {
   readonly parameters?: Partial<Parameters>;
 }
 
-/** Gateways of a cluster, mostly all, have full disks for so long that answers come too late: nobody is to pay for these. */
+/**
+ * In a third of the seeds, one or all gateways of a cluster have full disks for so long that answers miss their
+ * deadlines. Users must not be billed for those answers.
+ */
 export function drawFullDisks(
   { clusters, nodes, durationUs }: ResolvedScenario,
   seed: number,
@@ -41,16 +44,16 @@ export function drawFullDisks(
 type Dice = (most: number) => number;
 
 const PERCENT_PPM = 10_000;
-/** A month of clusters that pay one another: see trade.ts. */
+/** The shortest billing month for clusters that pay each other (see trade.ts). */
 const LEAST_MONTH_US = 30 * SECOND_US;
-/** Nodes hear of a tariff so long after it is announced at most. */
+/** Maximum time for an announced tariff to reach all nodes. */
 const HEARD_US = 10 * SECOND_US;
 const MOST_TARIFFS = 5;
 
 /**
- * Under a quarter of the seeds people pay where they do not in the story, with days and months so short that many pass. Where they do they
- * pay otherwise under three of four seeds: small quotas, prices that rise by steps, tariffs that follow one another and ask too much, and
- * operators who spend what they may not.
+ * If the scenario has no economy, adds one with very short days and months in a quarter of the seeds. Otherwise changes
+ * it in three quarters of the seeds: small quotas, tiered prices, frequent or excessive tariff changes, and forbidden
+ * spending.
  */
 export function drawMoney(scenario: ResolvedScenario, seed: number): Money {
   const money = drawPrices(scenario, seed);
@@ -72,7 +75,7 @@ function drawPrices(scenario: ResolvedScenario, seed: number): Money {
   return { economies: economiesOf(clusters, (economy) => economy) };
 }
 
-/** A storm may be shorter than the story: tariffs that would come later are no part of it. */
+/** Removes the tariffs that would start after the end of a shortened run. */
 function withoutLate(cluster: ResolvedCluster, durationUs: number): ResolvedCluster {
   const { economy } = cluster;
   if (economy === undefined) return cluster;
@@ -177,7 +180,7 @@ function drawEconomy(
   };
 }
 
-/** One that is reached by who asks a few times, and divides badly. */
+/** Samples a tariff whose tiers are reached within a few requests, and whose prices need rounding. */
 function drawTariff(tariff: ResolvedTariff, draw: Dice): ResolvedTariff {
   const ends = Array.from({ length: draw(2) }, (_, i) => (i + 1) * (1_000 + draw(4_000)));
   let microsPerThousand = 1 + draw(3_000);
@@ -198,7 +201,7 @@ function drawTariff(tariff: ResolvedTariff, draw: Dice): ResolvedTariff {
   };
 }
 
-/** The next one: a little dearer mostly, and now and then by more than people must put up with, or with fewer requests free. */
+/** Samples the next tariff. It is usually a little dearer, but may exceed the allowed rise or reduce the lifeline. */
 function drawChange(last: ResolvedTariff, draw: Dice): ResolvedTariff {
   const percent = 95 + draw(draw(3) === 0 ? 60 : 18);
   const change = (micros: number): number => Math.floor((micros * percent) / 100);
@@ -211,7 +214,7 @@ function drawChange(last: ResolvedTariff, draw: Dice): ResolvedTariff {
   };
 }
 
-/** Some of it is nothing that a cluster may spend money on, or signed by too few. */
+/** Samples an expense. Some expenses have a forbidden purpose or too few signatures. */
 function drawSpending(operators: number, durationUs: number, draw: Dice): ResolvedSpending {
   const purpose = (['infrastructure', 'rebate', 'infrastructure'] as const)[draw(2)];
   return {
@@ -227,7 +230,7 @@ function drawSpending(operators: number, durationUs: number, draw: Dice): Resolv
   };
 }
 
-/** The clusters of a story, where people pay so. */
+/** Applies the economies to a scenario's clusters. */
 export function withMoney(
   clusters: readonly ResolvedCluster[],
   economies: Economies = {},
@@ -245,7 +248,7 @@ export function withMoney(
   });
 }
 
-/** Where operators decide together they propose each tariff when it is announced. */
+/** In a cluster with governance, proposes each tariff at the time of its announcement. */
 function withTariffs(governance: ResolvedGovernance, { tariffs }: ResolvedEconomy): ResolvedGovernance {
   const { fromUs, tracks, proposals } = governance;
   const track = tracks.find((one) => doesDecide(one, numberOfChange('tariff')));

@@ -6,19 +6,19 @@ import { diceFor } from '../random-streams.ts';
 import type { Dice } from '../governance/proposals.ts';
 import type { Habits } from '../workload/habits.ts';
 
-/** So long after the end of a month its signers begin to settle it. */
+/** The delay between the end of a month and the start of its settlement. */
 const LATE_US = 5 * SECOND_US;
-/** More answers cross in a month than fit into one message. */
+/** A request rate at which a month's cross-cluster answers need more than one message. */
 const CROWD = { meanGapUs: 200 * MS_US, deadlineUs: 10 * SECOND_US };
 
-/** A brief run would be over before clusters that pay one another have settled a month. */
+/** Returns the minimum run length in which clusters that pay each other settle a month. */
 export function leastOfTradeUs({ peerings, durationUs }: ResolvedScenario): number {
   return peerings.some(({ price }) => price !== undefined) ? Math.min(durationUs, 100 * SECOND_US) : 0;
 }
 
 /**
- * Two clusters settle within a second, and it is then that they could go wrong. Where a scenario has them pay one another, chance harms their
- * bridges just then, at about every other end of a month: they do not hear one another, crash while they write, or lose what they have signed.
+ * Samples faults for the second in which two clusters settle a month. At about two thirds of the month ends, their
+ * bridges are partitioned, crash during a write, or lose the statements that they signed.
  */
 export function drawSettlings(
   { peerings, nodes, parameters, swarm, workloads }: ResolvedScenario,
@@ -60,7 +60,7 @@ function drawHarm(
     case 0:
       return { kind: 'loss', ppm: (2 + draw(3)) * 100_000, ...span, ...between };
     case 1:
-      // In the middle of what they say to one another.
+      // The partition starts in the middle of the exchange.
       return { kind: 'cut', atUs: settledUs + draw(60) * MS_US, untilUs, ...between };
     case 2:
       return {

@@ -10,7 +10,7 @@ import type { ResolvedFault } from '../../../scenario/faults/resolved-faults.ts'
 import type { ResolvedOrder } from '../../../scenario/orders/resolved-orders.ts';
 import { diceFor } from '../random-streams.ts';
 
-/** What clusters ask one another for what they answer, and how they pay: the same in all peerings. */
+/** The price and the payment behaviour of all peerings. */
 export interface Trade {
   readonly price: ResolvedPrice;
   readonly pays: readonly [ResolvedPaying, ResolvedPaying];
@@ -19,20 +19,20 @@ export interface Trade {
 interface Traded {
   readonly trade?: Trade;
   readonly parameters?: Partial<Parameters>;
-  /** Prices that change. */
+  /** Price changes. */
   readonly orders?: readonly ResolvedOrder[];
-  /** Bridges of one cluster that do not hear one another. */
+  /** Link faults between the bridges of one cluster. */
   readonly faults?: readonly ResolvedFault[];
 }
 
 type Dice = (most: number) => number;
 
 const MOST_MICROS = 1_000_000;
-/** What was settled is known for three months, and has to be for longer than a request can be asked again. */
+/** Bridges remember settlements for three months, which must be longer than a request can be retried. */
 const LEAST_MONTH_US = 30 * SECOND_US;
 const PERCENT_PPM = 10_000;
 
-/** Under a quarter of the seeds clusters pay one another by short months: at once, late, too little, or not before a time. */
+/** In a quarter of the seeds, makes clusters pay each other in short months. They pay on time, late or too little. */
 export function drawTrade(scenario: ResolvedScenario, seed: number): Traded {
   const { peerings, parameters, durationUs } = scenario;
   const { billingMonthUs } = parameters;
@@ -47,7 +47,7 @@ export function drawTrade(scenario: ResolvedScenario, seed: number): Traded {
       pays: [drawPaying(durationUs, draw), drawPaying(durationUs, draw)],
     },
     parameters: {
-      // Where people pay their months are there already.
+      // Keep the month length if the billing generator has set one.
       ...(billingMonthUs === 0 ? { billingMonthUs: monthUs } : {}),
       debtDueUs: draw(30) * SECOND_US,
       debtNoticeUs: draw(30) * SECOND_US,
@@ -64,8 +64,8 @@ function drawPaying(durationUs: number, draw: Dice): ResolvedPaying {
 }
 
 /**
- * Where clusters pay one another in the story they do not always agree on how much: prices change while answers are on their way, and the
- * bridges of one side do not hear for months what the others have entered.
+ * Provokes disputes between clusters that already pay each other. Prices change while answers are in flight, and one
+ * cluster's bridges miss each other's usage records for months.
  */
 function drawDispute({ peerings, nodes, durationUs }: ResolvedScenario, draw: Dice): Traded {
   const untilUs = Math.floor(durationUs / 2);
@@ -92,7 +92,7 @@ function drawDispute({ peerings, nodes, durationUs }: ResolvedScenario, draw: Di
   const faults: readonly ResolvedFault[] = [
     [],
     [{ kind: 'cut' as const, ...span }],
-    // Or what they say comes late, and half of it never.
+    // Alternatively, delay the bridges' messages and drop half of them.
     [
       { kind: 'loss' as const, ppm: 500_000, ...span },
       { kind: 'delay' as const, addUs: SECOND_US + draw(SECOND_US), ...span },

@@ -16,7 +16,7 @@ import {
 
 type HarmOf<F extends LinkFault> = F extends unknown ? Omit<F, keyof OnLinks | keyof Lasting> : never;
 
-/** The same harm on links that are drawn. */
+/** Applies a fault to random links. */
 function onLinks(harm: fc.Arbitrary<HarmOf<LinkFault>>): Draw {
   return (ground) =>
     fc
@@ -24,7 +24,7 @@ function onLinks(harm: fc.Arbitrary<HarmOf<LinkFault>>): Draw {
       .map(([times, links, what]) => [{ ...what, ...times, ...links } as LinkFault]);
 }
 
-/** Something that is cut, and healed before its time. */
+/** A network partition that a `heal` fault ends early. */
 const heal: Draw = (ground) =>
   fc.tuple(spanOf(ground), linksOf(ground), fc.nat(1_000_000)).map(([span, links, placePpm]) => [
     { kind: 'cut', ...span, ...links },
@@ -57,7 +57,7 @@ export const LINK_NEMESES: Readonly<Record<ResolvedLinkFault['kind'], Draw>> = {
 
 type Links = Pick<OnLinks, 'from' | 'to' | 'bothWays' | 'more' | 'only'>;
 
-/** Links in every shape that the language has, now and then of some messages only. */
+/** Samples links in any shape that a scenario can express. One in five faults affects only some kinds of message. */
 function linksOf(ground: Ground): fc.Arbitrary<Links> {
   const names = ground.clusters.map(({ name }) => name);
   const shapes = [withinOf(names), isolationOf(ground, names)];
@@ -84,7 +84,7 @@ function withinOf(names: readonly string[]): fc.Arbitrary<Shape> {
   return fc.constantFrom(...names).map((name) => ({ from: [name], to: [name], bothWays: false }));
 }
 
-/** A node or a cluster against all others; a node is one against its own cluster, too. */
+/** Isolates one cluster from the other clusters, or one node from all nodes. */
 function isolationOf({ nodes }: Ground, names: readonly string[]): fc.Arbitrary<Shape> {
   const node = fc
     .constantFrom(...nodes)
@@ -96,10 +96,10 @@ function isolationOf({ nodes }: Ground, names: readonly string[]): fc.Arbitrary<
   return fc.oneof(node, cluster);
 }
 
-/** A split larger than this would be a long list of names, and shows no more. */
+/** Larger clusters would produce long lists of names and test nothing new. */
 const MOST_SPLIT = 40;
 
-/** One cluster in two parts, either of which may take itself for the whole. Null: none has enough nodes. */
+/** Partitions one cluster into two sides. Returns null if no cluster has a suitable size. */
 function splitOf({ clusters, nodes }: Ground): fc.Arbitrary<Shape> | null {
   const fit = clusters
     .map(({ name }) => nodes.filter(({ cluster }) => cluster === name).map((node) => node.name))
@@ -115,7 +115,7 @@ function splitOf({ clusters, nodes }: Ground): fc.Arbitrary<Shape> | null {
   );
 }
 
-/** Some clusters against some others, one way or both; those on neither side are a bridge. */
+/** Separates two sets of clusters, in one or both directions. The remaining clusters still reach both sides. */
 function sidesOf(names: readonly string[]): fc.Arbitrary<Shape> {
   return fc
     .tuple(fc.shuffledSubarray([...names], { minLength: 2 }), fc.nat(), fc.boolean())
@@ -125,7 +125,7 @@ function sidesOf(names: readonly string[]): fc.Arbitrary<Shape> {
     });
 }
 
-/** All clusters in halves, perhaps with one as a bridge between them. */
+/** Splits all clusters into halves, optionally with one cluster that reaches both. */
 function halvesDrawn(names: readonly string[]): fc.Arbitrary<Shape> {
   const whole = fc.constant(halvesOf(names)!);
   if (names.length < 3) return whole;
@@ -135,7 +135,7 @@ function halvesDrawn(names: readonly string[]): fc.Arbitrary<Shape> {
   return fc.oneof(whole, bridged);
 }
 
-/** Clusters by the region that they are in, as `apart: regions` tells regions apart. */
+/** Groups the clusters by top-level region, as `apart: regions` does. */
 function regionsOf({ clusters }: Ground): string[][] {
   const byRegion = new Map<string, string[]>();
   for (const { name, region } of clusters) {

@@ -19,7 +19,7 @@ import {
 type LastingFault = Extract<ResolvedNodeFault, Lasting>;
 type HarmOf<F extends LastingFault> = F extends unknown ? Omit<F, 'nodes' | keyof Lasting> : never;
 
-/** Lasting harm to nodes, of a type or of any. */
+/** Applies a lasting fault to random nodes of a type, or of any type. */
 function onNodes(
   harm: fc.Arbitrary<HarmOf<LastingFault>>,
   type: string | null = null,
@@ -35,8 +35,8 @@ function onNodes(
 }
 
 /**
- * Harm that shows when a node writes or reads what it has stored, which is at its boot: so a restart comes with it. Two
- * of them, the second soon after the first, meet a boot that is under way.
+ * Applies a disk fault together with a restart, because a node reads and writes its disk at boot. In half of the cases
+ * a second restart interrupts that boot.
  */
 function onBoot(harm: fc.Arbitrary<HarmOf<LastingFault>>): Draw {
   return (ground) =>
@@ -53,12 +53,12 @@ function onBoot(harm: fc.Arbitrary<HarmOf<LastingFault>>): Draw {
 const kind = <K extends LastingFault['kind']>(name: K): fc.Arbitrary<{ readonly kind: K }> =>
   fc.constant({ kind: name });
 
-/** At what share of its speed something runs. */
+/** The fraction of normal speed. */
 const toPpm = ppmOf(500_000, 10_000);
 
 /**
- * Clocks are assumed to differ by 30 s at most (R5.3-3): no wall clock is off by more than half of that, and each is
- * harmed once at most: see `keepAssumptions`. Steady clocks drift less than the 200 ppm that they are allowed.
+ * The protocol assumes that clocks differ by at most 30 s (R5.3-3). So each wall clock is off by at most half of that,
+ * and gets at most one fault (see `keepAssumptions`). Monotonic clocks drift less than the allowed 200 ppm.
  */
 const MOST_OFF_US = 15_000_000;
 const MOST_DRIFT_PPM = 150;
@@ -85,10 +85,10 @@ const crash: Draw = (ground) =>
     },
   );
 
-/** How long a disk is away that is replaced. */
+/** Maximum downtime while a disk is replaced. */
 const MOST_REPLACING_MS = 10_000;
 
-/** Two or three nodes lose their disks one after the other, as far apart as there is time: each loss is to be made good before the next. */
+/** Two or three nodes lose their disks in turn, as far apart as possible, so that each loss can be repaired first. */
 const wipedInTurn: Draw = ({ nodes, fromUs, untilUs }) => {
   const hosts = nodes.filter(({ types }) => types.includes('pod-host'));
   const names = (hosts.length > 1 ? hosts : nodes).map(({ name }) => name);
@@ -113,7 +113,7 @@ const wipe: Draw = (ground) => {
   return inTurn === null ? any : fc.oneof({ weight: 2, arbitrary: any }, { weight: 1, arbitrary: inTurn });
 };
 
-/** What is on disk is damaged, and then read. */
+/** Corrupts a disk, and then restarts the node so that it reads the damage. */
 const bitRot: Draw = (ground) =>
   fc.tuple(spanOf(ground), nodesOf(ground)!).map(([{ atUs, untilUs }, nodes]): Misfortune => [
     { kind: 'bitRot', atUs, nodes },
@@ -131,7 +131,7 @@ export const NODE_NEMESES: Readonly<Record<ResolvedNodeFault['kind'], Draw>> = {
   pause: onNodes(kind('pause')),
   slowNode: onNodes(toPpm.map((share) => ({ kind: 'slowNode', toPpm: share }))),
   otherVersion: onNodes(version.map((other) => ({ kind: 'otherVersion', version: other }))),
-  // A step that came by turns would add up.
+  // Clock faults never flap, because repeated steps would add up.
   clock: onNodes(clock, null, spanOf),
   tornWrite: onBoot(kind('tornWrite')),
   lostWrite: onBoot(kind('lostWrite')),

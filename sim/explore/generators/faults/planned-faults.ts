@@ -6,9 +6,8 @@ import { without } from '../../shrinking/smaller-storms.ts';
 const ALL_PPM = 1_000_000;
 
 /**
- * What a scenario is about is harm that it plans: a host that loses its disk, captured keys, a region that goes dark. Chance seldom
- * draws that, so under half of the seeds it comes, too, and meets whatever else is drawn. Who is malicious by plan is so instead of others,
- * and under half of these seeds as often as it can be.
+ * In half of the seeds, adds the scenario's own faults, which random sampling would rarely reproduce. The planned
+ * adversaries then replace the random ones, and in half of those seeds they attack at every opportunity.
  */
 export function drawOwnHarm(
   { faults: planned, malice = [], swarm }: ResolvedScenario,
@@ -16,7 +15,7 @@ export function drawOwnHarm(
 ): Pick<Storm, 'faults' | 'malice'> {
   const draw = diceFor(seed, 'ownHarm');
   if (swarm !== undefined || draw(1) === 0) return { faults: [], malice: [] };
-  // That it comes is no condition here: calm may come first.
+  // A planned fault need not fire here, because the recovery phase may start first.
   const faults = planned.map((fault) => without(fault, 'mustFire'));
   const isWorse = draw(1) === 0;
   return { faults, malice: isWorse ? malice.map((one) => ({ ...one, sharePpm: ALL_PPM })) : malice };

@@ -5,10 +5,10 @@ import type { Deciding } from './governance.ts';
 import { diceFor } from '../random-streams.ts';
 
 const MOST_HARMED = 3;
-/** A crash while a teller has its vote written. */
+/** Crash points while a validator (teller) writes its vote to disk. */
 const AT_WORK = ['before-sync', 'before-ack'] as const;
 
-/** When a ballot ends, and who counts it. */
+/** The end time of a ballot, and the validators that count it. */
 interface Ending {
   readonly endUs: number;
   readonly ballotUs: number;
@@ -17,9 +17,8 @@ interface Ending {
 }
 
 /**
- * Tellers agree within seconds after a ballot, and it is then that they could go wrong. Where a scenario has operators decide, chance
- * harms them just then under most seeds: some are cut off with ballots that the others lack, their messages are late or lost, they crash
- * while they write, lose what they have written, or have no room for it.
+ * Samples faults for the seconds after a ballot, when the validators run consensus. Validators are partitioned with
+ * ballots that the others lack, their messages are delayed or lost, or they crash, lose their disks or fill them.
  */
 export function drawCountings(
   { clusters, assemblies = [], nodes, swarm, seed }: ResolvedScenario,
@@ -44,7 +43,7 @@ export function drawCountings(
   const drawn = Array.from({ length: count }).flatMap(() =>
     drawHarm(endings[draw(endings.length - 1)], nodes, draw),
   );
-  // What begins too early or ends too late is cut short.
+  // Clip each fault to the fault window.
   return [...drawn, ...drawFullTeller(endings, seed)].flatMap((fault) => {
     const atUs = Math.max(fromUs, fault.atUs);
     const endsUs = Math.min(untilUs, fault.untilUs);
@@ -54,7 +53,7 @@ export function drawCountings(
 
 type Harm = ResolvedFault & { readonly untilUs: number };
 
-/** Under a third of the seeds the disk of a teller is full while it counts, and then has room again. */
+/** In a third of the seeds, a validator's disk is full during the count. */
 function drawFullTeller(endings: readonly Ending[], seed: number): Harm[] {
   const draw = diceFor(seed, 'fullTellers');
   const { endUs, tellers } = endings[draw(endings.length - 1)];
@@ -72,7 +71,7 @@ function drawHarm(
   const teller = [tellers[draw(tellers.length - 1)]];
   const what = draw(8);
   if (what <= 1) {
-    // Of several clusters now and then one as a whole: what its operators say nobody else hears.
+    // Sometimes isolate a whole cluster, so that the other clusters miss its operators' ballots.
     const alone = clusters.length > 1 && draw(2) > 0 ? clusters[draw(clusters.length - 1)] : null;
     const isCutOff = ({ name, cluster }: (typeof nodes)[number]): boolean =>
       alone === null ? teller.includes(name) || draw(2) === 0 : cluster === alone;
@@ -83,7 +82,7 @@ function drawHarm(
     return to.length === 0 ? [] : [{ kind: what === 0 ? 'cut' : 'hold', ...times, from, to, bothWays: true }];
   }
   const awhile = { atUs: endUs - SECOND_US, untilUs: endUs + (5 + draw(25)) * SECOND_US };
-  // Within each, and from each to the others: nobody can write a cluster on both sides of a link.
+  // List the links within and between clusters separately, because YAML cannot name a cluster on both sides.
   const [first, ...more] = clusters.flatMap((name) => {
     const others = clusters.filter((other) => other !== name);
     return [[name], others].flatMap((to) => (to.length === 0 ? [] : [{ from: [name], to }]));
@@ -92,7 +91,7 @@ function drawHarm(
   if (what === 2) return [{ kind: 'delay', addUs: [0, (1 + draw(40)) * 100 * MS_US], ...awhile, ...within }];
   if (what === 3) return [{ kind: 'loss', ppm: (2 + draw(4)) * 100_000, ...awhile, ...within }];
   if (what === 4) {
-    // Somebody hears nothing of a question, from its beginning to its end.
+    // One node misses a proposal from start to end.
     const missing = [nodes[draw(nodes.length - 1)].name];
     const times = { atUs: endUs - ballotUs - SECOND_US, untilUs: endUs + 8 * SECOND_US };
     return [{ kind: 'crash', ...times, nodes: missing }];

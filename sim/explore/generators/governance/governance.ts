@@ -20,20 +20,20 @@ import type { ResolvedCluster, ResolvedNode, ResolvedScenario } from '../../../s
 import { drawProposal, speakersOf, trackFor, type Dice, type Stage } from './proposals.ts';
 import { COUNTED_US, drawEpisodes, drawThemes, type Themes } from './proposal-sequences.ts';
 
-/** By cluster, region or council: how its operators decide, and on what. */
+/** The voting rules, operator behaviour and proposals of each cluster, region and council. */
 export type Deciding = Readonly<Record<string, ResolvedGovernance>>;
 
 const ALL_PPM = 1_000_000;
 const PERCENT_PPM = 10_000;
 const [SHORTEST_US, LONGEST_US] = [3 * SECOND_US, 20 * SECOND_US];
-/** So many ballots at least fit into a storm, one after the other: a decision often goes wrong by what was decided before. */
+/** Minimum number of consecutive ballots in the fault window. Many bugs depend on an earlier decision. */
 const LEAST_BALLOTS = 5;
-/** Those that change a count come more often than the rest. */
+/** Behaviours that change a tally are sampled more often. */
 const DRAWN_BEHAVIOURS = [...BEHAVIOURS, 'delegating', 'delegating', 'captured', 'late'] as const;
 const MOST_PROPOSALS = 12;
 /**
- * Operators decide on everything that they can, in ballots of seconds. Where the scenario has them decide they do so under every seed, and
- * elsewhere under half of the seeds.
+ * Samples proposals of every kind, with ballots that last seconds. This applies to every seed if the scenario has
+ * governance, and otherwise to half of the seeds.
  */
 export function drawDeciding(scenario: ResolvedScenario, untilUs: number): { readonly deciding?: Deciding } {
   const draw = diceFor(scenario.seed, 'deciding');
@@ -78,7 +78,7 @@ export function drawDeciding(scenario: ResolvedScenario, untilUs: number): { rea
   return { deciding: Object.fromEntries(moving) };
 }
 
-/** That of a cluster of which the scenario says nothing; null: it has not a node for each operator. */
+/** Returns default governance for a cluster without any, or null if the cluster has fewer nodes than operators. */
 function usualGovernance(
   { name, operators }: ResolvedCluster,
   nodes: readonly ResolvedNode[],
@@ -105,11 +105,11 @@ function drawGovernance(
   const ballotUs =
     SHORTEST_US + draw(Math.ceil(Math.max(0, longestUs - SHORTEST_US) / SECOND_US)) * SECOND_US;
   const governance = hasten(about.governance, startUs, themes.isHastened ? ballotUs : null);
-  // It takes nearly all seats, and much time, until the protocol is changed.
+  // A protocol change needs nearly all seats and a long time.
   const isAmending =
     scope.startsWith('council') &&
     (themes.isProtocol || governance.proposals.some(({ changes }) => changes[0].what === 'protocol'));
-  // Whoever leads half-way seldom does at the end of a close ballot.
+  // These short windows make a close ballot likely to be extended.
   const swing = draw(3) === 0 ? { swing: ballotUs / 2, extension: ballotUs } : {};
   const tracks = governance.tracks.map((track) => {
     if (isFollowing) return trackFrom(track, { ballot: ballotUs });
@@ -125,7 +125,7 @@ function drawGovernance(
   const admitted = governance.proposals.flatMap(({ changes }) =>
     changes.filter(({ what }) => what === 'admit-operator'),
   );
-  // Nobody refers to what would come after the end.
+  // Later proposals may refer only to proposals that are made before the run ends.
   const names: string[] = governance.proposals
     .filter(({ name, atUs }) => name !== FOLLOWING && atUs < about.scenario.durationUs)
     .map(({ name }) => name);
@@ -134,12 +134,12 @@ function drawGovernance(
   const drawn: ResolvedProposal[] = drawEpisodes(stage, themes, fromUs, draw);
   const count = isFollowing ? draw(2) : Math.max(1, 3 + draw(MOST_PROPOSALS - 3) - drawn.length);
   const lengthMs = Math.max(0, Math.floor((untilUs - fromUs) / MS_US));
-  // Now and then many at once, of one: others have to wait.
+  // Sometimes one operator submits many proposals at once, so that some have to wait.
   const [crowdMs, isCrowded] = [draw(lengthMs), draw(3) === 0];
   const times = Array.from({ length: count }, () =>
     isCrowded ? Math.min(lengthMs, crowdMs + draw(2_000)) : draw(lengthMs),
   );
-  // No two at once: a story that is written down could have them in another order.
+  // Give each proposal its own time, because equal times could be reordered when the scenario is written as YAML.
   for (const [i, ms] of times.sort((left, right) => left - right).entries()) {
     const proposal = drawProposal(stage, fromUs + (ms + i) * MS_US, isCrowded, draw);
     if (proposal === null || (isFollowing && proposal.changes.some(({ what }) => what === 'join'))) continue;
@@ -177,8 +177,8 @@ function drawGovernance(
 }
 
 /**
- * They begin at another time, with what they planned to propose first. With ballots of another length all else comes in proportion, or a short run
- * would be over before it; but for tariffs, which have dates of their own.
+ * Moves the start of governance to `startUs`. If `ballotUs` is given, scales the times of the planned proposals to that
+ * ballot length so that they fit a short run. Tariff proposals keep their times, because tariffs have fixed dates.
  */
 function hasten(
   governance: ResolvedGovernance,
@@ -199,7 +199,7 @@ function hasten(
   };
 }
 
-/** Now and then other windows and shares. */
+/** Replaces each time window and threshold of a track with a probability of one in five. */
 function drawTrack(scaled: Track, draw: Dice): Track {
   const rarely = <T>(value: T, usual: T): T => (draw(4) === 0 ? value : usual);
   return {
@@ -216,7 +216,7 @@ function drawTrack(scaled: Track, draw: Dice): Track {
   };
 }
 
-/** In half of the cases one of them has another node count for it now and then, also when there is nothing else to decide. */
+/** In half of the cases, one operator periodically appoints another node as its validator. */
 function withMoves(governance: ResolvedGovernance, draw: Dice): ResolvedGovernance {
   const { people, tellers } = governance;
   const [number, movesUs] = [1 + draw(tellers.length - 1), (8 + draw(20)) * SECOND_US];
@@ -236,7 +236,10 @@ function withMixedHabits(governance: ResolvedGovernance, draw: Dice): ResolvedGo
   return { ...governance, people };
 }
 
-/** A third of them are not honest, or not always there; now and then half of them delegate, so that there are chains and circles. */
+/**
+ * Makes a third of the operators dishonest or unreliable. In one case of five, half of the operators delegate instead,
+ * which produces delegation chains and cycles.
+ */
 function drawPeople(operators: number, draw: Dice): ResolvedPeople[] {
   const isDelegated = draw(4) === 0;
   return Array.from({ length: operators }, (_, i) => i + 1).flatMap((number): ResolvedPeople[] => {

@@ -8,20 +8,20 @@ import type { ResolvedScenario } from '../../../scenario/resolved.ts';
 import { CAPABLE, drawChanges, trackFor, type Dice, type Stage } from './proposals.ts';
 
 /**
- * Proposals that build on one another: drawn one by one they would hardly ever come in that order, and in time. An emergency measure and its
- * ratification; an election, a recall and another election; a change of the protocol with all that is declared of it.
+ * Selects sequences of proposals that independent sampling would almost never produce in time: an emergency measure and
+ * its ratification, an election with recalls and re-elections, and a protocol change with its declarations.
  */
 export interface Themes {
-  /** What the story plans comes as much sooner as ballots are shorter. */
+  /** The scenario's planned proposals move earlier, in proportion to the shorter ballots. */
   readonly isHastened: boolean;
-  /** Clusters do little but follow their regions and their council, which decide nothing unless nearly all of them do. */
+  /** Clusters do little except join their region and council, which can decide only if nearly all clusters join. */
   readonly isUnited: boolean;
   readonly isEmergency: boolean;
   readonly isElection: boolean;
   readonly isProtocol: boolean;
 }
 
-/** What a story is about comes under most seeds, as it plans it or otherwise, and the rest under some. */
+/** A sequence that the scenario plans appears in most seeds, and any other in a fifth of them. */
 export function drawThemes({ clusters, assemblies = [] }: ResolvedScenario, draw: Dice): Themes {
   const planned = [...clusters.map(({ governance }) => governance), ...assemblies].flatMap(
     (one) => one?.proposals ?? [],
@@ -38,13 +38,13 @@ export function drawThemes({ clusters, assemblies = [] }: ResolvedScenario, draw
   };
 }
 
-/** Tellers have counted so long after a ballot. */
+/** The time that validators need to finish a count after the ballot ends. */
 export const COUNTED_US = 2 * SECOND_US;
 
-/** A proposal that all want. */
+/** A proposal that every operator supports. */
 type Step = readonly [atUs: number, by: number, track: Track | undefined, changes: ResolvedChange[]];
 
-/** In order of time. */
+/** Returns the proposals of the selected sequences, sorted by time. */
 export function drawEpisodes(stage: Stage, themes: Themes, fromUs: number, draw: Dice): ResolvedProposal[] {
   const { scope, scenario } = stage;
   const episodes = {
@@ -70,7 +70,7 @@ function lengthOf(track: Track | undefined): number {
   return (track?.discussionUs ?? 0) + (track?.ballotUs ?? 0) + COUNTED_US;
 }
 
-/** The ratification is proposed while the measure holds, and is counted before or after that has run out. */
+/** The ratification is proposed while the measure is in force, and may be counted before or after it expires. */
 function drawMeasure(stage: Stage, atUs: number, draw: Dice): Step[] {
   const { tracks, members } = stage;
   const track = tracks.find(({ name }) => name === EMERGENCY_TRACK);
@@ -94,7 +94,7 @@ function drawSeats({ tracks, members, scope }: Stage, fromUs: number, draw: Dice
   const recall = (): ResolvedChange[] => changeOf('recall', `${regionsOf(scope)[0]}.${1 + draw(2)}`);
   let atUs = fromUs + draw(3 * SECOND_US);
   const steps: Step[] = [[atUs, 1 + draw(members - 1), electing, standing]];
-  // A region with no more operators than seats has nobody to put in the place of another.
+  // A recall needs more operators than seats, so that a replacement exists.
   for (let i = members > 3 ? 1 + draw(2) : 0; i > 0; i--) {
     atUs += lengthOf(electing) + draw(5 * SECOND_US);
     const by = 1 + draw(members - 1);
@@ -105,7 +105,7 @@ function drawSeats({ tracks, members, scope }: Stage, fromUs: number, draw: Dice
   return steps;
 }
 
-/** Several object, and give in one after the other, or do not; programs are named by one operator or by two. */
+/** Samples a protocol change. One or two operators register implementations, and some object and may withdraw. */
 function drawProtocol({ tracks, members, scope }: Stage, fromUs: number, draw: Dice): Step[] {
   const [name] = CAPABLE;
   const anybody = (): number => 1 + draw(members - 1);
@@ -136,7 +136,7 @@ function drawProtocol({ tracks, members, scope }: Stage, fromUs: number, draw: D
     ]);
   for (let i = [0, 1, 2, 2][draw(3)]; i > 0; i--) {
     const by = anybody();
-    // Now and then too late, or a second time.
+    // Sometimes the objection is too late, or is raised again after its withdrawal.
     let atUs = signedUs + draw(draw(3) === 0 ? 2 * track.timelockUs : SECOND_US);
     for (const value of [1, 0, 1].slice(0, [1, 2, 2, 2, 2, 3][draw(5)])) {
       steps.push([atUs, by, track, changeOf('objection', name, value)]);

@@ -22,26 +22,26 @@ import { drawSettings } from '../parameters.ts';
 export type Dice = (most: number) => number;
 
 const PERCENT_PPM = 10_000;
-/** How much better than what there is proposals seem to everybody: most are wanted. */
+/** Values of `appeal`, the gain that every operator sees in a proposal. Most are positive. */
 const APPEALS = [10, 10, 2, 0.5, 0, -1];
 
-/** Whoever decides on one chain, and what there is for them to decide on. */
+/** The members of one decision log, and the subjects that they can decide on. */
 export interface Stage {
   readonly scenario: ResolvedScenario;
   readonly governance: ResolvedGovernance;
-  /** How many operators there are at first; those who are admitted have the next numbers. */
+  /** The initial number of operators. Operators admitted later get the next numbers. */
   readonly members: number;
   readonly tracks: readonly Track[];
-  /** Nodes of theirs. */
+  /** The nodes of the member clusters. */
   readonly own: readonly ResolvedNode[];
-  /** `cluster`, `region eu`, or `council eu americas asia`. */
+  /** For example `cluster`, `region eu` or `council eu americas asia`. */
   readonly scope: string;
   /** Names of earlier proposals. */
   readonly names: readonly string[];
   newcomers: number;
 }
 
-/** Something that a track decides: one change, or two kinds of them. */
+/** Samples a proposal with one or two kinds of change, on a random track. */
 export function drawProposal(
   stage: Stage,
   atUs: number,
@@ -49,7 +49,7 @@ export function drawProposal(
   draw: Dice,
 ): ResolvedProposal | null {
   const { tracks, members, scope, names } = stage;
-  // Nobody votes on who has been elected.
+  // A council does not vote on its seats, because the regions elect them.
   const open = tracks.filter(({ name }) => !(scope.startsWith('council') && name === SEATS_TRACK));
   const track = open[draw(open.length - 1)];
   const able = ORDER.filter((what) => doesDecide(track, numberOfChange(what)));
@@ -75,7 +75,7 @@ export function drawProposal(
   };
 }
 
-/** One of these that a track decides. */
+/** Samples a change of one of the given kinds that the track may decide. */
 export function drawChanges(
   stage: Stage,
   track: Track,
@@ -90,7 +90,7 @@ export function trackFor(tracks: readonly Track[], what: ChangeName): Track | un
   return tracks.find((track) => doesDecide(track, numberOfChange(what)));
 }
 
-/** Most of a region can stop a council that decides with whom clusters deal: in half of the cases one does not want it. */
+/** A regional majority can veto a council decision on exports or peerings. In half of the cases, one region opposes. */
 function drawOpposition(scope: string, changes: readonly ResolvedChange[], draw: Dice): number[] {
   const isTouched = changes.some(({ what }) => what === 'export' || what === 'peering');
   if (!scope.startsWith('council ') || !isTouched || draw(1) === 0) return [];
@@ -122,7 +122,7 @@ function versionsOf({ scenario }: Stage): string[] {
   );
 }
 
-/** In the order in which they are written. */
+/** Samples settings, in the order in which a scenario file lists them. */
 function settingsOf(draw: Dice): [ParameterName, number][] {
   const drawn = drawSettings(draw(1_000_000));
   return (Object.keys(PARAMETERS) as ParameterName[]).flatMap((name) =>
@@ -130,18 +130,18 @@ function settingsOf(draw: Dice): [ParameterName, number][] {
   );
 }
 
-/** What the protocol may do some day. */
+/** The optional protocol capabilities that a council can enable. */
 export const CAPABLE = Object.keys(CAPABILITIES);
 const PROGRAMS = 4;
 
-/** That each cluster is asked whether it is ready. */
+/** Returns changes that register every cluster with the council, which then waits for their readiness. */
 export function speakersOf({ clusters }: ResolvedScenario): ResolvedChange[] {
   return clusters.flatMap(({ name, governance }) =>
     governance === undefined ? [] : [{ what: 'cluster', name, value: 1, teller: governance.tellers[0] }],
   );
 }
 
-/** What can be proposed. */
+/** A generator for each kind of change. */
 const CHANGES_DRAWN: { readonly [K in ChangeName]?: DrawChange } = {
   'admit-operator'(stage, draw) {
     const free = stage.own.filter(
@@ -203,7 +203,7 @@ const CHANGES_DRAWN: { readonly [K in ChangeName]?: DrawChange } = {
   protocol: onOff('protocol', () => CAPABLE),
   cluster: ({ scenario }, draw) =>
     oneOf(speakersOf(scenario), draw).map((one) => ({ ...one, value: draw(3) === 0 ? 0 : 1 })),
-  // In a council the nodes of clusters say so.
+  // In a council, readiness is reported by the clusters' nodes and is not proposed.
   ready: onOff('ready', ({ scope }) => (scope === 'cluster' ? CAPABLE : [])),
   implementation: (_, draw) =>
     oneOf(CAPABLE, draw).map((name) => ({
@@ -224,5 +224,5 @@ const CHANGES_DRAWN: { readonly [K in ChangeName]?: DrawChange } = {
   confirm: ({ names }, draw) => oneOf(names, draw).map((name) => ofScope('confirm', { name })),
 };
 
-/** That in which a proposal is written. */
+/** The order of the changes within a proposal, which matches the order in a scenario file. */
 const ORDER = Object.keys(CHANGES_DRAWN) as ChangeName[];

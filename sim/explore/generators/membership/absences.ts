@@ -4,13 +4,13 @@ import type { ResolvedOrder } from '../../../scenario/orders/resolved-orders.ts'
 import type { ResolvedNode, ResolvedScenario, ResolvedSwarm } from '../../../scenario/resolved.ts';
 import { diceFor } from '../random-streams.ts';
 
-/** Whoever has little to finish has left within half of that, or is a member. */
+/** A node with little work in progress has left or joined within half of this time. */
 const SETTLED_US = 4 * SECOND_US;
 const LONGEST_US = 12 * SECOND_US;
 
 /**
- * A node has to know after a start, too, that it has left, and hardly any starts by chance while it is away. Under a third of the seeds one
- * does: a newcomer, or one that has been away before. Both were admitted by an order, and have that on their disk.
+ * In a third of the seeds, restarts a node while it is out of the cluster, to test that it remembers having left. The
+ * node is a newcomer or has left once before, so its disk holds an earlier order to join.
  */
 export function drawAbsence(
   { nodes, swarm }: ResolvedScenario,
@@ -19,7 +19,7 @@ export function drawAbsence(
 ): { readonly orders: readonly ResolvedOrder[]; readonly faults: readonly ResolvedFault[] } {
   const draw = diceFor(seed, 'absences');
   const timesOf = ({ joinsUs }: ResolvedNode): number => (joinsUs === undefined ? 2 : 1);
-  /** Between when and when it may begin. */
+  /** Returns the earliest and the latest time at which the node's first absence can start. */
   const spanOf = (node: ResolvedNode): readonly [number, number] => [
     Math.max(fromUs, node.joinsUs ?? 0) + SETTLED_US,
     Math.min(untilUs, node.leavesUs ?? untilUs) - (2 * timesOf(node) - 1) * LONGEST_US,

@@ -3,12 +3,12 @@ import type { ResolvedNode, ResolvedScenario } from '../../../scenario/resolved.
 import { drawMoment, drawOne, drawUs, type Chance } from '../sampling.ts';
 import { groupOf, joinPlots, type GroupChange, type Plot } from './variants.ts';
 
-/** No wall clock is off by more: see `MOST_OFF_US` of the faults of nodes. */
+/** The largest wall clock error that the node faults produce (`MOST_OFF_US`). */
 const AHEAD_US = 15 * SECOND_US;
 
 /**
- * In a story newcomers take minutes to come, and most storms are over by then. Under three of four seeds they come within the storm, more of
- * them wait for signatures, and something happens to them or to their sponsor meanwhile.
+ * In three quarters of the seeds, moves the arrival of new nodes into the fault window, which is usually over before
+ * their planned time. More of them wait for operator approval, and a fault hits them or their sponsor meanwhile.
  */
 export function drawArrivals({ nodes }: ResolvedScenario, chance: Chance): Plot {
   const { draw } = chance;
@@ -45,7 +45,7 @@ function drawMishap(
   waitsUs: number,
   chance: Chance,
 ): Plot {
-  // Whom a newcomer asks first.
+  // The sponsor is the node that a newcomer contacts first.
   const first = nodes.find(
     (one) => one.cluster === cluster && one.types.some((type) => type === 'index' || type === 'gateway'),
   );
@@ -70,8 +70,8 @@ function drawMishap(
 }
 
 /**
- * Where admissions hold for minutes, under half of the seeds they hold for less than a storm lasts. Under half of these the clock of a member
- * is beyond the end of its own for a moment, before that is renewed.
+ * If admissions expire, shortens their term in half of the seeds so that they expire during the faults. In half of
+ * those, a member's clock briefly jumps past the end of its own admission before the renewal.
  */
 export function drawShortTerms({ clusters, nodes }: ResolvedScenario, chance: Chance): Plot {
   const cluster = clusters.find(({ operators }) => operators?.renewBeforeUs !== undefined);

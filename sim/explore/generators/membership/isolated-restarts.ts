@@ -6,13 +6,14 @@ import { diceFor } from '../random-streams.ts';
 const MOST_DOWN_US = 5 * SECOND_US;
 const MOST_ALONE_US = 25 * SECOND_US;
 const LOSSES: readonly string[] = ['wipe', 'restore', 'bitRot', 'tornWrite', 'lostWrite'];
-/** With fewer there is nobody whom it could miss while others reach it. */
+/** A smaller cluster cannot have both a reachable and an unreachable neighbour. */
 const LEAST_NODES = 3;
 
 /**
- * A node that has just started knows little, and leans on what others tell it. Under a third of the seeds one comes back, with its disk or
- * without, and does not reach most of its cluster for a while; what others say to it meanwhile is lost, or comes in one burst.
- * @param others what else comes: of two disks that are lost nobody can make good the first while its node is alone
+ * In a third of the seeds, a node restarts, with or without its disk, and cannot reach most of its cluster for a while.
+ * Messages to it are lost, or delivered in one burst afterwards.
+ * @param others the run's other faults; if one loses data, this node keeps its disk, because two losses may be
+ * unrecoverable
  */
 export function drawLoneStart(
   { nodes, swarm }: ResolvedScenario,

@@ -7,7 +7,7 @@ import { drawMoment, drawOne, drawSome, drawUs, type Chance } from '../sampling.
 import { drawSettings } from '../parameters.ts';
 import type { Plot } from './variants.ts';
 
-/** In seconds where they are times. By default they are minutes and hundreds, which no storm comes to the end of. */
+/** Ranges for timeouts (in seconds) and table sizes. The defaults are too large for a short run to reach. */
 const SHORT: Readonly<Partial<Record<ParameterName, readonly [number, number]>>> = {
   forgetUs: [5, 15],
   syncUs: [2, 6],
@@ -24,7 +24,7 @@ const SHORT: Readonly<Partial<Record<ParameterName, readonly [number, number]>>>
   leaveAfterUs: [0, 1],
 };
 
-/** Under a third of the seeds nodes soon forget, have little room and little patience: each of that under half of these. */
+/** In a third of the seeds, shrinks about half of these timeouts and table sizes. */
 export function drawShortMemories(_: ResolvedScenario, chance: Chance): Plot {
   if (chance.draw(2) > 0) return {};
   const drawn = Object.entries(SHORT).filter(() => chance.draw(1) === 0);
@@ -33,7 +33,7 @@ export function drawShortMemories(_: ResolvedScenario, chance: Chance): Plot {
   return { parameters: Object.fromEntries(drawn.map(([name, range]) => [name, valueOf(name, range)])) };
 }
 
-/** Under an eighth of the seeds one of several clusters goes by heartbeats alone, as very large ones do. */
+/** In an eighth of the seeds, one of several clusters uses the heartbeat failure detector, as very large clusters do. */
 export function drawHeartbeats({ clusters, nodes }: ResolvedScenario, chance: Chance): Plot {
   const able = clusters.filter(
     ({ name, operators }) =>
@@ -44,8 +44,8 @@ export function drawHeartbeats({ clusters, nodes }: ResolvedScenario, chance: Ch
 }
 
 /**
- * Faults strike a few nodes of any kind, and there are two of each. Under a third of the seeds a cluster is without all its index nodes,
- * bridges or compute nodes, or without two of these at once: they are down, frozen, or slow to start.
+ * In a third of the seeds, a cluster loses all its nodes of one or two types: index, bridge or compute. They crash,
+ * pause or boot slowly. General faults rarely hit every node of a type.
  */
 export function drawOutage({ clusters, nodes }: ResolvedScenario, chance: Chance): Plot {
   if (chance.draw(2) > 0) return {};
@@ -72,7 +72,7 @@ export function drawOutage({ clusters, nodes }: ResolvedScenario, chance: Chance
   return { faults };
 }
 
-/** Under a quarter of the seeds a node is told something that it has to write down while its disk is full, and starts anew some time after. */
+/** In a quarter of the seeds, a node gets an order that it must persist while its disk is full, and restarts later. */
 export function drawFullDiskOrder({ nodes }: ResolvedScenario, chance: Chance): Plot {
   const founders = nodes.filter(({ joinsUs, isAdmitted }) => joinsUs === undefined && isAdmitted !== false);
   if (founders.length === 0 || chance.draw(3) > 0) return {};
@@ -95,7 +95,7 @@ export function drawFullDiskOrder({ nodes }: ResolvedScenario, chance: Chance): 
   return { orders, faults };
 }
 
-/** Under a quarter of the seeds two clusters change their minds about one another several times, while one of their bridges misses that. */
+/** In a quarter of the seeds, two clusters change their peering several times, and a bridge may miss the changes. */
 export function drawPeeringChanges({ peerings, nodes, models }: ResolvedScenario, chance: Chance): Plot {
   const { draw } = chance;
   const free = peerings.filter(({ price }) => price === undefined);

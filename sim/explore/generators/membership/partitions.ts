@@ -3,17 +3,17 @@ import type { ResolvedFault } from '../../../scenario/faults/resolved-faults.ts'
 import type { ResolvedScenario, ResolvedSwarm } from '../../../scenario/resolved.ts';
 import { diceFor } from '../random-streams.ts';
 
-/** So long it takes until either part has given the other up, however few there are to confirm it. */
+/** The time that each side needs to declare the other dead, even with few nodes to confirm a suspicion. */
 const SHORTEST_US = 20 * SECOND_US;
 const LONGEST_US = 40 * SECOND_US;
-/** Who is alone asks whomever it ever knew: two together do not. */
+/** A lone node contacts every node that it ever knew, but two connected nodes do not, so test at least two. */
 const LEAST_PART = 2;
-/** A cut between more would be a long list of names, and shows no more. */
+/** Larger clusters would produce long lists of names and test nothing new. */
 const MOST_NODES = 40;
 
 /**
- * Cuts within a cluster are rare where harm may come anywhere, and mostly over before anybody is given up. Under a third of the seeds one is
- * in two parts for longer than that, and has to become whole again.
+ * In a third of the seeds, partitions one cluster for long enough that each side declares the other dead. General link
+ * faults rarely do this.
  */
 export function drawDivision(
   { clusters, nodes, swarm }: ResolvedScenario,

@@ -14,7 +14,10 @@ import { joinPlots, withVariant, type Plot } from './variants.ts';
 
 type DrawPlot = (scenario: ResolvedScenario, chance: Chance) => Plot;
 
-/** Whether a story is about nodes and requests only. The others have storms of their own, which plots would crowd out. */
+/**
+ * Returns true if the scenario has only nodes and requests. Other scenarios have their own targeted faults, which plots
+ * would crowd out.
+ */
 export function takesPlots({ swarm, pods, agents, models, clusters }: ResolvedScenario): boolean {
   if (swarm !== undefined || pods !== undefined || agents !== undefined) return false;
   return (
@@ -23,7 +26,7 @@ export function takesPlots({ swarm, pods, agents, models, clusters }: ResolvedSc
   );
 }
 
-/** Each with its words of chance. One that comes later sees what the earlier have changed. */
+/** Each plot with its random stream. A later plot sees the changes of the earlier ones. */
 const PLOTS: readonly (readonly [keyof typeof PURPOSES, DrawPlot])[] = [
   ['shortMemories', drawShortMemories],
   ['arrivals', drawArrivals],
@@ -37,7 +40,7 @@ const PLOTS: readonly (readonly [keyof typeof PURPOSES, DrawPlot])[] = [
   ['peeringChanges', drawPeeringChanges],
 ];
 
-/** What chance alone seldom brings about in the life of members and clusters, since it takes several things in one order. */
+/** Samples plots: sequences of membership and peering events that independent sampling would rarely produce. */
 export function drawPlots(
   scenario: ResolvedScenario,
   { fromUs, untilUs }: Pick<ResolvedSwarm, 'fromUs' | 'untilUs'>,
@@ -47,7 +50,7 @@ export function drawPlots(
   if (!takesPlots(scenario)) return {};
   let all: Plot = {};
   for (const [purpose, drawPlot] of PLOTS) {
-    // Nodes that know index nodes only are not told what operators sign about money.
+    // With the heartbeat detector, nodes know only the index nodes and would miss the operators' ledger entries.
     if (isPaid && purpose === 'heartbeats') continue;
     const chance = { fromUs, untilUs, draw: diceFor(seed, purpose) };
     all = joinPlots(all, drawPlot(withVariant(scenario, all.variant), chance));
@@ -59,7 +62,7 @@ export function drawPlots(
     faults: faults.map((one) =>
       'untilUs' in one ? { ...one, untilUs: Math.min(one.untilUs!, untilUs) } : one,
     ),
-    // What takes an order back comes with it, or a node would stay away for good.
+    // Move late orders into the window instead of dropping them, or a node could stay away permanently.
     orders: (all.orders ?? []).map((one) => ({ ...one, atUs: Math.min(one.atUs, untilUs) })),
   };
 }

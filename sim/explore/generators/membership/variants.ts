@@ -6,14 +6,14 @@ export type GroupChange = Partial<
 >;
 export type ClusterChange = Pick<ResolvedCluster, 'operators' | 'auditors' | 'detector'>;
 
-/** What is otherwise than in the story: when nodes come and what they are worth, how clusters are run, and all who vouch and audit. */
+/** Changes to a scenario's join times, trust levels, cluster settings, vouches and audits. */
 export interface Variant extends Pick<ResolvedScenario, 'vouches' | 'audits'> {
-  /** By the name of a group of nodes, as `france/helper`. */
+  /** Keyed by node group, such as `france/helper`. */
   readonly groups?: Readonly<Record<string, GroupChange>>;
   readonly clusters?: Readonly<Record<string, ClusterChange>>;
 }
 
-/** A part of a storm, with all that it takes to come about. */
+/** A part of a fault schedule: one sequence of events, with the settings that it needs. */
 export type Plot = Partial<Pick<Storm, 'variant' | 'faults' | 'orders' | 'malice' | 'parameters'>>;
 
 export function groupOf({ name }: ResolvedNode): string {
@@ -35,7 +35,7 @@ export function withVariant(scenario: ResolvedScenario, variant: Variant | undef
   };
 }
 
-/** Two as one. Where both change the same, the later holds. */
+/** Merges two plots. If both change the same setting, the second wins. */
 export function joinPlots(one: Plot, other: Plot): Plot {
   const isVaried = one.variant !== undefined || other.variant !== undefined;
   const joined = <T>(left: Readonly<Record<string, T>> = {}, right: Readonly<Record<string, T>> = {}) => ({

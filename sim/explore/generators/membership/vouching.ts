@@ -12,7 +12,7 @@ const ALL_PPM = 1_000_000;
 const MOST_VOUCHERS = 4;
 const MOST_SUBJECTS = 5;
 
-/** Under a fifth of the seeds a group of nodes that bring or serve requests is worth less than it claims, or claims less than it is worth. */
+/** In a fifth of the seeds, a group of gateways, bridges or compute nodes claims more or less trust than is attested. */
 export function drawOtherTrust({ nodes }: ResolvedScenario, chance: Chance): Plot {
   const able = nodes.filter(({ types }) =>
     types.some((type) => ['gateway', 'bridge', 'compute'].includes(type)),
@@ -25,8 +25,9 @@ export function drawOtherTrust({ nodes }: ResolvedScenario, chance: Chance): Plo
 }
 
 /**
- * Where some claim more than is attested, under a third of the seeds others vouch for them and audit them, and under most where that is what
- * the story is about. Days are seconds then: nodes rise, and fall by a word that runs out, is taken back or is given to too many.
+ * Adds vouches and audits for nodes that claim more trust than is attested. This applies to a third of the seeds, or to
+ * most if the scenario has vouches. Waiting periods shrink to seconds, so nodes gain trust and lose it again when a
+ * vouch expires, is withdrawn or exceeds the voucher's limit.
  */
 export function drawVouching(scenario: ResolvedScenario, chance: Chance): Plot {
   const { nodes, clusters, vouches: planned = [], audits = [], malice = [] } = scenario;
@@ -38,7 +39,7 @@ export function drawVouching(scenario: ResolvedScenario, chance: Chance): Plot {
     (node) => node.cluster === cluster && malice.every((one) => one.node !== node.name),
   );
   const near = own.filter((node) => hopeful.includes(node));
-  // Of each group one at least: those who are many would crowd the others out.
+  // Include one node of each group, so that large groups do not crowd out small ones.
   const firsts = near.filter((node, i) => i === 0 || groupOf(near[i - 1]) !== groupOf(node));
   const subjects = drawSome(chance, [...new Set([...firsts, ...drawSome(chance, near, 2)])], MOST_SUBJECTS);
   const rooted = own.filter(({ attestedTrust }) => attestedTrust >= COMMUNITY);
@@ -72,7 +73,7 @@ export function drawVouching(scenario: ResolvedScenario, chance: Chance): Plot {
   };
 }
 
-/** Half of them from the start, so that somebody has risen by the time that others end. */
+/** Half of the documents are valid from the start, so that a node has gained trust by the time others expire. */
 function drawDates(chance: Chance): readonly [fromUs: number, endUs: number] {
   const fromUs = chance.draw(1) * drawMoment(chance);
   return [fromUs, Math.max(fromUs, drawMoment(chance)) + drawUs(chance, 1, 10)];
@@ -86,7 +87,7 @@ function drawVouch(by: ResolvedNode, subject: ResolvedNode, chance: Chance): Res
   return { by: by.name, subject: subject.name, level, fromUs, ...ends };
 }
 
-/** Half of them have one flaw. */
+/** Half of the audits have one flaw. */
 function drawAudit({ name }: ResolvedNode, auditor: string, chance: Chance): ResolvedAudit {
   const [fromUs, endUs] = drawDates(chance);
   const untilUs = endUs + chance.draw(1) * 60 * SECOND_US;
@@ -95,7 +96,7 @@ function drawAudit({ name }: ResolvedNode, auditor: string, chance: Chance): Res
   return { ...sound, ...(chance.draw(1) === 0 ? {} : drawOne(chance, flaws)) };
 }
 
-/** All index nodes start anew at once; and a voucher or an index node is cut off for the moment in which a vouch is taken back. */
+/** May restart all index nodes at once, and may isolate a voucher or an index node while a vouch is withdrawn. */
 function drawMishaps(
   own: readonly ResolvedNode[],
   vouches: readonly ResolvedVouch[],
@@ -116,8 +117,9 @@ function drawMishaps(
 }
 
 /**
- * A node announces itself when it starts, and has two faces only then. Under an eighth of the seeds one does, and under a quarter where some
- * vouch: one of those. Then it is away until it is struck off, comes back with one face, and others start anew meanwhile.
+ * Restarts a node as an equivocator, because a node announces its manifest only at boot. It then stays down until it is
+ * removed and returns honest, while other nodes restart. This applies to an eighth of the seeds, or to a quarter if the
+ * scenario has vouches, in which case the node is a voucher or a subject.
  */
 export function drawEquivocation({ nodes, vouches = [] }: ResolvedScenario, chance: Chance): Plot {
   const involved = nodes.filter(({ name }) =>

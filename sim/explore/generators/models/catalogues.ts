@@ -8,18 +8,21 @@ import type {
 import type { Dice } from '../governance/proposals.ts';
 import { groupOf } from '../membership/variants.ts';
 
-/** What a model that moves is like under a storm, and how much room nodes have for it. */
+/** A random replacement for a scenario's distributed model, with the disk space that nodes have for it. */
 export interface Catalogue {
   readonly model: ResolvedModel;
-  /** Another like it, which the same nodes have and the same people ask for. */
+  /** A second, similar model with the same holders and the same users. */
   readonly twin?: ResolvedModel;
-  /** By group of nodes, as `france/compute`: its disk for models. */
+  /** Model disk size in bytes for each node group, such as `france/compute`. */
   readonly disks: Readonly<Record<string, number>>;
 }
 
 const ALL_PPM = 1_000_000;
 const LEAST_VERSIONS = 4;
-/** How a version fares: most do well, and some fail always, or so often that one node finds it good and another bad, or are slow. */
+/**
+ * Speed and failure rate of a version. Half are good. The others are slow, always fail, or fail at a rate at which
+ * nodes disagree about them.
+ */
 const FATES: readonly (readonly [slowPpm: number, failsPpm: number])[] = [
   [ALL_PPM, 0],
   [ALL_PPM, 0],
@@ -30,10 +33,13 @@ const FATES: readonly (readonly [slowPpm: number, failsPpm: number])[] = [
   [ALL_PPM, 150_000],
   [2_500_000, 0],
 ];
-/** Of the memory of the smallest accelerator, in hundredths: two versions fit, or would but for the reserve, or one does. */
+/**
+ * Model size in percent of the smallest accelerator's memory. Two versions fit at 20 and 45, only the memory reserve
+ * prevents that at 49, and one version fits at 70.
+ */
 const MEMORY_SHARES = [20, 45, 49, 70];
 
-/** Versions so small that many come and go within seconds, and of which some are bad. */
+/** Samples versions that are small enough to transfer within seconds. Some of them are faulty. */
 export function drawCatalogue(scenario: ResolvedScenario, model: ResolvedModel, draw: Dice): Catalogue {
   const followers = scenario.nodes.filter(({ wantedModels }) => wantedModels?.includes(model.name));
   const moves = drawMoves(model.moves!, followers, draw);
@@ -48,7 +54,7 @@ export function drawCatalogue(scenario: ResolvedScenario, model: ResolvedModel, 
     (sum, { versions }) => sum + Math.max(...versions.map((one) => one.sizeBytes)),
     0,
   );
-  // Room for one version, for two, for three, or for all. Where a publisher has put all of them there is room for all.
+  // A disk holds one, two, three or all versions. Publishers keep their full disks, because they store every version.
   const disks = [...new Set(followers.filter((one) => one.publishedModels === undefined).map(groupOf))].map(
     (group) => [group, sizeBytes * [1, 2, 2, 3, 16, 16][draw(5)]] as const,
   );
@@ -56,7 +62,7 @@ export function drawCatalogue(scenario: ResolvedScenario, model: ResolvedModel, 
 }
 
 function drawMoves(moves: MovingModel, followers: readonly ResolvedNode[], draw: Dice): MovingModel {
-  // Now and then chunks are so many that they fill more than one list.
+  // Occasionally the chunk list needs more than one page.
   const isLong = draw(11) === 0;
   const chunkBytes = isLong ? 10_000 : [100_000, 1_000_000, MAX_CHUNK_BYTES][draw(2)];
   const chunks = isLong ? MAX_PAGE - 1 : 1 + draw(15);

@@ -21,12 +21,12 @@ export interface Releases extends Pick<Habits, 'askHabits'> {
 }
 
 const MOST_RELEASES = 8;
-/** So many requests come that whoever tries a version has some. */
+/** A request rate high enough that every canary node gets trial jobs. */
 const BUSY = { meanGapUs: 400 * MS_US, deadlineUs: 15 * SECOND_US };
 
 /**
- * A story releases a version or two in minutes, and chance hardly ever harms whoever fetches or tries one. Where a model moves, under five of
- * six seeds versions follow one another within seconds, operators remove and fetch them meanwhile, and harm comes with each.
+ * If a scenario distributes a model, five seeds of six release its versions within seconds of each other. Operators
+ * remove and pull versions meanwhile, and most releases come with a fault.
  */
 export function drawReleases(
   scenario: ResolvedScenario,
@@ -50,7 +50,7 @@ export function drawReleases(
   for (let i = 0; i < MOST_RELEASES && atUs < untilUs; i++) {
     for (const model of moving.filter((_, place) => place === 0 || draw(1) === 0)) {
       const { length } = model.moves!.versions;
-      // Mostly the next one, and now and then an older one, or the same again.
+      // Usually release the next version, and sometimes a random one.
       const version = 1 + (draw(3) === 0 ? draw(length - 1) : (i + 1) % length);
       orders.push({ kind: 'release', atUs, model: model.name, version });
       orders.push(...drawOrders(stage, model, version, atUs));
@@ -82,7 +82,7 @@ function namesOf(nodes: readonly ResolvedNode[]): string[] {
   return nodes.map(({ name }) => name);
 }
 
-/** So short that a run of a minute sees what follows each wait. Who waits for another for long asks again meanwhile. */
+/** Samples timeouts short enough to expire within a one-minute run. A long canary wait includes a repeated query. */
 function drawWaits(draw: Dice): Partial<Parameters> {
   const seconds = (least: number, most: number): number => (least + draw(most - least)) * SECOND_US;
   return {
@@ -99,7 +99,7 @@ function drawWaits(draw: Dice): Partial<Parameters> {
   };
 }
 
-/** What the publisher and operators do within seconds of a release. */
+/** Samples the orders that the publisher and operators give within seconds of a release. */
 function drawOrders(
   { followers, draw }: Stage,
   { name: model, moves }: ResolvedModel,
@@ -111,7 +111,7 @@ function drawOrders(
   const what = draw(9);
   if (what <= 1) {
     const recalled = draw(1) === 0 ? version : 1 + draw(moves!.versions.length - 1);
-    // Twice, now and then: the earlier bound holds.
+    // Sometimes recall the version twice. The earlier deadline must apply.
     return Array.from({ length: 1 + draw(1) }, () => ({
       ...{ kind: 'recall', atUs: soonUs(), model },
       ...{ version: recalled, afterUs: draw(8) * SECOND_US },
@@ -119,7 +119,7 @@ function drawOrders(
   }
   if (what === 2) return [{ kind: 'update', atUs: soonUs(), nodes: [one.name], model }];
   if (what > 5) return [];
-  // All of a region are to do without it, at once or one after the other, or one is; most fetch it again.
+  // One node or a whole region removes the model, together or in turn. Most nodes then pull it again.
   const all = what === 3 ? [one] : followers.filter(({ region }) => region === one.region);
   const [firstUs, apartUs] = [soonUs(), draw(1) * draw(1_500 * MS_US)];
   return all.flatMap(({ name }, i): ResolvedOrder[] => {
@@ -129,7 +129,7 @@ function drawOrders(
   });
 }
 
-/** What befalls those who fetch, hand on and try a version. */
+/** Samples a fault for the nodes that download, serve or trial a version. */
 function drawHarm({ nodes, followers, draw }: Stage, releasedUs: number): ResolvedFault[] {
   const { cluster, name } = oneOf(followers, draw);
   const own = nodes.filter((node) => node.cluster === cluster);
@@ -143,13 +143,13 @@ function drawHarm({ nodes, followers, draw }: Stage, releasedUs: number): Resolv
     case 1:
       return [{ kind: 'restart', atUs: soonUs, nodes: all.filter((one) => one === name || draw(1) === 0) }];
     case 2:
-      // It has a part of the version then.
+      // The restart comes when the nodes have only a part of the version.
       return [
         { kind: 'stalledDisk', byUs: 300 * MS_US, ...awhile, nodes: all },
         { kind: 'restart', atUs: releasedUs + 3 * SECOND_US + draw(2 * SECOND_US), nodes: all },
       ];
     case 3: {
-      // Slow disks make a pull last until they are full the next time.
+      // The slow disks stretch the download until the disks are full again.
       const turnUs = [100 * MS_US, 400 * MS_US];
       return [
         { kind: 'stalledDisk', byUs: 100 * MS_US, ...awhile, nodes: all },
@@ -160,7 +160,7 @@ function drawHarm({ nodes, followers, draw }: Stage, releasedUs: number): Resolv
       return [{ kind: 'loss', ppm: (5 + draw(15)) * 10_000, ...awhile, ...inside }];
     case 5:
     case 6: {
-      // Either part tries the version, and accelerators of one fail by themselves.
+      // Both sides of the partition trial the version, and the accelerators on one side fail for unrelated reasons.
       const from = namesOf(own).filter((one) => one === name || draw(1) === 0);
       const to = namesOf(own).filter((one) => !from.includes(one));
       if (to.length === 0) return [];
@@ -181,7 +181,7 @@ function drawHarm({ nodes, followers, draw }: Stage, releasedUs: number): Resolv
   }
 }
 
-/** What begins too early or ends too late is cut short. */
+/** Clips a fault to the fault window. */
 function within(fault: ResolvedFault, fromUs: number, untilUs: number): ResolvedFault[] {
   const atUs = Math.max(fromUs, fault.atUs);
   if (atUs >= untilUs) return [];

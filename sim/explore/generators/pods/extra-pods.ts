@@ -5,13 +5,13 @@ import { NODE_DEFAULTS } from '../../../scenario/places/resolve-nodes.ts';
 import type { ResolvedPods } from '../../../scenario/pods/resolved-pods.ts';
 import type { ResolvedNode, ResolvedScenario } from '../../../scenario/resolved.ts';
 
-/** Who else has to do with pods under a storm, in the first cluster that has some. */
+/** Additional pod owners and an additional pod host, in the first cluster that has pods. */
 export interface MorePods {
   readonly owners?: ResolvedPods;
   readonly host?: ResolvedNode;
 }
 
-/** The name of the host among the nodes of its cluster. */
+/** The node group name of the additional host. */
 export const ODD_HOST = 'odd-host';
 
 type Dice = (most: number) => number;
@@ -19,21 +19,21 @@ type Dice = (most: number) => number;
 const SECOND_US = 1_000_000;
 const DAY_US = 86_400 * SECOND_US;
 const PERCENT_PPM = 10_000;
-/** By then pod hosts take requests: those that begin settled, and those that have to find one another. */
+/** The time by which pod hosts accept requests, after a settled start and after a cold start. */
 const [SETTLED_US, FOUND_US] = [4 * SECOND_US, 8 * SECOND_US];
-/** For so long at most they are busy: by then the calm has come, but in the longest runs. */
+/** Maximum time for which the owners are active. Except in the longest runs, recovery has started by then. */
 const BUSY_US = 60 * SECOND_US;
 const SIZE_BYTES = 10_000;
 const [PEER, COMMUNITY, VERIFIED] = [2, 3, 4];
 const LEVELS = [PEER, COMMUNITY, VERIFIED, VERIFIED];
 
 /**
- * A story shows some policies, on hosts that are much alike, and what goes wrong where they meet others it does not. So under two of three
- * seeds a few more people come, who do much with few pods under policies that are drawn; and under two of five a host unlike the others.
+ * Adds variety to a scenario's few policies and similar hosts. Two thirds of the seeds add three busy owners with
+ * random policies, and two fifths add a host that differs from the others.
  */
 export function drawMorePods(scenario: ResolvedScenario, beginning: Beginning, seed: number): MorePods {
   const { pods = [], nodes, clusters, swarm } = scenario;
-  // A story that was written from a storm has them already.
+  // A scenario that `shrink` wrote already has these additions.
   const hasOdd = nodes.some((node) => node.name.includes(`/${ODD_HOST}-`));
   if (pods.length === 0 || swarm !== undefined || hasOdd) return {};
   const [{ cluster: name }] = pods;
@@ -48,8 +48,8 @@ export function drawMorePods(scenario: ResolvedScenario, beginning: Beginning, s
 }
 
 /**
- * @param wide the region of their cluster
- * @param regions those of its pod hosts
+ * @param wide the region of the owners' cluster
+ * @param regions the regions of its pod hosts
  */
 function drawOwners(
   cluster: string,
@@ -65,7 +65,7 @@ function drawOwners(
   const maxDays = draw(4) === 0 ? 1 : null;
   const policies = Array.from({ length: 1 + draw(2) }, () => ({
     ...drawPlaces(homeRegion, wide, regions, draw),
-    // Now and then what lies open is to be sealed, or the other way round.
+    // Sometimes a policy switches between plaintext and encrypted storage.
     encryptionRequired: draw(3) === 0 ? !isSealed : isSealed,
     retention: { maxDays, legalHold: draw(3) === 0 },
   }));
@@ -84,12 +84,12 @@ function drawOwners(
     rulesPpm: policies.length > 1 ? (5 + draw(10)) * PERCENT_PPM : 0,
     visitsPpm: 25 * PERCENT_PPM,
     intrusionsPpm: 5 * PERCENT_PPM,
-    // Their day is over while they are at it.
+    // The pods' one-day retention period ends while the owners are active.
     ...(maxDays === null ? {} : { ageUs: DAY_US - 2 * fromUs - draw(untilUs - fromUs) }),
   };
 }
 
-/** One of the four ways to say where data may be (R6.1-1). */
+/** Samples one of the four forms of data residency policy (R6.1-1). */
 function drawPlaces(home: string, wide: string, regions: readonly string[], draw: Dice): DataLocationPolicy {
   const crossBorderAllowed = draw(1) === 0;
   const one = (): string => regions[draw(regions.length - 1)];
@@ -103,7 +103,7 @@ function drawPlaces(home: string, wide: string, regions: readonly string[], draw
   return findPolicyFault(home, policy) === null ? policy : { ...policy, requiredRegion: null };
 }
 
-/** It may be worth less, keep no keys, have room for a few pods only, and come when the others have all pods. */
+/** Samples a host that may have low trust, no encryption or little space, and may join late. */
 function drawHost(
   { cluster, sizeBytes }: ResolvedPods,
   others: readonly ResolvedNode[],
@@ -112,7 +112,7 @@ function drawHost(
 ): ResolvedNode {
   const trust = LEVELS[draw(LEVELS.length - 1)];
   const availableBytes = (trust === VERIFIED && draw(2) > 0 ? 1 + draw(2) : 1_000_000) * sizeBytes;
-  // Who is worth less is given copies only where there are too few others.
+  // A host with low trust gets replicas only if its region lacks other hosts, so choose the smallest region.
   const countIn = ({ region }: ResolvedNode): number => others.filter((one) => one.region === region).length;
   const [{ region }] = others.toSorted((left, right) => countIn(left) - countIn(right));
   const joinsUs = FOUND_US + draw(Math.floor(Math.min(durationUs, BUSY_US) / 4));
@@ -134,7 +134,7 @@ function drawHost(
   };
 }
 
-/** The scenario with them: the host is the last node of its cluster, and the pods come after all others. */
+/** Adds the host as the last node of its cluster, and the owners as the last pod group. */
 export function withMorePods(scenario: ResolvedScenario, { owners, host }: MorePods = {}): ResolvedScenario {
   const { pods = [], nodes } = scenario;
   const last = nodes.findLastIndex(({ cluster }) => cluster === host?.cluster);

@@ -4,14 +4,11 @@ import type { ResolvedScenario, ResolvedSwarm } from '../../../scenario/resolved
 import { diceFor } from '../random-streams.ts';
 
 const MOST_LOST = 3;
-/** An outage: for so long at most, and long enough for others to take its place. */
+/** Maximum duration of a wipe and of other outages. The longer one gives other hosts time to take over. */
 const SHORT_US = 5 * SECOND_US;
 const LONG_US = 50 * SECOND_US;
 
-/**
- * What people entrust to their cluster has to outlive its hosts: under half of the seeds some of these restart, are off for a while, or
- * lose their disks, while people are busy with their pods.
- */
+/** In half of the seeds, some pod hosts restart, crash or lose their disks while owners use their pods. */
 export function drawLostHosts(
   { pods = [], nodes, swarm }: ResolvedScenario,
   { fromUs, untilUs }: Pick<ResolvedSwarm, 'fromUs' | 'untilUs'>,
@@ -23,7 +20,7 @@ export function drawLostHosts(
   );
   const earliestUs = Math.max(fromUs, Math.min(...pods.map((group) => group.fromUs)));
   const latestUs = Math.min(untilUs, Math.max(...pods.map((group) => group.untilUs))) - SECOND_US;
-  // Who says what harm there is has planned for no other.
+  // A scenario with a `swarm` section gets only the faults that the section allows.
   if (swarm !== undefined || hosts.length === 0 || latestUs <= earliestUs || draw(1) === 0) return [];
   return Array.from({ length: 1 + draw(MOST_LOST - 1) }).flatMap((): ResolvedFault[] => {
     const atUs = earliestUs + draw(latestUs - earliestUs);
@@ -33,7 +30,7 @@ export function drawLostHosts(
     const restartUs = atUs + Math.floor(lengthUs / 2);
     const lasting = { atUs, untilUs: Math.min(atUs + lengthUs, untilUs), nodes: harmed };
     if (what === 0) return [{ kind: 'restart', atUs, nodes: harmed }];
-    // What is put back is older than what the host has said since its last start.
+    // The restored backup is older than the messages that the host has sent since its last restart.
     if (what === 1 && restartUs < lasting.untilUs)
       return [
         { kind: 'restore', ...lasting },

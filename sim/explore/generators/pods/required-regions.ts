@@ -8,11 +8,11 @@ import { diceFor } from '../random-streams.ts';
 import { podsOf } from '../workload/orders.ts';
 import { PARAMETER_RANGES } from '../parameters.ts';
 
-/** So many owners at most want the same. */
+/** Maximum number of pods that get the new policy. */
 const MOST_PODS = 5;
-/** By then a policy is in force, also where somebody is silent. */
+/** The time by which a new policy is in force, even if a host does not respond. */
 const IN_FORCE_US = 12 * SECOND_US;
-/** How long one of the few is away: long enough for others to notice, and to do its work. */
+/** Range of the outage's duration. It is long enough for other hosts to notice it and take over. */
 const [LEAST_US, MOST_US] = [10 * SECOND_US, 40 * SECOND_US];
 
 interface FewPlaces {
@@ -22,9 +22,9 @@ interface FewPlaces {
 }
 
 /**
- * Data may lie in many places, and few of them count: under half of the seeds some owners want the copies that count in one region, where there
- * are not many hosts, and then one of these is away while they go on writing. Or, one time in four, they want all copies there when
- * none of these hosts answers: what lies elsewhere has nowhere to go.
+ * In half of the seeds, some pods require replicas in a region with few hosts, and one of those hosts crashes while the
+ * owners keep writing. In a quarter of these cases the pods allow only that region and all its hosts crash, so the
+ * replicas elsewhere cannot move.
  */
 export function drawFewPlaces(
   scenario: ResolvedScenario,
@@ -65,7 +65,10 @@ export function drawFewPlaces(
   };
 }
 
-/** Where the pod hosts of a cluster lie, and those of the region with the fewest that has two; none, if there is no other. */
+/**
+ * Returns the regions of a cluster's pod hosts, and the hosts of the smallest region that has at least two. The second
+ * list is empty if the cluster has only one region.
+ */
 function placesOf(nodes: readonly ResolvedNode[], of: string): [regions: string[], few: ResolvedNode[]] {
   const hosts = nodes.filter(({ cluster, podStorage }) => cluster === of && podStorage !== null);
   const regions = [...new Set(hosts.map(({ region }) => region))];

@@ -10,10 +10,10 @@ export interface Trouble {
   readonly parameters: Partial<Parameters>;
 }
 
-/** Where, and from when until when, people are busy with pods or agents before any calm comes. */
+/** The cluster and the time window in which people use pods or agents, before the recovery phase. */
 export interface Scene {
   readonly cluster: string;
-  /** Pod hosts, or the nodes that run agents, in an order that is drawn. */
+  /** The pod hosts or the agent hosts, in random order. */
   readonly nodes: readonly string[];
   readonly gateway: string;
   readonly pods: readonly string[];
@@ -26,12 +26,12 @@ type Maker = (scene: Scene) => Partial<Trouble>;
 
 const NONE: Trouble = { faults: [], orders: [], parameters: {} };
 const SECOND_US = 1_000_000;
-/** No calm comes before this share of a run. */
+/** The recovery phase never starts before this fraction of the run. */
 const STORMY = 0.45;
 const [SHORTEST_US, LONGEST_US] = [8 * SECOND_US, 30 * SECOND_US];
 const MOST_PODS = 6;
 
-/** Each is a step of a protocol that goes on without it, or waits for it. Keys travel seldom, and are drawn twice as often. */
+/** The messages of the pod protocol. Key messages are rare, so they are listed twice. */
 const MESSAGES = [
   'REPLICATE/pod',
   'REPLICATE/pod-offer',
@@ -45,7 +45,7 @@ const MESSAGES = [
   'RESPONSE/pod',
 ];
 
-/** One kind of message is lost or late, and all others pass; meanwhile a host may be away, so that another stands in. */
+/** Drops or delays one kind of message. In half of the cases a host also crashes, so that another takes over. */
 function missMessages({ cluster, nodes, atUs, untilUs, draw }: Scene): Partial<Trouble> {
   const only = [MESSAGES[draw(MESSAGES.length - 1)]];
   const links = { atUs, untilUs, from: [cluster], to: [cluster], bothWays: false, only };
@@ -59,13 +59,13 @@ function missMessages({ cluster, nodes, atUs, untilUs, draw }: Scene): Partial<T
   return { faults: [harms[draw(harms.length - 1)], ...(draw(1) === 0 ? [away] : [])] };
 }
 
-/** What was decided before a disk was asked may not hold any more when it answers. */
+/** Stalls disks, so that a decision may be outdated by the time its write completes. */
 function stallDisks({ nodes, atUs, untilUs, draw }: Scene): Partial<Trouble> {
   const byUs = SECOND_US / 2 + draw(4 * SECOND_US);
   return { faults: [{ kind: 'stalledDisk', atUs, untilUs, nodes: nodes.slice(0, 1 + draw(1)), byUs }] };
 }
 
-/** For long enough that others take its place, which they do soon. */
+/** Fills a host's disk for long enough that other hosts take over, and shortens the repair delay. */
 function fillDisk({ nodes, atUs, untilUs }: Scene): Partial<Trouble> {
   return {
     faults: [{ kind: 'fullDisk', atUs, untilUs: untilUs + LONGEST_US, nodes: [nodes[0]] }],
@@ -73,7 +73,7 @@ function fillDisk({ nodes, atUs, untilUs }: Scene): Partial<Trouble> {
   };
 }
 
-/** Deletions wait for a host that is away, and another that has confirmed them starts again meanwhile, perhaps from a backup. */
+/** Deletions wait for a crashed host. Meanwhile a host that confirmed them restarts, possibly from a backup. */
 function holdUpDeletions({ nodes, pods, atUs, untilUs, draw }: Scene): Partial<Trouble> {
   const first = draw(pods.length - 1);
   const deleted = pods.slice(first, first + MOST_PODS);
@@ -90,7 +90,7 @@ function holdUpDeletions({ nodes, pods, atUs, untilUs, draw }: Scene): Partial<T
   };
 }
 
-/** What has changed since the damage is whole, and the rest is not: a host goes on with a part of what it had. */
+/** Corrupts a disk shortly before a restart, so that the host keeps only the records that it wrote in between. */
 function rotDisk({ nodes, atUs, untilUs, draw }: Scene): Partial<Trouble> {
   const rottenUs = atUs + 2 * SECOND_US + draw(SHORTEST_US / 2);
   const one = { nodes: [nodes[0]] };
@@ -102,7 +102,7 @@ function rotDisk({ nodes, atUs, untilUs, draw }: Scene): Partial<Trouble> {
   };
 }
 
-/** What one gateway asks for comes when everybody has long gone on, and in long storms when no clock takes it to be in time. */
+/** Holds one gateway's requests for up to a minute, so that they arrive stale or expired. */
 function holdRequests(only: readonly string[]): Maker {
   return ({ cluster, gateway, atUs }) => ({
     faults: [
@@ -119,7 +119,7 @@ function holdRequests(only: readonly string[]): Maker {
   });
 }
 
-/** Owners ask after their agents, and then stop them, while checkpoints are on their way to the disks. */
+/** Owners query and then stop their agents while checkpoint writes are stalled. */
 function stallCheckpoints({ cluster, nodes, atUs, untilUs, draw }: Scene): Partial<Trouble> {
   const soonUs = (): number => atUs + SHORTEST_US / 2 + draw(untilUs - atUs - SHORTEST_US / 2);
   return {
@@ -133,7 +133,7 @@ function stallCheckpoints({ cluster, nodes, atUs, untilUs, draw }: Scene): Parti
   };
 }
 
-/** Only agents that have begun have a checkpoint that a disk can refuse: so disks are full by turns. */
+/** The disks are full only intermittently, because an agent must start before it has a checkpoint to write. */
 function refuseCheckpoints({ nodes, atUs, untilUs }: Scene): Partial<Trouble> {
   const turn = [SECOND_US, 3 * SECOND_US];
   return {
@@ -141,14 +141,14 @@ function refuseCheckpoints({ nodes, atUs, untilUs }: Scene): Partial<Trouble> {
   };
 }
 
-/** Agents go on from their checkpoints, with what is left of their budgets. */
+/** Agents resume from their checkpoints with their remaining budgets. */
 function restartHosts({ nodes, atUs, untilUs, draw }: Scene): Partial<Trouble> {
   return {
     faults: nodes.map((name) => ({ kind: 'restart', atUs: atUs + draw(untilUs - atUs), nodes: [name] })),
   };
 }
 
-/** Owners have to ask again for what they have not heard, and hosts are asked twice. */
+/** Drops replies and duplicates requests, so that owners retry and hosts see requests twice. */
 function garbleAgents({ cluster, atUs, untilUs, draw }: Scene): Partial<Trouble> {
   const links = { atUs, untilUs, from: [cluster], to: [cluster], bothWays: false, ppm: 500_000 };
   return {
@@ -178,10 +178,7 @@ const OF_AGENTS: readonly Maker[] = [
   holdRequests(['REQUEST/agent']),
 ];
 
-/**
- * Harm that may come anywhere seldom meets a write, a use or a step at the one point at which it is exposed. Under five of six seeds some
- * aims at that, while people are busy.
- */
+/** In five seeds of six, aims a fault at one step of a pod operation or an agent. General faults rarely hit one. */
 export function drawPodTroubles(scenario: ResolvedScenario, seed: number): Trouble {
   const { pods = [], agents = [], swarm } = scenario;
   if (swarm !== undefined) return NONE;
@@ -194,7 +191,7 @@ export function drawPodTroubles(scenario: ResolvedScenario, seed: number): Troub
   };
 }
 
-/** Under half of the seeds the owners of the last pods take their receipts over twice, while others go on using the pods. */
+/** In half of the seeds, the owners of the last pods collect their receipts twice while others use the pods. */
 function drawTakings(scenario: ResolvedScenario, seed: number): ResolvedOrder[] {
   const draw = diceFor(seed, 'takings');
   const last = scenario.pods?.at(-1);
@@ -230,7 +227,7 @@ export function drawTrouble(
     .sort((left, right) => left.place - right.place)
     .map(({ name }) => name);
   if (latestUs < fromUs || nodes.length === 0 || gateways.length === 0) return NONE;
-  // What is first written of a pod makes its key, and its copies.
+  // Half of the faults start at once, because a pod's first write creates its key and its replicas.
   const atUs = fromUs + draw(1) * draw(Math.min(latestUs - fromUs, 2 * LONGEST_US));
   const untilUs = atUs + SHORTEST_US + draw(LONGEST_US - SHORTEST_US);
   const pods = podsOf(scenario).flatMap((pod) => (pod.cluster === cluster ? [pod.name] : []));

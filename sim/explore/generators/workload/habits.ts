@@ -6,7 +6,7 @@ import type { ResolvedScenario, ResolvedStreaming, ResolvedWorkload } from '../.
 import { createRoots, drawKeyed } from '../../../engine/seeds.ts';
 import { diceFor, PURPOSES } from '../random-streams.ts';
 
-/** What people do under a storm, whichever group they are of. */
+/** Behaviour that overrides the scenario's settings for all groups of people. */
 export interface Habits {
   readonly askHabits?: Pick<ResolvedWorkload, 'meanGapUs' | 'deadlineUs'>;
   readonly streaming?: ResolvedStreaming;
@@ -16,22 +16,25 @@ export interface Habits {
 
 const ALL_PPM = 1_000_000;
 const PERCENT_PPM = 10_000;
-/** So much of what people do at most is to use pods of others. */
+/** Maximum share of pod operations that access other people's pods. */
 const MOST_VISITS_PPM = 300_000;
 
-/** Between two requests of a group where people are in a hurry: half of what the most eager leave, at the least. */
+/** Possible mean gaps between a group's requests. The gap is at least half of the scenario's smallest. */
 const ASK_GAPS_US = [250_000, 500_000, 1_000_000, 2_000_000, 4_000_000, 8_000_000];
-/** How long they wait for an answer. */
+/** Range of request deadlines. */
 const [SHORTEST_US, LONGEST_US] = [2_000_000, 10_000_000];
-/** Between two agents, where there are to be so many that they wait for one another: three times as many as a scenario has, or one in 20 s. */
+/**
+ * Possible mean gaps between agent starts, chosen so that agents queue. The rate is at most three times the scenario's,
+ * and one start in 20 s if none of these gaps fits.
+ */
 const GAPS_US = [600_000, 1_000_000, 2_500_000, 5_000_000, 10_000_000];
 const MOST_TIMES = 3;
 /** The shortest makes cancellations race with their requests. */
 const CANCEL_WITHIN_US = [5_000, 500_000, 3_000_000, 10_000_000];
 
 /**
- * Under two of three seeds people have every right over their data and use it often: they leave it to others to authorise, say no all the
- * same, authorise few uses and short times, write again as soon as they have written, while others read, and by two devices of which neither knows what the other has done.
+ * Samples the behaviour of users, agent owners and pod owners. In two thirds of the seeds, pod owners use every consent
+ * feature often, and write concurrently with readers and from two devices.
  */
 export function drawHabits(scenario: ResolvedScenario, seed: number): Habits {
   const agentHabits = {
@@ -60,7 +63,7 @@ function drawStreaming({ workloads }: ResolvedScenario, seed: number): Habits {
   return { streaming };
 }
 
-/** Under a quarter of the seeds everybody asks often and waits for seconds only: queues fill, and many a deadline passes while somebody is at work. */
+/** In a quarter of the seeds, users send many requests with short deadlines, so queues fill and deadlines expire. */
 function drawAskHabits({ workloads }: ResolvedScenario, seed: number): Habits {
   const draw = diceFor(seed, 'asks');
   if (workloads.length === 0 || draw(3) > 0) return {};
@@ -77,7 +80,7 @@ function drawResultEncryption({ agents = [] }: ResolvedScenario, seed: number): 
   return readsPods && diceFor(seed, 'agentResults')(1) === 0 ? { encryptResults: true } : {};
 }
 
-/** Under half of the seeds people begin agents so often that steps wait for one another, and half of them change their minds. */
+/** In half of the seeds, agents start so often that their steps queue, and half of them are stopped or revoked. */
 function drawAgentHabits({ agents = [] }: ResolvedScenario, seed: number): AgentHabits {
   const { nemesis } = createRoots(seed);
   if (agents.length === 0 || drawKeyed(nemesis, PURPOSES.agents, 0) % 2 > 0) return {};
@@ -88,7 +91,10 @@ function drawAgentHabits({ agents = [] }: ResolvedScenario, seed: number): Agent
   return { meanGapUs, stoppedPpm, revokedPpm: ALL_PPM / 2 - stoppedPpm };
 }
 
-/** Under a quarter of the seeds agents have just the tokens for some of their steps, or one less, and under another seconds for all. */
+/**
+ * In a quarter of the seeds, an agent's token budget covers exactly some of its steps, or one token less. In another
+ * quarter, its time budget is a few seconds.
+ */
 function drawAgentBudgets({ agents = [] }: ResolvedScenario, seed: number): AgentHabits {
   const draw = diceFor(seed, 'agentBudgets');
   const what = draw(3);
@@ -105,7 +111,7 @@ function drawPodHabits({ pods = [] }: ResolvedScenario, seed: number): Habits {
   const shares = pods.map(
     ({ readsPpm, deletesPpm, rulesPpm, intrusionsPpm }) => readsPpm + deletesPpm + rulesPpm + intrusionsPpm,
   );
-  // Somebody has to write, too.
+  // Leave a share for writes.
   const visitsPpm = Math.min(MOST_VISITS_PPM, Math.floor((ALL_PPM - Math.max(...shares)) / 2));
   const hasThird = pods.every(({ people }) => people >= LEAST_PEOPLE);
   const consent: ResolvedConsent = {

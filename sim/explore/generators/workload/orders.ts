@@ -5,14 +5,14 @@ import type { ResolvedNode, ResolvedScenario, ResolvedSwarm } from '../../../sce
 import { drawSettings } from '../parameters.ts';
 import { momentOf, MS_US, type Ground } from '../fault-targets.ts';
 
-/** Orders that belong together: one, or one and what takes it back. */
+/** One order, or an order together with the order that reverses it. */
 type Episode = readonly ResolvedOrder[];
-/** How a kind of order is drawn; null: there is nobody here to give it, or nothing that it could be about. */
+/** The generator of one kind of order. It returns null if the scenario has no possible target. */
 type DrawOrder = (scenario: ResolvedScenario, ground: Ground) => fc.Arbitrary<Episode> | null;
 
 const MOST_LATER_MS = 30_000;
 
-/** Half of the time it is taken back: the nodes are told what the scenario says. */
+/** Changes the settings of some nodes. In half of the cases, a later order restores the scenario's values. */
 const set: DrawOrder = (scenario, ground) =>
   fc.tuple(momentOf(ground), someOf(ground.nodes, 3), fc.nat()).map(([atUs, nodes, seed]) => {
     const parameters = drawSettings(seed);
@@ -23,12 +23,12 @@ const set: DrawOrder = (scenario, ground) =>
     return [order, { ...order, atUs: backUs, parameters: Object.fromEntries(before) }];
   });
 
-/** Some of them, mostly one. */
+/** Samples between one and `most` items. */
 function someOf<T>(items: readonly T[], most: number): fc.Arbitrary<T[]> {
   return fc.shuffledSubarray([...items], { minLength: 1, maxLength: Math.min(most, items.length) });
 }
 
-/** When something is ordered, and when it is taken back, if it is. */
+/** Samples the time of an order, and the time of its reversal or null. */
 function timesOf(
   ground: Ground,
   isAlwaysBack = false,
@@ -41,7 +41,7 @@ function timesOf(
     }));
 }
 
-/** A node that leaves comes back: for good only those go who are to go in the scenario. */
+/** A node that leaves always rejoins. Only the scenario itself removes nodes permanently. */
 const leave: DrawOrder = (_, ground) =>
   fc.tuple(timesOf(ground, true), fc.constantFrom(...ground.nodes)).map(([{ atUs, backUs }, { name }]) => [
     { kind: 'leave', atUs, nodes: [name] },
@@ -57,7 +57,7 @@ function isThere({ joinsUs, isAdmitted }: ResolvedNode): boolean {
   return joinsUs === undefined && isAdmitted !== false;
 }
 
-/** Pairs of clusters that have bridges. */
+/** Returns all ordered pairs of clusters that have bridges. */
 function pairsOf({ clusters, nodes }: ResolvedScenario): (readonly [string, string])[] {
   const able = clusters
     .map(({ name }) => name)
@@ -86,7 +86,7 @@ const peer: DrawOrder = (scenario, ground) => {
     .map(([atUs, between, terms]) => [{ kind: 'peer', atUs, between, ...terms }]);
 };
 
-/** Those whose peering is withdrawn may agree anew. */
+/** Revokes a peering, and may sign a new one later. */
 const unpeer: DrawOrder = (scenario, ground) => {
   const pairs = pairsOf(scenario).filter(([left, right]) =>
     scenario.peerings.some(({ between }) => between.includes(left) && between.includes(right)),
@@ -100,7 +100,7 @@ const unpeer: DrawOrder = (scenario, ground) => {
     });
 };
 
-/** Nodes that have or follow a model that moves, with it. */
+/** Returns each pair of a distributed model and a node that holds or follows it. */
 function followersOf({ models, nodes }: ResolvedScenario): { node: string; model: string }[] {
   return models.flatMap(({ name, moves }) =>
     moves === undefined
@@ -116,7 +116,7 @@ const onModel =
   (scenario, ground) => {
     const followers = followersOf(scenario);
     if (followers.length === 0) return null;
-    // Now and then it is told to somebody who cannot have it.
+    // Sometimes the order goes to a node that cannot have the model.
     const anybody = ground.nodes.map(({ name }) => ({ node: name, model: followers[0].model }));
     const told = fc.oneof(
       { weight: 3, arbitrary: fc.constantFrom(...followers) },
@@ -161,7 +161,7 @@ const recall: DrawOrder = (scenario, ground) => {
     .map(([atUs, version, afterMs]) => [{ kind: 'recall', atUs, ...version, afterUs: afterMs * MS_US }]);
 };
 
-/** By cluster, what its pods are called, and where they are at home. */
+/** Returns the name, cluster and home region of every pod. */
 export function podsOf({ pods = [] }: ResolvedScenario): { name: string; cluster: string; home: string }[] {
   const groups = pods.flatMap(
     (group) => Array(group.people * group.each).fill(group) as (typeof pods)[number][],
@@ -169,7 +169,7 @@ export function podsOf({ pods = [] }: ResolvedScenario): { name: string; cluster
   return groups.map(({ cluster, homeRegion }, i) => ({ name: `p${i + 1}`, cluster, home: homeRegion }));
 }
 
-/** Policies that some place satisfies, among them those that forbid a region where copies lie. */
+/** Samples satisfiable policies, including those that forbid a region that holds replicas. */
 function policiesFor(
   { nodes }: ResolvedScenario,
   cluster: string,
@@ -209,7 +209,7 @@ const setPolicy: DrawOrder = (scenario, ground) => {
     .map(([atUs, named, policy, word, laterMs]) => {
       const order: ResolvedOrder = { kind: 'setPolicy', atUs, pods: named, policy };
       if (!policy.retention.legalHold || word === 0) return [order];
-      // What is held nobody may delete, whomever they ask.
+      // Try to delete the pod, which the legal hold must prevent.
       const laterUs = Math.min(atUs + laterMs * MS_US, ground.untilUs);
       return [order, { kind: 'deletePods', atUs: laterUs, pods: named }];
     });
@@ -225,7 +225,7 @@ const onPods =
       .map(([atUs, named]) => [{ kind, atUs, pods: named }]);
   };
 
-/** What has been authorised since is taken back, too, if it is withdrawn once more. */
+/** A second withdrawal also covers the consents that were granted after the first. */
 const withdrawConsents: DrawOrder = (scenario, ground) => {
   const pods = podsOf(scenario).map(({ name }) => name);
   if (pods.length === 0) return null;
@@ -257,7 +257,7 @@ export const ORDER_NEMESES: Readonly<Record<OrderKind, DrawOrder>> = {
   check: onModel('check'),
   update: onModel('update'),
   deletePods: onPods('deletePods', 2),
-  // Only useful after a long absence, so pod-absences.ts draws it.
+  // This order is only useful after a long absence, so long-absences.ts generates it.
   releasePods: () => null,
   takeReceipts: onPods('takeReceipts', 5),
   stopAgents: inClusters('stopAgents', hasAgents),
@@ -266,7 +266,7 @@ export const ORDER_NEMESES: Readonly<Record<OrderKind, DrawOrder>> = {
   listClusters: inClusters('listClusters', hasGateway),
 };
 
-/** What takes many steps at many nodes is ordered so many times as often as the rest. */
+/** Relative frequencies of the orders that involve many steps on many nodes. The default is 1. */
 const WEIGHTS: Readonly<Partial<Record<OrderKind, number>>> = {
   leave: 4,
   setPolicy: 2,
@@ -275,7 +275,7 @@ const WEIGHTS: Readonly<Partial<Record<OrderKind, number>>> = {
   release: 2,
 };
 
-/** Now and then the same is ordered again, soon after or at once. */
+/** Repeats one order in five, at once or within two seconds. */
 function repeated(episode: fc.Arbitrary<Episode>): fc.Arbitrary<Episode> {
   return fc
     .tuple(episode, fc.nat(4), fc.nat(2_000))
@@ -286,7 +286,7 @@ function repeated(episode: fc.Arbitrary<Episode>): fc.Arbitrary<Episode> {
     );
 }
 
-/** What people order in a storm, in order of time. A quarter of the time all at once, so that orders contradict one another. */
+/** Samples a run's orders, sorted by time. In a quarter of the cases they all start together, so that they conflict. */
 export function ordersOver(
   scenario: ResolvedScenario,
   ground: Ground,
@@ -306,7 +306,7 @@ export function ordersOver(
     .map(([episodes, word, atUs]) => {
       const whole: ResolvedOrder[] = [];
       for (const episode of episodes) {
-        // What takes an order back comes with it, or a node would stay away for good.
+        // Never separate an order from its reversal, or a node could stay away permanently.
         if (whole.length + episode.length > most) break;
         const laterUs = word === 0 ? atUs - episode[0].atUs : 0;
         whole.push(
