@@ -8,10 +8,10 @@ import type { InForce, Settled } from './effects.ts';
 import { isOfCluster } from './rules/scopes.ts';
 import type { Track } from './rules/tracks.ts';
 
-/** Tellers take some seconds to agree, and news a moment to all nodes: what comes later was heard late. */
+/** Consensus and gossip take a few seconds. A decision that arrives later than this is reported as late. */
 const LATE_US = 10_000_000;
 
-/** Tells the observer which entries the chain has that it did not have at a height, or that two contest one. */
+/** Reports to the observer the entries added since `height`, or a fork. */
 export function noteEntries({ node, out }: GovernanceStep, { archive }: Governance, height: number): void {
   const { chain, decisions } = archive;
   if (chain.height < height) noteWhy(node, out, NOTE_CONTESTED, `decision ${height}`, node.self, '');
@@ -24,7 +24,7 @@ export function noteEntries({ node, out }: GovernanceStep, { archive }: Governan
   }
 }
 
-/** R8.2-6: tells the observer what the node goes by from now on that it did not before, and by which decision. */
+/** Reports each setting that changed since `before`, with the decision that caused it (R8.2-6). */
 export function noteSettings(step: GovernanceStep, state: Governance, before: InForce): void {
   const find = ({ settled }: InForce, { what, name }: Settled): Settled | undefined =>
     settled.find((one) => one.what === what && one.name === name);
@@ -48,7 +48,7 @@ export function noteSettings(step: GovernanceStep, state: Governance, before: In
       noteSetting(step, state, { ...last, value: null }, last, endOf(state, last));
 }
 
-/** R8.2-4: tells the observer in what the cluster has begun to differ from its council. */
+/** Reports each new difference between the cluster's decisions and its council's (R8.2-4). */
 export function noteDivergences(
   step: GovernanceStep,
   before: readonly Divergence[],
@@ -82,7 +82,7 @@ function noteSetting(
 ): void {
   const { node, out } = step;
   const what = CHANGES[now.what];
-  // What was decided for a while and is to stay is told of by itself.
+  // A confirmation is not a setting of its own.
   if (what === 'confirm') return;
   const [is, was] = [now, before].map((one) => one?.value ?? usualOf(step, state, now));
   const values = isNumber(now) ? `${sayValue(now, is)} instead of ${sayValue(now, was)}` : sayValue(now, is);
@@ -102,7 +102,7 @@ function sayValue(of: Settled, value: number): string {
   return value === 0 ? 'suspended' : 'in force';
 }
 
-/** What holds where nothing is decided. */
+/** Returns the default value, which applies without a decision. */
 function usualOf({ node }: GovernanceStep, { archive }: Governance, { what, name }: Settled): number {
   const { parameters, genesis } = node.given;
   if (CHANGES[what] === 'parameter') return parameters[name as ParameterName];
@@ -113,7 +113,7 @@ function usualOf({ node }: GovernanceStep, { archive }: Governance, { what, name
   return Number(archive.charter.tracks.find((one) => one.name === track)?.[field as keyof Track] ?? 0);
 }
 
-/** By the end of a name one sees what its number counts. */
+/** Formats a value in the unit that its name's suffix implies. */
 function sayNumber(value: number, name: string): string {
   if (name.endsWith('Us')) return `${value / 1_000_000} s`;
   return name.endsWith('Ppm') ? `${value / 10_000} %` : String(value);

@@ -33,50 +33,50 @@ import { noteEntries } from './notes.ts';
 import { isOfCluster } from './rules/scopes.ts';
 import { takeDocument } from './documents/intake.ts';
 
-/** What a node knows of the decisions about one scope. There is nothing until it has a charter. */
+/** A node's state for one decision log. It is created when the charter arrives. */
 export const governanceShape = record({
   archive: archiveShape,
   inForce: inForceShape,
-  /** Of a teller: where it is at the next height. */
+  /** On a validator, the consensus state for the next height. */
   closing: optional(closingShape),
-  /** In which epoch of the node the disk has kept that, see `keptShape`. */
+  /** The node epoch in which that state was stored; see `keptShape`. */
   epoch: integer,
-  /** Under which number the disk has been asked to keep that; null: it is there. */
+  /** Write id of the consensus state, or null once it is on disk. */
   storing: optional(integer),
-  /** What KEYS is signing, by the number under which it was asked. */
+  /** Documents being signed, by request id. */
   signing: table(integer, shared(documentShape)),
   fresh: newsShape,
-  /** By the steady clock: when it passes them on, compares what it has with another node, and looks what is due. */
+  /** Monotonic times of the next gossip, anti-entropy round and validator wake-up. */
   nextPassUs: integer,
   nextRoundUs: integer,
   nextLookUs: integer,
-  /** Of a teller that may have forgotten something: when it asks others again. */
+  /** During recovery, the time of the next question. */
   nextAskUs: integer,
-  /** Whether entries that were offered may come next, by name; forgotten with each new entry. */
+  /** Cached validity of offered entries, by hash. Cleared when the log changes. */
   verdicts: derived<ReadonlyMap<string, boolean>>(),
-  /** The entry that this teller would have next, null for none; undefined: it is to be made anew. */
+  /** The entry that this validator would offer. Null if there is none; undefined if it must be recomputed. */
   next: derived<Entry | null | undefined>(),
-  /** After a start: in which boot the disk was first told of this chain; null: it does not say. */
+  /** After a restart, the boot in which the charter was first stored. Null if unknown. */
   sinceBoot: added(integer),
 });
 export type Governance = Of<typeof governanceShape>;
 
-/** By `placeOf`. */
+/** Keyed by `placeOf`. */
 export const scopesShape = record({ scopes: table(text(64), governanceShape) });
 export type Scopes = Of<typeof scopesShape>;
 
-/** What lies on the disk: a document, or what a teller must not forget. */
+/** A disk record: a document or a validator's consensus state. */
 export const keptShape = record({
   document: optional(shared(documentShape)),
-  /** When the node first heard of it. */
+  /** When the node first saw the document. */
   wallUs: integer,
   closing: optional(closingShape),
   /**
-   * Of the node, when it had the charter, or a teller wrote what it remembers: a backup brings that back, but no epoch, and the node begins
-   * another. Else 0.
+   * The node's epoch, for a charter or consensus state; otherwise 0. A restored backup starts a new epoch, so a
+   * mismatch reveals it.
    */
   epoch: integer,
-  /** With a charter: in which boot the node had it first. */
+  /** For a charter, the boot in which the node first stored it. */
   boot: late(integer),
 });
 export type Kept = Readonly<Of<typeof keptShape>>;
@@ -105,7 +105,7 @@ export function begin(step: GovernanceStep, charter: Charter): Governance {
   return state;
 }
 
-/** Under which name a node keeps a chain: that of its own cluster, or one that it follows. */
+/** Returns a log's key: CLUSTER for the node's own cluster, otherwise the charter hash. */
 export function placeOf({ charter, chain }: Archive): string {
   return isOfCluster(charter) ? CLUSTER : chain.id;
 }
@@ -123,7 +123,7 @@ export function keptOf(one: Partial<Kept>): Kept {
   return { document: null, wallUs: 0, closing: null, epoch: 0, boot: null, ...one };
 }
 
-/** What comes together, such as the votes of a round, is passed on together. */
+/** Gossip delay, so that related documents such as a round's votes share a message. */
 const GATHER_US = 50_000;
 
 export function passOn({ now }: GovernanceStep, state: Governance, name: string): void {
@@ -131,7 +131,7 @@ export function passOn({ now }: GovernanceStep, state: Governance, name: string)
   state.nextPassUs = Math.min(state.nextPassUs, now.monoUs + GATHER_US);
 }
 
-/** Takes in a document, passes it on, and sees what follows. Null, or why it is not taken. */
+/** Adds a document, queues it for gossip and invalidates what depends on it. Returns the error, or null. */
 export function take(step: GovernanceStep, state: Governance, document: GovernanceDocument): string | null {
   const keeper = keeperOf(step, state);
   const { height, head } = state.archive.chain;
@@ -140,13 +140,13 @@ export function take(step: GovernanceStep, state: Governance, document: Governan
   const { chain } = state.archive;
   passOn(step, state, nameOfDocument(keeper.pure, document));
   state.nextLookUs = step.now.monoUs;
-  // Entries are made of all but these.
+  // Offers, votes and comments do not affect the next entry.
   if (document.offer === null && document.vote === null && document.comment === null) state.next = undefined;
   if (chain.height !== height || chain.head !== head) {
     state.verdicts = new Map();
     state.inForce = { ...state.inForce, untilWallUs: 0 };
     noteEntries(step, state, height);
-    // A council may have waited for what a region has decided.
+    // A council's log may be waiting for this region's decision.
     for (const other of step.state!.scopes.values()) {
       other.nextLookUs = step.now.monoUs;
       other.next = undefined;
@@ -155,7 +155,7 @@ export function take(step: GovernanceStep, state: Governance, document: Governan
   return null;
 }
 
-/** Has KEYS sign a document; `onSigned` goes on with it. */
+/** Starts signing a document. `onSigned` completes it. */
 export function sign(step: GovernanceStep, state: Governance, one: Partial<GovernanceDocument>): void {
   const document = documentOf(one);
   const name = nameOfDocument(step.node.pure, document);
@@ -165,7 +165,7 @@ export function sign(step: GovernanceStep, state: Governance, one: Partial<Gover
   if (!isUnderWay) state.signing.set(step.sign(name), document);
 }
 
-/** Finds a document by its name, wherever it is. */
+/** Finds an open or decided document by hash. */
 export function findDocument({ archive }: Governance, name: string): GovernanceDocument | null {
   const { chain, charter, decisions, open } = archive;
   const found = open.get(name);

@@ -16,11 +16,10 @@ import {
 import { eligiblePlaces, isAlive, mayBeSecond, mayHold, mayLead, ownPlace } from './replication/placement.ts';
 import type { PodHost } from './state.ts';
 
-/** Why a request about a pod is refused. */
 export interface Fault {
   readonly code: ErrorCode;
   readonly detail: string;
-  /** When asking again may help, if not in a moment. */
+  /** Suggested retry delay, if it is not the default. */
   readonly retryAfterUs?: number;
 }
 
@@ -28,14 +27,14 @@ export function fault(code: ErrorCode, detail: string): Fault {
   return { code, detail };
 }
 
-/** Room comes when somebody makes some, and not by waiting: longer than any request about a pod waits. */
+/** Waiting does not free storage, so the retry delay is longer than any pod request's deadline. */
 const ROOM_AFTER_US = 60_000_000;
 
 export function noRoom(detail: string): Fault {
   return { code: OVERLOADED, detail, retryAfterUs: ROOM_AFTER_US };
 }
 
-/** Why a host has not written what it was to keep. */
+/** Returns the error for a failed disk write. */
 export function diskFault(condition: number): Fault {
   return condition === DISK_FULL
     ? noRoom(
@@ -52,7 +51,7 @@ export function refuse(node: Node, out: Outbox, envelope: Envelope, wrong: Fault
   reply(node, out, envelope, REFUSED, { code, retryAfterUs, detail, struck: [] });
 }
 
-/** Whether this host is the one to take it: the first of those that the policy allows and that are not suspected. */
+/** Returns null if this host is the pod's primary: the first eligible host that is not suspected. */
 export function findPlaceFault(
   node: Node,
   pods: PodHost,

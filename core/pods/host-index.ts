@@ -1,8 +1,8 @@
 import type { Own } from '../kernel/shape.ts';
 
-/** An index over the pods of a host, so that nobody has to scan them. It follows from them and is in no digest. */
+/** Indexes that avoid scanning a host's pods. They are derived data and are not part of any digest. */
 export class PodIndex implements Own {
-  /** By the number of a STORE under way. */
+  /** Pod ids by pending write id. */
   private readonly stored: Map<number, string>;
   private sorted: readonly string[] = [];
 
@@ -14,14 +14,14 @@ export class PodIndex implements Own {
     this.stored.set(n, pod);
   }
 
-  /** Whose STORE has been answered; a disk answers once. */
+  /** Returns the pod of a completed write and removes it from the index. */
   takeStored(n: number): string | undefined {
     const pod = this.stored.get(n);
     this.stored.delete(n);
     return pod;
   }
 
-  /** The next pods after one, in their order. A host that has heard of a pod never forgets that. */
+  /** Returns up to `most` pod ids after `pod`. Entries are never removed, so a size change detects a stale cache. */
   after(pod: string, most: number, pods: ReadonlyMap<string, unknown>): readonly string[] {
     if (this.sorted.length !== pods.size)
       this.sorted = [...pods.keys()].sort((left, right) => (left < right ? -1 : 1));

@@ -69,9 +69,19 @@ import { refuseOperation } from './operations/operations.ts';
 import { onKept, onWorksAlarm, proceedOperation } from './operations/progress.ts';
 import { send } from '../base/send.ts';
 
-/** A pod host (§4.1) holds what people entrust to their cluster, where they have said that it may be (§6.1). */
+/**
+ * Pods hold people's data. Pod hosts replicate a pod only where its owner's policy allows.
+ *
+ * - client/ runs on gateways: it routes requests to hosts, and encrypts and decrypts contents.
+ * - operations/ runs each request on a host until it is durable.
+ * - metadata/ spreads policies, consent logs and tombstones (`law` in the code) to every host, under leases.
+ * - replication/ places, merges and repairs replicas (`copy` in the code).
+ * - access/ authorises reads, writes receipts and manages encryption keys.
+ *
+ * This file dispatches a pod host's messages, disk events and timers. state.ts defines its state.
+ */
 
-/** Takes over what the disk has kept. */
+/** Restores one disk record. */
 export function restorePods(node: Node, pods: PodHost, key: string, record: DiskRecord): void {
   if (record.circle !== null) {
     meetHosts(node, pods, record.circle.hosts);
@@ -102,10 +112,7 @@ export function restorePods(node: Node, pods: PodHost, key: string, record: Disk
   }
 }
 
-/**
- * If the disk has lost a pod's metadata, the rest of the pod stays untouched until other hosts have told the metadata
- * again.
- */
+/** Returns a pod's entry. If its metadata was lost, the replica stays untouched until other hosts resend it. */
 function entryOf(pods: PodHost, pod: string): PodEntry {
   const known = pods.entries.get(pod);
   if (known !== undefined) return known;
@@ -114,9 +121,7 @@ function entryOf(pods: PodHost, pod: string): PodEntry {
   return entry;
 }
 
-/**
- * Unreadable records are erased too: other hosts have the data, and the record may be of a pod that was to be deleted.
- */
+/** Queues unreadable records for erasure. Other hosts have the data, and the pod may have been deleted. */
 export function noteRotten(pods: PodHost, keys: readonly string[]): void {
   // The unreadable record may have said that this host is in quarantine.
   if (keys.includes(ABSENCE_KEY)) {
@@ -131,12 +136,11 @@ export function noteRotten(pods: PodHost, keys: readonly string[]): void {
   }
 }
 
-/** Starts the pod host once its disk has been read. */
 export function startPods(node: Node, pods: PodHost, now: Now, out: Outbox): void {
   const { podRepairUs, podLeaseUs } = node.config.parameters;
   watchClock(node, pods, now, out);
   for (const entry of pods.entries.values()) {
-    // After a restart it does not know what it has given out, also of copies that it has let go since, so assume that all of it is in use.
+    // A restarted host does not know what it served, even from replicas since dropped, so assume that all is in use.
     entry.inUseUntilUs = now.monoUs + podLeaseUs;
   }
   startKeys(node, out);
@@ -148,7 +152,7 @@ export function startPods(node: Node, pods: PodHost, now: Now, out: Outbox): voi
   pods.nextPushUs = now.monoUs;
 }
 
-/** What cannot be read goes, and with it how far this host had counted there. */
+/** Erases unreadable records, and restarts this host's counters for those pods in a new epoch. */
 function eraseRotten(node: Node, pods: PodHost, now: Now, out: Outbox): void {
   const writes = pods.rotten.flatMap((pod) => {
     const entry = entryOf(pods, pod);
@@ -162,7 +166,7 @@ function eraseRotten(node: Node, pods: PodHost, now: Now, out: Outbox): void {
   pods.rotten = [];
 }
 
-/** False if the envelope is none for a pod host, or from nobody who may say it. */
+/** Dispatches a message to the pod host. Returns false if its kind or sender is not acceptable. */
 export function onPods(node: Node, pods: PodHost, now: Now, out: Outbox, envelope: Envelope): boolean {
   if (envelope.kind === kinds.POD_OVERRIDE) {
     onPodOverride(node, pods, now, out, envelope);
@@ -178,8 +182,7 @@ export function onPods(node: Node, pods: PodHost, now: Now, out: Outbox, envelop
   }
   if (envelope.kind === kinds.LEASE) {
     if (memberStateOf(node, envelope.from) === null) return false;
-    // A host that is not known here yet is told no metadata. It must not take that for a complete answer, so it is told
-    // to ask again.
+    // An unknown host gets no metadata. Refuse it so that it retries, as an empty reply would look complete.
     if ((envelope.body as Lease).wantsLaws && !isPeerHost(node, envelope.from)) return false;
     onLease(node, pods, now, out, envelope);
     return true;
@@ -230,11 +233,11 @@ function onRequest(node: Node, pods: PodHost, now: Now, out: Outbox, envelope: E
   }
   const operation = pods.works.get(envelope.origin, envelope.originBoot, envelope.n);
   if (operation !== undefined) {
-    // The same request, perhaps through another gateway: it is told when it is done.
+    // A retry, possibly through another gateway. The reply goes to the latest sender.
     operation.asker = envelope.from;
     operation.attempt = envelope.attempt;
     if (operation.read !== null && envelope.kind === kinds.POD_READ) {
-      // Another gateway may lie where the data may not go, and has another key. What is asked for stays.
+      // The new gateway has its own region and wrapping key. The rest of the request is unchanged.
       const { region, opening, agreement } = envelope.body as PodRead;
       operation.read = { ...operation.read, region, opening, agreement };
     }
@@ -251,7 +254,7 @@ function onRequest(node: Node, pods: PodHost, now: Now, out: Outbox, envelope: E
   else onPodConsent(node, pods, now, out, envelope);
 }
 
-/** Another host passes on what an owner has said. It is confirmed when it is on disk here, and no sooner. */
+/** Handles metadata from another host, and confirms it only once it is on disk. */
 function onPodMetadata(node: Node, pods: PodHost, now: Now, out: Outbox, envelope: Envelope): void {
   const { law, seq } = envelope.body as PodMetadataTold;
   const entry = learnMetadata(node, pods, now, out, law);
@@ -264,7 +267,7 @@ function onPodMetadata(node: Node, pods: PodHost, now: Now, out: Outbox, envelop
   else if (queueTask(entry, task) && entry.destroying === 0) save(node, entry, out);
 }
 
-/** The disk has answered. */
+/** Handles a completed disk write. */
 export function onPodStored(node: Node, now: Now, out: Outbox, n: number, condition: number): void {
   const pods = node.pods!;
   const isFine = condition === DISK_FINE;
@@ -281,7 +284,7 @@ export function onPodStored(node: Node, now: Now, out: Outbox, n: number, condit
   if (isFine && entry.law.deletion !== null) finishDeletions(node, pods, entry, now, out);
 }
 
-/** What is gone from here may be the last that somebody waits for, here or at another host. */
+/** Continues the local and remote deletions that were waiting for this host to erase the pod. */
 function finishDeletions(node: Node, pods: PodHost, entry: PodEntry, now: Now, out: Outbox): void {
   if (entry.storing === 0 && isClean(pods, entry))
     for (const task of entry.queued.splice(0)) act(node, pods, entry, task, DISK_FINE, now, out);
@@ -290,7 +293,7 @@ function finishDeletions(node: Node, pods: PodHost, entry: PodEntry, now: Now, o
       finishMetadata(node, pods, operation, entry, now, out);
 }
 
-/** Of the answers of KEYS on the keys of pods. */
+/** Dispatches replies from the KEYS device. */
 export function onPodKeys(node: Node, pods: PodHost, now: Now, out: Outbox, envelope: Envelope): void {
   switch (envelope.kind) {
     case kinds.AGREED:
@@ -312,7 +315,7 @@ export function onPodKeys(node: Node, pods: PodHost, now: Now, out: Outbox, enve
   }
 }
 
-/** KEYS has signed a certificate. False if nobody waits for it any more. */
+/** Handles a signed deletion certificate. Returns false if no operation is waiting for it. */
 export function onPodSigned(node: Node, _now: Now, out: Outbox, n: number, signature: string): boolean {
   return onCertificateSigned(node, node.pods!, out, n, signature);
 }
@@ -333,7 +336,7 @@ function act(
     else refuseOperation(node, pods, operation, out, diskFault(condition));
     return;
   }
-  // What others are to be told they ask for again.
+  // After a failed write, send nothing. The other host will retry.
   if (condition !== DISK_FINE) return;
   if (task.what === TELL_KEPT) {
     if (entry.copy === null || entry.law.deletion !== null) return;
@@ -341,10 +344,10 @@ function act(
     const body = { pod, revision: task.revision, keeping: KEPT, keys: [...keys], law: null };
     tell(node, out, task, kinds.POD_KEPT, body);
   } else if (entry.storedLawSeq < entry.lawSeq) {
-    // A confirmation covers all that is known here, so newer metadata must be on disk first.
+    // A confirmation covers all metadata known here, so newer metadata must be on disk first.
     if (queueTask(entry, task)) save(node, entry, out);
   } else if (entry.law.deletion !== null && !isClean(pods, entry)) {
-    // Its keys go first: it is told when all has gone.
+    // Confirm a deletion only after the keys and the replica are gone.
     queueTask(entry, task);
   } else tell(node, out, task, kinds.POD_LAW_KEPT, confirmationOf(pods, entry, task.revision, now));
 }
@@ -353,7 +356,7 @@ function tell(node: Node, out: Outbox, { to, boot, n }: Task, kind: number, body
   out.send(kind, node.self, to, to, boot, n, 0, body);
 }
 
-/** Sees to it that the disk knows every pod host before any of them is given a copy. */
+/** Stores the list of known pod hosts. A host must be on this list before it is sent a replica. */
 function storeKnownHosts(node: Node, pods: PodHost, now: Now, out: Outbox): void {
   if (pods.circleStoring !== 0) return;
   pods.circleFlying = pods.circle.length;

@@ -42,9 +42,9 @@ import {
 } from './replication/placement.ts';
 import { awaitedFor, GO_ON, ruleOf, type PodEntry, type PodHost, type Task } from './state.ts';
 
-/** What a pod host tells its observer of where pods are, and why: nothing here changes what it does. */
+/** Reports pod placement and its reasons to the observer. Nothing here affects the host's behaviour. */
 
-/** Says where the pod is to be, if that is not what was said last. */
+/** Reports a pod's intended placement when it changes. */
 export function notePlacement(
   node: Node,
   pods: PodHost,
@@ -101,7 +101,7 @@ function describeRule({ law }: PodEntry, { selectors, required }: PlaceRule): st
   return `version ${terms.version} of its policy: in ${selectors.join(', ')}${durable}${sealed}`;
 }
 
-/** Says that a copy has come to this disk, or has gone from it, when a STORE of the pod is done. */
+/** After a write, reports that a replica was added to or removed from this disk. */
 export function noteStored(
   node: Node,
   entry: PodEntry,
@@ -129,7 +129,7 @@ function reasonGone(node: Node, entry: PodEntry, isOver: boolean): string {
   return 'others are to hold it in its place, and have it';
 }
 
-/** R6.1-6: tells, once, of a copy that has been where it may not be for as long as moving may take. */
+/** Reports, once, a replica that has violated its policy for longer than `podMoveUs` (R6.1-6). */
 export function noteAstray(node: Node, entry: PodEntry, now: Now, out: Outbox): void {
   const rule = ruleOf(entry.law);
   const here = { ...ownPlace(node, now), isLeaving: false };
@@ -149,7 +149,7 @@ export function noteDeclined(node: Node, out: Outbox, pod: string, from: Peer, w
   noteWhy(node, out, NOTE_POD_DECLINED, pod, from, why);
 }
 
-/** Says for whom a deletion waits. */
+/** Reports the hosts that a deletion is waiting for. */
 export function notePending(
   node: Node,
   pods: PodHost,

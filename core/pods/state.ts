@@ -36,15 +36,15 @@ import {
 } from '../schema/pod-records.ts';
 import { MAX_VERSIONS, versionShape } from '../schema/pod-version.ts';
 
-/** What to do when a pod's STORE is done: tell another host, or go on with a request. */
+/** Tasks to run after a pod's write: acknowledge a replica, continue an operation or confirm metadata. */
 export const TELL_KEPT = 0;
 export const GO_ON = 1;
 export const TELL_METADATA = 2;
 const taskShape = record({
   what: upTo(2),
-  /** GO_ON: the key of the request. */
+  /** For GO_ON, the operation's key. */
   key: integer,
-  /** The others: whom to tell, under which id. */
+  /** For the other tasks, the reply address. */
   to: peer,
   boot: integer,
   n: integer,
@@ -52,95 +52,94 @@ const taskShape = record({
 });
 export type Task = Of<typeof taskShape>;
 const MAX_TASKS = 256;
-/** More are erased at the next boot. */
+/** Maximum unreadable pods erased per boot. */
 export const MAX_ROTTEN = 1_024;
 
-/** What this host knows of what another host holds of a pod: up to which revision of its own, and when it was last told. */
+/** Another host's replication state: the local revision that it acknowledged, and the time of the last send. */
 const otherShape = record({
   revision: integer,
   toldUs: integer,
-  /** Since when it has taken nothing of what it was told; 0: it has said that it holds it. */
+  /** Start of the period in which it has accepted nothing. 0 once it has acknowledged the replica. */
   idleUs: integer,
-  /** Keys of the pod that it has, and when one was last handed to it. */
+  /** The pod's keys that it has. `keyToldUs` is the time at which one was last sent. */
   keys: list(integer, MAX_POD_KEYS),
   keyToldUs: integer,
 });
 
-/** Of a host that was told nothing yet. */
 export function createOther(): Of<typeof otherShape> {
   return { revision: 0, toldUs: NEVER_TOLD_US, idleUs: 0, keys: [], keyToldUs: 0 };
 }
-/** Long enough ago to tell it at once, also just after a start. */
+/** Far enough in the past to send immediately, even just after boot. */
 const NEVER_TOLD_US = -1_000_000;
 
-/** Since when most pod hosts know something that was said of a pod. */
+/** The time at which a metadata update reached a majority. */
 const spreadShape = record({ said: text(128), sinceUs: integer });
 const MAX_SPREAD = 8;
 
-/** All of one pod that this host knows: its metadata, and its copy if there is one. */
+/** A host's state for one pod: its metadata (`law`) and its replica (`copy`), if any. */
 export const podEntryShape = record({
   pod: podId,
   law: shared(podLawShape),
-  /** When the metadata changed, in this host's own count: see pod-lease. */
+  /** This host's sequence number for the last metadata change; see lease.ts. */
   lawSeq: integer,
-  /** The last metadata that is on disk, and the one that is being written. */
+  /** Sequence numbers of the stored metadata and of the metadata being written. */
   storedLawSeq: integer,
   flyingLawSeq: integer,
-  /** On disk; what is to be there next; and what is being written. */
+  /** The replica on disk. `wanted` is its next state, and `writing` the state being written. */
   copy: optional(shared(podCopyShape)),
   wanted: optional(shared(podCopyShape)),
   writing: optional(shared(podCopyShape)),
-  /** The STORE under way, 0: none; and whether something has changed since it began. */
+  /** Id of the write in progress, or 0. `isChanged` means that another write must follow. */
   storing: integer,
   isChanged: flag,
-  /** Counts the copies that were on disk here in this boot. */
+  /** Incremented whenever the stored replica changes. It restarts at each boot. */
   revision: integer,
-  /** Hashes of what is on disk: of all, and of the versions alone. */
+  /** Checksums of the stored replica, and of its versions alone. */
   print: text(128),
   contents: text(128),
-  /** What waits for the STORE under way, and for the next. */
+  /** Tasks waiting for the current write, and for the next one. */
   flying: list(taskShape, MAX_TASKS),
   queued: list(taskShape, MAX_TASKS),
   others: table(peer, otherShape),
-  /** A print of where it is to be, as that was last told to the observer; 0: never. */
+  /** Hash of the placement last reported to the observer, or 0. */
   placed: integer,
-  /** Names of the pod's keys that KEYS holds here, and the questions to it under way, 0: none. */
+  /** Ids of the pod's keys on this host. `minting` and `destroying` are pending KEYS request ids, or 0. */
   keys: list(integer, MAX_POD_KEYS),
   minting: integer,
   destroying: integer,
-  /** Since when its copy has been where it may not be, 0: it may; and whether that has been told. */
+  /** Since when the replica has violated its policy, or 0. `isAstrayTold` is set once this is reported. */
   astrayUs: integer,
   isAstrayTold: flag,
-  /** Until then nodes that were given it here may begin to use it, by this host's steady clock. */
+  /** Monotonic time until which nodes that read the pod here may still start using it. */
   inUseUntilUs: integer,
-  /** What is known of the copy that this host had: see pod-past. */
+  /** Counters that outlive the replica; see counters.ts. */
   counted: list(spentShape, MAX_SPENT),
-  /** What was said when a request for it ended too early to hear that it is in force: who says it again waits for the rest only. */
+  /** Updates that reached a majority but timed out. A retry waits only for the rest of the grace period. */
   spread: list(spreadShape, MAX_SPREAD),
-  /** Of a deletion: who has confirmed, and pod hosts that gateways knew of whom it was asked through (see pod-witness). */
+  /** For a deletion: the hosts that confirmed it, and extra hosts that gateways named (see witness.ts). */
   confirmed: list(peer, MAX_KNOWN_HOSTS),
   witnessed: list(peer, MAX_KNOWN_HOSTS),
-  /** Whether all have, once. */
+  /** True once the deletion has been certified. */
   isCertified: flag,
 });
 export type PodEntry = Of<typeof podEntryShape>;
 
-/** What another pod host says of itself, and how the lease with it stands. */
+/** Another pod host's reported status and lease state. */
 const peerHostShape = record({
   region: name,
-  /** What it says that it is worth, and what attestors have really signed of it. */
+  /** Its claimed trust level, and its verified attestations. */
   trust: upTo(4),
   attestations: list(shared(attestationShape), MAX_ATTESTATIONS),
-  /** What keys are wrapped with for it; '': it declares no encryption. */
+  /** The public key for wrapping pod keys for it, or '' if it does not support encryption. */
   agreement: agreementKey,
   isLeaving: flag,
   heardUs: integer,
-  /** Its boot, and up to where its metadata is known here. */
+  /** Its boot count. `seen` is its last metadata sequence number known here. */
   boot: integer,
   seen: integer,
-  /** When the question was sent that it last granted a lease on; −1: never. */
+  /** Send time of the last lease request that it granted, or -1. */
   grantedUs: integer,
-  /** Whether it has told all metadata that it knows. It grants no lease if it may have forgotten others. */
+  /** True if it has sent all its metadata. It still grants no lease if it may have lost some. */
   hasTold: flag,
   askedUs: integer,
   askedN: integer,
@@ -149,7 +148,7 @@ const peerHostShape = record({
 });
 export type PeerHost = Of<typeof peerHostShape>;
 
-/** Whoever deals with pods knows the pod hosts of the cluster: they themselves, and gateways. */
+/** The known pod hosts. Pod hosts and gateways both keep this table. */
 export const peerHostsShape = table(peer, peerHostShape);
 export type PeerHosts = Map<Peer, PeerHost>;
 
@@ -157,10 +156,10 @@ export const WRITING = 0;
 export const RULING = 1;
 export const DELETING = 2;
 export const READING = 3;
-/** Somebody says something of consent, which is to be in force. */
+/** A consent update. */
 export const CONSENTING = 4;
 
-/** A request of an owner that this host is at work on. */
+/** A request in progress on this host. */
 const operationShape = record({
   key: integer,
   origin: peer,
@@ -170,51 +169,50 @@ const operationShape = record({
   asker: peer,
   what: upTo(CONSENTING),
   pod: podId,
-  /** A write: what it made, and the revision that has it. */
+  /** For a write, the new version. `revision` is the replica revision that contains it. */
   version: optional(shared(versionShape)),
   revision: integer,
-  /** What is to come into force: the version of a policy, or a hash of what is said of consent; '': nothing. */
+  /** Identifies a metadata update: the policy version or the hash of a consent update. Otherwise ''. */
   said: text(128),
-  /** Somebody else reads: what was asked. */
+  /** For a non-owner's read, the request. */
   read: optional(shared(storedPodReadShape)),
-  /** Who has confirmed, this host apart. */
+  /** The other hosts that have confirmed. */
   heard: list(peer, MAX_KNOWN_HOSTS),
-  /** The version of the policy that is to hold; of what is said of consent, up to where metadata is to be known elsewhere. */
+  /** The policy version to confirm, or for a consent update the metadata sequence number. */
   lawVersion: integer,
   majorityUs: integer,
-  /** Until then somebody who was given the data before may begin to use them. */
+  /** Until this time, an earlier reader may still start using the data. */
   inUseUntilUs: integer,
   dueUs: integer,
   byWallUs: integer,
-  /** The question to KEYS under way. */
+  /** Id of the pending signing request. */
   signing: integer,
   atWallUs: integer,
 });
 export type Operation = Of<typeof operationShape>;
 
-/** Why a key is asked for. WAITING: it is being made. */
+/** Purposes of a key request: wait for creation, give to a gateway, add to a read, send to a host, import. */
 export const WAITING = 0;
 export const GIVING = 1;
 export const FINDING = 2;
 export const HANDING = 3;
 export const TAKING = 4;
-/** A question to KEYS about a key, and for whom. */
+/** A pending KEYS request and its recipient. */
 const keyAskShape = record({
   what: upTo(TAKING),
   pod: podId,
   keyId: integer,
-  /** Who gets it, under which request. */
   to: peer,
   origin: peer,
   originBoot: integer,
   n: integer,
   attempt: integer,
   agreement: agreementKey,
-  /** HANDING: see PodKeyCopied. */
+  /** For HANDING; see PodKeyCopied. */
   byWallUs: integer,
-  /** FINDING: those that have been wrapped for it. */
+  /** For FINDING, the keys wrapped so far. */
   wrapped: list(wrappedKeyShape, MAX_POD_KEYS),
-  /** FINDING: what was asked. */
+  /** For FINDING, the read request. */
   read: optional(shared(storedPodReadShape)),
 });
 export type KeyAsk = Of<typeof keyAskShape>;
@@ -223,16 +221,16 @@ export const podHostShape = record({
   entries: table(podId, podEntryShape),
   index: own(() => new PodIndex()),
   peerHosts: peerHostsShape,
-  /** Every pod host of the cluster that this one has ever known, on disk (R6.2-2). */
+  /** Every pod host that this host has ever known. The list is stored on disk (R6.2-2). */
   circle: list(peer, MAX_KNOWN_HOSTS),
-  /** Of a host without a past: configured seeds of which nobody has told it yet what they are. Each may be a pod host that it has forgotten. */
+  /** On a host without history: configured seeds of unknown type. Each could be a forgotten pod host. */
   unheard: list(peer, MAX_SEEDS),
-  /** Pod hosts that were dead or had left when this one first heard of them. */
+  /** Pod hosts that were dead or had left when this host first heard of them. */
   absent: list(peer, MAX_KNOWN_HOSTS),
   isCircleStored: flag,
-  /** Pods of which the disk had something that nobody can read. */
+  /** Pods with unreadable disk records. */
   rotten: list(podId, MAX_ROTTEN),
-  /** The STORE of it that is under way, 0: none, and how many it names. */
+  /** Id of the pending write of `circle`, or 0. `circleFlying` is the number of hosts in that write. */
   circleStoring: integer,
   circleFlying: integer,
   seenWallUs: integer,
@@ -241,16 +239,16 @@ export const podHostShape = record({
   nextRenewUs: integer,
   nextRepairUs: integer,
   nextPushUs: integer,
-  /** Up to which pod, in their order, this round of repair has come; '': all. */
+  /** The last pod repaired in this round, or '' between rounds. */
   repairedTo: podId,
   works: own(() => new RequestTable(operationShape)),
-  /** What keys of pods are wrapped with for this host; '': KEYS has not said so yet. */
+  /** The public key that others use to wrap pod keys for this host. '' until KEYS reports it. */
   agreement: agreementKey,
-  /** Whether KEYS has named all keys that it holds from before. */
+  /** True once KEYS has listed all its stored keys. */
   areKeysListed: flag,
-  /** Whether it withholds its replicas after a long absence: see pod-absence. */
+  /** True while the host withholds its replicas after a long absence; see absence.ts. */
   isQuarantined: flag,
-  /** By the number of the question. */
+  /** Keyed by KEYS request id. */
   keyAsks: table(integer, keyAskShape),
   /** The total length of the clock jumps that nobody has confirmed. Null until this boot sees a jump or loads one from disk. */
   unconfirmedUs: added(integer),
@@ -285,7 +283,7 @@ export function createPodHost(node: Pick<Node, 'self'>): PodHost {
   };
 }
 
-/** A request for something to come into force has ended: who asks again goes on from there. */
+/** Records when a timed-out metadata update reached a majority, so that a retry can resume from there. */
 export function noteSpread(entry: PodEntry, { said, majorityUs: sinceUs }: Operation): void {
   if (said === '' || sinceUs === 0) return;
   entry.spread = [...entry.spread.filter((one) => one.said !== said), { said, sinceUs }].slice(-MAX_SPREAD);
@@ -326,30 +324,30 @@ export function createEntry(pods: PodHost, law: PodEntry['law']): PodEntry {
   return entry;
 }
 
-/** Whose word a deletion needs: that of every pod host that this one has known, or may have forgotten, and that gateways have named with it. */
+/** Returns the hosts that must confirm a deletion: all that are known, possibly forgotten or named by gateways. */
 export function awaitedFor({ circle, unheard }: PodHost, { witnessed }: PodEntry): Peer[] {
   return [...new Set([...circle, ...witnessed, ...unheard])];
 }
 
-/** Pods in an order that is the same everywhere: all, or those after one. */
+/** Returns up to `most` entries in pod id order, starting after `after`. */
 export function entriesInOrder({ entries, index }: PodHost, after = '', most = Infinity): PodEntry[] {
   return index.after(after, most, entries).map((pod) => entries.get(pod)!);
 }
 
-/** Where the data of the pod may be by the metadata as it is known here; null: nowhere any more. */
+/** Returns the placement rule for a pod's metadata, or null if the pod has no policy or is deleted. */
 export function ruleOf({ policy, deletion }: PodEntry['law']): PlaceRule | null {
   if (policy === null || deletion !== null) return null;
   return compilePolicy(policy.terms.homeRegion, policy.terms.policy);
 }
 
-/** The same for who is to hold it: what was sealed before is of no use to hosts that can have no key. */
+/** Like `ruleOf`, but an encrypted replica also requires hosts that support encryption. */
 export function holdersRuleOf({ law, copy }: Pick<PodEntry, 'law' | 'copy'>): PlaceRule | null {
   const rule = ruleOf(law);
   const needsKey = (copy?.versions ?? []).some(({ content }) => content.keyId !== 0);
   return rule === null || !needsKey ? rule : Object.assign({}, rule, { needsKey });
 }
 
-/** Whether a legal hold keeps all that is in the pod, what was written over included (R6.1-5). */
+/** Returns true if a legal hold preserves the pod, including overwritten versions (R6.1-5). */
 export function isHeld({ policy }: Pick<PodEntry['law'], 'policy'>): boolean {
   return policy?.terms.policy.retention.legalHold === true;
 }
@@ -360,7 +358,7 @@ export function bytesOf(copy: PodCopy | null): number {
   return bytes;
 }
 
-/** What is taken of the room that this host offers, with what is about to be written. */
+/** Returns the storage in use, including pending writes. */
 export function usedBytes({ entries }: PodHost): number {
   let bytes = 0;
   for (const { copy, wanted } of entries.values()) bytes += Math.max(bytesOf(copy), bytesOf(wanted));
@@ -370,7 +368,7 @@ export function usedBytes({ entries }: PodHost): number {
 const printedShape = podCopyShape;
 const contentsShape = record({ versions: list(versionShape, MAX_VERSIONS) });
 
-/** Two holders with the same print hold the same, and with the same print of contents the same versions. */
+/** Returns a checksum of a replica's versions and receipts. Equal checksums mean equal replicas. */
 export function fingerprintOf(node: Node, copy: PodCopy | null): string {
   if (copy === null) return '';
   const told = { ...copy, recent: [] } as Of<typeof podCopyShape>;

@@ -5,7 +5,7 @@ import { PARAMETERS, type ParameterName } from '../schema/parameters.ts';
 import { countRefusal, REFUSAL_MALFORMED } from '../base/refusals.ts';
 import { integer, list, optional, record, text, type Of } from '../kernel/shape.ts';
 
-/** Whoever runs a node tells it other numbers of the protocol while it runs, and hears which ones differ from its configuration. */
+/** A node's operator overrides protocol parameters at run time. The reply lists all current overrides. */
 export const SET = kindOf('REQUEST', 9);
 export const SETTINGS = kindOf('RESPONSE', 13);
 
@@ -15,11 +15,11 @@ const settingShape = record({ name, value: integer });
 const settingsShape = record({ changed: list(settingShape, MAX_SETTINGS) });
 export type Settings = Of<typeof settingsShape>;
 
-/** Null: the configured value again. */
+/** A null value restores the configured one. */
 const setBody = record({ wanted: list(record({ name, value: optional(integer) }), MAX_SETTINGS) });
 export type Wanted = Of<typeof setBody>;
 
-/** R8.2-3: parameters in force are a part of what a node is, on its disk and in its digest where they are not those of its configuration. */
+/** The settings feature. Parameter overrides are stored on disk and included in the node's digest (R8.2-3). */
 export const settings: Feature<Settings, Settings> = {
   name: 'settings',
   state: settingsShape,

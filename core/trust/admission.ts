@@ -1,3 +1,8 @@
+/**
+ * Trust. genesis.ts identifies a cluster and its operators, and this file checks their admission certificates. A node's
+ * trust level comes from attestations (attestation.ts), or from vouches and audits (standing.ts, stored in
+ * standing-log.ts). permissions.ts lists what each level may do.
+ */
 import type { Peer, Pure } from '../kernel/peers.ts';
 import type { Now } from '../kernel/time.ts';
 import { hashDocument } from '../kernel/document-codec.ts';
@@ -15,7 +20,7 @@ export function admissionHash(pure: Pure, terms: AdmissionTerms): string {
   return hashDocument(pure, termsShape, terms);
 }
 
-/** What there is to say of a certificate at any time. */
+/** The time-independent results of checking a certificate. */
 interface Checked {
   readonly certificate: Certificate;
   readonly pure: Pure;
@@ -28,10 +33,7 @@ interface Checked {
 }
 
 const PLACES = 1 << 14;
-/**
- * A cache of checked certificates, by a hash of their subject. Everybody who knows a member shows the same certificate,
- * and a signed document never changes.
- */
+/** A cache of checked certificates, indexed by subject. Certificates are immutable and are presented repeatedly. */
 const checked: (Checked | null)[] = new Array<null>(PLACES).fill(null);
 
 function check(pure: Pure, genesis: Genesis, certificate: Certificate, subject: Peer): Checked {
@@ -50,8 +52,8 @@ function check(pure: Pure, genesis: Genesis, certificate: Certificate, subject: 
 }
 
 /**
- * The one place where it is decided whether a node belongs to a cluster: null if it does, or why not. It takes the signatures of m of the n
- * who were its operators when it was admitted: those of the genesis record, or whom these have decided on since (R8.2-3).
+ * Returns null if a certificate admits the node, or else the reason. It needs m of n signatures from the operators at
+ * its start date, which governance may have changed since genesis (R8.2-3).
  */
 export function admit(
   pure: Pure,
@@ -76,7 +78,6 @@ export function admit(
   return `${signers} of the ${needed} signatures of operators that are needed`;
 }
 
-/** Whether the node belongs to the cluster: see `admit`. */
 export function isAdmitted(
   pure: Pure,
   genesis: Genesis,

@@ -5,7 +5,7 @@ import type { Pure } from '../kernel/peers.ts';
 import type { Node } from '../base/node.ts';
 import { integer, peer, record, upTo } from '../kernel/shape.ts';
 
-/** R8.1-1. Absent means experimental. */
+/** Trust levels (R8.1-1). The default is experimental. */
 export const EXPERIMENTAL = 1;
 export const PEER = 2;
 export const COMMUNITY = 3;
@@ -21,7 +21,7 @@ const signedShape = record({
   runBy: name,
 });
 
-/** The canonical bytes of an attestation: what its issuer signs. */
+/** Returns the canonical bytes that an attestation's issuer signs. */
 export function attestationBytes(
   encoder: DocumentEncoder,
   attestation: Omit<Attestation, 'signature'>,
@@ -29,12 +29,11 @@ export function attestationBytes(
   return encoder.document(signedShape, attestation);
 }
 
-/** What its issuer signs of an attestation. */
 export function hashAttestation(pure: Pure, attestation: Omit<Attestation, 'signature'>): string {
   return hashDocument(pure, signedShape, attestation);
 }
 
-/** The attestations of a node that an attestor of this cluster has really signed. */
+/** Returns the node's attestations that have a valid signature from one of this cluster's attestors. */
 export function keepValid(
   node: Node,
   subject: Pick<Manifest, 'id'>,
@@ -43,12 +42,11 @@ export function keepValid(
   return keepMasked(attestations, validMask(node, subject, attestations));
 }
 
-/** Those for which the mask has a bit. */
 export function keepMasked(attestations: readonly Attestation[], mask: number): Attestation[] {
   return attestations.filter((_, i) => ((mask >> i) & 1) === 1);
 }
 
-/** Which attestations of a node an attestor of this cluster has really signed, a bit each: at most eight come. */
+/** Like `keepValid`, but returns a bit mask. There are at most eight attestations. */
 export function validMask(
   node: Node,
   { id }: Pick<Manifest, 'id'>,
@@ -65,7 +63,6 @@ export function validMask(
   return mask;
 }
 
-/** How many attestations a mask says are valid. */
 export function countValid(mask: number): number {
   let count = 0;
   for (let rest = mask; rest > 0; rest >>= 1) count += rest & 1;
@@ -74,7 +71,7 @@ export function countValid(mask: number): number {
 
 const ALL_VALID = 0xff;
 
-/** R4-4: the lower of what a node claims and what a valid attestation grants today; experimental without one. */
+/** Returns the lower of the claimed level and the highest level currently attested (R4-4). */
 export function effectiveTrust(
   now: Now,
   manifest: Pick<Manifest, 'claimedTrust'>,
@@ -90,7 +87,7 @@ export function effectiveTrust(
   return Math.min(Math.max(manifest.claimedTrust, EXPERIMENTAL), granted);
 }
 
-/** What this node is worth, as far as it can tell itself: it does nothing that its level does not permit (R8.1-2). */
+/** Returns this node's own view of its trust level. It does nothing that this level forbids (R8.1-2). */
 export function ownTrust(node: Node, now: Now): number {
   const { manifest, attestations } = node.config;
   const { valid, toldLevel, toldUntilUs } = node.presence;

@@ -2,23 +2,23 @@ import type { Peer, Pure } from '../kernel/peers.ts';
 import { hashDocument } from '../kernel/document-codec.ts';
 import { genesisShape, type Genesis } from '../schema/admission-documents.ts';
 
-/** Who admits nodes from some time on. */
+/** The operators that may admit nodes from a given time. */
 export interface Term extends Pick<Genesis, 'operators' | 'threshold'> {
   readonly fromWallUs: number;
 }
 
-/** What decisions have made of a cluster since it was founded. */
+/** The changes that governance has made since the cluster was founded. */
 interface Succession {
   readonly founding: Genesis;
-  /** In order of time; the last is now. */
+  /** In time order. The last term is current. */
   readonly terms: readonly Term[];
   readonly removed: readonly Peer[];
 }
 const successions = new WeakMap<Genesis, Succession>();
 
 /**
- * The record with the operators of the last term: the cluster keeps its name, and what operators signed in their time stays good, but for
- * nodes that have been removed.
+ * Returns the genesis record with the current operators. Its hash is unchanged, and signatures from earlier terms stay
+ * valid, except for removed nodes.
  */
 export function succeedGenesis(genesis: Genesis, terms: readonly Term[], removed: readonly Peer[]): Genesis {
   const { operators, threshold } = terms[terms.length - 1];
@@ -27,27 +27,27 @@ export function succeedGenesis(genesis: Genesis, terms: readonly Term[], removed
   return next;
 }
 
-/** Who could admit nodes at some time, and how many together. */
+/** Returns the operators and the admission threshold at a given time. */
 export function termAt(genesis: Genesis, wallUs: number): Pick<Genesis, 'operators' | 'threshold'> {
   return successions.get(genesis)?.terms.findLast(({ fromWallUs }) => wallUs >= fromWallUs) ?? genesis;
 }
 
-/** From when on those can admit nodes who can now. */
+/** Returns the start of the current term. */
 export function presentSinceWallUs(genesis: Genesis): number {
   return successions.get(genesis)?.terms.at(-1)?.fromWallUs ?? 0;
 }
 
-/** All who could, one after the other. */
+/** Returns all terms, oldest first. */
 export function termsOf(genesis: Genesis): readonly Pick<Genesis, 'operators' | 'threshold'>[] {
   return successions.get(genesis)?.terms ?? [genesis];
 }
 
-/** Whether operators have decided that a node is no member, whatever it has been given. */
+/** Returns true if the operators have banned a node, which overrides its certificate. */
 export function isRemoved(genesis: Genesis, node: Peer): boolean {
   return successions.get(genesis)?.removed.includes(node) === true;
 }
 
-/** The name by which certificates call a cluster: another cluster of the same name has another. */
+/** Returns the hash that identifies a cluster in certificates. Clusters with the same name have different hashes. */
 export function genesisHash(pure: Pure, genesis: Genesis): string {
   const founding = successions.get(genesis)?.founding ?? genesis;
   const known = hashes.get(founding);
@@ -57,10 +57,9 @@ export function genesisHash(pure: Pure, genesis: Genesis): string {
   return hash;
 }
 
-/** Bridges ask for it with each record of a cluster that they hear. */
+/** A cache, because bridges need the hash for every cluster record that they receive. */
 const hashes = new WeakMap<Genesis, { readonly pure: Pure; readonly hash: string }>();
 
-/** What is wrong with a genesis record, or null. */
 export function findGenesisFault({ cluster, region, operators, threshold }: Genesis): string | null {
   if (cluster === '') return 'a cluster must have a name';
   if (region === '') return 'a cluster must lie in a region';

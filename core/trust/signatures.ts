@@ -2,7 +2,7 @@ import type { Peer, Pure } from '../kernel/peers.ts';
 import type { Genesis, OperatorSignature } from '../schema/admission-documents.ts';
 import { termsOf } from './genesis.ts';
 
-/** How many different operators of a cluster have really signed a document. */
+/** Counts the distinct operators with a valid signature on a document. */
 export function countSigners(
   pure: Pure,
   { operators }: Pick<Genesis, 'operators'>,
@@ -17,7 +17,7 @@ export function countSigners(
   return signers.size;
 }
 
-/** Whether as many operators of a cluster as it takes have really signed a document, in whichever of their terms. */
+/** Returns true if a document meets the signature threshold of any term, past or present. */
 export function isSignedByOperators(
   pure: Pure,
   genesis: Genesis,

@@ -15,7 +15,7 @@ import {
 } from '../schema/standing-documents.ts';
 import { hashAudit, hashVouch } from './standing-hashes.ts';
 
-/** What one node has said in matters of trust, all of it checked. */
+/** One node's verified attestations, vouches and audits. */
 export const spokenShape = record({
   attestations: list(shared(attestationShape), MAX_ATTESTATIONS),
   vouches: list(shared(vouchShape), MAX_SUBJECTS),
@@ -23,22 +23,19 @@ export const spokenShape = record({
 });
 type Spoken = Of<typeof spokenShape>;
 
-/** What this node has itself seen of a node that somebody vouches for. */
+/** This node's own uptime observations of a vouched-for node. */
 const conductShape = record({ observedUs: integer, awayUs: integer });
 export type Conduct = Of<typeof conductShape>;
 
-/**
- * The documents of a cluster on trust, as an index node holds them. A CRDT: order, path and repetition do not matter.
- * Expired documents are kept, since otherwise an older version could be replayed.
- */
+/** An index node's CRDT of trust documents. Expired ones are kept, or an older version could be replayed. */
 export const standingLogShape = record({
   speakers: table(peer, spokenShape),
   conduct: table(peer, conductShape),
-  /** What follows from all of it, until a date: worked out whenever something changes. Level 0: it has lost what was attested. */
+  /** Each node's computed level and its expiry, updated on every change. Level 0 means that it lost its attested level. */
   earned: table(peer, record({ level: upTo(4), untilWallUs: integer })),
-  /** Whose words are to be passed on to other index nodes, and how often they still may be. */
+  /** Nodes whose documents must be gossiped to other index nodes, with the remaining number of sends. */
   pending: table(peer, integer),
-  /** When nodes are told again what they are worth, and up to when it was counted how they do. */
+  /** When to next tell nodes their levels. `countedUs` is the time up to which uptime has been counted. */
   nextTellUs: integer,
   countedUs: integer,
 });
@@ -55,7 +52,7 @@ export function createStandingLog(monoUs: number): StandingLog {
   };
 }
 
-/** Takes in what has been checked. Whether it brought anything new. */
+/** Merges verified documents. Returns true if anything changed. */
 export function joinTestimony(pure: Pure, log: StandingLog, told: Testimony, mostSpeakers: number): boolean {
   let spoken = log.speakers.get(told.speaker);
   if (spoken === undefined) {
@@ -77,7 +74,7 @@ export function joinTestimony(pure: Pure, log: StandingLog, told: Testimony, mos
   return isNew;
 }
 
-/** The documents of both, each once, in an order that is the same everywhere; those that hold longest if there are too many. */
+/** Returns the union in a deterministic order. If there are too many documents, the latest to expire are kept. */
 function union<T extends { readonly untilWallUs: number }>(
   held: readonly T[],
   told: readonly T[],
@@ -95,7 +92,7 @@ function union<T extends { readonly untilWallUs: number }>(
     .map(([, one]) => one);
 }
 
-/** Of each node the highest version; of two under one version that which grants less. */
+/** Keeps the highest version of the vouch for each subject. On a tie, the lower level wins. */
 function joinVouches(pure: Pure, held: readonly Vouch[], told: readonly Vouch[]): Vouch[] {
   const bySubject = new Map<Peer, Vouch>();
   for (const one of [...held, ...told]) {
@@ -113,20 +110,20 @@ function outranks(pure: Pure, one: Vouch, other: Vouch): boolean {
   return hashVouch(pure, one) < hashVouch(pure, other);
 }
 
-/** Everybody of whom the log says anything, in the order of ranks. */
+/** Returns every node that the log mentions, in rank order. */
 export function subjectsOf(pure: Pure, log: StandingLog): Peer[] {
   const subjects = new Set<Peer>([...log.speakers.keys(), ...vouchedIn(log)]);
   return [...subjects].sort((left, right) => pure.rank(left) - pure.rank(right));
 }
 
-/** Everybody who was ever vouched for. */
+/** Returns every node that was ever vouched for. */
 export function vouchedIn({ speakers }: StandingLog): Set<Peer> {
   const vouched = new Set<Peer>();
   for (const { vouches } of speakers.values()) for (const { subject } of vouches) vouched.add(subject);
   return vouched;
 }
 
-/** Whether a node has more vouches in force than it may: its own signatures are proof against it. */
+/** Returns true if a node has more than `maxVouches` vouches in force. Its own signatures prove the violation. */
 export function hasVouchedTooOften(
   log: StandingLog,
   subject: Peer,
@@ -137,7 +134,7 @@ export function hasVouchedTooOften(
   return spoken !== undefined && countInForce(spoken, wallUs) > rules.maxVouches;
 }
 
-/** What a node has earned, by all that the log holds. */
+/** Computes a node's trust level from the log. */
 export function standingIn(
   log: StandingLog,
   subject: Peer,
@@ -167,7 +164,7 @@ export function standingIn(
   );
 }
 
-/** All that was vouched for, by whom it is about. */
+/** Returns all vouches, grouped by subject. */
 export function backingIn(
   { speakers }: StandingLog,
   isGuilty: (peer: Peer) => boolean,
@@ -204,7 +201,7 @@ interface Root {
   readonly runBy: string;
 }
 
-/** The highest level that attestors grant today. */
+/** Returns the highest level currently attested. */
 export function rootOf(attestations: readonly Attestation[], wallUs: number): Root {
   let root: Root = { level: 1, untilWallUs: NEVER_US, runBy: '' };
   for (const { level, fromWallUs, untilWallUs, runBy } of attestations) {
@@ -215,7 +212,7 @@ export function rootOf(attestations: readonly Attestation[], wallUs: number): Ro
   return root;
 }
 
-/** Half of what was seen longest ago is forgotten beyond so long: what counts is how a node does, not how it once did. */
+/** Adds an uptime observation. Both totals are halved at `mostUs`, so recent behaviour weighs more. */
 export function observe(
   log: StandingLog,
   subject: Peer,
@@ -225,7 +222,7 @@ export function observe(
 ): void {
   const conduct = log.conduct.get(subject);
   if (conduct === undefined) {
-    // It has been vouched for in the course of that time only.
+    // The node was first vouched for during this interval, so start counting now.
     log.conduct.set(subject, { observedUs: 0, awayUs: 0 });
     return;
   }

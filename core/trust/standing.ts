@@ -4,46 +4,43 @@ import { COMMUNITY, EXPERIMENTAL, PEER, VERIFIED } from './attestation.ts';
 import { mayDo } from './permissions.ts';
 import type { Audit, Vouch } from '../schema/standing-documents.ts';
 
-/** A vouch, and what stands behind whoever gives it. */
+/** A vouch with its voucher's credentials. */
 export interface Backed {
   readonly vouch: Vouch;
-  /** What has been attested of the voucher: what it owes to vouches gives it no say (depth 1). */
+  /** The voucher's attested level. Levels earned through vouches do not count, so trust is not transitive. */
   readonly voucherLevel: number;
-  /** Until when that holds, and who runs the voucher, as its attestation says. */
+  /** Expiry of that attestation. `runBy` is the voucher's organisation. */
   readonly rootUntilWallUs: number;
   readonly runBy: string;
-  /** How many nodes it vouches for at this time. */
+  /** Number of nodes that the voucher currently vouches for. */
   readonly inForce: number;
   readonly isGuilty: boolean;
 }
 
-/** All that is known of a node. */
+/** The evidence that determines a node's trust level. */
 export interface Grounds {
-  /** The level that valid attestations grant it, and until when. */
+  /** The attested level. */
   readonly attested: number;
   readonly attestedUntilWallUs: number;
   readonly vouches: readonly Backed[];
-  /** Those of accredited auditors. */
+  /** Audits by accredited auditors. */
   readonly audits: readonly Audit[];
-  /** For how long others have observed it, and how much of that it was there. */
+  /** How long the node has been observed. */
   readonly observedUs: number;
   readonly uptimePpm: number;
-  /** It is proved to have equivocated, or to have vouched for more than it may. */
+  /** True if the node is proven to have equivocated or exceeded the vouch limit. */
   readonly isGuilty: boolean;
 }
 
 export interface Standing {
   readonly level: number;
-  /** It may be lower from then on. */
+  /** The level may drop at this time. */
   readonly untilWallUs: number;
-  /** For people: what raised it, and what kept it from rising. */
+  /** Human-readable reasons why the level was raised or not. */
   readonly why: readonly string[];
 }
 
-/**
- * R8.1-3: what a node has earned by now. A pure function that counts each document once: repeating or reordering
- * messages raises nobody.
- */
+/** Computes a node's trust level (R8.1-3). Each document counts once, so replaying messages cannot raise a level. */
 export function standingOf(grounds: Grounds, wallUs: number, rules: Parameters): Standing {
   const why: string[] = [];
   if (grounds.isGuilty)
@@ -66,7 +63,7 @@ export function standingOf(grounds: Grounds, wallUs: number, rules: Parameters):
     const { communityVouches: count, communityControllers: controllers } = rules;
     const { riseCommunityUs, communityUptimePpm } = rules;
     const lack = lackOf(grounds, backing, COMMUNITY, count, controllers, riseCommunityUs, communityUptimePpm);
-    // Any of the vouches that runs out may be the one that was needed.
+    // Use the earliest expiry, because any of the vouches may be needed.
     if (lack === null) stepTo(COMMUNITY, lastUntil(backing, COMMUNITY, 0), 'vouched for as of the community');
     else why.push(lack);
   }
@@ -78,12 +75,12 @@ export function standingOf(grounds: Grounds, wallUs: number, rules: Parameters):
   return { level, untilWallUs, why };
 }
 
-/** Whether a vouch is in force by its dates, whoever gave it. */
+/** Returns true if a vouch is unrevoked and within its validity period. The voucher is not checked. */
 export function isInForce({ level, fromWallUs, untilWallUs }: Vouch, wallUs: number): boolean {
   return level > 0 && wallUs >= fromWallUs && wallUs < untilWallUs;
 }
 
-/** The vouches that count, one a voucher. */
+/** Returns the vouches that count, at most one per voucher. */
 function keepBacking(
   vouches: readonly Backed[],
   wallUs: number,
@@ -96,7 +93,7 @@ function keepBacking(
     if (!isInForce(vouch, wallUs) || vouch.voucher === vouch.subject) continue;
     if (isGuilty) why.push('a voucher is guilty itself');
     else if (!mayDo(voucherLevel, 'vouch')) why.push('a voucher may not vouch');
-    // Who breaks the bound has proved that its word is worth nothing: none of its vouches is picked out as good.
+    // If a node vouches for more than `maxVouches` nodes at once, all its vouches are ignored.
     else if (inForce > maxVouches) why.push(`a voucher vouches for ${inForce} nodes at once`);
     else {
       const before = counted.get(vouch.voucher);
@@ -106,7 +103,7 @@ function keepBacking(
   return [...counted.values()];
 }
 
-/** What is missing to rise to a level by vouches, or null. */
+/** Returns the unmet requirement for reaching a level through vouches, or null. */
 function lackOf(
   { observedUs, uptimePpm }: Grounds,
   backing: readonly Backed[],
@@ -124,7 +121,7 @@ function lackOf(
   return uptimePpm < leastPpm ? `there for ${uptimePpm} of ${leastPpm} ppm of the time` : null;
 }
 
-/** Until when at least one vouch of this level holds; with a `count` of 0, until when all of them do. */
+/** Returns when the last vouch of this level expires, or the first if `count` is 0. */
 function lastUntil(backing: readonly Backed[], level: number, count: number): number {
   let firstUs = NEVER_US;
   let lastUs = 0;
@@ -137,7 +134,7 @@ function lastUntil(backing: readonly Backed[], level: number, count: number): nu
   return count === 0 ? firstUs : lastUs;
 }
 
-/** Whether an audit says all that it must: for at most a year, with a disclosure, and a promise that is high enough. */
+/** Returns true if an audit is current, lasts at most `auditUs`, has a disclosure and pledges enough uptime. */
 function isSound(
   { disclosure, promisedPpm, fromWallUs, untilWallUs }: Audit,
   wallUs: number,

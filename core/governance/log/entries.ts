@@ -22,14 +22,14 @@ import { findSeatsFault, isSeating, makeSeating } from '../councils/seating.ts';
 import { countPolls, heardBy, isSettled } from '../voting/tally.ts';
 import { isVetoed } from '../councils/veto.ts';
 
-/** What an entry can be made of. All are signed by those who they say; ballots and delegations may be more than count. */
+/** The verified documents available for an entry. They may include ballots and delegations that do not count. */
 export interface Heard {
   readonly polls: readonly Poll[];
   readonly ballots: readonly Ballot[];
   readonly delegations: readonly Delegation[];
 }
 
-/** What is wrong with a proposal that somebody brings now, or null. */
+/** Validates a proposal against the current rules. Returns the error, or null. */
 export function findProposalFault(pure: Pure, chain: Chain, proposal: Proposal): string | null {
   const track = trackOf(chain, proposal);
   if (proposal.chain !== chain.id) return 'it is for another chain of decisions';
@@ -45,13 +45,13 @@ export function findProposalFault(pure: Pure, chain: Chain, proposal: Proposal):
   return null;
 }
 
-/** Whether an operator has made it. */
+/** Returns true if an entitled author signed the proposal. */
 function isGenuine(pure: Pure, chain: Chain, proposal: Proposal): boolean {
   const { author, signature } = proposal;
   return isOfSeat(chain, proposal) && pure.verify(author, nameOf(pure, 'proposal', proposal), signature);
 }
 
-/** Whether its author is still an operator, or has been elected to be one; or a node speaks for its cluster. */
+/** Returns true if the author is an operator, a newly elected member, or a cluster's node making a declaration. */
 export function isOfSeat(chain: Chain, proposal: Proposal): boolean {
   const { author, changes } = proposal;
   if (chain.rules.seats.some(({ operator }) => operator === author)) return true;
@@ -59,10 +59,7 @@ export function isOfSeat(chain: Chain, proposal: Proposal): boolean {
   return isSeating(chain, proposal) && changes.some(({ subject }) => subject === author);
 }
 
-/**
- * The entry that counts a proposal, or null while it cannot be counted: the ballot is not over, too few tellers have said what they have, or
- * a ballot that they name has not come.
- */
+/** Builds the entry that counts a proposal. Returns null until a quorum's final polls and their ballots have arrived. */
 export function makeEntry(pure: Pure, chain: Chain, proposal: Proposal, heard: Heard): Entry | null {
   const id = nameOf(pure, 'proposal', proposal);
   const track = trackOf(chain, proposal);
@@ -115,7 +112,7 @@ export function makeEntry(pure: Pure, chain: Chain, proposal: Proposal, heard: H
   };
 }
 
-/** The latest poll of each teller, in the order of operators. */
+/** Returns each validator's latest poll, in operator order. */
 function pollsOf(operators: readonly Peer[], id: string, polls: readonly Poll[], isEarly: boolean): Poll[] {
   const all = polls.filter((one) => one.proposal === id && one.isEarly === isEarly);
   return (all.length === 0 ? [] : operators).flatMap((operator) => {
@@ -124,7 +121,7 @@ function pollsOf(operators: readonly Peer[], id: string, polls: readonly Poll[],
   });
 }
 
-/** In an order that all nodes find, whatever numbers they have for operators. */
+/** Sorts canonically. Peer numbers differ between nodes, so they cannot be used. */
 function inPlace<T extends { readonly operator: Peer }>(
   operators: readonly Peer[],
   items: readonly T[],
@@ -140,7 +137,7 @@ function medianOf(times: readonly number[]): number {
   return [...times].sort((left, right) => left - right)[(times.length - 1) >> 1];
 }
 
-/** The entry that lets other nodes count, or null if nobody has appointed one. */
+/** Builds the entry that records new validator appointments, or returns null if there are none. */
 export function makeRoster(chain: Chain, heard: readonly Appointment[]): Entry | null {
   const appointments = chain.rules.seats.flatMap(({ operator }) => {
     const known = chain.appointed.get(operator)?.version ?? 0;
@@ -164,7 +161,7 @@ export function makeRoster(chain: Chain, heard: readonly Appointment[]): Entry |
   };
 }
 
-/** Whether an entry may come next: all in it is signed by whom it names, and it says what follows from that. */
+/** Verifies a candidate next entry by rebuilding it from its own evidence and checking every signature. */
 export function isValidEntry(pure: Pure, chain: Chain, entry: Entry): boolean {
   const { proposal, polls, ballots, delegations, appointments } = entry;
   const made = proposal === null ? makeRoster(chain, appointments) : makeEntry(pure, chain, proposal, entry);
@@ -178,7 +175,7 @@ export function isValidEntry(pure: Pure, chain: Chain, entry: Entry): boolean {
   );
 }
 
-/** Whether an operator has signed what it is to have said. */
+/** Returns true if the document's operator signed it. */
 export function isOfOperator<S extends 'ballot' | 'delegation' | 'appointment' | 'resolution' | 'comment'>(
   pure: Pure,
   sort: S,
@@ -187,7 +184,7 @@ export function isOfOperator<S extends 'ballot' | 'delegation' | 'appointment' |
   return pure.verify(document.operator, nameOf(pure, sort, document as never), document.signature);
 }
 
-/** Whether the node that counts for an operator has signed what it is to have said. */
+/** Returns true if the operator's validator signed the document. */
 export function isOfTeller<S extends 'poll' | 'offer' | 'vote' | 'position'>(
   pure: Pure,
   chain: Chain,
@@ -200,7 +197,7 @@ export function isOfTeller<S extends 'poll' | 'offer' | 'vote' | 'position'>(
   );
 }
 
-/** Whether a quorum of tellers has precommitted an entry in one round, and the entry may come next. */
+/** Returns true if a decision has a valid next entry and a quorum of precommits from one round. */
 export function isValidDecision(pure: Pure, chain: Chain, { entry, votes }: Decision): boolean {
   const id = nameOf(pure, 'entry', entry);
   const operators = new Set(votes.map(({ operator }) => operator));

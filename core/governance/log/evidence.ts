@@ -4,9 +4,9 @@ import { heardBy, isSameDelegation, type Heard } from '../voting/tally.ts';
 import { isSameChoice, type SaidBallot, type SaidDelegation } from '../voting/delegation.ts';
 
 /**
- * What an entry holds of ballots and delegations that tellers name. Nodes keep two ballots of an operator, and its latest delegation: whoever
- * goes on signing while tellers count could else keep them for ever from finding what they have named. Then the entry holds what proves that
- * it has said something else, and it counts for nobody.
+ * The signed ballots and delegations that back an entry's polls. Nodes keep only two ballots and the latest delegation
+ * per operator, so an operator that keeps signing could evict a listed document and block the count forever. In that
+ * case the entry holds proof of the contradiction instead, and the operator's vote is void.
  */
 
 interface Signed {
@@ -14,7 +14,7 @@ interface Signed {
   readonly delegations: readonly Delegation[];
 }
 
-/** Of ballots on the same proposal: the one that is named, or two others. Null: more have to come. */
+/** Returns the listed ballot, or two others by the same operator. Null if neither has arrived. */
 function findBallots(all: readonly Ballot[], named: SaidBallot): readonly Ballot[] | null {
   const own = all.filter(({ operator }) => operator === named.operator);
   const same = own.find(({ choice }) => isSameChoice(choice, named.choice));
@@ -22,7 +22,7 @@ function findBallots(all: readonly Ballot[], named: SaidBallot): readonly Ballot
   return own.length > 1 ? own : null;
 }
 
-/** The one that is named, or a later one, or two others of its version. */
+/** Returns the listed delegation, a later one, or two others with the same version. */
 function findDelegations(all: readonly Delegation[], named: SaidDelegation): readonly Delegation[] | null {
   const own = all.filter(({ operator, version }) => operator === named.operator && version >= named.version);
   const same = own.find((one) => isSameDelegation(one, named));
@@ -32,10 +32,7 @@ function findDelegations(all: readonly Delegation[], named: SaidDelegation): rea
   return latest > named.version || last.length > 1 ? last : null;
 }
 
-/**
- * All that an entry with these polls must hold; null: something that they name has not come. What somebody has said who has no vote any more
- * comes to nobody.
- */
+/** Returns the evidence that these polls need, or null if some is missing. Former voters are ignored. */
 export function findNamed(polls: readonly Poll[], operators: readonly Peer[], known: Signed): Signed | null {
   const named = heardBy(polls, operators);
   const hasVote = ({ operator }: { readonly operator: Peer }): boolean => operators.includes(operator);
@@ -49,7 +46,7 @@ function isWhole<T>(items: readonly (T | null)[]): items is T[] {
   return !items.includes(null);
 }
 
-/** What an entry holds besides what its polls name: it takes the votes of whoever has signed it. */
+/** Returns an entry's evidence that its polls do not list. It voids the votes of its signers. */
 export function findContrary(
   { polls, ballots, delegations }: Signed & { readonly polls: readonly Poll[] },
   operators: readonly Peer[],

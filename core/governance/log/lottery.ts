@@ -2,12 +2,12 @@ import { Digest } from '../../kernel/digest.ts';
 import { mixInteger } from '../../kernel/rng.ts';
 import type { Chain } from './chain.ts';
 
-/** A number that nobody could choose: it follows from the entry before. */
+/** Returns a lottery seed, derived from the hash of the last entry. */
 export function lotOf({ head }: Chain): number {
   return Number.parseInt(new Digest().text(head).hex().slice(0, 12), 16);
 }
 
-/** Places in the order in which they are drawn. */
+/** Returns the indices of `ranks` in lottery order. */
 export function drawOrder(chain: Chain, ranks: readonly number[]): number[] {
   const lot = lotOf(chain);
   const draws = ranks.map((rank) => mixInteger(mixInteger(0, lot), rank));

@@ -8,21 +8,20 @@ import { controllerOfSeat, decisionOfSeat, joinedBy, placeOfSeat, SEATS_OF_REGIO
 import { METHODS } from '../councils/seats.ts';
 import { changeTrack, doesDecide, findTrackFault, MEMBERSHIP_TRACK, type Track } from './tracks.ts';
 
-/** What is wrong with a change that a track would decide under these rules, or null. */
 export function findChangeFault(change: Change, track: Track, rules: Rules): string | null {
   const name = CHANGES[change.what];
   if (!doesDecide(track, change.what)) return `the track ${track.name} does not decide: ${name}`;
   return FAULTS[name](change, rules, track.name);
 }
 
-/** `retries.most`: which end of which parameter it is, or null. */
+/** Returns the allowed range for a limit such as `retries.most`, or null if the name is invalid. */
 function limitOf(name: string): { readonly least: number; readonly most: number } | null {
   const [parameter, end] = name.split('.');
   const isEnd = end === 'least' || end === 'most';
   return isEnd && Object.hasOwn(PARAMETERS, parameter) ? PARAMETERS[parameter as ParameterName] : null;
 }
 
-/** A region's decisions on a seat are taken in their order; one can recall somebody and let another have the seat. */
+/** Rejects a seat change that is older than the last one applied. Within one decision, a recall precedes a seating. */
 function findLateness(change: Change, { effects }: Rules): string | null {
   const orderOf = ({ what, name }: Change): number =>
     2 * decisionOfSeat(name) + (CHANGES[what] === 'seat' ? 1 : 0);
@@ -31,7 +30,7 @@ function findLateness(change: Change, { effects }: Rules): string | null {
   return isLater ? null : 'the region has decided on that seat since';
 }
 
-/** R8.2-9: in a whole council, whatever each region has made of it. */
+/** Maximum seats per controlling organisation across the whole council (R8.2-9). */
 const SEATS_OF_CONTROLLER = 2;
 
 function isControllerFull({ name }: Change, { effects }: Rules): boolean {
@@ -51,7 +50,7 @@ const isSwitch = ({ name, value }: Change): string | null =>
 const PROTOCOL = /^[a-z][a-z0-9-]{0,31}$/;
 const IMPLEMENTATION = /^[a-z][a-z0-9-]{0,31} [^ ]{1,64} [^ ]+$/;
 
-/** By what is to be changed; the last argument is the name of the track that decides it. */
+/** The validation for each kind of change. `deciding` is the name of the proposal's track. */
 const FAULTS: Record<ChangeName, (change: Change, rules: Rules, deciding: string) => string | null> = {
   'admit-operator'({ subject, teller, value }, { seats }) {
     if (subject === null || teller === null || value === null)
@@ -77,7 +76,7 @@ const FAULTS: Record<ChangeName, (change: Change, rules: Rules, deciding: string
     const [ofTrack, field] = name.split('.');
     const track = tracks.find((one) => one.name === ofTrack);
     if (track === undefined) return `there is no track ${ofTrack}`;
-    // Else the weaker majority of one could lower what another asks for.
+    // Otherwise a track with a lower threshold could lower the threshold of a stricter one.
     if (deciding !== ofTrack && deciding !== MEMBERSHIP_TRACK)
       return `the track ${ofTrack} is changed by itself or by ${MEMBERSHIP_TRACK}`;
     const changed = value === null ? null : changeTrack(track, field, value);

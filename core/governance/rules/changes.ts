@@ -1,51 +1,51 @@
 import { integer, optional, peer, record, text, upTo, type Of } from '../../kernel/shape.ts';
 
-/** What a proposal would do. A number is never given to another change. */
+/** The kinds of change that a proposal can make. Indices are stored, so never reorder or reuse them. */
 export const CHANGES = [
-  /** `subject` becomes an operator, for whom the node `teller` counts, which is in its boot `value`; or it ceases to be one. */
+  /** Adds or removes the operator `subject`. `teller` is its validator node, and `value` that node's boot count. */
   'admit-operator',
   'remove-operator',
-  /** `value` operators together admit a node. */
+  /** Admitting a node needs `value` operator signatures. */
   'threshold',
-  /** The parameter `name` of the protocol is `value`; null: what each node was configured with. */
+  /** Sets protocol parameter `name` to `value`. Null restores each node's configured value. */
   'parameter',
-  /** The field `name` of a track, as `policy.quorumPpm`, is `value`. */
+  /** Sets a track field, e.g. `policy.quorumPpm`, to `value`. */
   'track',
-  /** The model `name` is exported as peerings say (1), or to nobody (0). */
+  /** Exports model `name` as the peerings specify (1), or not at all (0). */
   'export',
-  /** The peering with the cluster `name` is in force as it says (1), or is suspended (0). */
+  /** Enables (1) or suspends (0) the peering with cluster `name`. */
   'peering',
-  /** The version `name` of a model, as `lifeos/summary-v1@sha256:…`, may run (1) or may not (0). */
+  /** Allows (1) or bans (0) a model version, e.g. `lifeos/summary-v1@sha256:…`. */
   'model',
-  /** What the decision `name` did for a while stays for good. */
+  /** Makes the temporary decision `name` permanent. */
   'confirm',
-  /** Whoever follows this chain follows `name`, too, the scope of another with the name of its charter, or does no more (0). */
+  /** Follows (1) or stops following (0) another decision log. `name` is `SCOPE@CHARTER_HASH`. */
   'join',
-  /** Where a cluster has not decided on a parameter it is at least, or at most, `value`: `name` is `retries.least`, or `retries.most`. */
+  /** Bounds a parameter for clusters that have not decided it themselves. `name` is e.g. `retries.most`. */
   'limit',
-  /** The node `subject` is no member whatever it has been given (0), or may be one again (1). */
+  /** Bans the node `subject` despite its certificate (0), or lifts the ban (1). */
   'node',
-  /** Of a region: `subject`, which is run by `name`, would sit in the council, where the node `teller` counts for it. */
+  /** In a region: `subject`, controlled by organisation `name`, stands for the council with validator `teller`. */
   'stand',
-  /** It has the seat `name`, as `eu.2@17`: the second of the region, by its decision 17; and after a space by whom it is run. */
+  /** Seats `subject`. `name` is e.g. `eu.2@17 acme`: the seat, the region's decision number and the controller. */
   'seat',
-  /** Whoever has the seat `eu.2` loses it; by decision 17 that is `eu.2@17`. */
+  /** Vacates a seat such as `eu.2`. Once decided, the name includes the decision number: `eu.2@17`. */
   'recall',
-  /** How seats are filled: `name` is `method`, see METHODS, or `seatsOfController`. */
+  /** Sets an election rule. `name` is `method` (see METHODS) or `seatsOfController`. */
   'election',
-  /** The version of a model may run: at once in one region, and after the timelock everywhere. `name` is `eu lifeos/summary-v1@sha256:…`. */
+  /** Allows a model version in one region now, and everywhere after the timelock. `name` is `REGION VERSION`. */
   'release',
-  /** Of a council: the protocol can do `name` once it has been implemented and most clusters are ready (1), or no longer can (0). */
+  /** In a council: signs off protocol capability `name` (1), or withdraws it (0). See rfcs.ts. */
   'protocol',
-  /** Of a council: the cluster `name`, for which the node `teller` speaks, is one of those clusters (1), or no longer (0). */
+  /** In a council: counts cluster `name`, represented by node `teller`, towards readiness (1), or stops (0). */
   'cluster',
-  /** The cluster can do `name` of the protocol (1), or no longer (0). Its node tells that to its council, where `name` is `overflow france`. */
+  /** The cluster is ready for capability `name` (1) or not (0). In a council's log, `name` is `CAPABILITY CLUSTER`. */
   'ready',
-  /** `subject` has implemented it: `name` is `overflow`, the program, and what `subject` has signed of that. */
+  /** `subject` has implemented a capability. `name` is `CAPABILITY PROGRAM SIGNATURE`. */
   'implementation',
-  /** Whoever says so objects to `name` of the protocol (1), or no longer (0). */
+  /** The author objects to capability `name` (1), or withdraws the objection (0). */
   'objection',
-  /** The tariff with the hash `name` is in force from its date on, until a later one is (R2-8). */
+  /** Adopts the tariff with hash `name` (R2-8). */
   'tariff',
 ] as const;
 export type ChangeName = (typeof CHANGES)[number];

@@ -7,51 +7,51 @@ import { placeOfJoined, placeOfSeat, seatAt } from './scopes.ts';
 import { TRANSFERABLE, type Election } from '../councils/seats.ts';
 import { changeTrack, type Track } from './tracks.ts';
 
-/** A change that has been decided, and when it is in force. */
+/** A decided change and the period in which it applies. */
 export interface Effect {
   readonly change: Change;
-  /** The entry that decided it, and its height in the chain. */
+  /** Hash of the entry that decided it. */
   readonly decision: string;
   readonly height: number;
   readonly fromWallUs: number;
   readonly untilWallUs: number;
-  /** Of an operator that it admits: no ballot before. */
+  /** For a newly admitted operator, the end of its probation, before which it cannot vote. */
   readonly votesFromWallUs: number;
 }
 
-/** An operator of the cluster, and the node that counts for it. */
+/** An operator and its validator (teller). */
 export interface Seat {
   readonly operator: Peer;
   readonly teller: Peer;
   readonly boot: number;
   readonly votesFromWallUs: number;
-  /** Of a council: which of its seats, as `eu.2`; else ''. */
+  /** The council seat, e.g. `eu.2`, or '' outside a council. */
   readonly place: string;
 }
 
-/** R8.2-6: what is in force at some time. */
+/** The rules in force at one point in time (R8.2-6). */
 export interface Rules {
   readonly seats: readonly Seat[];
-  /** So many operators together admit a node. */
+  /** Number of operator signatures needed to admit a node. */
   readonly threshold: number;
   readonly tracks: readonly Track[];
-  /** Of a region: how it fills its seats in the council. */
+  /** For a region, the rules of its council elections. */
   readonly election: Pick<Election, 'method' | 'seatsOfController'>;
-  /** The last effect on each thing, by what it is: `parameter retries`. */
+  /** The latest effect on each subject, keyed by `keyOf`, e.g. `parameter retries`. */
   readonly effects: ReadonlyMap<string, Effect>;
-  /** When something else may be in force. */
+  /** The next time at which the rules may change. */
   readonly untilWallUs: number;
 }
 
 export interface Founding {
   readonly charter: Charter;
-  /** The threshold of the genesis record. */
+  /** The admission threshold in the genesis record. */
   readonly threshold: number;
-  /** Which nodes operators have appointed since, by operator, in the order in which they did so last. */
+  /** Each operator's latest validator appointment, oldest first. */
   readonly appointed: ReadonlyMap<Peer, Appointment>;
 }
 
-/** The one function that says so, of a founding and of all effects that were decided since. */
+/** Computes the rules at a given time from the charter and all decided effects. */
 export function rulesAt(
   { charter, threshold, appointed }: Founding,
   effects: readonly Effect[],
@@ -84,7 +84,7 @@ export function rulesAt(
   return rules;
 }
 
-/** An operator that comes back may find that its node counts for another by now: it has no ballot until it appoints one. */
+/** Applies appointments. If two operators share a validator, the earlier one cannot vote until it appoints another. */
 function withTellers(seats: readonly Seat[], appointed: Founding['appointed']): Seat[] {
   const latest = [...appointed.keys()];
   const counted = seats.map((seat) => {
@@ -102,13 +102,13 @@ function withTellers(seats: readonly Seat[], appointed: Founding['appointed']): 
   });
 }
 
-/** In the order in which they take effect. */
+/** Sorts effects by the time at which they take effect. */
 export function inOrder(effects: readonly Effect[]): Effect[] {
-  // Sorting is stable, and those of one entry stay as the proposal has them.
+  // The sort is stable, so the effects of one entry keep their order in the proposal.
   return [...effects].sort((left, right) => left.fromWallUs - right.fromWallUs || left.height - right.height);
 }
 
-/** What a change is about: of two, the later one holds. */
+/** Returns the subject of a change. A later change overrides an earlier one with the same key. */
 export function keyOf({ what, name, subject }: Change): string {
   if (CHANGES[what] === 'join') return `join ${placeOfJoined(name)}`;
   if (['seat', 'recall'].includes(CHANGES[what])) return `seat ${placeOfSeat(name)}`;
@@ -123,7 +123,7 @@ interface Draft {
   election: Rules['election'];
 }
 
-/** What changes do to the rules themselves; the others are for nodes to go by. */
+/** The changes that modify the governance rules. Other changes affect node configuration; see effects.ts. */
 const APPLY: { readonly [K in ChangeName]?: (rules: Draft, effect: Effect) => void } = {
   'admit-operator'(rules, { change: { subject, teller, value }, votesFromWallUs }) {
     const isKnown = rules.seats.some(({ operator }) => operator === subject);
@@ -131,16 +131,16 @@ const APPLY: { readonly [K in ChangeName]?: (rules: Draft, effect: Effect) => vo
       rules.seats.push({ operator: subject!, teller: teller!, boot: value!, votesFromWallUs, place: '' });
   },
   'remove-operator'(rules, { change: { subject } }) {
-    // Nobody could undo the removal of the last.
+    // Never remove the last operator, because no one could undo it.
     if (rules.seats.length > 1) rules.seats = rules.seats.filter(({ operator }) => operator !== subject);
   },
   seat(rules, { change: { name, subject, teller }, votesFromWallUs }) {
     const place = placeOfSeat(name);
-    // In its region's own chain nobody sits.
+    // Seats exist only in the council's log, not in the region's.
     if (rules.seats.every((seat) => seat.place === '')) return;
     const others = rules.seats.filter((seat) => seat.place !== place && seat.operator !== subject);
     if (others.some((seat) => seat.teller === teller)) return;
-    // It may have counted before: its teller asks the others.
+    // Boot 0 forces recovery, because this validator may have voted before.
     const seat = { operator: subject!, teller: teller!, boot: 0, votesFromWallUs, place };
     rules.seats = [...others, seat].sort((left, right) => (left.place < right.place ? -1 : 1));
   },
@@ -162,7 +162,7 @@ const APPLY: { readonly [K in ChangeName]?: (rules: Draft, effect: Effect) => vo
   },
 };
 
-/** Who has a ballot: all operators whose probation is over, or, where that is nobody, all. */
+/** Returns the voters: the operators whose probation has ended, or all operators if there are none. */
 export function electorateOf({ seats }: Rules, wallUs: number): readonly Seat[] {
   const entitled = seats.filter(({ votesFromWallUs }) => wallUs >= votesFromWallUs);
   return entitled.length === 0 ? seats : entitled;

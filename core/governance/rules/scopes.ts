@@ -1,14 +1,11 @@
 import { CLUSTER, type Charter } from '../documents/documents.ts';
 
-/**
- * Whose decisions a chain holds: those of a `cluster`; of a top-level region, as `region eu`; or of a council of regions, as
- * `council eu americas asia`, where each has as many seats.
- */
+/** A log's scope is `cluster`, a top-level region (`region eu`) or a council of regions (`council eu americas asia`). */
 const REGION = /^region [^ /@]+$/;
 const COUNCIL = /^council( [^ /@]+)+$/;
 
 export const SEATS_OF_REGION = 3;
-/** R8.2-1: below that there is no council. */
+/** Minimum size of a council (R8.2-1). */
 const LEAST_SEATS = 9;
 
 export function isOfCluster({ scope }: Pick<Charter, 'scope'>): boolean {
@@ -23,28 +20,28 @@ export function isOfRegion({ scope }: Pick<Charter, 'scope'>): boolean {
   return REGION.test(scope);
 }
 
-/** Which seat it is in the charter of a council, from 0: the fifth is `americas.2`. '' in other scopes. */
+/** Returns the seat name for an index in a council's charter, e.g. `americas.2` for 4. Other scopes get ''. */
 export function seatAt(scope: string, place: number): string {
   if (!COUNCIL.test(scope)) return '';
   return `${regionsOf(scope)[Math.floor(place / SEATS_OF_REGION)]}.${(place % SEATS_OF_REGION) + 1}`;
 }
 
-/** `eu.2` of `eu.2@17`. */
+/** Extracts `eu.2` from `eu.2@17`. */
 export function placeOfSeat(name: string): string {
   return name.split('@')[0];
 }
 
-/** Who runs whoever has the seat; '' if that is nobody else. */
+/** Extracts the controlling organisation from a seat name, or '' if the member is independent. */
 export function controllerOfSeat(name: string): string {
   return name.replace(/^[^ ]* ?/, '');
 }
 
-/** By which decision of its region somebody has the seat: 17. NaN: the name does not say so. */
+/** Extracts the region's decision number, e.g. 17 from `eu.2@17`. Returns NaN if there is none. */
 export function decisionOfSeat(name: string): number {
   return Number(/@(\d{1,9})( |$)/.exec(name)?.[1] ?? Number.NaN);
 }
 
-/** What is wrong with a scope of so many operators that is not a cluster's, or null. */
+/** Validates a region or council scope for this number of operators. Returns the error, or null. */
 export function findScopeFault(scope: string, operators: number): string | null {
   if (REGION.test(scope)) return null;
   if (!COUNCIL.test(scope)) return `nobody decides about: ${scope}`;
@@ -55,12 +52,12 @@ export function findScopeFault(scope: string, operators: number): string | null 
   return operators === seats ? null : `a council of these regions has ${seats} seats`;
 }
 
-/** The regions of a council, in the order of their seats. */
+/** Returns a council's regions in seat order. */
 export function regionsOf(scope: string): string[] {
   return scope.split(' ').slice(1);
 }
 
-/** What a change `join` is about: the scope of a chain, and the name of its charter. */
+/** The target of a `join` change: a log's scope and charter hash. */
 export interface Joined {
   readonly scope: string;
   readonly charter: string;
@@ -71,7 +68,7 @@ export function joinedBy(name: string): Joined | null {
   return charter !== '' && (REGION.test(scope) || COUNCIL.test(scope)) ? { scope, charter } : null;
 }
 
-/** Whoever joins another council leaves the one before. */
+/** All councils share one key, so joining a council leaves the previous one. */
 export function placeOfJoined(name: string): string {
   const [scope] = name.split('@');
   return COUNCIL.test(scope) ? 'council' : scope;

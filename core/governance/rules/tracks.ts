@@ -4,42 +4,36 @@ import { CHANGES, numberOfChange, type ChangeName } from './changes.ts';
 
 const DAY_US = 24 * HOUR_US;
 
-/**
- * R8.2-1: how one kind of question is decided, as data. Times are of wall clocks, in microseconds; shares are in parts per million, and
- * must be reached.
- */
+/** The voting procedure for one kind of question (R8.2-1). Durations are wall-clock µs; shares are minimums in ppm. */
 export const trackShape = record({
   name: text(32),
-  /** What it may change, see CHANGES. */
+  /** The kinds of change that it may decide, as indices into CHANGES. */
   decides: list(upTo(CHANGES.length - 1), CHANGES.length),
-  /** From the date of a proposal to the first ballot, and from there to the last. */
+  /** Length of the discussion period. The voting period, `ballotUs`, follows it. */
   discussionUs: integer,
   ballotUs: integer,
-  /** The share of the electorate that must have voted, abstentions included. */
+  /** Minimum turnout, including abstentions. */
   quorumPpm: upTo(1_000_000),
-  /** The share of the electorate that must have said yes, whoever else has voted: a sign-off. 0: any. */
+  /** Minimum yes votes as a share of the whole electorate. 0 disables this check. */
   yesPpm: upTo(1_000_000),
-  /**
-   * The share of yes among yes and no that passes where everybody has voted, and where nobody has: in between it changes evenly with the
-   * turnout. Equal: a fixed share.
-   */
+  /** Required yes / (yes + no) at full turnout, and at zero turnout. The threshold is linear in between. */
   passPpm: upTo(1_000_000),
   passUnheardPpm: upTo(1_000_000),
-  /** The ballot ends as soon as so many of the whole electorate have said yes that it passes whatever others say. */
+  /** If true, the vote ends as soon as the remaining voters cannot prevent it from passing. */
   endsEarly: flag,
-  /** R8.2-9: who leads so long before the end must lead at the end, too, or the ballot is extended once. 0: nobody looks. */
+  /** If the lead changes within this final period, the vote is extended once (R8.2-9). 0 disables this check. */
   swingUs: integer,
   extensionUs: integer,
-  /** From the entry that counts the ballots to the time at which the decision takes effect. */
+  /** Delay between the count and the decision taking effect. */
   timelockUs: integer,
-  /** How long it stays in force unless it is confirmed; NEVER_US: for good. */
+  /** How long a decision lasts unless it is confirmed. NEVER_US means permanently. */
   lastsUs: integer,
-  /** Operators that are admitted by it have no ballot for so long. */
+  /** How long a newly admitted operator must wait before voting. */
   probationUs: integer,
 });
 export type Track = Readonly<Of<typeof trackShape>>;
 
-/** More than half, of as many as a cluster can have operators. */
+/** A strict majority, for any possible number of operators. */
 export const MAJORITY_PPM = 500_001;
 export const TWO_THIRDS_PPM = 666_666;
 const THIRD_PPM = 333_333;
@@ -65,23 +59,20 @@ function numbersOf(...names: readonly ChangeName[]): number[] {
   return names.map(numberOfChange);
 }
 
-/** Who is an operator of the cluster. */
+/** Admits and removes operators. */
 export const MEMBERSHIP_TRACK = 'membership';
-/** What is in force in it: parameters, exports, peerings, and these tracks. */
+/** Decides parameters, exports, peerings and track rules. */
 export const POLICY_TRACK = 'policy';
-/** In force at once, and undone by itself. */
+/** Its decisions take effect immediately and expire unless they are confirmed. */
 export const EMERGENCY_TRACK = 'emergency';
 
-/**
- * Whether a track decides on such changes. Charters do not name what came after them: a cluster that may follow a council may also follow
- * what it makes of the protocol, and say what use costs.
- */
+/** Returns true if a track may decide a change. Older charters predate `ready` and `tariff`, so `join` implies them. */
 export function doesDecide({ decides }: Pick<Track, 'decides'>, what: number): boolean {
   const isLater = ['ready', 'tariff'].includes(CHANGES[what]);
   return decides.includes(what) || (isLater && decides.includes(numberOfChange('join')));
 }
 
-/** The tracks of a cluster that says nothing else. */
+/** A cluster's default tracks. */
 export const CLUSTER_TRACKS: readonly Track[] = [
   {
     ...PLAIN,
@@ -109,11 +100,11 @@ export const CLUSTER_TRACKS: readonly Track[] = [
   },
 ];
 
-/** Who sits in the council: for a year, or until two thirds want somebody else. */
+/** Elects council members, by default for a year or until two thirds recall them. */
 export const SEATS_TRACK = 'seats';
 const RECALL_TRACK = 'recall';
 
-/** The tracks of a region that says nothing else. */
+/** A region's default tracks. */
 export const REGION_TRACKS: readonly Track[] = [
   { ...CLUSTER_TRACKS[0], decides: [...CLUSTER_TRACKS[0].decides, numberOfChange('election')] },
   { ...PLAIN, name: SEATS_TRACK, decides: numbersOf('stand'), swingUs: 0, lastsUs: 365 * DAY_US },
@@ -126,9 +117,9 @@ export const REGION_TRACKS: readonly Track[] = [
   },
 ];
 
-/** The tracks of a council that says nothing else: half of the seats must be present. */
+/** A council's default tracks. */
 export const COUNCIL_TRACKS: readonly Track[] = [
-  // What regions have decided: nobody votes on it.
+  // Records the regions' election results without a vote.
   { ...PLAIN, name: SEATS_TRACK, decides: numbersOf('seat', 'recall') },
   {
     ...PLAIN,
@@ -137,7 +128,7 @@ export const COUNCIL_TRACKS: readonly Track[] = [
     quorumPpm: 500_000,
     timelockUs: 2 * DAY_US,
   },
-  // The timelock is the time for a final comment.
+  // The timelock is the final comment period.
   {
     ...PLAIN,
     name: 'protocol',
@@ -146,7 +137,7 @@ export const COUNCIL_TRACKS: readonly Track[] = [
     yesPpm: 750_000,
     timelockUs: 10 * DAY_US,
   },
-  // Four of the five who are drawn.
+  // Needs four of the five drawn reviewers.
   {
     ...PLAIN,
     name: 'models',
@@ -166,16 +157,15 @@ export const COUNCIL_TRACKS: readonly Track[] = [
   },
 ];
 
-/** What is wrong with a track, or null. */
 export function findTrackFault({ name, ballotUs, passPpm, passUnheardPpm }: Track): string | null {
   if (name === '') return 'a track must have a name';
   if (ballotUs === 0) return `a ballot of the track ${name} must last for a while`;
-  // Else one more yes could bring in a voter, and so raise the share by more than it adds to it.
+  // Otherwise an extra yes vote could raise the threshold, through turnout, by more than it adds.
   const isFair = 2 * passPpm <= 1_000_000 + passUnheardPpm;
   return isFair ? null : `with these shares one more yes could fail a proposal on the track ${name}`;
 }
 
-/** A track with another number, or null if it has none of that name or cannot have that value. */
+/** Returns the track with one field changed, or null if the field or the value is invalid. */
 export function changeTrack(track: Track, field: string, value: number): Track | null {
   const { names, shapes } = trackShape as unknown as Fields;
   const shape = shapes[names.indexOf(field)];

@@ -1,24 +1,24 @@
 import type { Peer } from '../../kernel/peers.ts';
 import type { Ballot, Delegation } from '../documents/documents.ts';
 
-/** What polls hold of a ballot and of a delegation. */
+/** The fields of a ballot and of a delegation that a poll lists. */
 export type SaidBallot = Pick<Ballot, 'operator' | 'choice'>;
 export type SaidDelegation = Pick<Delegation, 'operator' | 'to' | 'version'>;
 
-/** A choice, and for how many operators it counts. */
+/** A ballot's choice with its weight in votes. */
 export interface Paper {
   readonly choice: readonly number[];
   readonly votes: number;
 }
 
-/** Operators are counted by their places in the electorate. */
+/** No delegate. Other values are indices into the electorate. */
 const NOBODY = -1;
-/** It delegates to two at once. */
+/** The operator signed two conflicting delegations. */
 const TORN = -2;
 
 /**
- * R8.2-2, R8.2-8: the ballots that count, each with the votes of those who have no ballot and delegate to its operator. Whoever contradicts
- * itself counts for nobody, and neither does whoever relies on it.
+ * Weights each ballot with the votes of non-voters that delegate to its operator (R8.2-2, R8.2-8). An operator that
+ * contradicts itself loses its vote and the votes delegated to it.
  */
 export function weighBallots(
   electorate: readonly Peer[],
@@ -33,7 +33,7 @@ export function weighBallots(
     const delegates = findDelegates(places, delegations);
     followChains(said, delegates);
     const most = 1 + delegateLimit(electorate.length);
-    // Whom a full delegate leaves out makes no difference: all that it speaks for say the same.
+    // It does not matter which delegators exceed the limit, because they would all cast the same vote.
     for (let i = 0; i < votes.length; i++) {
       const delegate = delegates[i];
       if (said[i] === undefined && delegate >= 0 && votes[delegate] < most) votes[delegate]++;
@@ -47,12 +47,12 @@ export function weighBallots(
   return papers;
 }
 
-/** How many other operators' votes one delegate can carry (R8.2-8). */
+/** Returns the maximum number of delegated votes per delegate (R8.2-8). */
 export function delegateLimit(electorate: number): number {
   return Math.max(1, Math.floor(electorate / 10));
 }
 
-/** For each operator of the electorate, the operator that it currently delegates to, if any. */
+/** Maps each delegating operator to its current delegate. */
 export function listDelegates(
   electorate: readonly Peer[],
   delegations: readonly SaidDelegation[],
@@ -65,7 +65,7 @@ export function listDelegates(
   );
 }
 
-/** The ballot of each operator: undefined if it has none, null if it has several that differ. */
+/** Each operator's ballot: undefined if it has none, null if it has conflicting ones. */
 type Said = (SaidBallot | null | undefined)[];
 
 function findBallots(places: ReadonlyMap<Peer, number>, ballots: readonly SaidBallot[]): Said {
@@ -84,7 +84,7 @@ export function isSameChoice(one: readonly number[], other: readonly number[]): 
   return one.length === other.length && one.every((option, i) => option === other[i]);
 }
 
-/** To whom each operator delegates, by the highest version of what it has said. */
+/** Returns each operator's delegate, according to its delegation with the highest version. */
 function findDelegates(places: ReadonlyMap<Peer, number>, delegations: readonly SaidDelegation[]): number[] {
   const delegates = new Array<number>(places.size).fill(NOBODY);
   const versions = new Array<number>(places.size).fill(-1);
@@ -99,7 +99,7 @@ function findDelegates(places: ReadonlyMap<Peer, number>, delegations: readonly 
   return delegates;
 }
 
-/** Lets delegates of delegates speak at once for those who have no ballot. What has been followed is shortened, so this takes linear time. */
+/** Resolves each delegation chain to the operator that voted. Path compression keeps this linear. */
 function followChains(said: Said, delegates: number[]): void {
   const walks = new Array<number>(delegates.length).fill(NOBODY);
   for (let start = 0; start < delegates.length; start++) {

@@ -4,15 +4,15 @@ import { firstOf, NOBODY, TransferCount, type Stage } from './transferable-vote.
 import type { Paper } from './delegation.ts';
 
 export interface Result {
-  /** Places of candidates on the ballot, in the order in which they were elected. Fewer than the vacant seats, if nobody else can have one. */
+  /** Indices of the winners, in order of election. Seats stay vacant if too few candidates are eligible. */
   readonly elected: readonly number[];
-  /** Of votes that were transferred. */
+  /** The stages of a transferable-vote count. */
   readonly stages: readonly Stage[];
 }
 
 /**
- * Fills the vacant seats. `lot` is a number that nobody could choose: it settles ties, and who is drawn. For a seat that falls vacant later
- * the same papers are counted again, with whoever had it withdrawn and the others sitting; or it is drawn.
+ * Fills the vacant seats. `lot` seeds tie-breaks and lotteries. For a later vacancy, the caller recounts the same
+ * ballots with the former holder withdrawn and the other members marked as sitting.
  */
 export function elect(
   election: Election,

@@ -15,7 +15,7 @@ import { isSameChoice, weighBallots, type SaidBallot, type SaidDelegation } from
 /** Shares are compared as products of integers, which are exact for up to 90,000 voters. */
 const MILLION = 1_000_000;
 
-/** What counts of what was said. */
+/** The ballots and delegations that count. */
 export interface Heard {
   readonly ballots: readonly SaidBallot[];
   readonly delegations: readonly SaidDelegation[];
@@ -24,8 +24,8 @@ export interface Heard {
 const NOTHING_CONTRARY: Heard = { ballots: [], delegations: [] };
 
 /**
- * R8.2-5: what stands in the polls of more than a third of the operators counts; of up to three operators, what stands in any. `contrary` is
- * what some of these have signed besides, see `evidence.ts`.
+ * Returns the ballots and delegations listed in more than a third of the operators' polls, or in any poll if there are
+ * at most three operators (R8.2-5). `contrary` adds conflicting documents; see evidence.ts.
  */
 export function heardBy(
   polls: readonly Poll[],
@@ -33,7 +33,7 @@ export function heardBy(
   contrary = NOTHING_CONTRARY,
 ): Heard {
   const known = new Set(operators);
-  // Those of one teller stand together, so that it counts once for a ballot, however often it names it.
+  // Group polls by validator, so that each validator counts once per ballot.
   const sorted = polls
     .filter(({ operator }) => known.has(operator))
     .sort((left, right) => left.operator - right.operator);
@@ -77,7 +77,7 @@ export function isSameDelegation(one: SaidDelegation, other: SaidDelegation): bo
   return one.to === other.to && one.version === other.version;
 }
 
-/** The outcome of one question, by ballots and delegations that count. */
+/** Counts a yes/no vote. */
 export function countBallots(
   track: Track,
   electorate: readonly Peer[],
@@ -100,7 +100,7 @@ export function countBallots(
   return count;
 }
 
-/** How many must vote for the ballots of a count to pass, and how many of those who have must say yes. */
+/** Returns the turnout and the number of yes votes that this count needs to pass. */
 export function findNeeded(
   track: Track,
   { yes, no, abstained, electorate }: Count,
@@ -111,28 +111,25 @@ export function findNeeded(
   return [Math.ceil((track.quorumPpm * electorate) / MILLION), Math.max(1, ofVotes, ofAll)];
 }
 
-/** Whether the share of yes suffices at the turnout of `last`. It takes one at least, however small the share. */
+/** Returns true if the yes share meets the threshold for the turnout of `last`. At least one yes is required. */
 function isCarried(track: Track, { yes, no }: Count, last: Count): boolean {
   const { electorate } = last;
   const shares = sharesOf(track, last.yes + last.no + last.abstained, electorate);
   return yes > 0 && yes * electorate * MILLION >= (yes + no) * shares;
 }
 
-/** The share of yes that passes, times the electorate: so it stays an integer. */
+/** Returns the required yes share, multiplied by the electorate to keep it an integer. */
 function sharesOf({ passPpm, passUnheardPpm }: Track, turnout: number, electorate: number): number {
   return passPpm * turnout + passUnheardPpm * (electorate - turnout);
 }
 
-/**
- * What an entry must say that holds these polls. R8.2-9: if others led in the early polls of the same tellers, the ballot is extended, unless
- * it has been before.
- */
+/** Computes an entry's count. If the lead changed since the early polls, the vote is extended once (R8.2-9). */
 export function countPolls(
   track: Track,
   electorate: readonly Peer[],
   polls: readonly Poll[],
   wasExtended: boolean,
-  /** Whose ballots count, if not those of all. */
+  /** The operators whose ballots count. */
   voters = electorate,
   contrary = NOTHING_CONTRARY,
 ): Count {
@@ -142,7 +139,7 @@ export function countPolls(
   };
   const tellers = new Set(polls.filter(({ isEarly }) => !isEarly).map(({ operator }) => operator));
   const own = polls.filter(({ operator }) => tellers.has(operator));
-  // What a teller has heard early it has heard, also if its clock leapt and its last poll is the older one.
+  // Include early polls: after a clock jump, a validator's final poll may be the older one.
   const count = countHeard(own);
   if (wasExtended || track.swingUs === 0) return count;
   const before = countHeard(own.filter(({ isEarly }) => isEarly));
@@ -151,10 +148,7 @@ export function countPolls(
   return isSwing ? { ...count, outcome: EXTENDED } : count;
 }
 
-/**
- * Whether a ballot can end before its time: it passes whatever others still say. Delegations are left out, as whoever delegates may still
- * vote.
- */
+/** Returns true if a vote is certain to pass and may end early. Delegations are ignored, as delegators may still vote. */
 export function isSettled(
   track: Track,
   electorate: readonly Peer[],

@@ -1,37 +1,37 @@
 import type { Seats } from '../councils/seats.ts';
 import type { Paper } from './delegation.ts';
 
-/** Votes are transferred in parts of so many to one, and what is left over is lost, as in elections to Scottish councils. */
+/** Fixed-point units per vote. Remainders are discarded, as in Scottish council elections. */
 export const PARTS = 100_000;
 
-/** What each candidate has, in parts of votes. */
+/** Each candidate's total, in PARTS. */
 export type Stage = readonly number[];
 
-/** Who has a paper that names nobody who is left. */
+/** The holder of an exhausted ballot. */
 export const NOBODY = -1;
 
-/** The first of those asked for whom a paper prefers. */
+/** Returns a ballot's most preferred candidate among `places`. */
 export function firstOf(choice: readonly number[], places: readonly number[]): number {
   return choice.find((place) => places.includes(place)) ?? NOBODY;
 }
 
 /**
- * A count by single transferable vote with the Droop quota. What an elected candidate has beyond the quota goes on to the next preference on all
- * of its papers, at a part of their value (the weighted inclusive Gregory method); so do, whole, the papers of whoever is excluded.
+ * A single transferable vote count with the Droop quota. A winner's surplus moves to the next preferences on all its
+ * ballots at reduced value (weighted inclusive Gregory method). An excluded candidate's ballots keep their value.
  */
 export class TransferCount {
-  /** From the first preferences on. */
+  /** The first stage holds the first preferences. */
   readonly stages: Stage[] = [];
   readonly quota: number;
   private readonly seats: Seats;
   private readonly papers: readonly Paper[];
   private readonly draws: readonly number[];
   private readonly votes: number[];
-  /** Of each paper: who has it, and what one vote on it is worth. */
+  /** For each ballot, its current candidate and its value per vote. */
   private readonly holders: number[];
   private readonly values: number[];
 
-  /** `draws` settle what is equal at all stages: the lowest wins. */
+  /** `draws` breaks ties that persist through all stages; the lowest wins. */
   constructor(seats: Seats, papers: readonly Paper[], draws: readonly number[]) {
     const places = [...seats.contenders, ...seats.sitting];
     this.seats = seats;
@@ -66,7 +66,7 @@ export class TransferCount {
       if (isElected(place) && this.seats.isOpenTo(place)) this.seats.elect(place);
   }
 
-  /** The votes of whoever cannot be elected any more go on first; then surpluses, the greatest first; then the votes of who has least. */
+  /** Transfers from an ineligible candidate, or else the largest surplus, or else from the weakest candidate. */
   private transferNext(): void {
     const { seats } = this;
     const order = this.sort(seats.contenders);
@@ -81,7 +81,7 @@ export class TransferCount {
     this.transfer(excluded, 0);
   }
 
-  /** Leaves a candidate so many of its votes. */
+  /** Transfers all but `left` of a candidate's votes. */
   private transfer(from: number, left: number): void {
     const had = this.votes[from];
     for (let i = 0; i < this.papers.length; i++) {
@@ -97,7 +97,7 @@ export class TransferCount {
     this.stages.push([...this.votes]);
   }
 
-  /** Who has most first; among equals who had more at the latest stage at which they differed. */
+  /** Sorts by votes, descending. Ties are broken by the latest stage at which the totals differed. */
   private sort(places: readonly number[]): number[] {
     return [...places].sort((one, other) => {
       for (let i = this.stages.length - 1; i >= 0; i--) {

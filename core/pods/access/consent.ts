@@ -34,8 +34,8 @@ import { createOperation } from '../operations/operations.ts';
 import { goOnWhenStored } from '../operations/progress.ts';
 
 /**
- * Proposers, owners and delegates say something of consent to uses of a pod, or ask how it stands (R6.2-4). What was said is in force,
- * and answered, when no pod host can act any more without knowing it: as it is with a policy.
+ * Handles a consent update or query from a proposer, owner or delegate (R6.2-4). As with a policy, an update is
+ * acknowledged only when no pod host can still act without knowing it.
  */
 export function onPodConsent(node: Node, pods: PodHost, now: Now, out: Outbox, envelope: Envelope): void {
   const said = envelope.body as PodConsent;
@@ -66,7 +66,7 @@ export function onPodConsent(node: Node, pods: PodHost, now: Now, out: Outbox, e
   goOnWhenStored(node, pods, entry, operation, now, out);
 }
 
-/** The same for who says the same again. What is withdrawn by its name is so for good, whenever that is signed. */
+/** Returns a hash that identifies retries of an update. A targeted withdrawal is permanent, so its date is ignored. */
 function hashOf({ pure }: Node, told: ConsentLog): string {
   const withdrawals = told.withdrawals.map((one) =>
     one.target === EVERYTHING ? one : { ...one, wallUs: 0, signature: '' },
@@ -104,16 +104,16 @@ function findFault(
   return full === null ? null : fault(OVERLOADED, full);
 }
 
-/** The answer to strangers, whether the pod exists or not. */
+/** The reply to unrelated callers. It does not reveal whether the pod exists. */
 const STRANGE = fault(CONSENT_REQUIRED, 'the owner was not asked');
 
-/** Whether somebody has proposed something to the owner, or is named in what the owner has allowed beforehand. */
+/** Returns true if the caller has made a proposal for the pod or is named in one of its patterns. */
 function hasPart(node: Node, entry: PodEntry | undefined, owner: Peer, asker: Peer): boolean {
   const { matters, patterns } = visibleLog(node.pure, owner, entry?.law.book ?? EMPTY_CONSENT_LOG, asker);
   return matters.length + patterns.length > 0;
 }
 
-/** Everybody speaks for themselves, and at the locks only the owner, and who may authorise in its place. */
+/** Checks that only the owner or a delegate signed the locks, and that the sender signed part of the request. */
 function findStranger(
   { proposal, understood, decided }: ConsentRequest,
   owner: Peer,

@@ -62,15 +62,15 @@ import { send } from '../../base/send.ts';
 import { replyTo, replyAddressOf, type ReplyAddress } from '../../base/reply-address.ts';
 
 /**
- * Keys of pods (R6.1-4). The first holder has one made; the others are handed it before a write counts as safe. A gateway is
- * given it for one boot, in memory, on its owner's word, to seal what comes and open what goes; a node that runs models, to open what
- * the owner has let them be given. Hosts themselves open nothing.
+ * Pod encryption keys (R6.1-4). The primary creates a key and gives it to other replica hosts before a write is
+ * durable. With the owner's consent, a gateway gets it in memory for one boot, to encrypt writes and decrypt reads. A
+ * compute node gets it to decrypt consented model input. Pod hosts never decrypt.
  */
 
-/** How long a host that was handed a key has to say something before it is handed it again. */
+/** Retry interval for sending a key to another host. */
 const AGAIN_US = 1_000_000;
 
-/** Only KEYS knows which keys are here, whatever the disk says. */
+/** Asks the KEYS device for its keys. It is the only authority on which keys this host has. */
 export function startKeys(node: Node, out: Outbox): void {
   if (node.config.manifest.podStorage?.encryption === true) askKeys(node, out, AGREE, {});
   askKeys(node, out, LIST_KEYS, { after: 0 });
@@ -82,7 +82,7 @@ export function askKeys(node: Node, out: Outbox, kind: number, body: unknown): n
 
 export function onKeysListed(node: Node, pods: PodHost, out: Outbox, { keys, next }: KeysListed): void {
   for (const { pod, keyId } of keys) {
-    // Its metadata may have been lost, or never stored: others tell it, or nobody ever asks for the pod.
+    // The pod's metadata may be lost or never stored. Other hosts will send it if it exists.
     const entry =
       pods.entries.get(pod) ?? createEntry(pods, { pod, policy: null, deletion: null, book: NO_CONSENT_LOG });
     addKey(entry, keyId);
@@ -107,13 +107,13 @@ function addKey(entry: PodEntry, keyId: number): boolean {
   return true;
 }
 
-/** Names of the keys that contents of a copy are sealed with. */
+/** Returns the ids of the keys that encrypt a replica's versions. */
 export function keysOf(copy: PodCopy | null): number[] {
   const names = (copy?.versions ?? []).map(({ content }) => content.keyId);
   return [...new Set(names)].filter((keyId) => keyId !== 0);
 }
 
-/** Why the owner's word does not let a gateway have the key, or null: two locks, over the opening of this pod there (R6.2-4). */
+/** Checks the owner's consent for this gateway to decrypt the pod (R6.2-4). Returns the error, or null. */
 export function findOpeningFault(
   node: Node,
   now: Now,
@@ -127,7 +127,7 @@ export function findOpeningFault(
   return fault(CONSENT_REQUIRED, `the gateway in ${region} may not open the pod: ${refusal}`);
 }
 
-/** A gateway wants to seal what an owner writes. If the pod has no key yet, one is made. */
+/** Gives a gateway the pod's key so that it can encrypt a write. Creates the key if there is none. */
 export function onPodKey(node: Node, pods: PodHost, now: Now, out: Outbox, envelope: Envelope): void {
   const wanted = envelope.body as PodKeyWanted;
   const { owner, number } = wanted.policy.terms;
@@ -193,8 +193,8 @@ function askWrap(node: Node, pods: PodHost, out: Outbox, ask: KeyAsk): void {
 }
 
 /**
- * What a reader is given: contents, and where they are sealed the keys, wrapped for who has asked on the reader's behalf. That it may
- * be given has been decided just before; KEYS takes a moment, and then it is decided again.
+ * Sends a reader the pod's contents, with their keys wrapped for the requesting node. The caller has just authorised
+ * the read. Wrapping is asynchronous, so `giveOn` authorises it again after each key.
  */
 export function giveFound(
   node: Node,
@@ -247,7 +247,7 @@ function copyForOwner({ copy }: PodEntry, { plan }: PodRead): PodCopy {
   return plan === ALL_VERSIONS ? copy! : { ...copy!, versions: lastOf(copy!.versions) };
 }
 
-/** Hands the pod's keys to holders that have not said that they have them. */
+/** Sends the pod's keys to the target hosts that have not acknowledged them. */
 export function pushKeys(
   node: Node,
   pods: PodHost,
@@ -284,7 +284,7 @@ export function pushKeys(
   }
 }
 
-/** Another host hands over a key of a pod: it is taken where a copy would be, and is on disk when that is said. */
+/** Accepts a key from another host under the same conditions as a replica, and acknowledges it once it is stored. */
 export function onPodKeyCopy(node: Node, pods: PodHost, now: Now, out: Outbox, envelope: Envelope): void {
   const { policy, key, byWallUs } = envelope.body as PodKeyCopied;
   const pod = podIdOf(node.pure, policy.terms.owner, policy.terms.number);
@@ -334,7 +334,7 @@ function sayKeys(
   replyTo(node, out, address, POD_KEPT, { pod, revision: 0, keeping, keys, law });
 }
 
-/** KEYS has made a key, or taken one, and has it on disk; or could not. */
+/** Handles the result of creating or importing a key. A key id of 0 means that the key could not be stored. */
 export function onKeyed(node: Node, pods: PodHost, out: Outbox, { n, body }: Envelope): PodEntry | null {
   const { pod, keyId } = body as Keyed;
   const entry = pods.entries.get(pod);
@@ -362,7 +362,7 @@ export function onKeyed(node: Node, pods: PodHost, out: Outbox, { n, body }: Env
   return entry;
 }
 
-/** A key is wrapped for whoever is to have it. */
+/** Sends a newly wrapped key to its recipient. */
 export function onWrapped(node: Node, pods: PodHost, now: Now, out: Outbox, { n, body }: Envelope): void {
   const ask = pods.keyAsks.get(n);
   if (ask === undefined) return;
@@ -389,7 +389,7 @@ export function onWrapped(node: Node, pods: PodHost, now: Now, out: Outbox, { n,
   else giveOn(node, pods, now, out, entry, { ...ask, wrapped: [...ask.wrapped, { keyId, wrapped }] });
 }
 
-/** A key more is wrapped for a reader. */
+/** Authorises a read again after a key was wrapped, and continues it. */
 function giveOn(node: Node, pods: PodHost, now: Now, out: Outbox, entry: PodEntry, ask: KeyAsk): void {
   const read = ask.read as PodRead;
   const wrong = findUseFault(node, pods, now, read, ask, entry, true);

@@ -43,23 +43,23 @@ import type {
 import { ruleOf, type PodEntry, type PodHost } from '../state.ts';
 import { lastOf, type Version } from '../../schema/pod-version.ts';
 
-/** Who asks a pod host for data, by which request. */
+/** The id of a read request. */
 export interface Asker {
   readonly origin: Peer;
   readonly originBoot: number;
   readonly n: number;
 }
 
-/** Nodes ask on behalf of whoever has work done there: the proposer of what the owner has consented to. */
+/** Returns the effective reader. A compute node reads on behalf of the proposer in the permission. */
 function readerOf(node: Node, { use, permission }: PodCheck, origin: Peer): Peer {
-  // A node knows what it is itself, also while it is in no cluster.
+  // A node knows its own type even when it is not in a cluster.
   const isCompute =
     origin === node.self ? hasType(node.config.manifest, 'compute') : hasMemberType(node, origin, 'compute');
   const isForUser = use !== READING_USE && permission !== null && isCompute;
   return isForUser ? permission.proposal.terms.proposer : origin;
 }
 
-/** What consent says of a use here and now (R6.2-4). What is being given out is counted already. */
+/** Checks consent for a use (R6.2-4). With `isCounted`, the use is already counted, so usage limits are skipped. */
 function judgeUse(
   node: Node,
   now: Now,
@@ -84,10 +84,7 @@ function shutFault(verdict: UseVerdict): Fault | null {
   return fault(CONSENT_REQUIRED, `the ${lock} lock is shut: ${verdict.reason}`);
 }
 
-/**
- * The refusal for those who may not read the pod: the same whether it exists, existed or lies elsewhere. Null: they may
- * read it.
- */
+/** Returns the error for an unauthorised reader, which does not reveal whether the pod exists. Null if authorised. */
 function findStrangerFault(
   node: Node,
   pods: PodHost,
@@ -96,7 +93,7 @@ function findStrangerFault(
   origin: Peer,
   entry: PodEntry | undefined,
 ): Fault | null {
-  // Who may read it somewhere is to be told why not here.
+  // A reader that is authorised in some region may learn why this read failed.
   const [region = ''] = read.permission?.proposal.terms.regions ?? [];
   if (judgeUse(node, now, entry, { ...read, region }, origin, true).shut === 0) return null;
   if (!hasLease(node, pods, now)) return UNSURE;
@@ -122,7 +119,7 @@ export function checkRunningUse(
 
 const UNSURE = fault(NOT_READY, 'this host cannot be sure of what the owner has said just now');
 
-/** Why the data are not read, or null. Asked before the receipt is written, and again before they are given out. */
+/** Returns why a read is denied, or null. It runs before the receipt is written and again before data is sent. */
 export function findUseFault(
   node: Node,
   pods: PodHost,
@@ -136,7 +133,7 @@ export function findUseFault(
   return said !== null && 'code' in said ? said : null;
 }
 
-/** The same, with what the consent comes to where nothing is in the way; null: it is its owner's. */
+/** Like `findUseFault`, but returns the grounds if the read is allowed, or null for the owner's own read. */
 export function decideGiving(
   node: Node,
   pods: PodHost,
@@ -152,7 +149,7 @@ export function decideGiving(
   return findStrangerFault(node, pods, now, read, asker.origin, entry) ?? said;
 }
 
-/** The same for who may know whether there is such a pod. */
+/** Like `decideGiving`, but its errors may reveal whether the pod exists. */
 function decideKnown(
   node: Node,
   pods: PodHost,
@@ -188,7 +185,7 @@ function decideKnown(
   return spent ?? verdict;
 }
 
-/** Whether this host may give it out once more, and write that down. */
+/** Checks that this host has room for another receipt and has not used up its share of a limited authorisation. */
 function findCountFault(
   node: Node,
   pods: PodHost,
@@ -215,7 +212,7 @@ function findCountFault(
   return isSpent ? fault(NO_CAPABLE_NODE, 'the share of the uses that this host may give is spent') : null;
 }
 
-/** The receipt of a use that is about to be given out (R6.2-1). */
+/** Builds the receipt for a use, before the data is sent (R6.2-1). */
 export function receiptOf(
   node: Node,
   now: Now,
@@ -242,13 +239,13 @@ export function receiptOf(
   } as Receipt;
 }
 
-/** The versions that a permission touches. */
+/** Returns the current versions that a permission covers. */
 function versionsFor({ versions }: PodCopy, { permission }: PodRead): Version[] {
   const byWallUs = permission!.proposal.terms.writtenByWallUs;
   return lastOf(versions).filter(({ wallUs }) => wallUs <= byWallUs);
 }
 
-/** The receipt that a host has written of a request, if it has. */
+/** Finds the receipt that a host wrote for a request. */
 export function receiptFor({ receipts }: PodCopy, host: Peer, asker: Asker): Receipt | undefined {
   const { origin, originBoot, n } = asker;
   return receipts.find(
@@ -260,14 +257,14 @@ function isNamed({ versions }: Receipt, { dot: { host, epoch, n } }: Version): b
   return versions.some((dot) => dot.host === host && dot.epoch === epoch && dot.n === n);
 }
 
-/** Whether nothing is left of what a receipt names. */
+/** Returns true if every version in the request's receipt has been overwritten. */
 function isWrittenOver(copy: PodCopy, host: Peer, asker: Asker): boolean {
   const receipt = receiptFor(copy, host, asker);
   if (receipt === undefined || receipt.versions.length === 0) return false;
   return !lastOf(copy.versions).some((version) => isNamed(receipt, version));
 }
 
-/** What somebody else is given of a pod, and how long it may wait before it is used: nothing of what its receipt does not name. */
+/** Builds the reply for a non-owner: only the versions in its receipt, and the time within which use must start. */
 export function foundFor(
   node: Node,
   pods: PodHost,
@@ -284,7 +281,7 @@ export function foundFor(
   return { policy: entry.law.policy!, copy, keys: [], leftUs: leaseLeftUs(node, pods, now) };
 }
 
-/** How it stands with consent to uses of a pod, for somebody who asks. */
+/** Returns the pod's consent state, filtered for the caller. */
 export function consentedFor(node: Node, { pod, law, copy }: PodEntry, asker: Peer): PodConsented {
   const owner = law.policy?.terms.owner ?? null;
   const none = { pod, receipts: [], taken: [], hasSealed: false };

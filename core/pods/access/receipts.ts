@@ -18,16 +18,16 @@ import {
 } from '../../schema/pod-version.ts';
 
 /**
- * Receipts of uses (R6.2-1, R6.2-4). They are numbered as versions are, so that what two holders have of them is a join, and so that
- * an owner who says up to where it has taken them over can be told no less than it has seen.
+ * Receipts of pod uses (R6.2-1, R6.2-4). Like versions they are numbered per host, so replicas merge as a CRDT and the
+ * owner can acknowledge the receipts that it has seen with one version vector (`taken`).
  */
 
 type Accounts = Pick<PodCopy, 'receipts' | 'taken' | 'spent'>;
 type Order = Pick<Pure, 'rank'>;
 
 /**
- * What is left of the records of two copies: all receipts that the owner has not taken over. A join. A host whose disk has lost a receipt may
- * give its number to another: both stand.
+ * Merges two replicas' receipts and counters, dropping acknowledged receipts. If a host lost a receipt and reused its
+ * number for another request, both are kept.
  */
 export function joinAccounts(pure: Order, left: Accounts | null, right: Accounts): Accounts {
   const taken = joinVectors(pure, left?.taken ?? [], right.taken);
@@ -35,14 +35,14 @@ export function joinAccounts(pure: Order, left: Accounts | null, right: Accounts
   for (const receipt of [...(left?.receipts ?? []), ...right.receipts]) {
     const at = receipts.findIndex((one) => compareReceipts(pure, one, receipt) === 0);
     if (at < 0 && countOf(taken, receipt.dot) < receipt.dot.n) receipts.push(receipt);
-    // A host whose disk has lost a receipt may write it again under the same number: the earlier one wins.
+    // A host that lost a receipt may write it again for the same request. The earlier one wins.
     else if (at >= 0 && receipt.wallUs < receipts[at].wallUs) receipts[at] = receipt;
   }
   receipts.sort((one, other) => compareReceipts(pure, one, other));
   return { receipts, taken, spent: joinSpent(pure, left?.spent ?? [], right.spent) } as Accounts;
 }
 
-/** By number, and under one by who has asked, and by which request. */
+/** Orders by number, then by caller and request id. */
 function compareReceipts(pure: Order, left: Receipt, right: Receipt): number {
   const byNumber = compareDots(pure, left.dot, right.dot);
   if (byNumber !== 0) return byNumber;
@@ -61,7 +61,7 @@ function joinSpent(pure: Order, left: readonly SpentAtHost[], right: readonly Sp
     compareTexts(one.under, other.under) ||
     pure.rank(one.host) - pure.rank(other.host) ||
     one.epoch - other.epoch;
-  // Where there are too many those go that run out first: nobody who hears of them again takes them back.
+  // On overflow, drop the counters that expire first. The rule is deterministic, so a later merge cannot revive them.
   if (joined.length > MAX_SPENT)
     joined.sort((one, other) => compareEnds(other, one) || inOrder(one, other)).splice(MAX_SPENT);
   return joined.sort(inOrder);
@@ -76,7 +76,7 @@ function isSameAccount(one: SpentAtHost, other: SpentAtHost): boolean {
   return one.under === other.under && one.host === other.host && one.epoch === other.epoch;
 }
 
-/** The next receipt of a host: unlike every one that it has written. */
+/** Returns an unused receipt number for a host. */
 export function nextReceiptDot({ receipts, taken }: Accounts, host: Peer, epoch: number): Dot {
   return nextDotOf(
     taken,
@@ -86,7 +86,7 @@ export function nextReceiptDot({ receipts, taken }: Accounts, host: Peer, epoch:
   );
 }
 
-/** The accounts with one more use. */
+/** Adds a receipt and increments its usage counters. */
 export function addUse(
   pure: Order,
   accounts: Accounts,
@@ -103,8 +103,8 @@ export function addUse(
 }
 
 /**
- * How many of so many uses a host may give out. They are shared evenly among the hosts that are first to hold the pod, without a word
- * between them: with one of them gone there are fewer uses, never more.
+ * Returns a host's share of a usage limit. The limit is split evenly without coordination, so losing a host can reduce
+ * the available uses but never increase them.
  */
 export function shareOf(most: number, holders: readonly Peer[], host: Peer): number {
   const place = holders.indexOf(host);
@@ -112,7 +112,7 @@ export function shareOf(most: number, holders: readonly Peer[], host: Peer): num
   return Math.floor(most / holders.length) + (place < most % holders.length ? 1 : 0);
 }
 
-/** How often a host has given it out, in all its epochs. */
+/** Returns a host's use count under one authorisation, across all its epochs. */
 export function spentAt(spent: readonly SpentAtHost[], of: string, at: Peer): number {
   return spent.reduce(
     (sum, { under, host, uses }) => (isCountedUnder(under, of) && host === at ? sum + uses : sum),
@@ -120,22 +120,19 @@ export function spentAt(spent: readonly SpentAtHost[], of: string, at: Peer): nu
   );
 }
 
-/**
- * Whether there is room for one more receipt of a reader: without one there is no use. A reader can leave as many as there is room for
- * besides, so those who read often are stopped while there is room for others.
- */
+/** Returns true if the reader's receipts are fewer than the free slots. This leaves room for other readers. */
 export function hasRoom({ receipts }: Accounts, reader: Peer): boolean {
   const own = receipts.filter((receipt) => receipt.reader === reader).length;
   return own < MAX_OPEN_RECEIPTS - receipts.length;
 }
 
-/** Whether one more use can be counted: what has run out by then makes room. */
+/** Returns true if there is room for the counters. Those that expire by `overWallUs` do not count. */
 export function canCount({ spent }: Accounts, limits: readonly Limit[], overWallUs: number): boolean {
   const kept = spent.filter(({ under }) => endOfCount(under) > overWallUs);
   return kept.length + limits.length <= MAX_SPENT;
 }
 
-/** Up to where an owner who has seen these can take them over: without gaps. */
+/** Advances the owner's acknowledgement vector over these receipts, stopping at the first gap. */
 export function takenWith(pure: Order, taken: Vector, receipts: readonly Receipt[]): Dot[] {
   let all = [...taken];
   for (const { dot } of [...receipts].sort((one, other) => compareDots(pure, one.dot, other.dot)))

@@ -17,7 +17,7 @@ import {
 import type { PodWrite } from '../../schema/pod-records.ts';
 import type { PeerHosts } from '../state.ts';
 
-/** Whom to ask, in order. A content is shown to nobody who may not have it (R6.1-3). */
+/** Returns the hosts to try, in order. A write goes only to hosts that its policy allows (R6.1-3). */
 export function candidatesFor(
   node: Node,
   peerHosts: PeerHosts,
@@ -34,7 +34,7 @@ export function candidatesFor(
   return ranked.filter((place) => mayHold(rule, place) && mayLead(rule, place));
 }
 
-/** Why there is nobody to ask. Who is silent, or has not been heard yet, may well be there in a moment. */
+/** Explains why there is no candidate. The error is retryable if a suitable host may still respond. */
 export function explainNobody(
   node: Node,
   peerHosts: PeerHosts,
@@ -62,5 +62,5 @@ export function explainNobody(
   return fault(NO_ELIGIBLE_NODE, `${of} that is verified ${rule.isSealed ? 'can seal it' : 'stays'}`);
 }
 
-/** Why nobody can tell yet whether there is a place for a pod. */
+/** Error detail while some pod hosts have not reported their region. */
 export const UNHEARD = 'not every pod host of this cluster has said yet where it lies';

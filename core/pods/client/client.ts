@@ -34,15 +34,15 @@ import { askToOpen, askToSeal, isToSeal, nextVersion, withOpened } from './encry
 import { isStray, joinFound } from '../replication/strays.ts';
 import { findWriterFault } from '../operations/write-checks.ts';
 
-/** After all hosts have refused, until they are asked again. */
+/** Retry delay after every host has rejected the request. */
 const ROUND_US = 500_000;
 
-/** The host's deadline is this much earlier, so that its answer still arrives in time. */
+/** The host's deadline is this much earlier than the client's, so that its reply arrives in time. */
 const WAY_BACK_US = 300_000;
 
 const NO_ANSWER = 'no answer in time';
 
-/** An owner, or somebody who reads with an owner's consent, comes to the gateway. */
+/** Handles a pod request at a gateway, from the owner or a consented reader. */
 export function onPodRequest(node: Node, client: PodClient, now: Now, out: Outbox, envelope: Envelope): void {
   const { origin, originBoot, n, kind, attempt } = envelope;
   const known = client.pending.get(origin, originBoot, n);
@@ -50,7 +50,7 @@ export function onPodRequest(node: Node, client: PodClient, now: Now, out: Outbo
     known.attempt = attempt;
     return;
   }
-  // A node that leaves still reads what its own jobs need.
+  // A departing node still reads pods for its own jobs.
   const isLeaving = isDeparting(node) && envelope.from !== node.self;
   if (isLeaving || client.pending.size >= node.config.parameters.maxPodRequests) {
     const code = isLeaving ? NOT_READY : OVERLOADED;
@@ -97,7 +97,7 @@ export function onPodRequest(node: Node, client: PodClient, now: Now, out: Outbo
   askNext(node, client, request, now, out);
 }
 
-/** Adds to the request what the gateway knows: its region, and which pod hosts there are. */
+/** Adds the gateway's region to a read, and its known pod hosts to a deletion. */
 function bodyFor({ config, pods }: Node, client: PodClient, kind: number, body: unknown): unknown {
   if (kind === kinds.POD_READ) return { ...(body as PodRead), region: config.manifest.region };
   if (kind === kinds.POD_DELETE)
@@ -106,8 +106,8 @@ function bodyFor({ config, pods }: Node, client: PodClient, kind: number, body: 
 }
 
 /**
- * Finds what every host would refuse, so that the request is refused at once and shown to nobody. It may have been held on its way, and a
- * gateway that is a pod host, too, may know that its policy holds no more.
+ * Rejects a request that every host would reject, so that its data is sent nowhere. The request may have been delayed,
+ * and a gateway that is also a pod host may know that its policy is obsolete.
  */
 function findFault(node: Node, now: Now, { kind, body, origin }: Envelope): Fault | null {
   if (kind === kinds.POD_RULE) {
@@ -132,23 +132,23 @@ function podOf(node: Node, kind: number, body: unknown): string {
   return podIdOf(node.pure, owner, number);
 }
 
-/** Takes it to the next host; when all have had it, after a while to the first again, until its time is over. */
+/** Sends the request to the next host. After all hosts, it waits and starts again, until the deadline. */
 function askNext(node: Node, client: PodClient, request: PendingRequest, now: Now, out: Outbox): void {
   const body = client.bodies.byKey.get(request.key);
   const places = candidatesFor(node, client.peerHosts, now, request, body);
   const next = places.find(({ peer }) => !request.tried.includes(peer));
-  // What could not be opened is given up.
+  // Discard a result that could not be decrypted.
   if (request.stage === OPENING) client.found.byKey.delete(request.key);
   request.stage = AT_HOST;
   request.asking = 0;
-  // Only stray copies were found: give those.
+  // Only stray replicas were found, so return those.
   if (next === undefined && client.found.byKey.has(request.key)) {
     request.opened = [];
     openNext(node, client, request, now, out);
     return;
   }
   if (next === undefined || client.agreement === '') {
-    // The reason that is given if the time runs out.
+    // Record the error to return at the deadline.
     if (places.length === 0) explain(request, explainNobody(node, client.peerHosts, now, request.kind, body));
     // If no host will have room before the deadline, refuse now.
     if (request.retryAfterUs > request.dueUs - now.monoUs) request.dueUs = now.monoUs;
@@ -180,7 +180,7 @@ function askNext(node: Node, client: PodClient, request: PendingRequest, now: No
   }
 }
 
-/** Says something to the host that has the request, and waits for it for a while. */
+/** Sends a message to the request's current host and starts the timeout. */
 function say(
   node: Node,
   client: PodClient,
@@ -192,14 +192,14 @@ function say(
 ): void {
   const timeLeftUs = Math.max(1, request.dueUs - now.monoUs - WAY_BACK_US);
   request.tries++;
-  // A host that waits for other hosts is as silent as one that is gone. Asking another one the same does no harm.
+  // A host that waits for other hosts also times out. Retrying the request at another host is safe.
   const silentAtUs = Math.min(request.dueUs, now.monoUs + node.config.parameters.podSilenceUs);
   client.pending.deadlines.set(request.key, silentAtUs);
   const { asked, origin, originBoot, n, tries } = request;
   out.send(kind, node.self, asked, origin, originBoot, n, tries, { ...body, timeLeftUs });
 }
 
-/** A pod host answers. False if no request waits for it. */
+/** Handles a pod host's reply. Returns false if no request is waiting for it. */
 export function onPodAnswer(
   node: Node,
   client: PodClient,
@@ -236,13 +236,13 @@ export function onPodAnswer(
   const { code } = body as kinds.Refused;
   if (code === UNKNOWN_OUTCOME) request.isDoubtful = true;
   if (!isRetryable(code) || code === UNKNOWN_OUTCOME || code === DEADLINE_EXCEEDED) {
-    // A host that was asked before this one, and was silent, may have done what this one refuses.
+    // An earlier host that timed out may have applied the write.
     const isDone = request.isDoubtful && request.kind === kinds.POD_WRITE;
     const said = { ...(body as kinds.Refused), code: isDone ? UNKNOWN_OUTCOME : code };
     finish(node, client, request, out, kind, said);
     return true;
   }
-  // The first host said why it does not take the request now. That this one refers to it adds nothing.
+  // Keep the earlier host's error. This host's refusal only says that it is not responsible.
   const isExplained =
     request.tried.length > 1 &&
     (request.code === OVERLOADED || request.code === NOT_READY) &&
@@ -256,7 +256,7 @@ function explain(request: PendingRequest, { code, detail, retryAfterUs = 0 }: Fa
   Object.assign(request, { code, detail, retryAfterUs });
 }
 
-/** Has the next of the contents that were found opened, or gives them out. */
+/** Decrypts the next version, or replies once all are decrypted. */
 function openNext(node: Node, client: PodClient, request: PendingRequest, now: Now, out: Outbox): void {
   const found = client.found.byKey.get(request.key) as PodFound;
   let version = nextVersion(found, request.opened);
@@ -271,7 +271,7 @@ function openNext(node: Node, client: PodClient, request: PendingRequest, now: N
   if (request.asking === 0) passOver(node, client, request, now, out, 'there is no key to what a host gave');
 }
 
-/** What a host gave was of no use: another is asked. */
+/** Skips a host whose reply was unusable, and tries the next. */
 function passOver(
   node: Node,
   client: PodClient,
@@ -284,7 +284,7 @@ function passOver(
   askNext(node, client, request, now, out);
 }
 
-/** What KEYS answers: how keys are wrapped for this gateway, and what it has sealed or opened. */
+/** Handles a reply from the KEYS device: this gateway's wrapping key, or encrypted or decrypted content. */
 export function onPodClientKeys(
   node: Node,
   client: PodClient,
@@ -297,7 +297,7 @@ export function onPodClientKeys(
     wakeWaiting(client, now);
     return;
   }
-  // 0: it was asked nothing.
+  // 0 would match every request that has no pending KEYS call.
   if (n === 0 || (kind !== kinds.SEALED && kind !== kinds.OPENED)) return;
   const request = client.pending.entries().find(({ asking }) => asking === n);
   if (request === undefined) return;
@@ -323,13 +323,13 @@ export function onPodClientLeased(node: Node, client: PodClient, now: Now, envel
   return true;
 }
 
-/** Who waits for somebody to turn to need not wait for the next round. */
+/** Retries at once the requests that are waiting for a usable host. */
 function wakeWaiting({ pending }: PodClient, now: Now): void {
   for (const { key, asked } of pending.entries())
     if (asked === NOBODY) pending.deadlines.set(key, now.monoUs);
 }
 
-/** Nobody listens where a pod host was: what it was asked goes to the next at once, as it would after a silence. */
+/** Handles a failed connection to a pod host by timing out its requests immediately. */
 export function onPodHostUnreached({ pending }: PodClient, now: Now, host: Peer): void {
   for (const { key, asked, stage } of pending.entries())
     if (asked === host && stage <= KEYING) pending.deadlines.set(key, now.monoUs);
@@ -354,7 +354,7 @@ export function onPodClientAlarm(node: Node, client: PodClient, now: Now, out: O
   const { pending } = client;
   for (let due = pending.firstDue(now.monoUs); due !== undefined; due = pending.firstDue(now.monoUs)) {
     if (now.monoUs < due.dueUs) {
-      // Silence: whoever has it may have done it.
+      // Timeout: the host may have applied the request.
       if (mayBeDone(due)) due.isDoubtful = true;
       askNext(node, client, due, now, out);
       continue;
@@ -369,7 +369,7 @@ export function onPodClientAlarm(node: Node, client: PodClient, now: Now, out: O
   if (now.monoUs >= nextPodClientUs(client)) renew(node, client, now, out);
 }
 
-/** Whether a host has it, and may have done what is asked. */
+/** Returns true if a host has been sent the request and may have changed the pod. */
 function mayBeDone({ asked, kind, stage }: PendingRequest): boolean {
   return asked !== NOBODY && kind !== kinds.POD_READ && stage === AT_HOST;
 }
@@ -379,7 +379,7 @@ function renew(node: Node, client: PodClient, now: Now, out: Outbox): void {
   renewLeases(node, client.peerHosts, now, out, false);
 }
 
-/** Only while requests are open: an idle gateway sends pod hosts nothing. */
+/** An idle gateway sets no timer and sends nothing to pod hosts. */
 export function nextPodClientUs({ pending, nextRenewUs }: PodClient): number {
   return pending.size === 0 ? NEVER_US : Math.min(pending.deadlines.nextUs, nextRenewUs);
 }

@@ -9,19 +9,19 @@ import type { PodFound, PodKeyGiven, PodWrite } from '../../schema/pod-records.t
 import type { Version } from '../../schema/pod-version.ts';
 
 /**
- * What a gateway does with contents of pods that are to be sealed (R6.1-4): it has what an owner writes sealed before any host sees
- * it, and what its user reads opened when no host sees it any more; so does a node with what it is to give its models. It holds no key:
- * each comes wrapped for its own KEYS, and goes.
+ * Encryption at the gateway (R6.1-4). Writes are encrypted before they reach a pod host, and reads are decrypted after
+ * they leave it. Compute nodes decrypt model input in the same way. Neither stores a key: each key arrives wrapped for
+ * the node's KEYS device.
  */
 
-/** Whether a request brings a content that no host may see as it is. */
+/** Returns true if a write has plaintext that its policy requires to be encrypted. */
 export function isToSeal(kind: number, body: unknown): boolean {
   if (kind !== POD_WRITE) return false;
   const { policy, content } = body as PodWrite;
   return policy.terms.policy.encryptionRequired && content.keyId === 0;
 }
 
-/** Whose request it is, and so what its content is bound to. */
+/** The pod and request that a ciphertext is bound to. */
 interface RequestOfPod {
   readonly pod: string;
   readonly origin: number;
@@ -29,7 +29,7 @@ interface RequestOfPod {
   readonly n: number;
 }
 
-/** Has a content sealed with the key that a host has given. Returns the number of the question. */
+/** Starts encrypting content with the key from a host. Returns the KEYS request id. */
 export function askToSeal(
   node: Node,
   out: Outbox,
@@ -42,13 +42,13 @@ export function askToSeal(
   return askKeys(node, out, SEAL, { pod, keyId, wrapped, content, bound });
 }
 
-/** The next version of what was found; null if all have been looked at. */
+/** Returns the next version to decrypt, or null if all are done. */
 export function nextVersion({ copy }: PodFound, opened: readonly Ref[]): Version | null {
   const version = copy.versions[opened.length] as Version | undefined;
   return version ?? null;
 }
 
-/** Has a content opened with its key. Returns the number of the question, or 0 if there is no key to it. */
+/** Starts decrypting a version. Returns the KEYS request id, or 0 if the key is missing. */
 export function askToOpen(
   node: Node,
   out: Outbox,
@@ -63,7 +63,7 @@ export function askToOpen(
   return askKeys(node, out, OPEN, { pod, keyId, wrapped: key.wrapped, content, bound });
 }
 
-/** What the user is shown: everything as it was written, and no keys. */
+/** Returns the reply for the user, with plaintext contents and no keys. */
 export function withOpened({ policy, copy, leftUs }: PodFound, opened: readonly Ref[]): PodFound {
   const versions = copy.versions.map((version, i) => ({ ...version, content: opened[i] }));
   return { policy, copy: { ...copy, versions }, keys: [], leftUs };

@@ -8,13 +8,13 @@ import { peerHostsShape } from '../state.ts';
 import { podId } from '../../schema/pod-terms.ts';
 import { MAX_VERSIONS } from '../../schema/pod-version.ts';
 
-/** How far a request has come: a host has it; a host is asked for a key; KEYS seals with it; KEYS opens what was found. */
+/** Request stages: sent to a host, fetching a key, encrypting, decrypting. */
 export const AT_HOST = 0;
 export const KEYING = 1;
 export const SEALING = 2;
 export const OPENING = 3;
 
-/** A request about a pod that a gateway has taken to a pod host, or is about to. */
+/** A pod request in progress at a gateway. */
 const pendingRequestShape = record({
   key: integer,
   origin: peer,
@@ -23,44 +23,44 @@ const pendingRequestShape = record({
   attempt: integer,
   kind: integer,
   pod: podId,
-  /** Who has it now, or NOBODY; and who has had it in this round. */
+  /** The current host, or NOBODY. `tried` lists the hosts tried in this round. */
   asked: peer,
   tried: list(peer, MAX_KNOWN_HOSTS),
   tries: integer,
-  /** Whether a host that was silent may have done it. */
+  /** True if a host may have applied the request without confirming it. */
   isDoubtful: flag,
   dueUs: integer,
   stage: upTo(OPENING),
-  /** The question to KEYS under way, and what has been opened, in the order of versions. */
+  /** Id of the pending KEYS request. `opened` holds the decrypted contents in version order. */
   asking: integer,
   opened: list(ref, MAX_VERSIONS),
-  /** Why it was last refused; or that nobody has said anything yet. */
+  /** The last error, or the timeout error if no host has replied. */
   code: upTo(ERROR_CODES.length - 1),
   detail: text(MAX_DETAIL),
   retryAfterUs: integer,
 });
 export type PendingRequest = Of<typeof pendingRequestShape>;
 
-/** A gateway's client for pods: it takes the requests of owners to pod hosts. Null until somebody asks for a pod. */
+/** The gateway's pod client, which forwards requests to pod hosts. It is created on first use. */
 export const podClientShape = record({
   peerHosts: peerHostsShape,
   pending: own(() => new RequestTable(pendingRequestShape)),
-  /** What was asked, by key: a body. */
+  /** Request bodies, by request key. */
   bodies: own(() => new Bodies()),
-  /** What was found and is being opened, or is a stray copy that waits for the next. */
+  /** Results being decrypted, and stray replicas waiting to be merged with the next host's reply. */
   found: own(() => new Bodies()),
-  /** What keys are wrapped with for this gateway; '': KEYS has not said so yet. */
+  /** The public key that hosts use to wrap pod keys for this gateway. '' until KEYS reports it. */
   agreement: agreementKey,
   isAgreeing: flag,
   nextRenewUs: integer,
-  /** Every pod host that this gateway has ever known, on disk; the STORE of it that is under way, 0: none, and how many it names. */
+  /** Every pod host ever seen. `circleStoring` is the pending write's id or 0, and `circleFlying` its host count. */
   circle: list(peer, MAX_KNOWN_HOSTS),
   circleStoring: integer,
   circleFlying: integer,
 });
 export type PodClient = Of<typeof podClientShape>;
 
-/** Bodies of requests, by key. They never change and are shared with their senders. */
+/** Immutable request bodies, shared with their senders. */
 class Bodies {
   readonly byKey = new Map<number, unknown>();
 
@@ -71,7 +71,7 @@ class Bodies {
   }
 
   fold(): void {
-    // Not folded: the requests that they belong to are.
+    // Bodies are left out of the digest, which covers their requests instead.
   }
 }
 

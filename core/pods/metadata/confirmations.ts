@@ -30,7 +30,7 @@ import {
 } from '../state.ts';
 import { end, awaitsCopy } from '../operations/operations.ts';
 
-/** Tells every pod host that has not confirmed it what the owner has said. */
+/** Sends a pod's metadata to every host that has not confirmed it. */
 export function spreadMetadata(
   node: Node,
   pods: PodHost,
@@ -45,7 +45,7 @@ export function spreadMetadata(
   }
 }
 
-/** Whom the owner still waits for. */
+/** Returns the hosts that have not confirmed a deletion. */
 export function missingOf(pods: PodHost, entry: PodEntry, self: Peer): Peer[] {
   const isDone = isClean(pods, entry) && entry.storedLawSeq === entry.lawSeq;
   return awaitedFor(pods, entry).filter((peer) =>
@@ -54,8 +54,9 @@ export function missingOf(pods: PodHost, entry: PodEntry, self: Peer): Peer[] {
 }
 
 /**
- * A policy is in force when most pod hosts have it on disk, and all have, or the leases of the others have run out. A deletion is
- * certified when all that there ever were have confirmed, and not before (R6.2-2).
+ * Completes a metadata operation if possible. A policy or consent update is in force once a majority has stored it, and
+ * the other hosts have too or their leases have expired. A deletion is certified only when every pod host that has ever
+ * existed has confirmed it (R6.2-2).
  */
 export function finishMetadata(
   node: Node,
@@ -66,10 +67,10 @@ export function finishMetadata(
   out: Outbox,
 ): void {
   if (entry.storedLawSeq < entry.lawSeq && entry.storing !== 0) return;
-  // All may know it; but what was given out before they did may still be used for a moment.
+  // Data served before the update may still be in use for a short time.
   const isInUse = now.monoUs < Math.max(operation.inUseUntilUs, entry.inUseUntilUs);
   if (operation.what === DELETING) {
-    // Where so many were there that others may have found no room on a list, nobody knows of all.
+    // A full list may have omitted hosts, so the deletion cannot be certified.
     if (awaitedFor(pods, entry).length >= MAX_KNOWN_HOSTS) return;
     if (isInUse || operation.signing !== 0 || missingOf(pods, entry, node.self).length > 0) return;
     operation.atWallUs = now.wallUs;
@@ -84,7 +85,7 @@ export function finishMetadata(
   const haveAll = pods.circle.every((peer) => heard.includes(peer));
   if (!haveAll && now.monoUs < operation.majorityUs + graceOf(node)) return;
   if (isInUse) return;
-  // What is answered names all that was said before, by whichever device: only with a lease does this host surely know it.
+  // The reply includes all earlier consent updates, and only a lease guarantees that this host has them.
   if (operation.what === CONSENTING && !hasLease(node, pods, now)) return;
   if (operation.what === CONSENTING)
     end(node, pods, operation, out, POD_CONSENTED, consentedFor(node, entry, operation.origin));
@@ -99,7 +100,7 @@ export function finishMetadata(
   }
 }
 
-/** The certificate is signed. False if it is none of these. */
+/** Replies with a signed deletion certificate. Returns false if no operation is waiting for it. */
 export function onCertificateSigned(
   node: Node,
   pods: PodHost,
@@ -117,7 +118,7 @@ export function onCertificateSigned(
   return true;
 }
 
-/** Another host has metadata on disk, and no copy of what is deleted. */
+/** Handles another host's confirmation that it stored the metadata and, for a deletion, erased the pod. */
 export function hearConfirmation(
   node: Node,
   pods: PodHost,
@@ -150,7 +151,7 @@ export function hearConfirmation(
   }
 }
 
-/** What this host can confirm of a pod, and up to which of the asker's words. */
+/** Builds this host's confirmation. `seq` echoes the sender's metadata sequence number. */
 export function confirmationOf(pods: PodHost, entry: PodEntry, seq: number, now: Now) {
   return {
     pod: entry.pod,

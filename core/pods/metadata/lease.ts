@@ -16,9 +16,12 @@ import { MAX_KNOWN_HOSTS, MAX_METADATA_TOLD, type Lease, type Leased } from '../
 import { createOther, type PeerHost, type PeerHosts, type PodHost } from '../state.ts';
 
 /**
- * Leases on policies (R6.1-3). A host may export what its owner does not ask for just now only while a majority of the pod hosts
- * have told it all metadata that they know, within the last `podLeaseUs`: metadata that a majority has on disk is known to every
- * holder of a lease that begins later. It counts from when it asked; who waits for old leases to run out waits a thousandth longer.
+ * Returns true if this host holds a policy lease (R6.1-3).
+ *
+ * A host needs a lease to send pod data anywhere unless the owner is waiting for it. It holds one while a majority of
+ * pod hosts have sent it all their metadata within the last `podLeaseUs`. Majorities overlap, so the host knows all
+ * metadata that a majority stored before the lease began. The lease is timed from the request, not the reply, so
+ * network delay can only shorten it.
  */
 export function hasLease(node: Node, pods: PodHost, now: Now): boolean {
   const { podLeaseUs } = node.config.parameters;
@@ -29,7 +32,7 @@ export function hasLease(node: Node, pods: PodHost, now: Now): boolean {
   return isMajority(node, pods, granters);
 }
 
-/** How long a lease still holds if nobody grants another, µs; 0: there is none. */
+/** Returns the time left on the lease in µs, or 0 if the host has none. */
 export function leaseLeftUs(node: Node, pods: PodHost, now: Now): number {
   const { podLeaseUs } = node.config.parameters;
   const leftOf = (peer: Peer): number => {
@@ -45,7 +48,7 @@ export function leaseLeftUs(node: Node, pods: PodHost, now: Now): number {
   return longestUs;
 }
 
-/** Whether these are most of the pod hosts; of an even number half are enough if the first of all by rank is among them. */
+/** Returns true for a majority of the known pod hosts. Exactly half suffices if it includes the lowest-ranked host. */
 export function isMajority(node: Node, { circle }: PodHost, peers: readonly Peer[]): boolean {
   const counted = circle.filter((peer) => peers.includes(peer)).length;
   if (counted * 2 !== circle.length) return counted * 2 > circle.length;
@@ -53,13 +56,13 @@ export function isMajority(node: Node, { circle }: PodHost, peers: readonly Peer
   return peers.includes(first);
 }
 
-/** What was asked for before a node has started is refused everywhere when it has been up for so long. */
+/** After this uptime, every request sent before the node started has expired. */
 const OLD_REQUESTS_US = MAX_DEADLINE_US + WALL_SKEW_BOUND_US;
 
 /**
- * When a host that has started takes requests. One without a past may have lost its disk, and with it what says that pods are deleted: a
- * write or a copy that was held on its way would bring them back. So it waits until others have told it all metadata, or until nothing
- * can be on its way any more.
+ * Sets when a started host accepts requests. A host without stored history may have lost its tombstones, so a delayed
+ * write or replica could resurrect a deleted pod. Such a host waits until it has received all metadata, or until every
+ * delayed message has expired.
  */
 export function startTaking(node: Node, pods: PodHost, now: Now): void {
   const hasPast = node.manifestVersion > 1 && pods.seenWallUs > 0;
@@ -70,47 +73,47 @@ export function startTaking(node: Node, pods: PodHost, now: Now): void {
   pods.readyUs = now.monoUs + node.config.parameters.podWarmUs + (hasPast ? 0 : OLD_REQUESTS_US);
 }
 
-/** Whether this host has no past, and nobody has told it all metadata yet. */
+/** Returns true if this host started without history and has not yet received all metadata. */
 export function lacksMetadata(node: Node, { readyUs }: PodHost, now: Now): boolean {
   return readyUs - now.monoUs > node.config.parameters.podWarmUs;
 }
 
-/** There has been a pod host that this one does not know: without a past, it is not to take itself for the first. */
+/** Records an unavailable pod host, so that a host without history does not assume that it is the first. */
 export function missHost({ circle, absent }: PodHost, peer: Peer): void {
   if (!circle.includes(peer) && !absent.includes(peer) && absent.length < MAX_KNOWN_HOSTS) absent.push(peer);
 }
 
-/** A host without a past has been told all metadata: by a majority, or by everybody who could tell it any. */
+/** Ends the startup wait once a majority, or every possible source, has sent its metadata. */
 function noteMetadata(node: Node, pods: PodHost, now: Now): void {
   if (!lacksMetadata(node, pods, now)) return;
   const { circle, peerHosts, unheard, absent } = pods;
   const haveAllTold =
     unheard.length === 0 &&
     [...circle, ...absent].every((peer) => peer === node.self || peerHosts.get(peer)?.hasTold === true);
-  // Its own vote counts only once some host that knows the metadata has answered.
+  // This host counts itself towards the majority only after a host with complete metadata has answered.
   const isTaught = [...peerHosts.values()].some(({ grantedUs }) => grantedUs >= 0);
   if (!haveAllTold && !(isTaught && hasLease(node, pods, now))) return;
   pods.readyUs -= OLD_REQUESTS_US;
-  // From now on it has a past, which its disk is to know.
+  // Force a write of the host record, which marks this host as having history.
   pods.seenWallUs = 0;
 }
 
 /**
- * Whether this host may take in what others bring of a pod, as far as metadata goes: it must be sure to know it.
- * @param isAsked whether the pod's owner waits for it
+ * Returns true if this host's metadata is current enough to accept a replica or key.
+ * @param isAsked true if the pod's owner is waiting for the transfer
  */
 export function mayTakeIn(node: Node, pods: PodHost, now: Now, isAsked: boolean): boolean {
   if (pods.isQuarantined) return false;
   return !lacksMetadata(node, pods, now) && (isAsked || hasLease(node, pods, now));
 }
 
-/** How long after metadata is known to a majority the last lease without it has run out. */
+/** Returns how long to wait for all earlier leases to expire. It adds 0.1 % for clock drift. */
 export function graceOf(node: Node): number {
   const { podLeaseUs } = node.config.parameters;
   return podLeaseUs + Math.ceil(podLeaseUs / 1_000);
 }
 
-/** Asks all pod hosts that are there how they are, and for metadata and a lease. */
+/** Asks every live pod host for its status and, with `wantsLaws`, for its metadata and a lease. */
 export function renewLeases(
   node: Node,
   peerHosts: PeerHosts,
@@ -163,11 +166,11 @@ function peerHostOf(peerHosts: PeerHosts, peer: Peer): PeerHost {
   return peerHost;
 }
 
-/** Says how this host is, and which metadata has changed since the asker last heard. */
+/** Replies to a lease request with this host's status and the metadata that changed since the last request. */
 export function onLease(node: Node, pods: PodHost, now: Now, out: Outbox, envelope: Envelope): void {
   const { boot, seen, wantsLaws } = envelope.body as Lease;
   const from = boot === node.bootCount ? seen : 0;
-  // Most hosts that ask are up to date.
+  // Skip the scan in the common case that the caller is up to date.
   const news =
     wantsLaws && from < pods.lawSeq && isPeerHost(node, envelope.from)
       ? [...pods.entries.values()]
@@ -181,7 +184,7 @@ export function onLease(node: Node, pods: PodHost, now: Now, out: Outbox, envelo
   const body: Leased = {
     boot: node.bootCount,
     seen: isAll ? pods.lawSeq : told[told.length - 1].lawSeq,
-    // A host that may have lost metadata cannot say that there is no more of it.
+    // A host that may have lost metadata must not claim that its reply is complete.
     isComplete: isAll && !lacksMetadata(node, pods, now),
     laws: told.map(({ law }) => law),
     region: node.config.manifest.region,
@@ -195,7 +198,7 @@ export function onLease(node: Node, pods: PodHost, now: Now, out: Outbox, envelo
   reply(node, out, envelope, LEASED, body);
 }
 
-/** A gateway hears how a pod host is. */
+/** Records a pod host's status from its lease reply. Returns null if the reply is stale. */
 export function hearPeerHost(
   node: Node,
   peerHosts: PeerHosts,
@@ -203,7 +206,7 @@ export function hearPeerHost(
   envelope: Envelope,
 ): PeerHost | null {
   const peerHost = peerHosts.get(envelope.from);
-  // Numbers begin anew with each boot: the answer may be to what this node asked before it crashed, and knew then.
+  // Request numbers restart at each boot, so the reply could be to a request from before a crash.
   const isAwaited = peerHost?.askedN === envelope.n && envelope.originBoot === node.bootCount;
   if (peerHost === undefined || !isAwaited) return null;
   const { boot, region, trust, attestations, agreement, isLeaving, isQuarantined } = envelope.body as Leased;
@@ -211,7 +214,7 @@ export function hearPeerHost(
   peerHost.heardUs = now.monoUs;
   peerHost.region = region;
   peerHost.trust = trust;
-  // It names them to who has not heard this boot of it yet: they are checked once.
+  // A host sends its attestations only until the caller knows its boot, so they are verified once per boot.
   if (boot !== peerHost.boot) peerHost.attestations = keepValid(node, { id: envelope.from }, attestations);
   peerHost.agreement = agreement;
   peerHost.isLeaving = isLeaving;
@@ -219,10 +222,10 @@ export function hearPeerHost(
   return peerHost;
 }
 
-/** A host that has restarted may have lost its copies, or have erased ones back from a backup: ask it again. */
+/** Discards a restarted host's confirmations. It may have lost replicas, or restored erased ones from a backup. */
 function doubt({ entries, works }: PodHost, peer: Peer): void {
   for (const entry of entries.values()) {
-    // One that starts again and again, and never takes the copy, is not to keep its place by that.
+    // Keep the idle time, so that a host that restarts repeatedly without storing the replica is still replaced.
     const idleUs = entry.others.get(peer)?.idleUs ?? 0;
     if (idleUs > 0) entry.others.set(peer, { ...createOther(), idleUs });
     else entry.others.delete(peer);
@@ -236,7 +239,7 @@ function doubt({ entries, works }: PodHost, peer: Peer): void {
   }
 }
 
-/** A host is told metadata; when it has been told all, it has what that other one can give of a lease. */
+/** Merges the metadata in a lease reply. A complete reply counts towards this host's lease. */
 export function onLeased(node: Node, pods: PodHost, now: Now, out: Outbox, envelope: Envelope): void {
   const peerHost = hearPeerHost(node, pods.peerHosts, now, envelope);
   if (peerHost === null) {
@@ -248,7 +251,7 @@ export function onLeased(node: Node, pods: PodHost, now: Now, out: Outbox, envel
   if (peerHost.boot !== boot) doubt(pods, envelope.from);
   let isAllTaken = true;
   for (const law of laws) if (learnMetadata(node, pods, now, out, law) === null) isAllTaken = false;
-  // Metadata that does not hold is its teller's fault; one for which there is no room leaves this host without a lease.
+  // Invalid metadata, or metadata that does not fit, means that this reply grants no lease.
   if (!isAllTaken) return;
   peerHost.boot = boot;
   peerHost.seen = seen;
@@ -258,7 +261,7 @@ export function onLeased(node: Node, pods: PodHost, now: Now, out: Outbox, envel
   noteMetadata(node, pods, now);
 }
 
-/** Takes in who else is a pod host, before anything is said to it that it might keep. */
+/** Adds pod hosts to the known list. This must happen before they are sent anything that they might store. */
 export function meetHosts(node: Node, pods: PodHost, peers: readonly Peer[]): void {
   for (const peer of peers) {
     if (pods.circle.includes(peer) || pods.circle.length >= MAX_KNOWN_HOSTS) continue;
@@ -268,14 +271,13 @@ export function meetHosts(node: Node, pods: PodHost, peers: readonly Peer[]): vo
   pods.circle.sort((left, right) => node.pure.rank(left) - node.pure.rank(right));
 }
 
-/** Whether a peer is a pod host of this cluster, and has not left it. */
 export function isPeerHost(node: Node, peer: Peer): boolean {
   return hasMemberType(node, peer, 'pod-host') && memberStateOf(node, peer) !== LEFT;
 }
 
 export function onRenewAlarm(node: Node, pods: PodHost, now: Now, out: Outbox): void {
   if (now.monoUs < pods.nextRenewUs) return;
-  // Who is dead has what it has on its disk, and is to be known to who has come since.
+  // Include dead hosts: their disks still hold pods, so newer hosts must know of them.
   meetHosts(node, pods, membersOf(node, 'pod-host'));
   const isTold = node.config.detector === 'heartbeat';
   pods.unheard = pods.unheard.filter((peer) => !isTold && memberStateOf(node, peer) === null);

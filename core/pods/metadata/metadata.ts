@@ -26,8 +26,8 @@ import {
 import { send } from '../../base/send.ts';
 
 /**
- * Takes in what an owner has said of a pod, whoever brings it: the highest version of the policy holds, and a deletion beats
- * all. It is honoured at once and on disk a moment later. Null if it does not hold, or there is no room for it.
+ * Merges signed metadata from any source. It applies immediately and is stored asynchronously. Returns null if it is
+ * invalid or there is no room for the pod.
  */
 export function learnMetadata(
   node: Node,
@@ -55,7 +55,7 @@ export function learnMetadata(
   return known;
 }
 
-/** A join: deletion first, then the higher version; of two under one version, which no honest owner signs, either, but the same everywhere. */
+/** CRDT merge of metadata. A deletion wins, then the higher policy version, then the lower signature. */
 export function joinMetadata(pure: Pick<Pure, 'rank'>, left: PodMetadata, right: PodMetadata): PodMetadata {
   const { pod } = left;
   if (left.deletion !== null || right.deletion !== null)
@@ -73,7 +73,7 @@ function isNews(node: Node, told: PodMetadata, known: PodMetadata): boolean {
   return joinMetadata(node.pure, known, told) !== known && known.deletion === null;
 }
 
-/** Removes what has expired, also from what others tell. Otherwise hosts would tell it to one another for ever. */
+/** Removes expired consent entries. Incoming metadata is pruned too, or hosts would exchange them forever. */
 function pruneMetadata(law: PodMetadata, now: Now): PodMetadata {
   const book = pruneLog(law.book, now.wallUs) as PodMetadata['book'];
   return book === law.book ? law : { ...law, book };
@@ -101,7 +101,7 @@ function isSigned(
   );
 }
 
-/** Whether a pod is no more: deleted by its owner, or by the end of its retention (R6.1-5). */
+/** Returns true if the owner deleted the pod or its retention has ended (R6.1-5). */
 export function isOver({ law }: Pick<PodEntry, 'law'>, now: Now): boolean {
   if (law.policy === null) return law.deletion !== null;
   const { policy, sinceWallUs } = law.policy.terms;
@@ -114,14 +114,14 @@ export function goneFault({ pods }: Node, entry: PodEntry, now: Now): Fault {
   return isOver(entry, confirmedTime(pods!, now)) ? GONE : CLOCK_UNCONFIRMED;
 }
 
-/** Which version of the policy is known; 0 when there is none any more. */
+/** Returns the policy version, or 0 if there is no policy. */
 export function versionOf({ policy }: PodMetadata): number {
   return policy?.terms.version ?? 0;
 }
 
 /**
- * A pod goes from this host, in an order that no crash turns around: what says so is on disk, then its keys are destroyed, and
- * with them whatever is left of it anywhere, then the copy is erased (R6.2-2). Who calls it stores what has changed.
+ * Removes a pod from this host in a crash-safe order (R6.2-2): store the metadata, destroy the keys, which makes any
+ * leftover data unreadable, and then erase the replica. The caller must call `save`.
  */
 export function letGo(node: Node, pods: PodHost, entry: PodEntry, out: Outbox): void {
   if (pods.areKeysListed && entry.keys.length === 0 && entry.minting === 0) {
@@ -133,22 +133,22 @@ export function letGo(node: Node, pods: PodHost, entry: PodEntry, out: Outbox): 
   entry.destroying = send(node, out, DESTROY_KEYS, KEYS, { pod: entry.pod });
 }
 
-/** Whether nothing is left here of a pod that can be read, nor of a key. */
+/** Returns true if this host has neither a replica nor a key of the pod. */
 export function isClean(pods: PodHost, { copy, keys, minting, destroying }: PodEntry): boolean {
   return copy === null && pods.areKeysListed && keys.length === 0 && minting === 0 && destroying === 0;
 }
 
-/** Has the disk take what has changed of a pod; while it is writing, once more after it. Metadata and copy change together. */
+/** Writes a pod's metadata and replica together. If a write is in progress, another one follows it. */
 export function save(node: Node, entry: PodEntry, out: Outbox): void {
   entry.isChanged = entry.storing !== 0;
   if (entry.isChanged) return;
-  // What waited for the disk when its owner deleted the pod is not written any more.
+  // Drop data that was still waiting to be written when the pod was deleted.
   if (entry.law.deletion !== null && entry.wanted !== null) entry.wanted = entry.copy;
   const { pod, law, lawSeq, wanted, copy } = entry;
   const writes: DiskWrite[] = [];
   if (entry.storedLawSeq !== lawSeq)
     writes.push({ key: metadataKey(pod), record: recordOf({ podLaw: law }) });
-  // Erase a deleted pod even if its record is unreadable: something may be left on a rotten disk.
+  // Erase a deleted pod's record even if no replica was loaded, because a corrupt one may remain on disk.
   const isErased = wanted === null && law.deletion !== null && writes.length > 0;
   if (wanted !== copy || isErased)
     writes.push({
@@ -165,13 +165,13 @@ export function save(node: Node, entry: PodEntry, out: Outbox): void {
   node.pods!.index.noteStore(entry.storing, pod);
 }
 
-/** How a disk remembers what was counted of a pod; of one that is deleted nothing is remembered. */
+/** Returns the write that stores a pod's counters, or erases them if the pod is deleted. */
 export function pastOf({ pod, law, counted }: PodEntry): DiskWrite {
   const copy = { ...EMPTY_COPY, spent: counted };
   return { key: pastKey(pod), record: law.deletion === null ? recordOf({ pod: { pod, copy } }) : null };
 }
 
-/** What a STORE of a pod has brought: what waits for it and can be done now, or has been in vain. */
+/** Handles a completed write of a pod. Returns the tasks that were waiting for it, whether or not it succeeded. */
 export function onEntryStored(
   node: Node,
   pods: PodHost,
@@ -185,7 +185,7 @@ export function onEntryStored(
   const isDeleted = entry.law.deletion !== null;
   const tasks = entry.flying.splice(0);
   if (!isFine) {
-    // A copy that the disk rejects was not taken. Metadata applies all the same, and is written when there is room.
+    // A replica that could not be written is dropped. Metadata still applies, and its write is retried.
     entry.wanted = isDeleted && entry.keys.length === 0 ? null : entry.copy;
     entry.isChanged = false;
     return [...tasks, ...entry.queued.splice(0)];
@@ -204,7 +204,7 @@ export function onEntryStored(
   return tasks;
 }
 
-/** What waits for the next STORE of a pod; without anything to store it still goes by the disk, in its turn. */
+/** Queues a task to run after the pod's next write. Returns false if the queue is full. */
 export function queueTask(entry: PodEntry, task: Task): boolean {
   if (entry.queued.length >= MAX_QUEUED) return false;
   entry.queued.push(task);
@@ -213,7 +213,7 @@ export function queueTask(entry: PodEntry, task: Task): boolean {
 
 const MAX_QUEUED = 128;
 
-/** A task that tells another host. */
+/** Creates a task that replies to another host. */
 export function tellTask(what: number, to: Peer, boot: number, n: number, revision: number): Task {
   return { what, key: 0, to, boot, n, revision };
 }

@@ -10,15 +10,15 @@ import { createPodClient, type PodClient } from '../client/state.ts';
 import { KNOWN_HOSTS_KEY, MAX_KNOWN_HOSTS } from '../../schema/pod-records.ts';
 
 /**
- * Gateways bear witness of pod hosts (R6.2-2). A host that has come when others had gone, with pods on their disks, cannot know of them;
- * a gateway that was there does, and names them to whoever is to certify a deletion. One that is a pod host, too, knows them as such.
+ * Gateways remember every pod host (R6.2-2). A new host cannot know of hosts that left earlier with pods on their
+ * disks, so the gateway lists them in each deletion request. A gateway that is a pod host already has this list.
  */
 
 function isWitness({ config, pods }: Node): boolean {
   return hasType(config.manifest, 'gateway') && pods === null;
 }
 
-/** A pod host has become a live member. */
+/** Records a pod host that has become a live member. */
 export function witnessPodHost(node: Node, peer: Peer, out: Outbox): void {
   if (!isWitness(node)) return;
   const client = (node.podClient ??= createPodClient());
@@ -42,7 +42,7 @@ function storeWitness(node: Node, client: PodClient, out: Outbox): void {
   client.circleStoring = store(node, out, 'known-hosts', writes);
 }
 
-/** What the disk does not take it is given with the next host that comes. */
+/** A failed write is retried when the next host joins. */
 export function onWitnessStored(node: Node, _now: Now, out: Outbox, n: number, condition: number): void {
   const { podClient: client } = node;
   if (client === null || client.circleStoring !== n) return;

@@ -6,7 +6,6 @@ import { replyTo, type ReplyAddress } from '../../base/reply-address.ts';
 import type { Fault } from '../errors.ts';
 import { READING, WRITING, type PodHost, type Operation } from '../state.ts';
 
-/** Takes up what somebody asks. */
 export function createOperation(
   pods: PodHost,
   now: Now,
@@ -68,7 +67,7 @@ export function refuseOperation(
   end(node, pods, operation, out, REFUSED, { code, retryAfterUs, detail, struck: [] });
 }
 
-/** Whether it waits for a second holder to have the copy, and not for pod hosts to know the metadata. */
+/** Returns true if the operation waits for a second replica, and false if it waits for metadata confirmations. */
 export function awaitsCopy({ what }: Operation): boolean {
   return what === WRITING || what === READING;
 }

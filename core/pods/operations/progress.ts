@@ -30,7 +30,7 @@ import {
 import { end, addressOf, refuseOperation, awaitsCopy } from './operations.ts';
 import { spreadMetadata, missingOf, finishMetadata } from '../metadata/confirmations.ts';
 
-/** What was to be on disk first is there. */
+/** Continues an operation after its local write has completed. */
 export function proceedOperation(
   node: Node,
   pods: PodHost,
@@ -41,7 +41,7 @@ export function proceedOperation(
   const entry = pods.entries.get(operation.pod)!;
   if (awaitsCopy(operation)) {
     operation.revision = entry.revision;
-    // Its other holders are told of the version, or of the receipt.
+    // Replicate the new version or receipt.
     pushEntry(node, pods, entry, now, out);
   } else {
     spreadMetadata(node, pods, operation, entry, out);
@@ -50,7 +50,7 @@ export function proceedOperation(
   finishOperation(node, pods, operation, entry, now, out);
 }
 
-/** Answers whoever asked, if what the operation waits for is there. */
+/** Replies to the caller if the operation is complete. */
 function finishOperation(
   node: Node,
   pods: PodHost,
@@ -64,7 +64,7 @@ function finishOperation(
   finish(node, pods, operation, entry, now, out);
 }
 
-/** R6.1-6: a write is acknowledged when two durable holders have it, with the key to it, or the one that there is. */
+/** Acknowledges a write once two durable hosts have it and its key, or one if no other is available (R6.1-6). */
 function finishWrite(
   node: Node,
   pods: PodHost,
@@ -74,10 +74,10 @@ function finishWrite(
   out: Outbox,
 ): void {
   const rule = holdersRuleOf(entry);
-  // What its retention has ended meanwhile is safe nowhere.
+  // Do not acknowledge a write if the pod has expired in the meantime.
   if (rule === null || isOver(entry, now) || operation.version === null || operation.revision === 0) return;
   const { keyId } = operation.version.content;
-  // Another host may have taken it before, and sealed it with a key that is not here yet.
+  // Another host may have accepted the write first, with a key that has not arrived here yet.
   if (keyId !== 0 && !entry.keys.includes(keyId)) return;
   const others = secondPlaces(node, pods, entry, now, keyId);
   const isSafe = others.some(({ peer }) => {
@@ -94,24 +94,24 @@ function finishWrite(
   end(node, pods, operation, out, POD_WRITTEN, body);
 }
 
-/** The hosts whose copy counts as the second one of a write. `keyId` is 0 if the write is not sealed. */
+/** Returns the hosts that can hold a write's second replica. `keyId` is 0 for plaintext. */
 function secondPlaces(node: Node, pods: PodHost, entry: PodEntry, now: Now, keyId: number): Place[] {
   const rule = holdersRuleOf(entry)!;
   return eligiblePlaces(node, pods.peerHosts, now, entry.pod, rule).filter(
     (place) =>
       place.peer !== node.self &&
-      // A host that has left may have erased the copy that it confirmed.
+      // A host that has left may have erased the replica that it confirmed.
       memberStateOf(node, place.peer) !== LEFT &&
       mayBeSecond(rule, place, keyId !== 0),
   );
 }
 
-/** Whether no host is alive that could hold the second copy of a write. */
+/** Returns true if no live host can hold a write's second replica. */
 export function isAloneWith(node: Node, pods: PodHost, entry: PodEntry, now: Now, keyId: number): boolean {
   return !secondPlaces(node, pods, entry, now, keyId).some(({ peer }) => isAlive(node, peer));
 }
 
-/** R6.2-4: what others are given is given when two hosts have its receipt, or the one that there is. */
+/** Serves a non-owner's read once two hosts have its receipt, or one if no other is alive (R6.2-4). */
 function finishUse(
   node: Node,
   pods: PodHost,
@@ -124,7 +124,7 @@ function finishUse(
   const others = witnessesFor(node, pods, entry, now);
   const isSafe = others.some(({ peer }) => (entry.others.get(peer)?.revision ?? 0) >= operation.revision);
   if (!isSafe && others.some(({ peer }) => isAlive(node, peer))) return;
-  // Disks may have been slow: what was decided before is decided again.
+  // Authorise the read again, because consent may have changed during the writes.
   const read = operation.read as PodRead;
   const wrong = findUseFault(node, pods, now, read, operation, entry, true);
   if (wrong !== null) refuseOperation(node, pods, operation, out, wrong);
@@ -134,7 +134,7 @@ function finishUse(
   }
 }
 
-/** Another holder has said what it has of a pod: somebody may have waited for that. */
+/** Continues the operations that were waiting for another host's acknowledgement. */
 export function onKept(node: Node, pods: PodHost, entry: PodEntry, now: Now, out: Outbox): void {
   let isAwaited = false;
   for (const operation of pods.works.entries()) {
@@ -142,11 +142,11 @@ export function onKept(node: Node, pods: PodHost, entry: PodEntry, now: Now, out
     finishOperation(node, pods, operation, entry, now, out);
     isAwaited = true;
   }
-  // Tell that holder at once what has changed since it was last told.
+  // Send any newer changes immediately.
   if (isAwaited) pushEntry(node, pods, entry, now, out);
 }
 
-/** Operations go on with time: what was not heard is said again, and what is due ends. */
+/** Fails expired operations, and resends unacknowledged messages for the others. */
 export function onWorksAlarm(node: Node, pods: PodHost, now: Now, out: Outbox): void {
   const { works } = pods;
   for (let due = works.firstDue(now.monoUs); due !== undefined; due = works.firstDue(now.monoUs))
@@ -177,7 +177,7 @@ function giveUp(node: Node, pods: PodHost, operation: Operation, out: Outbox): v
       operation.what === RULING || operation.what === CONSENTING
         ? 'too few pod hosts have confirmed'
         : 'no second holder has confirmed';
-    // What is read has no outcome but the data.
+    // A read does not change the data, so its outcome is never unknown.
     const code = operation.what === READING ? NOT_READY : UNKNOWN_OUTCOME;
     refuseOperation(node, pods, operation, out, fault(code, detail));
     return;
@@ -195,7 +195,7 @@ function giveUp(node: Node, pods: PodHost, operation: Operation, out: Outbox): v
   end(node, pods, operation, out, POD_DELETED, body);
 }
 
-/** Has the disk take what has changed of a pod, and goes on with a request when that is done. */
+/** Stores a pod's pending changes and then continues the operation. */
 export function goOnWhenStored(
   node: Node,
   pods: PodHost,

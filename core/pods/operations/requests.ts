@@ -61,7 +61,7 @@ import { goOnWhenStored, isAloneWith } from './progress.ts';
 import { findHeldFault, findWriterFault, openPod } from './write-checks.ts';
 import { replyAddressOf } from '../../base/reply-address.ts';
 
-/** An owner writes: a new version, after all that the owner has seen of the pod (R6.1-6). */
+/** Handles a write. The new version supersedes every version that the owner has seen (R6.1-6). */
 export function onPodWrite(node: Node, pods: PodHost, now: Now, out: Outbox, envelope: Envelope): void {
   const write = envelope.body as PodWrite;
   const { owner, number } = write.policy.terms;
@@ -79,7 +79,7 @@ export function onPodWrite(node: Node, pods: PodHost, now: Now, out: Outbox, env
   const known = findWritten(entry, envelope);
   const version = known ?? versionOf(node, entry, write, envelope, now);
   if (version === null) {
-    // Written long since, and others after it. Those this writer may never have read.
+    // A retry of a write that is already superseded. Return its own context, as the writer may not have seen the rest.
     const vector = [...write.context];
     const isFragile = isAloneWith(node, pods, entry, now, write.content.keyId);
     reply(node, out, envelope, POD_WRITTEN, { vector, isFragile, primary: node.self });
@@ -133,14 +133,14 @@ function findRoomFault(node: Node, pods: PodHost, entry: PodEntry, version: Vers
   return null;
 }
 
-/** What the same request has written already; null: nothing that still stands. */
+/** Returns the version that this request already wrote, if it is still stored. */
 function findWritten({ wanted }: PodEntry, { origin, originBoot, n }: Envelope): Version | null {
   const isIt = (one: Version): boolean =>
     one.writer === origin && one.writerBoot === originBoot && one.n === n;
   return (wanted?.versions ?? []).find(isIt) ?? null;
 }
 
-/** The version that a write makes; null if it has been made, and others came after it. */
+/** Creates the version for a write, or returns null if the write was applied and has been superseded. */
 function versionOf(
   node: Node,
   entry: PodEntry,
@@ -162,12 +162,12 @@ function withVersion(node: Node, entry: PodEntry, version: Version): PodCopy {
   return joinCopies(node, baseOf(entry), added as unknown as PodCopy, isHeld(entry.law));
 }
 
-/** Its owner reads a pod, or somebody else to whom the owner has consented (R6.2-1, R6.2-4). */
+/** Handles a read by the owner or by a consented reader (R6.2-1, R6.2-4). */
 export function onPodRead(node: Node, pods: PodHost, now: Now, out: Outbox, envelope: Envelope): void {
   const read = envelope.body as PodRead;
   const pod = podIdOf(node.pure, read.owner, read.number);
   const entry = pods.entries.get(pod);
-  // Who asks again for the same is given the same, under the receipt that there is.
+  // A retry reuses the existing receipt and gets the same versions.
   const wanted = entry?.wanted ?? null;
   const isKnown = wanted !== null && receiptFor(wanted, node.self, envelope) !== undefined;
   const verdict = decideGiving(node, pods, now, read, envelope, entry, isKnown);
@@ -182,7 +182,7 @@ export function onPodRead(node: Node, pods: PodHost, now: Now, out: Outbox, enve
     return;
   }
   if (!isKnown) {
-    // What somebody else is given is on the owner's list before it is given out.
+    // Record the receipt before a non-owner gets any data.
     const receipt = receiptOf(node, now, entry, read, envelope, verdict);
     const counted = addUse(node.pure, entry.wanted!, receipt, verdict.limits);
     entry.wanted = { ...entry.wanted, ...counted } as PodEntry['wanted'];
@@ -192,7 +192,7 @@ export function onPodRead(node: Node, pods: PodHost, now: Now, out: Outbox, enve
   goOnWhenStored(node, pods, entry, operation, now, out);
 }
 
-/** An owner deletes a pod: for good, and everywhere (R6.2-2). Who asks again is told how far it has come. */
+/** Handles a permanent deletion on all hosts (R6.2-2). Repeating the request reports its progress. */
 export function onPodDelete(node: Node, pods: PodHost, now: Now, out: Outbox, envelope: Envelope): void {
   const { deletion, circle, ...time } = envelope.body as PodDelete;
   const pod = podIdOf(node.pure, deletion.owner, deletion.number);
@@ -216,13 +216,13 @@ export function onPodDelete(node: Node, pods: PodHost, now: Now, out: Outbox, en
   }
 }
 
-/** The gateway knows of pod hosts that this one may never have met: they, too, are to confirm. */
+/** Adds the hosts that the gateway knows to those that must confirm the deletion. */
 function heedWitness({ witnessed }: PodEntry, circle: readonly Peer[]): void {
   for (const peer of circle)
     if (!witnessed.includes(peer) && witnessed.length < MAX_KNOWN_HOSTS) witnessed.push(peer);
 }
 
-/** An owner sets another policy (R6.1-6): it is in force when no host can act on the old one any more. */
+/** Handles a policy change (R6.1-6). It is in force once no host can still act on the old policy. */
 export function onPodRule(node: Node, pods: PodHost, now: Now, out: Outbox, envelope: Envelope): void {
   const { policy, ...time } = envelope.body as PodRule;
   const pod = podIdOf(node.pure, policy.terms.owner, policy.terms.number);
@@ -272,7 +272,7 @@ function findRuleFault(
     : fault(NO_ELIGIBLE_NODE, 'no pod host of this cluster lies where the policy allows it');
 }
 
-/** Why a policy that asks for encryption cannot be set yet, or null. */
+/** Returns why a policy that requires encryption cannot be set yet, or null. */
 function findOpenFault(
   node: Node,
   pods: PodHost,
@@ -283,7 +283,7 @@ function findOpenFault(
   const held = findHeldFault(policy, entry);
   if (held !== null) return held;
   const rule = ruleOf({ pod: '', policy, deletion: null, book: NO_CONSENT_LOG })!;
-  // Its copy is to go, and nobody brings it what has been sealed.
+  // This host's replica will be dropped and receives no encrypted writes, so it may be stale.
   if (!isSealed(entry?.wanted ?? null) && !mayHold(rule, ownPlace(node, now)))
     return fault(
       NO_CAPABLE_NODE,
@@ -297,10 +297,10 @@ function findOpenFault(
   const known = entry?.law.policy ?? null;
   if (entry === undefined || entry.wanted !== null || known?.terms.policy.encryptionRequired !== false)
     return null;
-  // Where nobody has written anything the first of its hosts has no copy; of others that says nothing.
+  // Only the primary can conclude from a missing replica that the pod was never written.
   const before = ruleOf(entry.law)!;
   const [first] = eligiblePlaces(node, pods.peerHosts, now, entry.pod, before);
-  // Under a policy that the cluster cannot meet it takes no write, and is the first all the same.
+  // If the cluster cannot satisfy the policy, the first host rejects writes but still counts as the primary.
   const isFirst =
     findPlaceFault(node, pods, now, entry.pod, before) === null ||
     (first?.peer === node.self && countUnheard(node, pods.peerHosts) === 0);

@@ -12,9 +12,9 @@ import { goneFault, isOver, learnMetadata, NO_CONSENT_LOG } from '../metadata/me
 import type { PodMetadata } from '../../schema/pod-records.ts';
 import { ruleOf, type PodEntry, type PodHost } from '../state.ts';
 
-/** What an owner must pass who writes, and a gateway that is to seal what an owner writes. */
+/** Checks shared by writes and by key requests for writes. */
 
-/** Whether the owner says it, in time, under the newest policy that is known, and there is still a pod. */
+/** Checks that the sender owns the pod, the request is unexpired, the policy is current and the pod is not deleted. */
 export function findWriterFault(
   node: Node,
   now: Now,
@@ -34,7 +34,7 @@ export function findWriterFault(
   return findHeldFault(policy, entry);
 }
 
-/** Whether a policy asks for sealed contents, and for a legal hold that keeps open ones: null if not. */
+/** Rejects a policy that requires encryption while its legal hold would preserve plaintext. */
 export function findHeldFault({ terms }: PodPolicy, entry: PodEntry | undefined): Fault | null {
   const { encryptionRequired, retention } = terms.policy;
   if (!encryptionRequired || !retention.legalHold || isSealed(entry?.wanted ?? null)) return null;
@@ -44,7 +44,7 @@ export function findHeldFault({ terms }: PodPolicy, entry: PodEntry | undefined)
   );
 }
 
-/** Takes in the policy under which it is written, and says whether this host is the one to take it. */
+/** Merges a write's policy. Returns the pod's entry if this host is the primary, otherwise the error. */
 export function openPod(
   node: Node,
   pods: PodHost,

@@ -6,7 +6,7 @@ import { mayHold, type Place } from './placement.ts';
 import type { PodCopy } from '../../schema/pod-records.ts';
 import { ruleOf, type PodEntry, type PodHost } from '../state.ts';
 
-/** Whether nobody can read it without a key. */
+/** Returns true if every version is encrypted. */
 export function isSealed(copy: PodCopy | null): boolean {
   return (copy?.versions ?? []).every(({ content }) => content.keyId !== 0);
 }
@@ -18,17 +18,17 @@ export const SEALED_FROM_AGENTS =
 /** The same refusal as a pod host sends it. Its text is part of the digests of published scenarios, so it must not change. */
 export const SEALED_AT_HOST = 'the data are sealed, and what an agent makes of them lies open on a disk';
 
-/** Whether something in it cannot be read without a key. */
+/** Returns true if any version is encrypted. */
 export function hasSealed({ versions }: PodCopy): boolean {
   return versions.some(({ content }) => content.keyId !== 0);
 }
 
-/** Whether contents are open that are to be sealed now. They go nowhere: rather too few copies (R6.1-3, R6.1-4). */
+/** Returns true if a replica has plaintext that its policy now forbids. It is never replicated (R6.1-3, R6.1-4). */
 export function isToSeal({ law, copy }: PodEntry): boolean {
   return law.policy?.terms.policy.encryptionRequired === true && !isSealed(copy);
 }
 
-/** R6.1-2, R6.1-3: whether a copy or a key may go there now. Where an owner waits for a write that copy is the owner's own doing. */
+/** Returns true if a replica or key may go to `place` (R6.1-2, R6.1-3). Until `byWallUs`, no lease is needed. */
 export function mayExport(
   node: Node,
   pods: PodHost,
@@ -40,7 +40,7 @@ export function mayExport(
   return !isToSeal(entry) && mayOffer(node, pods, entry, now, place, byWallUs);
 }
 
-/** The same of what nobody can read: prints, numbers, and receipts. */
+/** Like `mayExport`, for data that reveals no contents: checksums, version numbers and receipts. */
 export function mayOffer(
   node: Node,
   pods: PodHost,
@@ -55,7 +55,7 @@ export function mayOffer(
   return mayHold(rule, place) && (hasLease(node, pods, now) || now.wallUs < byWallUs);
 }
 
-/** Until when an owner waits for something that this pod holds only here. */
+/** Returns the latest deadline of the pod's pending writes, or 0 if there are none. */
 export function waitingUntil(pods: PodHost, entry: PodEntry): number {
   let byWallUs = 0;
   for (const operation of pods.works.entries())

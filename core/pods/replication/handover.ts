@@ -6,9 +6,8 @@ import { noteWhy } from '../../base/send.ts';
 import { entriesInOrder, type PodEntry } from '../state.ts';
 
 /**
- * A pod host that leaves hands its pods over first (R5.1-3). It says so with each lease; then it counts as a holder for nobody, so others
- * are to hold what it has, it brings it to them, and lets go when they have it (see pod-repair). Where pods are to be is looked at anew when
- * it begins to leave, and when it stays after all.
+ * Restarts repair when this host starts or cancels a departure (R5.1-3). A departing host says so in its lease replies
+ * and stops counting as a replica holder, so repair.ts moves its pods to other hosts.
  */
 export function movePods({ pods }: Node, now: Now): void {
   if (pods === null) return;
@@ -20,7 +19,7 @@ function isHeld({ copy, wanted, keys, minting, destroying }: PodEntry): boolean 
   return copy !== null || wanted !== null || keys.length > 0 || minting !== 0 || destroying !== 0;
 }
 
-/** Whether nothing of any pod is left here, and nobody waits for anything. */
+/** Returns true if no replica, key or pending operation is left on this host. */
 export function hasHandedOver({ pods }: Node): boolean {
   if (pods === null) return true;
   if (pods.works.size > 0) return false;
@@ -28,7 +27,7 @@ export function hasHandedOver({ pods }: Node): boolean {
   return true;
 }
 
-/** Tells which pods stay on the disk of a host that goes: nobody else may have them, or nobody took them in time. */
+/** Reports the pods that remain on a departing host because no other host could take them in time. */
 export function noteStaying(node: Node, out: Outbox): string[] {
   if (node.pods === null) return [];
   const staying = entriesInOrder(node.pods).filter(isHeld);

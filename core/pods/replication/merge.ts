@@ -3,7 +3,7 @@ import { joinAccounts } from '../access/receipts.ts';
 import { MAX_RECENT, type PodCopy, type WriteId } from '../../schema/pod-records.ts';
 import { joinVersions } from '../../schema/pod-version.ts';
 
-/** Merges two copies of a pod. A CRDT merge, except for which writes were the last. */
+/** Merges two replicas of a pod. This is a CRDT merge, except for the list of recent writes. */
 export function joinCopies(
   node: Pick<Node, 'pure'>,
   left: PodCopy | null,
@@ -21,7 +21,7 @@ export function joinCopies(
   };
 }
 
-/** The last writes, oldest first. Those that a copy which lags behind still names must not push out later ones. */
+/** Merges the recent write ids, oldest first. Ids from a stale replica must not push out newer ones. */
 function joinRecent(own: readonly WriteId[], told: readonly WriteId[], hasNews: boolean): WriteId[] {
   const common = told.findIndex((write) => isAmong(own, write));
   const earlier = common >= 0 ? common : hasNews ? 0 : told.length;

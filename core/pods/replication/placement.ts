@@ -10,19 +10,18 @@ import { effectiveTrust, ownTrust } from '../../trust/attestation.ts';
 import { mayDo } from '../../trust/permissions.ts';
 import { holdersRuleOf, type PeerHosts, type PodEntry, type PodHost } from '../state.ts';
 
-/** A pod host, and where it says that it lies. */
+/** A pod host with the properties that placement depends on. */
 export interface Place {
   readonly peer: Peer;
   readonly region: string;
-  /** What it is worth, as far as its attestations show it. */
+  /** Effective trust level. */
   readonly level: number;
-  /** Whether it declares encryption. */
+  /** True if the host supports encryption. */
   readonly seals: boolean;
-  /** Whether it is on its way out of the cluster. */
   readonly isLeaving: boolean;
 }
 
-/** Every pod draws an order of hosts of its own, which hosts that come and go do not change (rendezvous hashing). */
+/** Orders hosts for a pod by rendezvous hashing, so adding or removing a host does not reorder the others. */
 export function rankPlaces<P extends Pick<Place, 'peer'>>(
   node: Node,
   pod: string,
@@ -45,7 +44,7 @@ export function ownPlace(node: Node, now: Now): Place {
   };
 }
 
-/** The pod hosts that have said where they lie. What they say of their worth counts as far as attestors have signed it (R4-4). */
+/** Returns the hosts that have reported their region. Attestations cap their claimed trust levels (R4-4). */
 export function placesOfPeerHosts(peerHosts: PeerHosts, now: Now): Place[] {
   const places: Place[] = [];
   for (const [peer, { region, trust, attestations, agreement, isLeaving }] of peerHosts) {
@@ -55,7 +54,7 @@ export function placesOfPeerHosts(peerHosts: PeerHosts, now: Now): Place[] {
   return places;
 }
 
-/** How many pod hosts have not said yet where they lie: one of them may be where a pod may be. */
+/** Counts the pod hosts that have not reported their region, and so might be eligible. */
 export function countUnheard(node: Node, peerHosts: PeerHosts): number {
   const isUnheard = (peer: Peer): boolean => (peerHosts.get(peer)?.region ?? '') === '';
   return membersOf(node, 'pod-host').filter(
@@ -63,12 +62,12 @@ export function countUnheard(node: Node, peerHosts: PeerHosts): number {
   ).length;
 }
 
-/** All pod hosts that have said where they lie, this one included. */
+/** Returns this host and all hosts that have reported their region. */
 export function placesOf(node: Node, peerHosts: PeerHosts, now: Now): Place[] {
   return [ownPlace(node, now), ...placesOfPeerHosts(peerHosts, now)];
 }
 
-/** Whether a copy may be there: by the policy, and by what the host is worth and declares (R6.1-1, R6.1-4, R8.1-2). */
+/** Returns true if the policy, trust level and encryption support allow a replica there (R6.1-1, R6.1-4, R8.1-2). */
 export function mayHold(rule: PlaceRule, { region, level, seals, isLeaving }: Place): boolean {
   if (isLeaving) return false;
   const operation = rule.isSealed ? 'hold-sealed-replica' : 'process-personal';
@@ -79,31 +78,31 @@ export function mayHold(rule: PlaceRule, { region, level, seals, isLeaving }: Pl
   );
 }
 
-/** Whether a host may have the key to what it holds sealed: with it the data are as open as others are (R8.1-2). */
+/** Returns true if a host may have a pod's key. That needs the same trust level as holding plaintext (R8.1-2). */
 export function mayHaveKey({ level, seals }: Place): boolean {
   return seals && mayDo(level, 'process-personal');
 }
 
-/** Whether a host that may hold it may be its primary, too. */
+/** Returns true if an eligible host may also be the primary. */
 export function mayLead(rule: PlaceRule, { region, level }: Place): boolean {
   return isDurablePlace(rule, region) && mayDo(level, 'hold-primary');
 }
 
-/** Whether a copy at a host that may hold the pod counts as the second one of a write (R6.1-6). */
+/** Returns true if a replica on an eligible host counts as a write's second replica (R6.1-6). */
 export function mayBeSecond(rule: PlaceRule, place: Place, isSealed: boolean): boolean {
   return isDurablePlace(rule, place.region) && (!isSealed || mayHaveKey(place));
 }
 
 /**
- * The priority of a host that may hold a pod, 0 first: those that may lead, then durable places, then others (R6.1-6). Last come those
- * that may not have its key, since their copies are lost with the last host that has it.
+ * Returns a host's placement tier, lowest first: possible primaries, durable regions, others (R6.1-6). Hosts that may
+ * not have the key come last, because their replicas are useless once the key is lost.
  */
 function tierOf(rule: PlaceRule, place: Place): number {
   if (mayLead(rule, place)) return 0;
   return (isDurablePlace(rule, place.region) ? 1 : 2) + (rule.isSealed && !mayHaveKey(place) ? 2 : 0);
 }
 
-/** Where the pod may be, in its order. Other hosts that are in quarantine take no copies, so they are left out. */
+/** Returns the eligible hosts in preference order. Other hosts in quarantine accept no replicas and are omitted. */
 export function eligiblePlaces(
   node: Node,
   peerHosts: PeerHosts,
@@ -118,8 +117,8 @@ export function eligiblePlaces(
 }
 
 /**
- * Who shares the counted uses of a pod (R6.2-4): those that are to hold it when all hosts are there, and can give it out. Hosts that are
- * away or leaving keep their shares, and one that has not been heard is put in the first tier, so that no share is handed out twice.
+ * Returns the hosts that share a pod's usage limits (R6.2-4): its holders if every host were present. Absent and
+ * departing hosts keep their shares, and unknown hosts are put in the first tier, so no share is assigned twice.
  */
 export function sharersOf(node: Node, pods: PodHost, now: Now, pod: string, rule: PlaceRule): Peer[] {
   const heard = placesOf(node, pods.peerHosts, now);
@@ -135,15 +134,12 @@ export function sharersOf(node: Node, pods: PodHost, now: Now, pod: string, rule
     .map(({ peer }) => peer);
 }
 
-/** Whether a host is there as far as this node knows, and not suspected. */
+/** Returns true if membership considers the host alive and not suspect. */
 export function isAlive(node: Node, host: Peer): boolean {
   return host === node.self || memberStateOf(node, host) === ALIVE;
 }
 
-/**
- * Whether a host counts as a holder: it is there, or has not been away for long (`podRepairAfterUs`). That others hear it is not
- * enough: a copy goes from here to there.
- */
+/** Returns true if the host replied within `podRepairAfterUs`. Indirect liveness is not enough to send it a replica. */
 export function isPresent(node: Node, peerHosts: PeerHosts, now: Now, host: Peer): boolean {
   if (host === node.self) return true;
   if (memberStateOf(node, host) === LEFT) return false;
@@ -151,10 +147,7 @@ export function isPresent(node: Node, peerHosts: PeerHosts, now: Now, host: Peer
   return now.monoUs - heardUs < node.config.parameters.podRepairAfterUs;
 }
 
-/**
- * Who is to hold the pod: the first few of its order that count, and for each that takes nothing one more. Fewer rather than where it may
- * not be (R6.1-3).
- */
+/** Returns the first `podCopies` present, eligible hosts, plus one per idle host. There may be fewer (R6.1-3). */
 export function desiredHolders(
   node: Node,
   peerHosts: PeerHosts,
@@ -169,20 +162,20 @@ export function desiredHolders(
     .filter((place) => missing > 0 && (isIdle(place) || missing-- > 0));
 }
 
-/** Whether a host has taken nothing of a pod for as long as one may be away: its disk may be full. */
+/** Returns true if a host has not accepted the pod for `podRepairAfterUs`, e.g. because its disk is full. */
 export function isIdle({ config }: Node, { others }: PodEntry, now: Now, host: Peer): boolean {
   const { idleUs = 0 } = others.get(host) ?? {};
   return idleUs > 0 && now.monoUs - idleUs >= config.parameters.podRepairAfterUs;
 }
 
-/** Who is to hold a pod that this host has. Idle holders stay on the list, and others hold it in their place until they have it. */
+/** Returns a pod's intended holders. An idle holder stays listed, with a substitute until it accepts the replica. */
 export function holdersFor(node: Node, { peerHosts }: PodHost, entry: PodEntry, now: Now): Place[] {
   const rule = holdersRuleOf(entry);
   if (rule === null) return [];
   return desiredHolders(node, peerHosts, now, entry.pod, rule, ({ peer }) => isIdle(node, entry, now, peer));
 }
 
-/** Who else is to have the receipt of a use (R6.2-4): the other holders, and while none of them is there the next that is, as with writes. */
+/** Returns the hosts to send a receipt to: the other holders, plus the next live host if none is alive (R6.2-4). */
 export function witnessesFor(node: Node, pods: PodHost, entry: PodEntry, now: Now): Place[] {
   const { peerHosts } = pods;
   const others = holdersFor(node, pods, entry, now).filter(({ peer }) => peer !== node.self);

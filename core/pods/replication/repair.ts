@@ -12,10 +12,10 @@ import { entriesInOrder, holdersRuleOf, isHeld, type PodEntry, type PodHost } fr
 import { lastOf } from '../../schema/pod-version.ts';
 import { AGAIN_US, isToLetGo, pushEntry } from './replication.ts';
 
-/** Pods that are looked after at once. */
+/** Maximum pods repaired per step. */
 const MAX_A_ROUND = 256;
 
-/** Repairs every pod: first brings it to hosts that should hold it, then erases it here if this host should not. */
+/** Repairs a batch of pods: replicates each to its intended holders, then erases it here if this host is not one. */
 export function onRepairAlarm(node: Node, pods: PodHost, now: Now, out: Outbox): void {
   if (now.monoUs < pods.nextRepairUs) return;
   const { podRepairUs, podPushUs } = node.config.parameters;
@@ -31,7 +31,7 @@ export function onRepairAlarm(node: Node, pods: PodHost, now: Now, out: Outbox):
     else if (
       entry.wanted === entry.copy &&
       isHeld &&
-      // What others have confirmed before they were told to leave as well must not count.
+      // A departing host always reconfirms, because the other holders may have started to leave too.
       ((isDeparting(node) && entry.copy !== null) || isToLetGo(node, pods, entry, now))
     )
       partWith(node, pods, entry, now, out);
@@ -44,16 +44,16 @@ export function onRepairAlarm(node: Node, pods: PodHost, now: Now, out: Outbox):
     if (entry.copy !== null && rule !== null)
       notePlacement(node, pods, entry, holdersFor(node, pods, entry, now), now, out);
     const isUnsaved = entry.wanted !== entry.copy || entry.storedLawSeq !== entry.lawSeq;
-    // When the keys are destroyed, only the answer to those who waited for that may be left to do.
+    // After the keys are destroyed, queued confirmations may be all that is left to do.
     const isAwaited = entry.queued.length > 0 && entry.destroying === 0;
     if ((isUnsaved || isAwaited) && entry.storing === 0) save(node, entry, out);
   }
 }
 
 /**
- * A deleted pod goes at once. An expired one goes when this host has a lease, since a later policy may keep it longer
- * (R6.1-5); a host that gets none waits `podMoveUs` for one. Unconfirmed clock jumps do not count, and nothing expires in
- * quarantine, where the host may have missed a legal hold (R6.2-2).
+ * A deleted pod is erased at once. An expired one is erased when this host has a lease, because a newer policy may
+ * extend retention (R6.1-5), or after waiting `podMoveUs` for one. Unconfirmed clock jumps do not count. Nothing
+ * expires in quarantine, where the host may have missed a legal hold (R6.2-2).
  */
 function isToErase(node: Node, pods: PodHost, entry: PodEntry, clock: Now): boolean {
   if (pods.isQuarantined) return entry.law.deletion !== null;
@@ -64,28 +64,22 @@ function isToErase(node: Node, pods: PodHost, entry: PodEntry, clock: Now): bool
   return now.monoUs >= pods.readyUs + podMoveUs && isOver(entry, { ...now, wallUs: now.wallUs - podMoveUs });
 }
 
-/**
- * Erases the copy here only after the other holders have just confirmed theirs. An earlier confirmation may be out of
- * date: since then one may have lost its disk, or have left.
- */
+/** Requests fresh confirmations before this replica is erased. A holder may since have lost its disk or left. */
 function partWith(node: Node, pods: PodHost, entry: PodEntry, now: Now, out: Outbox): void {
   if (entry.copy === null) {
     letGo(node, pods, entry, out);
     return;
   }
-  // Never to a later time: one that takes nothing is asked seldom, and its turn would never come.
+  // Never move `toldUs` forward, or an idle host, which is asked rarely, would never be due.
   const agoUs = Math.max(0, now.monoUs - AGAIN_US);
   for (const [peer, other] of entry.others)
     entry.others.set(peer, { ...other, toldUs: Math.min(other.toldUs, agoUs) });
-  // Confirmations that are still under way were given before this, and do not count.
+  // A new revision invalidates confirmations that are still in flight.
   entry.revision++;
   pushEntry(node, pods, entry, now, out);
 }
 
-/**
- * Hosts that should no longer hold a pod erase it without a word. Forget what they had, so that they are asked if they
- * should hold it again.
- */
+/** Former holders erase their replicas silently, so forget their confirmations in case they become holders again. */
 function forgetFormerHolders(node: Node, pods: PodHost, entry: PodEntry, now: Now): void {
   if (holdersRuleOf(entry) === null || entry.others.size === 0) return;
   if (pods.works.entries().some(({ pod }) => pod === entry.pod)) return;
@@ -94,7 +88,7 @@ function forgetFormerHolders(node: Node, pods: PodHost, entry: PodEntry, now: No
     if (!holders.some((holder) => holder.peer === peer)) entry.others.delete(peer);
 }
 
-/** A legal hold is over: what was written over goes, with the STORE that the caller sees to. */
+/** Drops overwritten versions after a legal hold ends. The caller stores the change. */
 function dropSuperseded(entry: PodEntry): void {
   const { law, copy, wanted } = entry;
   if (copy === null || wanted !== copy || isHeld(law)) return;
@@ -102,10 +96,7 @@ function dropSuperseded(entry: PodEntry): void {
   if (versions.length < copy.versions.length) entry.wanted = { ...copy, versions };
 }
 
-/**
- * The keys of a pod are destroyed, so what is left of it here is unreadable. Erase it, unless the pod is to stay after
- * all.
- */
+/** Erases the replica after its keys are destroyed, unless the pod should now stay on this host. */
 export function onKeysDestroyed(node: Node, pods: PodHost, now: Now, out: Outbox, envelope: Envelope): void {
   const { pod, isDone } = envelope.body as KeysDestroyed;
   const entry = pods.entries.get(pod);
@@ -113,7 +104,7 @@ export function onKeysDestroyed(node: Node, pods: PodHost, now: Now, out: Outbox
   entry.destroying = 0;
   if (!isDone) return;
   entry.keys = [];
-  // What has come since the keys were to go nobody else may have yet.
+  // Data that arrived during key destruction may exist only here.
   const isSettled = entry.wanted === entry.copy;
   const isToGo = isOver(entry, confirmedTime(pods, now)) || (isSettled && isToLetGo(node, pods, entry, now));
   if (!isToGo) return;

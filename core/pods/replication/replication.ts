@@ -63,19 +63,19 @@ import {
 import { joinCopies } from './merge.ts';
 import { compareDots, isSeen, type Dot } from '../../schema/pod-version.ts';
 
-/** How long a host that was told of a copy has to say something before it is told again. */
+/** Retry interval for an unacknowledged replica or offer. */
 export const AGAIN_US = 1_000_000;
 
-/** Brings the pod to those who are to hold it and have not said that they do. */
+/** Sends a pod to the intended holders that have not acknowledged its current revision. */
 export function pushEntry(node: Node, pods: PodHost, entry: PodEntry, now: Now, out: Outbox): void {
   const rule = holdersRuleOf(entry);
   if (rule === null || (entry.copy === null && entry.keys.length === 0)) return;
   const byWallUs = waitingUntil(pods, entry);
   const isAway = ({ peer }: Place): boolean =>
     peer !== node.self && memberStateOf(node, peer) !== DEAD && isPresent(node, pods.peerHosts, now, peer);
-  // Suspects get their copy too, since they are often alive, but after the others; so do those that took none before.
+  // Suspected hosts are often alive, so they get the replica too. They rank last, together with idle hosts.
   const isTrusted = ({ peer }: Place): boolean => isAlive(node, peer) && !isIdle(node, entry, now, peer);
-  // Hosts that can make a write safe come first, even suspects: no other copy ends the owner's wait.
+  // Hosts that can make a write durable come first, even if suspected, because only they can complete the write.
   const priorityOf = (place: Place): number =>
     2 * Number(mayBeSecond(rule, place, rule.needsKey === true)) + Number(isTrusted(place));
   const isUsed = pods.works.entries().some(({ pod, read }) => pod === entry.pod && read !== null);
@@ -86,7 +86,7 @@ export function pushEntry(node: Node, pods: PodHost, entry: PodEntry, now: Now, 
           .filter(isAway)
           .sort((left, right) => priorityOf(right) - priorityOf(left))
           .slice(0, node.config.parameters.podCopies - 1);
-  // Those that take nothing are asked seldom, unless somebody waits: an owner, or a reader whose receipt nobody else can take.
+  // Idle hosts are retried rarely, unless a write is waiting or no other host can take a reader's receipt.
   const isUrgent = byWallUs > 0 || (isUsed && !targets.some(isTrusted));
   if (entry.copy !== null) pushCopy(node, pods, entry, now, out, targets, byWallUs, isUrgent);
   pushKeys(node, pods, entry, now, out, targets, byWallUs);
@@ -105,8 +105,7 @@ function pushCopy(
   for (const place of targets) {
     const { peer } = place;
     const other = entry.others.get(peer);
-    // Holders are asked again from time to time: one that left the cluster for a moment has dropped its copy without a
-    // word.
+    // Recheck confirmed holders periodically. A host that briefly left the cluster drops its replica silently.
     const isSure = other !== undefined && other.revision >= entry.revision;
     const isResting = isSure || (!isUrgent && isIdle(node, entry, now, peer));
     const restUs = isResting ? node.config.parameters.podRepairAfterUs : AGAIN_US;
@@ -125,7 +124,7 @@ function pushCopy(
   }
 }
 
-/** @param isWhole whether the versions go along, or only the records of who has used them */
+/** @param isWhole false to send only receipts and counters, without the versions */
 function sendCopy(
   node: Node,
   entry: PodEntry,
@@ -140,7 +139,7 @@ function sendCopy(
   send(node, out, POD_COPY, peer, body);
 }
 
-/** Another host brings a copy. It is kept if it may be here by the newest metadata known; what is kept is on disk when it is said. */
+/** Merges a replica from another host if the latest metadata allows it here. Acknowledges once it is on disk. */
 export function onPodCopy(node: Node, pods: PodHost, now: Now, out: Outbox, envelope: Envelope): void {
   const { policy, copy, revision, byWallUs } = envelope.body as PodCopied;
   const pod = podIdOf(node.pure, policy.terms.owner, policy.terms.number);
@@ -150,7 +149,7 @@ export function onPodCopy(node: Node, pods: PodHost, now: Now, out: Outbox, enve
     answer(node, out, envelope, pod, revision, NOT_KEPT, null);
     return;
   }
-  // Records without versions are of use only to who has the versions, and is not erasing them.
+  // Receipts without versions are useful only if this host has a replica and is not erasing it.
   const isOfUse = copy.versions.length > 0 || (entry.copy !== null && entry.wanted !== null);
   const isFit = isOfUse && (!policy.terms.policy.encryptionRequired || isSealed(copy));
   const isAsked = byWallUs > 0 && now.wallUs < byWallUs + WALL_SKEW_BOUND_US;
@@ -163,8 +162,7 @@ export function onPodCopy(node: Node, pods: PodHost, now: Now, out: Outbox, enve
   const joined = joinCopies(node, baseOf(entry), copy, isHeld(entry.law));
   if (entry.copy !== null && entry.storing === 0 && fingerprintOf(node, joined) === entry.print) {
     answer(node, out, envelope, pod, revision, KEPT, entry);
-    // A holder with an older version has missed the newer one, and perhaps nobody else sends it. A host that is no holder by its own copy is
-    // about to drop that copy, and is sent nothing.
+    // Send the newer version back, because no other host may do so. Skip a sender that is about to drop its replica.
     const isOld = copy.versions.length > 0 && fingerprintOf(node, copy) !== entry.print;
     const known = { ...entry, copy: copy as PodEntry['copy'] };
     const place = holdersFor(node, pods, known, now).find(({ peer }) => peer === envelope.from);
@@ -185,7 +183,7 @@ export function onPodCopy(node: Node, pods: PodHost, now: Now, out: Outbox, enve
   save(node, entry, out);
 }
 
-/** Whether this host may take a copy that others bring: by the newest metadata, which it must be sure to know. */
+/** Returns true if the policy allows a replica here and this host's metadata is current. */
 function mayKeep(node: Node, pods: PodHost, entry: PodEntry, now: Now, isAsked: boolean): boolean {
   const rule = ruleOf(entry.law);
   if (rule === null || isOver(entry, now)) return false;
@@ -205,13 +203,12 @@ function reasonNotKept(node: Node, entry: PodEntry, now: Now): string {
     : `its policy does not allow ${region}`;
 }
 
-/** Another host tells what it holds: it is wanted if this one has not the same. */
+/** Compares another host's checksums with the local replica, and requests whatever differs. */
 export function onPodOffer(node: Node, pods: PodHost, now: Now, out: Outbox, envelope: Envelope): void {
   const { pod, revision, print, contents, writes } = envelope.body as PodOffer;
   const entry = pods.entries.get(pod);
   const rule = entry === undefined ? null : ruleOf(entry.law);
-  // A host that should not hold the pod promises nothing. Otherwise two hosts that leave could each rely on the other
-  // and both erase it.
+  // An ineligible host never acknowledges. Otherwise two departing hosts could rely on each other and both erase.
   const mayStay = rule !== null && mayHold(rule, ownPlace(node, now));
   const isSame = entry !== undefined && entry.copy !== null && entry.print === print;
   if (mayStay && isSame && entry.wanted === entry.copy)
@@ -224,7 +221,7 @@ export function onPodOffer(node: Node, pods: PodHost, now: Now, out: Outbox, env
   } else answer(node, out, envelope, pod, revision, NOT_KEPT, entry);
 }
 
-/** Whether a copy has these writes, or, but for a legal hold, what was written by who had seen them. */
+/** Returns true if a replica has all these writes or, without a legal hold, versions that supersede them. */
 function knowsAll(
   { pure }: Node,
   { versions }: PodCopy,
@@ -251,7 +248,7 @@ function answer(
   reply(node, out, envelope, POD_KEPT, { pod, revision, keeping, keys: [...(entry?.keys ?? [])], law });
 }
 
-/** What another host says to a copy or to an offer of this boot. Returns the pod if that one holds it. */
+/** Handles the reply to a replica or offer sent in this boot. Returns the entry if the other host has stored it. */
 export function onPodKept(
   node: Node,
   pods: PodHost,
@@ -270,7 +267,7 @@ export function onPodKept(
   if (other === undefined) return null;
   const isSure = keeping === KEPT;
   const surely = isSure ? Math.max(other.revision, revision) : 0;
-  // Revision 0 confirms a key only: that host may have no room for the copy, or may have erased it since it confirmed it.
+  // Revision 0 confirms only a key. The host may have no room for the replica, or may have erased it.
   const isKeyOnly = revision === 0 && entry.copy !== null;
   const hadCopy = other.revision >= entry.revision;
   // A host that has answered may be sent the next revision at once.
@@ -289,7 +286,7 @@ export function onPodKept(
     return entry;
   }
   const isWanted = keeping === WANTED || keeping === RECORDS_WANTED;
-  // It has the versions that it was offered: what was written since it has not.
+  // Send the versions too if the replica has changed since the offer.
   const isWhole = keeping === WANTED || revision !== entry.revision;
   const mayGo = isWhole ? mayExport : mayOffer;
   if (isWanted && entry.copy !== null && mayGo(node, pods, entry, now, place, byWallUs))
@@ -297,14 +294,17 @@ export function onPodKept(
   return null;
 }
 
-/** Whether all confirmations of the copy have come since `sinceUs`. If not, the next round asks again: see `partWith`. */
+/** Returns true if all confirmations date from `sinceUs` or later. Otherwise `partWith` requests new ones. */
 function isConfirmedSince({ others, revision }: PodEntry, sinceUs: number): boolean {
   return [...others.values()].every(
     (other) => other.revision < revision || other.toldUs + AGAIN_US >= sinceUs,
   );
 }
 
-/** A copy in excess goes when all who are to hold it do, with its keys; one that may not be here any more when all do that take it. */
+/**
+ * Returns true if this host may erase its replica: the intended holders have it and its keys. A replica that the policy
+ * forbids here does not wait for idle holders.
+ */
 export function isToLetGo(node: Node, pods: PodHost, entry: PodEntry, now: Now): boolean {
   const rule = holdersRuleOf(entry);
   if (rule === null || pods.isQuarantined) return false;
@@ -318,15 +318,16 @@ export function isToLetGo(node: Node, pods: PodHost, entry: PodEntry, now: Now):
     const { revision = -1 } = entry.others.get(place.peer) ?? {};
     return entry.copy === null || (revision === entry.revision && (hasKeys(place) || !mayHaveKey(place)));
   });
-  // At least one holder must be there: those that are away may come back without their copies.
+  // At least one holder must be alive, because absent ones may return without their replicas.
   const isThere = (place: Place): boolean => hasKeys(place) && isAlive(node, place.peer);
-  // Whoever takes nothing is waited for, unless others have it in its place, or two have it and the policy forbids it here (R6.1-3).
+  // Wait for an idle holder unless it has a substitute, or two hosts have the pod and this region is forbidden
+  // (R6.1-3).
   const readable = haveIt.filter(hasKeys).length;
   const mustGo = readable > 1 && !allowsStorage(rule, node.config.manifest.region);
   const awaited = mustGo ? holders.filter(({ peer }) => !isIdle(node, entry, now, peer)) : holders;
   const { podCopies } = node.config.parameters;
   if (haveIt.length < Math.min(podCopies, awaited.length) || !haveIt.some(isThere)) return false;
-  // Copies without the key do not replace those with it.
+  // Replicas without the key do not replace replicas with it.
   if (readable < Math.min(podCopies, awaited.filter(mayHaveKey).length)) return false;
   const mayStay = mayHold(rule, ownPlace(node, now));
   return !mayStay || (holders.length >= podCopies && hasLease(node, pods, now));

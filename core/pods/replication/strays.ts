@@ -4,14 +4,14 @@ import { isSealed } from './exports.ts';
 import { joinCopies } from './merge.ts';
 
 /**
- * Whether a copy has open contents of a pod that is to be sealed. These go nowhere, so its host cannot let go of it; and if that host is no
- * holder any more, it is sent nothing. Such a copy may be old, and may have what no other has: its owner is shown it with the next one.
+ * Returns true for a stray replica: plaintext under a policy that requires encryption. It cannot be replicated or
+ * dropped, and may get no updates. It may be stale or hold unique data, so reads merge it with another replica.
  */
 export function isStray({ policy, copy }: PodFound): boolean {
   return policy.terms.policy.encryptionRequired && !isSealed(copy);
 }
 
-/** Merges a stray copy with the next host's answer. */
+/** Merges a stray replica with the next host's reply. */
 export function joinFound(node: Node, { plan }: PodRead, stray: PodFound, next: PodFound): PodFound {
   const isNew = ({ keyId }: PodFound['keys'][number]): boolean =>
     stray.keys.every((key) => key.keyId !== keyId);
