@@ -1,157 +1,170 @@
-/** What operators of a live cluster, and people with an account there, type about money, for the one table of commands. */
-import { InvalidArgumentError, Option, type Command } from 'commander';
-import { readCount } from '../../sim/scenario/numbers.ts';
+import { Option, type Command } from 'commander';
+import { operatorAction, withOperatorKey } from '../governance/commands.ts';
+import { FORCE_HELP, gatewaysOption, ownerOption, repeatable, type CliCommand } from '../terminal/command.ts';
 import type { AccountVerb } from './account.ts';
-import { DEFAULT_OWNER } from '../terminal/usage.ts';
-import { keyed, run, together } from '../governance/commands.ts';
 
-export function addMoneyCommands(program: Command): void {
+const UNDO = 'To correct a mistake, use `watershed ledger reverse`.';
+const OUT_HELP = 'file to write if more operators must sign the entry';
+const REFERENCE_HELP = 'reference on the bank statement';
+const DATE_HELP = 'date of the payment (default: now)';
+
+export function addBillingCommands(program: CliCommand): void {
   addLedgerCommands(program);
-  addAccountCommands(program);
+  addAccountCommand(
+    program,
+    'account',
+    'Show your balance',
+    "The report includes today's free allowance and the current prices.",
+  )
+    .examples('account')
+    .action(accountAction('account'));
+  addAccountCommand(
+    program,
+    'bill',
+    'Verify your monthly bill',
+    "The bill is recomputed from your receipts and compared with the cluster's bill.",
+  )
+    .argument('[month]', 'e.g. 2027-01 (default: the current month)')
+    .renamedOption('--lines', new Option('--itemise', 'list every usage record'))
+    .option('--receipts <file>', 'verify offline, using a file from `receipts --export`')
+    .option('--tariff <file>', 'with --receipts: use the prices in a file from `ledger --export`')
+    .examples('bill --itemise', 'bill --receipts receipts.json')
+    .action(accountAction('bill'));
+  addAccountCommand(
+    program,
+    'receipts',
+    'Fetch or export receipts',
+    "Without options, the command compares your receipts with the cluster's records.",
+  )
+    .renamedOption('--take', new Option('--fetch', 'download the receipts that are missing on this machine'))
+    .option('--export <file>', "write your receipts and the cluster's bills to a file")
+    .option('--force', FORCE_HELP)
+    .examples('receipts --fetch', 'receipts --export receipts.json')
+    .action(accountAction('receipts'));
 }
 
-const UNDO = '\nTo correct a mistake, see: watershed ledger reverse --help';
-const OUT = 'where to write it for other operators to sign, if it takes several';
+export function addAccountCommand(
+  program: CliCommand,
+  name: string,
+  summary: string,
+  details: string,
+): CliCommand {
+  return program.add(name, summary, details).addOption(ownerOption()).renamedOption('--at', gatewaysOption());
+}
 
-/** In `ledger --node germany pay …` the option is that of `ledger`; dropped, it would send the money to the first cluster. */
-function passOn(ledger: Command, verb: Command): void {
+export function accountAction(verb: AccountVerb) {
+  return async (...words: readonly unknown[]): Promise<void> => {
+    const { runAccountVerb } = await import('./account.ts');
+    process.exitCode = await runAccountVerb(verb, ...words.slice(0, -1));
+  };
+}
+
+/** In `ledger --node germany pay …`, Commander gives --node to `ledger`. Unless it is forwarded, `pay` would use the first cluster. */
+function forwardOptions(ledger: Command, verb: Command): void {
   for (const [name, value] of Object.entries(ledger.opts())) {
     if (ledger.getOptionValueSource(name) !== 'cli') continue;
     if (!verb.options.some((option) => option.attributeName() === name))
-      ledger.error(`error: option '--${name}' does not go with '${verb.name()}'`);
+      ledger.error(`error: option '--${name}' cannot be used with '${verb.name()}'`);
     verb.setOptionValueWithSource(name, value, 'cli');
   }
 }
 
-function parseTokens(text: string): number {
-  try {
-    return readCount(text, 1, 999_999);
-  } catch (error) {
-    throw new InvalidArgumentError((error as RangeError).message);
-  }
-}
-
-function addLedgerCommands(program: Command): void {
-  const ledger = keyed(
-    program
-      .command('ledger')
-      .description('what use costs in a live cluster, and its books; operators enter what is to stand there'),
+function addLedgerCommands(program: CliCommand): void {
+  const ledger = withOperatorKey(
+    program.add(
+      'ledger',
+      'Manage tariffs and payments',
+      "Without a subcommand, it shows the cluster's prices and account balances.",
+    ),
   )
-    .option('--csv <file>', 'write the journal, and beside it the accounts, as tables for a spreadsheet')
+    .option('--csv <file>', 'write the journal as CSV, and the balances to <file>-accounts.csv')
     .option('--excel', 'with --csv: use semicolons and decimal commas')
-    .option('--export <file>', 'write down what use costs, for `bill --tariff`')
-    .option('--force', 'replace files that are there')
-    .hook('preSubcommand', passOn)
-    .action(run('books'));
-  const add = (usage: string, description: string): Command =>
-    keyed(ledger.command(usage).description(description));
-  add('tariff [file]', 'what use is to cost, on the line or in a file; what is not said stays as it is')
+    .option('--export <file>', 'write the tariffs to a file for `bill --tariff`')
+    .option('--force', 'overwrite existing output files')
+    .examples('ledger', 'ledger tariff --fixed 3.50EUR', 'ledger --csv books.csv')
+    .hook('preSubcommand', forwardOptions)
+    .action(operatorAction('books'));
+  const add = (name: string, summary: string, details?: string): CliCommand =>
+    withOperatorKey(ledger.add(name, summary, details));
+  add('tariff', 'Set prices', `Prices that you do not name keep their values. ${UNDO}`)
+    .argument('[file]', 'file with the prices, as an alternative to the options')
     .option(
       '--currency <code>',
-      'three-letter code, in a first tariff; other than EUR it needs --fixed and --block',
+      'three-letter code, for the first tariff; any but EUR also needs --fixed and --block',
     )
-    .option('--fixed <amount>', 'what an account costs a month, as 3.50EUR')
-    .option('--lifeline <n>', 'answers a day that cost nothing, and are refused last')
+    .option('--fixed <amount>', 'monthly fee per account, e.g. 3.50EUR')
+    .option('--lifeline <n>', 'free requests per day, which are the last to be rejected under load')
     .option(
       '--block <price>',
-      'what a thousand tokens more cost: 100000=0.002EUR up to so many a month, and 0.004EUR after that',
-      together,
+      'price per 1,000 tokens (repeatable): 100000=0.002EUR applies up to 100,000 tokens a month, and a plain 0.004EUR applies beyond that',
+      repeatable,
     )
-    .option('--renewal <share>', 'of the income for new machines, as 20%')
-    .option('--storage <price>', 'what a thousand MiB-hours of pods cost')
-    .option('--jobs <share>', 'of the income for jobs in the region')
-    .option('--levy <share>', 'of the income for other regions')
+    .option('--renewal <share>', 'share of income for new hardware, e.g. 20%')
+    .option('--storage <price>', 'price per 1,000 MiB-hours of pod storage')
+    .renamedOption(
+      '--jobs',
+      new Option('--local-jobs <share>', 'share of income for employment in the region'),
+    )
+    .option('--levy <share>', 'share of income for other regions')
     .option(
       '--from <date>',
-      'e.g. 2027-02-01, in UTC unless it names a zone (default: the first month after the notice period)',
+      'start date, e.g. 2027-02-01, in UTC unless it names a zone (default: the first month after the notice period)',
     )
-    .option('--out <file>', OUT)
-    .option('--force', 'replace that file if there is one')
-    .addHelpText('after', UNDO)
-    .action(run('tariff'));
-  add('subscribe <id>', 'open an account for somebody, by the id of a key, or change it')
-    .option('--prepaid <tokens>', 'so many a month are paid for with it; as before by default, or 20000')
-    .option('--from <date>', 'now by default')
-    .option('--until <date>', 'for good by default')
-    .option('--end', 'it ends: now, or on the date that is given')
-    .addHelpText('after', UNDO)
-    .action(run('subscribe'));
-  add('pay <id> <amount>', 'money came in from somebody, by the first letters of the id')
-    .option('--reference <text>', 'as the bank has it')
-    .option('--on <date>', 'now by default')
-    .addHelpText('after', UNDO)
-    .action(run('pay'));
-  add('spend <amount> <purpose>', 'money went out, for operations, infrastructure, jobs, levy or rebate')
-    .option('--to <payee>', 'who is paid; of a rebate, whose account')
-    .option('--import', 'it leaves the region')
-    .option('--reference <text>', 'as the bank has it')
-    .option('--on <date>', 'now by default')
-    .option('--out <file>', OUT)
-    .option('--force', 'replace that file if there is one')
-    .addHelpText('after', UNDO)
-    .action(run('spend'));
+    .option('--out <file>', OUT_HELP)
+    .option('--force', FORCE_HELP)
+    .examples(
+      'ledger tariff --fixed 3.50EUR --lifeline 20',
+      'ledger tariff --block 100000=0.002EUR --block 0.004EUR',
+    )
+    .action(operatorAction('tariff'));
+  add('subscribe', "Open, change or close a user's account", UNDO)
+    .argument('<id>', "id that the user's `pod key` prints")
+    .option('--prepaid <tokens>', 'tokens included in the monthly fee (default: unchanged, or 20000)')
+    .option('--from <date>', 'start date (default: now)')
+    .option('--until <date>', 'end date (default: none)')
+    .option('--end', 'close the account now, or on the given date')
+    .examples('ledger subscribe "$USER_ID"', 'ledger subscribe "$USER_ID" --end')
+    .action(operatorAction('subscribe'));
+  add('pay', 'Record a payment from a user', UNDO)
+    .argument('<id>', "user's id, or at least its first four characters")
+    .argument('<amount>', 'e.g. 10EUR')
+    .option('--reference <text>', REFERENCE_HELP)
+    .option('--on <date>', DATE_HELP)
+    .examples('ledger pay "$USER_ID" 10EUR --reference "Invoice 17"')
+    .action(operatorAction('pay'));
+  add('spend', 'Record an expense', UNDO)
+    .argument('<amount>', 'e.g. 40EUR')
+    .argument('<purpose>', 'operations, infrastructure, jobs, levy or rebate')
+    .option('--to <payee>', "payee's name, or the user's id for a rebate (required)")
+    .renamedOption('--import', new Option('--external', 'the money leaves the region'))
+    .option('--reference <text>', REFERENCE_HELP)
+    .option('--on <date>', DATE_HELP)
+    .option('--out <file>', OUT_HELP)
+    .option('--force', FORCE_HELP)
+    .examples('ledger spend 4EUR operations --to "City Power"')
+    .action(operatorAction('spend'));
+  add('settle', 'Show debts between clusters, or record a payment')
+    .argument('[cluster]', 'show only this cluster')
+    .argument('[amount]', 'record that the cluster has paid this amount')
+    .option('--reference <text>', REFERENCE_HELP)
+    .option('--on <date>', DATE_HELP)
+    .option('--reverse', 'reverse this amount, which was recorded by mistake')
+    .examples('ledger settle', 'ledger settle germany 12.50EUR --reference "Transfer 4"')
+    .action(operatorAction('debts'));
   add(
-    'settle [cluster] [amount]',
-    'what clusters owe one another, and what is disputed; with an amount: so much came in from one',
+    'reverse',
+    'Undo a mistaken entry',
+    'A signed counter-entry cancels a tariff, subscription, payment or expense.',
   )
-    .option('--reference <text>', 'as the bank has it')
-    .option('--on <date>', 'now by default')
-    .option('--reverse', 'take back this amount, which was entered by mistake')
-    .action(run('debts'));
-  add(
-    'reverse [entry]',
-    'undo a mistaken tariff, subscription, payment or spending with a signed counter-entry; without an id, list the entries',
-  )
+    .argument('[entry]', 'id of the entry; omit it to list the entries')
     .option('--reason <text>', 'why the entry is reversed')
     .option('--all', 'list all entries, not only the latest 20')
-    .option('--out <file>', OUT)
-    .option('--force', 'replace that file if there is one')
-    .action(run('reverse'));
-  add('sign <file>', 'sign what another operator has written down, where it takes several').action(
-    run('sign'),
-  );
-}
-
-function addAccountCommands(program: Command): void {
-  const runOwn =
-    (verb: AccountVerb) =>
-    async (...words: readonly unknown[]): Promise<void> => {
-      const { runAccountVerb } = await import('./account.ts');
-      process.exitCode = await runAccountVerb(verb, ...words.slice(0, -1));
-    };
-  const add = (usage: string, description: string): Command =>
-    program
-      .command(usage)
-      .description(description)
-      .addOption(
-        new Option('--owner <dir>', 'where your key and your receipts are')
-          .env('WATERSHED_OWNER')
-          .default(DEFAULT_OWNER),
-      )
-      .addOption(
-        new Option(
-          '--at <place>',
-          'gateways, as URLs with commas, or the folder of a live federation; else the newest in runs/',
-        ).env('WATERSHED_AT'),
-      );
-  add('ask <text>', 'send an inference request, stream the answer and store the receipt')
-    .requiredOption('--model <name>', 'which model is to answer')
-    .option('--region <region...>', 'where it may be computed; else in the region of the gateway')
-    .option('--max-tokens <n>', 'the most tokens to generate (default: 512)', parseTokens)
-    .option('--json', 'print generated text as JSON, once it is complete')
-    .action(runOwn('ask'));
-  add('account', 'your balance, what is free today, and what use costs').action(runOwn('account'));
-  add(
-    'bill [month]',
-    'what you have used in a month, worked out from your receipts, and what the cluster says',
-  )
-    .option('--lines', 'each answer')
-    .option('--receipts <file>', 'from what `receipts --export` wrote: nobody is asked')
-    .option('--tariff <file>', 'with --receipts: by what `ledger --export` wrote')
-    .action(runOwn('bill'));
-  add('receipts', 'how many you have, and whether the cluster knows of others')
-    .option('--take', 'take over those that you lack')
-    .option('--export <file>', 'write them to a file, with what the cluster says')
-    .option('--force', 'replace the file if there is one')
-    .action(runOwn('receipts'));
+    .option('--out <file>', OUT_HELP)
+    .option('--force', FORCE_HELP)
+    .examples('ledger reverse', 'ledger reverse "$ENTRY_ID" --reason "wrong amount"')
+    .action(operatorAction('reverse'));
+  add('sign', 'Co-sign an entry that needs several operators')
+    .argument('<file>', "file that another operator's ledger command wrote")
+    .examples('ledger sign entry.json --key 2')
+    .action(operatorAction('sign'));
 }

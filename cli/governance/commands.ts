@@ -1,118 +1,184 @@
-/** What operators of a live cluster type, for the one table of commands. */
-import { InvalidArgumentError, Option, type Command } from 'commander';
+import { InvalidArgumentError, Option } from 'commander';
 import { MAX_COMMENT_BYTES } from '../../core/governance/documents/documents.ts';
 import { parseDuration } from '../../sim/scenario/units.ts';
+import { FORCE_HELP, federationOption, repeatable, type CliCommand } from '../terminal/command.ts';
 import type { OperatorVerb } from './operator.ts';
 
-/** Which cluster is meant. */
-export function placed(command: Command): Command {
+const PROPOSAL_HELP = 'title or id prefix, as `decisions` shows it';
+
+function withCluster(command: CliCommand): CliCommand {
   return command
-    .addOption(
-      new Option('--dir <dir>', 'folder of a live federation; else the newest in runs/').env('WATERSHED_AT'),
-    )
-    .option('--node <node>', 'a node or a cluster by its name, or the URL of a node; else the first cluster');
+    .renamedOption('--dir', federationOption())
+    .option('--node <node>', 'node or cluster name, or a node URL (default: the first cluster)');
 }
 
-/** And who says it. */
-export function keyed(command: Command): Command {
-  return placed(command).addOption(
-    new Option('--key <key>', 'folder of your key; or its number, of those in the folder of the federation')
+export function withOperatorKey(command: CliCommand): CliCommand {
+  return withCluster(command).addOption(
+    new Option(
+      '--key <key>',
+      'folder of your operator key, or the number of an operator key in the federation folder',
+    )
       .env('WATERSHED_KEY')
       .default('1'),
   );
 }
 
-export function run(verb: OperatorVerb) {
+export function operatorAction(verb: OperatorVerb) {
   return async (...words: readonly unknown[]): Promise<void> => {
     const { runOperatorVerb } = await import('./operator.ts');
-    // Commander adds the command itself.
+    // Commander passes the command itself as the last argument.
     process.exitCode = await runOperatorVerb(verb, ...words.slice(0, -1));
   };
 }
 
-export function addOperatorCommands(program: Command): void {
-  const add = (usage: string, description: string): Command =>
-    placed(program.command(usage).description(description));
-  const signed = (usage: string, description: string): Command =>
-    keyed(program.command(usage).description(description));
+export function addGovernanceCommands(program: CliCommand): void {
+  const add = (name: string, summary: string, details?: string): CliCommand =>
+    withCluster(program.add(name, summary, details));
+  const signed = (name: string, summary: string, details?: string): CliCommand =>
+    withOperatorKey(program.add(name, summary, details));
 
-  signed('charter', 'let operators decide by votes: draft the charter, sign it, and bring it once all have')
-    .argument('<file...>', 'the charter; and copies of it that others have signed')
-    .option('--sign', 'sign it')
-    .option('--ballot <time>', 'a new one: how long votes are cast, as 3d; 7d by default', duration)
-    .option('--rule <rule>', 'a new one: another rule of a track, as policy.quorum=40%', together)
-    .option('--teller <node>', 'a new one: which node counts for each operator, in their order', together)
-    .action(run('charter'));
-  signed('propose', 'propose to the operators of a cluster what they are to decide')
-    .argument('<title>', 'in a few words')
-    .option('--set <parameter=value>', 'a number of the protocol, as retries=5; or =default', together)
-    .option('--admit <file>', 'a new operator, by what `apply` wrote', together)
-    .option('--remove <operator>', 'by name or number', together)
-    .option('--threshold <n>', 'so many operators together admit a node', count)
-    .option('--rule <rule>', 'how is decided, as policy.ballot=3d', together)
-    .option('--export <model=off>', 'whether a model is exported, on or off', together)
-    .option('--peering <cluster=off>', 'whether a peering is in force, on or off', together)
-    .option('--model <version=off>', 'whether a version may run, as my/model-v1@2=off', together)
+  signed(
+    'charter',
+    'Draft or sign voting rules',
+    'If the file does not exist, a draft is written to it. The charter takes effect once every operator has signed it.',
+  )
+    .argument('<file...>', 'charter file, followed by any copies that other operators have signed')
+    .option('--sign', 'sign the charter')
+    .option('--ballot <time>', 'new draft: voting period, e.g. 3d (default: 7d)', duration)
     .option(
-      '--join <chain=on>',
-      'whether to follow a region or a council: its scope, @ and its charter',
-      together,
+      '--rule <rule>',
+      'new draft: change a rule of a voting track, e.g. policy.quorum=40% (repeatable)',
+      repeatable,
     )
-    .option('--confirm <decision>', 'what holds for a while stays for good, by number', together)
-    .option('--track <track>', 'emergency, say; else the first that decides such things')
-    .action(run('propose'));
-  signed('vote', 'vote on a proposal, once')
-    .argument('<proposal>', 'its title, or its first letters, as decisions shows them')
+    .renamedOption(
+      '--teller',
+      new Option(
+        '--validator <node>',
+        'new draft: node that counts votes for an operator; repeat for each operator, in order',
+      ).argParser(repeatable),
+    )
+    .examples('charter charter.json --ballot 3d', 'charter charter.json --sign --key 1')
+    .action(operatorAction('charter'));
+  add('apply', 'Write an operator application', 'An existing operator submits it with `propose --admit`.')
+    .argument('<file>', 'output file')
+    .requiredOption('--name <name>', 'your display name')
+    .requiredOption('--key <dir>', 'folder of your operator key; created if missing')
+    .renamedOption(
+      '--teller',
+      new Option(
+        '--validator <node>',
+        'node that will count votes for you (default: the first unassigned node)',
+      ),
+    )
+    .examples('apply ann.json --name Ann --key ann-key')
+    .action(operatorAction('apply'));
+  signed(
+    'propose',
+    'Submit a proposal',
+    'Every option that names a change can be repeated, except --threshold.',
+  )
+    .argument('<title>', 'short title')
+    .option(
+      '--set <parameter=value>',
+      'change a protocol parameter, e.g. retries=5 or retries=default',
+      repeatable,
+    )
+    .option(
+      '--admit <file>',
+      'admit the operator whose application (from `apply`) is in this file',
+      repeatable,
+    )
+    .option('--remove <operator>', 'remove an operator, by name or number', repeatable)
+    .option('--threshold <n>', 'set the number of operator signatures needed to admit a node', count)
+    .option('--rule <rule>', 'change a voting rule, e.g. policy.ballot=3d', repeatable)
+    .renamedOption(
+      '--export',
+      new Option(
+        '--model-export <model=off>',
+        'offer a model to other clusters (on), or stop offering it (off)',
+      ).argParser(repeatable),
+    )
+    .option('--peering <cluster=off>', 'resume (on) or suspend (off) a peering', repeatable)
+    .renamedOption(
+      '--model',
+      new Option(
+        '--model-version <version=off>',
+        'allow (on) or ban (off) a model version, e.g. my/model-v1@2=off',
+      ).argParser(repeatable),
+    )
+    .option(
+      '--join <log=on>',
+      'follow (on) or leave (off) the decision log of a region or council, written SCOPE@CHARTER',
+      repeatable,
+    )
+    .option('--confirm <decision>', 'make a temporary decision permanent, by number', repeatable)
+    .option(
+      '--track <track>',
+      'voting track, e.g. emergency (default: the first track that covers the changes)',
+    )
+    .examples('propose "More retries" --set retries=5', 'propose "Admit Ann" --admit ann.json')
+    .action(operatorAction('propose'));
+  signed('discuss', 'Comment on a proposal', 'All operators can read the comment.')
+    .argument('<proposal>', `${PROPOSAL_HELP}, or the number of a recent decision`)
+    .argument('<text>', `comment of at most ${MAX_COMMENT_BYTES} bytes`)
+    .examples('discuss "More retries" "This would add load during outages."')
+    .action(operatorAction('discuss'));
+  signed('vote', 'Vote on a proposal', 'You cannot change your vote afterwards.')
+    .argument('<proposal>', PROPOSAL_HELP)
     .argument('<choice>', 'yes, no or abstain')
-    .action(run('vote'));
-  signed('discuss', 'comment on a proposal, for all operators to read')
-    .argument('<proposal>', 'its title, or its first letters; what was decided lately also by its number')
-    .argument('<text>', `what you have to say, in ${MAX_COMMENT_BYTES} bytes at most`)
-    .action(run('discuss'));
-  signed('delegate', 'let another operator vote for you where you do not')
-    .argument('<operator>', 'by name or number; or nobody')
-    .action(run('delegate'));
-  signed('appoint', 'let another node count votes for you')
-    .argument('<node>', 'its name or URL')
-    .action(run('appoint'));
-  signed('settle', 'of two decisions that contradict each other, choose which is to stand')
-    .argument('<decision>', 'its first letters, as decisions shows them')
-    .action(run('settle'));
-  add('apply', 'write down who you are, for operators to admit you as one of them')
-    .argument('<file>', 'where to')
-    .requiredOption('--name <name>', 'what others are to call you')
-    .requiredOption('--key <dir>', 'folder of your key; made if there is none')
-    .option('--teller <node>', 'the node that counts for you; the first that counts for nobody by default')
-    .action(run('apply'));
-  add('decisions', 'what operators decide: who has voted, what came of it, and whether it holds')
-    .argument('[which]', 'one of them, by its number, or its title')
-    .option('--export <file>', 'write all of it to a file that anybody can check')
-    .option('--force', 'replace the file if there is one')
-    .option('--verify <file>', 'check such a file; nobody is asked')
+    .examples('vote "More retries" yes --key 2')
+    .action(operatorAction('vote'));
+  signed('delegate', 'Delegate your vote', 'Your delegate votes for you whenever you do not vote yourself.')
+    .argument('<operator>', 'operator name or number, or "nobody" to end the delegation')
+    .examples('delegate 2', 'delegate nobody')
+    .action(operatorAction('delegate'));
+  signed(
+    'appoint',
+    'Choose your validator node',
+    'Your validator counts votes and signs decisions on your behalf.',
+  )
+    .argument('<node>', 'node name or URL')
+    .examples('appoint france/gateway-1')
+    .action(operatorAction('appoint'));
+  signed(
+    'settle',
+    'Resolve conflicting decisions',
+    'If the decision log has forked, each operator chooses the decision to keep.',
+  )
+    .argument('<decision>', 'id prefix of the decision to keep, as `decisions` shows it')
+    .examples('settle "$DECISION_ID"')
+    .action(operatorAction('settle'));
+  add('decisions', 'List and verify decisions', 'The list includes open proposals and their votes.')
+    .argument('[which]', 'show one decision or proposal, by number or title')
+    .option('--export <file>', 'write the decision log to a file that anyone can verify')
+    .option('--force', FORCE_HELP)
+    .option('--verify <file>', 'verify an exported decision log offline')
     .option(
       '--genesis <file>',
-      'with --verify: another such file, or the config.json of a node, of the cluster that you mean',
+      "with --verify: require the same cluster as in this trusted export or node's config.json",
     )
-    .action(run('decisions'));
-  add('settings', 'what is in force at a node, by which decision, since when, and what it was before')
-    .argument('[node]', 'by its name or URL')
-    .option('--all', 'also what nobody has changed')
-    .action(run('settings'));
-}
-
-/** An option that may be given several times. */
-export function together(text: string, before: readonly string[] = []): string[] {
-  return [...before, text];
+    .examples('decisions', 'decisions --export decisions.json', 'decisions --verify decisions.json')
+    .action(operatorAction('decisions'));
+  add(
+    'settings',
+    "Show a node's effective settings",
+    'Each changed setting is listed with its decision, date and previous value.',
+  )
+    .argument('[node]', 'node name or URL')
+    .option('--all', 'also list unchanged settings')
+    .examples('settings', 'settings france/gateway-1 --all')
+    .action(operatorAction('settings'));
 }
 
 function duration(text: string): number {
   const us = parseDuration(text);
   if (us === null || us < 1_000_000)
-    throw new InvalidArgumentError('a time of a second or more is expected, as 3d or 12h');
+    throw new InvalidArgumentError('Expected a duration of at least one second, e.g. 3d or 12h.');
   return us;
 }
 
 function count(text: string): number {
-  if (!/^[1-9]\d?$/.test(text)) throw new InvalidArgumentError('a number of operators is expected');
+  if (!/^[1-9]\d?$/.test(text))
+    throw new InvalidArgumentError('Expected a number of operators from 1 to 99.');
   return Number(text);
 }

@@ -73,7 +73,10 @@ function read(words: readonly string[]): { command: Command; given: string[]; op
   const options: [string, string][] = [];
   for (let i = 0; i < words.length; i++) {
     const word = words[i]!;
-    const below = given.length > 0 ? undefined : path.at(-1)!.commands.find((one) => one.name() === word);
+    const below =
+      given.length > 0
+        ? undefined
+        : path.at(-1)!.commands.find((one) => [one.name(), one.alias()].includes(word));
     if (below !== undefined) path.push(below);
     else if (!word.startsWith('--')) given.push(word);
     else if (word !== '--help') {

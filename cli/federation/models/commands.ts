@@ -1,31 +1,31 @@
-/** The verbs of `watershed model`, for the one table of commands. */
-import { InvalidArgumentError, Option, type Command } from 'commander';
+import { InvalidArgumentError, Option } from 'commander';
+import { federationOption, type CliCommand } from '../../terminal/command.ts';
 import type { ModelWhere } from './model.ts';
 
-export function addModelCommands(program: Command): void {
+export function addModelCommands(program: CliCommand): void {
   const model = program
-    .command('model')
-    .description('publish models at a live federation, and tell its nodes what models to have');
-  const add = (usage: string, description: string): Command =>
+    .add('model', 'Publish and deploy models')
+    .helpCommand('help [command]', "Show a command's options and examples")
+    .examples('model publish ./my-model --name my/model-v1', 'model pull my/model-v1', 'model list');
+  const add = (usage: string, summary: string, details?: string): CliCommand =>
     model
-      .command(usage)
-      .description(description)
-      .addOption(
-        new Option('--dir <dir>', 'folder of a live federation; else the newest in runs/').env(
-          'WATERSHED_AT',
-        ),
-      )
-      .option('--node <node>', 'which of its nodes to speak with, by name; or the URL of any node')
+      .add(usage, summary, details)
+      .renamedOption('--dir', federationOption())
+      .option('--node <node>', 'node to contact, by name or URL (default: the first compute node)')
       .option(
         '--key <dir>',
-        "where the key is; else the federation's publisher, or the operator of the node",
+        "folder of the signing key (default: the publisher's or operator's key in the federation folder)",
       );
   const run = async (verb: string, where: ModelWhere, ...words: readonly unknown[]): Promise<void> => {
     const { runModelVerb } = await import('./model.ts');
     process.exitCode = await runModelVerb(verb, where, words);
   };
 
-  add('publish', 'sign a model, upload it to a node, and make it the stable version')
+  add(
+    'publish',
+    'Sign and upload a new version of a model',
+    'It becomes the stable version unless you pass --no-promote.',
+  )
     .argument('<source>', 'a folder, an .onnx file, or hf:OWNER/NAME[@REVISION]')
     .option('--name <name>', "e.g. lifeos/sense-maker-v1 (default: the repository's name in lower case)")
     .option('--file <variant>', 'the graph to use if there are several, e.g. q4 or onnx/model_q4.onnx')
@@ -38,43 +38,68 @@ export function addModelCommands(program: Command): void {
       ]),
     )
     .option('--test-load', 'load the model before signing even if it is larger than 1 GiB')
-    .option('--version <n>', 'its number; one more than the newest, by default', wholeNumber)
-    .option('--licence <text>', "its licence (default: the model card's, or unknown)")
-    .option('--purpose <text>', 'what it is for', '')
-    .option('--memory <MB>', 'memory that it needs; twice its size by default', wholeNumber)
-    .option('--regions <region...>', "where copies may be; the node's by default")
-    .option('--kept-in <region...>', 'regions that are promised a copy')
-    .option('--approved-by <who...>', 'who has looked at it and found it fit')
-    .option('--no-point', 'nodes that run the model stay at the version that they have')
+    .option('--version <n>', 'version number (default: the newest plus one)', parseNumber)
+    .option('--licence <text>', "licence (default: the model card's, or unknown)")
+    .option('--purpose <text>', 'what the model is for', '')
+    .option('--memory <MB>', 'memory that the model needs (default: twice its size)', parseNumber)
+    .option('--regions <region...>', "regions that may store the model (default: the node's region)")
+    .renamedOption('--kept-in', new Option('--replicate-in <region...>', 'regions that must keep a replica'))
+    .option('--approved-by <name...>', 'reviewers who approved this version')
+    .renamedOption(
+      '--no-point',
+      new Option('--no-promote', 'upload only, and keep the current stable version'),
+    )
+    .examples(
+      'model publish ./my-model --name my/model-v1 --regions eu',
+      'model publish hf:sentence-transformers/all-MiniLM-L6-v2',
+    )
     .action((file: string, options: ModelWhere) => run('publish', options, file, options));
-  add('list', 'the models that are known, and which nodes have them').action((where: ModelWhere) =>
-    run('list', where),
-  );
-  add('versions <name>', 'the versions of a model').action((name: string, where: ModelWhere) =>
-    run('versions', where, name),
-  );
-  add('point', 'let nodes run another version: one tries it first')
-    .argument('<name>')
-    .argument('<version>', 'its number', wholeNumber)
+  add('list', 'List models and the nodes that have them')
+    .examples('model list')
+    .action((where: ModelWhere) => run('list', where));
+  add('versions <name>', "List a model's versions")
+    .examples('model versions my/model-v1')
+    .action((name: string, where: ModelWhere) => run('versions', where, name));
+  add('promote', 'Make a version the stable one', 'One node in each cluster tries it first, as a canary.')
+    .alias('point')
+    .argument('<name>', 'model name')
+    .argument('<version>', 'version number', parseNumber)
+    .examples('model promote my/model-v1 2')
     .action((name: string, version: number, where: ModelWhere) => run('point', where, name, version));
-  add('revoke', 'withdraw a version: nobody runs it any more')
-    .argument('<name>')
-    .argument('<version>', 'its number', wholeNumber)
-    .option('--in <seconds>', 'from so long after', wholeNumber, 60)
+  add('revoke', 'Stop all nodes from running a version')
+    .argument('<name>', 'model name')
+    .argument('<version>', 'version number', parseNumber)
+    .renamedOption(
+      '--in',
+      new Option('--after <seconds>', 'delay before the revocation takes effect')
+        .argParser(parseNumber)
+        .default(60),
+    )
+    .examples('model revoke my/model-v1 2 --after 300')
     .action((name: string, version: number, options: ModelWhere & { in: number }) =>
       run('revoke', options, name, version, options.in),
     );
-  for (const [verb, description] of [
-    ['pull', 'let a node have a model; waits until all of it is there'],
-    ['update', 'let a node try the newest version; waits until it has proven itself'],
-    ['remove', 'let a node drop a model, unless it is the last copy that a region is promised'],
-    ['check', 'what a node runs of a model, and what is newest'],
+  for (const [verb, summary, details] of [
+    ['pull', 'Download a model to a node', 'The command waits until the download is complete.'],
+    [
+      'update',
+      'Update a node to the stable version',
+      'The command waits until the version has passed its trial.',
+    ],
+    [
+      'remove',
+      'Remove a model from a node',
+      'The node refuses if it has the last replica that a region must keep.',
+    ],
+    ['check', "Compare a node's version with the stable version"],
   ] as const)
-    add(`${verb} <name>`, description).action((name: string, where: ModelWhere) => run(verb, where, name));
+    add(`${verb} <name>`, summary, details)
+      .examples(`model ${verb} my/model-v1 --node france/compute-1`)
+      .action((name: string, where: ModelWhere) => run(verb, where, name));
 }
 
-function wholeNumber(text: string): number {
+function parseNumber(text: string): number {
   if (!/^\d{1,12}$/.test(text))
-    throw new InvalidArgumentError('a whole number is expected, of at most 12 digits');
+    throw new InvalidArgumentError('Expected a whole number of at most 12 digits.');
   return Number(text);
 }

@@ -1,189 +1,273 @@
-/** The verbs of `watershed pod`, for the one table of commands. */
-import { InvalidArgumentError, Option, type Command } from 'commander';
+import { InvalidArgumentError, Option } from 'commander';
+import {
+  FORCE_HELP,
+  federationOption,
+  gatewaysOption,
+  ownerOption,
+  type CliCommand,
+} from '../../terminal/command.ts';
 import type { HostOptions } from './hosts.ts';
-import { DEFAULT_OWNER } from '../../terminal/usage.ts';
 
-/** Here rather than imported, so that no other command loads libraries of RDF. */
+/** Listed here so that other commands do not load the RDF libraries. */
 const FORM_NAMES = ['turtle', 'json-ld', 'n-quads'];
 
-/** No policy keeps anything for longer (core/schema/location-policy.ts). */
+/** The longest retention period that a policy can express. */
 const MAX_DAYS = 365_000;
+
+const VERSION_HELP = 'version to use, by the start of its hash (see `pod history`)';
 
 interface Where {
   readonly at?: string;
   readonly owner: string;
 }
 
-export function addPodCommands(program: Command): void {
+export function addPodCommands(program: CliCommand): void {
   const pod = program
-    .command('pod')
-    .description('keep, share and delete what is yours, at a live federation; the key stays with you');
-  /** For which no federation is asked. */
-  const alone = (usage: string, description: string): Command =>
-    pod
-      .command(usage)
-      .description(description)
-      .addOption(
-        new Option('--owner <dir>', 'where your key and your book of pods are')
-          .env('WATERSHED_OWNER')
-          .default(DEFAULT_OWNER),
-      );
-  const add = (usage: string, description: string): Command =>
-    alone(usage, description).addOption(
-      new Option(
-        '--at <place>',
-        'gateways, as URLs with commas, or the folder of a live federation; else the newest in runs/',
-      ).env('WATERSHED_AT'),
-    );
-  const run = async (verb: string, where: Where, ...words: readonly unknown[]): Promise<void> => {
-    const { runPodVerb } = await import('./pod.ts');
-    process.exitCode = await runPodVerb(verb, where, words);
-  };
-  const ruled = (command: Command): Command =>
-    command
-      .option('--home <region>', 'where it is at home; unless borders are open to it, it does not leave')
-      .option('--allow <region...>', 'it may cross borders, into these regions besides its home')
-      .option('--require <region>', 'where the copies that count must be')
-      .option('--encrypt', 'contents are sealed')
-      .option('--days <n>', 'it is deleted so many days after it began', days)
-      .option('--hold', 'a legal hold: nothing is deleted while it holds');
+    .add(
+      'pod',
+      'Manage personal data',
+      'A pod is replicated storage that belongs to one key. Its policy says where the data may be stored, and for how long. Your private key never leaves this machine.',
+    )
+    .examples('pod create diary --home eu/fr', 'pod write diary notes.txt', 'pod read diary');
+  addDataCommands(pod.commandsGroup('Data:'));
+  addSharingCommands(pod.commandsGroup('Policy and sharing:'));
+  addAgentCommands(pod.commandsGroup('Agents:'));
+  addArchiveCommands(pod.commandsGroup('Import and export:'));
+  addHostCommands(pod.commandsGroup('Pod hosts:'));
+  pod.commandsGroup('Help:').helpCommand('help [command]', "Show a command's options and examples");
+}
 
-  alone('key', 'make your key, or show who you are').action((where: Where) => run('key', where));
-  ruled(add('create <name>', 'begin a pod under a policy')).action((name: string, options: Where) =>
-    run('create', options, name, options),
-  );
-  add('write <name> [file]', 'write a file, or what comes in, as the newest version')
-    .option('--key <key>', 'the same key writes once, however often it is asked')
+/** Adds a command that does not contact a federation. */
+function addOffline(pod: CliCommand, usage: string, summary: string, details?: string): CliCommand {
+  return pod.add(usage, summary, details).addOption(ownerOption());
+}
+
+function add(pod: CliCommand, usage: string, summary: string, details?: string): CliCommand {
+  return addOffline(pod, usage, summary, details).renamedOption('--at', gatewaysOption());
+}
+
+async function run(verb: string, where: Where, ...words: readonly unknown[]): Promise<void> {
+  const { runPodVerb } = await import('./pod.ts');
+  process.exitCode = await runPodVerb(verb, where, words);
+}
+
+function withPolicy(command: CliCommand): CliCommand {
+  return command
+    .option('--home <region>', 'home region, e.g. eu/fr; the data stays there unless you pass --allow')
+    .option('--allow <region...>', 'other regions that may store the data')
+    .option('--require <region>', 'region in which the required replicas must be stored')
+    .option('--encrypt', 'encrypt the contents')
+    .option('--days <n>', 'delete the pod this many days after its creation', days)
+    .option('--hold', 'place a legal hold, which blocks all deletion');
+}
+
+function addDataCommands(pod: CliCommand): void {
+  addOffline(pod, 'key', 'Print your id, creating a key if needed')
+    .examples('pod key')
+    .action((where: Where) => run('key', where));
+  withPolicy(add(pod, 'create <name>', 'Create a pod'))
+    .examples(
+      'pod create diary --home eu/fr',
+      'pod create photos --home eu/fr --allow eu --encrypt --days 365',
+    )
+    .action((name: string, options: Where) => run('create', options, name, options));
+  add(pod, 'write <name> [file]', 'Store a file or standard input as a new version')
+    .renamedOption(
+      '--key',
+      new Option('--idempotency-key <text>', 'repeated writes with the same value are applied once'),
+    )
+    .examples('pod write diary notes.txt')
     .action((name: string, file: string | undefined, options: Where & { key?: string }) =>
       run('write', options, name, file, options.key),
     );
-  add('read <name>', "print what is in it; of somebody else's pod with a grant in place of a name")
-    .option('--out <file>', 'write it there instead')
-    .option('--force', 'replace the file if there is one')
-    .option('--version <hash>', 'one of several versions, by the beginning of its hash')
-    .action((name: string, options: Where & { out?: string; version?: string }) =>
-      run('read', options, name, options),
-    );
-  add('list', 'your pods').action((where: Where) => run('list', where));
-  add('history <name>', 'its versions, side by side where they did not know of each other').action(
-    (name: string, where: Where) => run('history', where, name),
-  );
-  add('where <name>', 'ask every pod host what it has of it on disk').action((name: string, where: Where) =>
-    run('where', where, name),
-  );
-  add('grant <name> <reader>', 'let somebody read it: prints what to give to them')
-    .option('--days <n>', 'for so long; default 30', days)
-    .option('--purpose <words>', 'what for', 'to read it')
-    .action((name: string, reader: string, options: Where & { days?: number; purpose: string }) =>
-      run('grant', options, name, reader, options.days ?? 30, options.purpose),
-    );
-  add('withdraw <name>', 'let nobody else read it any more, whatever was granted').action(
-    (name: string, where: Where) => run('withdraw', where, name),
-  );
-  ruled(add('policy <name>', 'show its policy, or change what is named of it: all else stays as it is'))
-    .option('--no-allow', 'it crosses no border any more')
-    .option('--no-require', 'copies count wherever it may be')
-    .option('--no-encrypt', 'contents are open from now on')
-    .option('--no-days', 'it stays until you delete it')
-    .option('--no-hold', 'the legal hold ends')
-    .action((name: string, options: Where) => run('policy', options, name, options));
-  add('log <name>', 'who else has read it').action((name: string, where: Where) => run('log', where, name));
-  add('delete <name>', 'delete it everywhere, for good')
-    .option('--force', 'also where no pod host has heard of it')
+  add(
+    pod,
+    'read <name>',
+    "Print a pod's contents",
+    "To read another owner's pod, pass the grant instead of a name.",
+  )
+    .option('--out <file>', 'write the contents to this file')
+    .option('--force', FORCE_HELP)
+    .option('--version <hash>', VERSION_HELP)
+    .examples('pod read diary', 'pod read "$(cat grant.txt)" --owner reader')
+    .action((name: string, options: Where) => run('read', options, name, options));
+  add(pod, 'list', 'List your pods')
+    .examples('pod list')
+    .action((where: Where) => run('list', where));
+  add(pod, 'history <name>', "List a pod's versions, including concurrent ones")
+    .examples('pod history diary')
+    .action((name: string, where: Where) => run('history', where, name));
+  add(pod, 'where <name>', 'Show which hosts store a pod')
+    .examples('pod where diary')
+    .action((name: string, where: Where) => run('where', where, name));
+  add(pod, 'delete <name>', 'Delete a pod permanently from all hosts')
+    .option('--force', 'delete it even if no host knows the pod')
+    .examples('pod delete diary')
     .action((name: string, options: Where & { force?: boolean }) =>
       run('delete', options, name, options.force === true),
     );
-  add('certificate <name>', 'whether it is gone everywhere, or who has not confirmed').action(
-    (name: string, where: Where) => run('certificate', where, name),
-  );
-  addAgentCommands(add, run);
-  addCarryingCommands(add, alone, run);
-  addHostCommands(pod);
+  add(pod, 'certificate <name>', 'Check that all hosts have confirmed a deletion')
+    .examples('pod certificate diary')
+    .action((name: string, where: Where) => run('certificate', where, name));
 }
 
-/** Commands about pod hosts. They need no owner's key. */
-function addHostCommands(pod: Command): void {
-  const add = (usage: string, description: string): Command =>
-    pod
-      .command(usage)
-      .description(description)
-      .addOption(
-        new Option(
-          '--at <place>',
-          'the URL of a node, or the folder of a live federation; else the newest in runs/',
-        ).env('WATERSHED_AT'),
-      );
-  add('hosts', 'show which pod hosts are in quarantine or have an unconfirmed clock').action(
-    async (options: HostOptions) => {
-      process.exitCode = await (await import('./hosts.ts')).showHosts(options);
-    },
-  );
-  for (const [verb, description] of [
-    ['release', 'operators: end a quarantine; uncertified deletions may reappear'],
-    ['confirm-clock', 'operators: confirm the time after a jump, so that expired pods are erased'],
-  ] as const)
-    add(`${verb} <host...>`, description)
-      .option('--key <dir>', "the folder of the operator's key (default: the one in the federation's folder)")
-      .action(async (hosts: string[], options: HostOptions) => {
-        process.exitCode = await (await import('./hosts.ts')).overrideHosts(verb, hosts, options);
-      });
-}
-
-type Add = (usage: string, description: string) => Command;
-type Run = (verb: string, where: Where, ...words: readonly unknown[]) => Promise<void>;
-
-/** Verbs by which pods are given to agents. */
-function addAgentCommands(add: Add, run: Run): void {
-  add(
-    'agent <file>',
-    'have an agent begun that is given your pods: JSON as for POST /v1/agents, steps with "pods": [NAME…]',
+function addSharingCommands(pod: CliCommand): void {
+  withPolicy(
+    add(
+      pod,
+      'policy <name>',
+      "Show or change a pod's policy",
+      'Settings that you do not name keep their values.',
+    ),
   )
-    .option('--key <key>', 'the same key begins one agent, however often the same gateway is asked')
+    .option('--no-allow', 'keep the data in its home region')
+    .option('--no-require', 'remove the required region')
+    .option('--no-encrypt', 'store new contents as plaintext')
+    .option('--no-days', 'keep the pod until you delete it')
+    .option('--no-hold', 'lift the legal hold')
+    .examples('pod policy diary', 'pod policy diary --encrypt --days 90')
+    .action((name: string, options: Where) => run('policy', options, name, options));
+  add(
+    pod,
+    'grant <name> <reader>',
+    'Give another user read access',
+    '<reader> is the id that their `pod key` prints. Send them the grant that this command prints.',
+  )
+    .option('--days <n>', 'days until the grant expires (default: 30)', days)
+    .option('--purpose <words>', 'purpose to record in the access log', 'to read it')
+    .examples('pod grant diary "$READER_ID" --days 7 > grant.txt')
+    .action((name: string, reader: string, options: Where & { days?: number; purpose: string }) =>
+      run('grant', options, name, reader, options.days ?? 30, options.purpose),
+    );
+  add(pod, 'unshare <name>', 'Revoke all grants for a pod')
+    .alias('withdraw')
+    .examples('pod unshare diary')
+    .action((name: string, where: Where) => run('withdraw', where, name));
+  add(pod, 'log <name>', 'Show which other users have read a pod')
+    .examples('pod log diary')
+    .action((name: string, where: Where) => run('log', where, name));
+}
+
+function addAgentCommands(pod: CliCommand): void {
+  add(
+    pod,
+    'agent <file>',
+    'Start an agent with access to your pods',
+    'The file holds the JSON body of POST /v1/agents. A step lists its pods by name, e.g. "pods": ["diary"].',
+  )
+    .renamedOption(
+      '--key',
+      new Option(
+        '--idempotency-key <text>',
+        'repeated requests with the same value to the same gateway start one agent',
+      ),
+    )
+    .examples('pod agent agent.json')
     .action((file: string, options: Where & { key?: string }) => run('agent', options, file, options.key));
-  add('agents [agent]', 'those that act for you; or how one does, and what it was given').action(
-    (agent: string | undefined, where: Where) => run('agents', where, agent),
-  );
-  add('stop <agent>', 'no further step of it begins, and what is at work is not used')
-    .option('--revoke', 'because you do not consent any more')
+  add(pod, 'agents [agent]', "List your agents, or show one agent's progress")
+    .examples('pod agents', 'pod agents "$AGENT_ID"')
+    .action((agent: string | undefined, where: Where) => run('agents', where, agent));
+  add(
+    pod,
+    'stop <agent>',
+    'Stop an agent',
+    'No further step starts, and the result of a running step is discarded.',
+  )
+    .option('--revoke', 'record that you have revoked your consent')
+    .examples('pod stop "$AGENT_ID" --revoke')
     .action((agent: string, options: Where & { revoke?: boolean }) =>
       run('stop', options, agent, options.revoke === true),
     );
 }
 
-/** Verbs by which pods leave and come. */
-function addCarryingCommands(add: Add, alone: Add, run: Run): void {
-  const solid = (command: Command): Command =>
-    command.option('--header <line...>', 'says who asks, as "Authorization: Bearer …"; the server’s affair');
-  add('export <name> [file]', 'take it along: a signed archive that you can open, and import elsewhere')
-    .addOption(new Option('--form <form>', 'of what is RDF').choices(FORM_NAMES).default('turtle'))
-    .option('--version <hash>', 'one of several versions, by the beginning of its hash')
-    .option('--force', 'replace the file if there is one')
-    .option('--grant <grant...>', 'take along what `grant` printed')
+function addArchiveCommands(pod: CliCommand): void {
+  const addSolid = (usage: string, summary: string, details?: string): CliCommand =>
+    addOffline(pod, usage, summary, details).option(
+      '--header <line...>',
+      'HTTP headers for the server, e.g. "Authorization: Bearer TOKEN"',
+    );
+  add(pod, 'export <name> [file]', 'Export a pod as a signed ZIP archive')
+    .renamedOption(
+      '--form',
+      new Option('--format <format>', 'format of RDF resources').choices(FORM_NAMES).default('turtle'),
+    )
+    .option('--version <hash>', VERSION_HELP)
+    .option('--force', FORCE_HELP)
+    .option('--grant <grant...>', 'include grants that `pod grant` printed')
+    .examples('pod export diary diary.pod.zip')
     .action((name: string, file: string | undefined, options: Where) =>
       run('export', options, name, file, options),
     );
-  add('import <name> <file>', 'bring what an archive holds to a federation, for good or as a second place')
-    .option('--home <region>', 'another home than it had')
+  add(
+    pod,
+    'import <name> <file>',
+    'Import an archive into a federation',
+    'Use this to move a pod, or to store it in a second federation.',
+  )
+    .option('--home <region>', "new home region (default: the archive's)")
+    .examples('pod import diary diary.pod.zip')
     .action((name: string, file: string, options: Where) => run('import', options, name, file, options));
-  alone('show <file>', 'check an archive and list what is in it').action((file: string, where: Where) =>
-    run('show', where, file),
-  );
-  alone('pack <folder> [file]', 'make the contents of a pod of a folder, for `write`')
-    .option('--force', 'replace the file if there is one')
+  addOffline(pod, 'show <file>', 'Verify an archive and list its contents')
+    .examples('pod show diary.pod.zip')
+    .action((file: string, where: Where) => run('show', where, file));
+  addOffline(pod, 'pack <folder> [file]', 'Pack a folder into one file for `pod write`')
+    .option('--force', FORCE_HELP)
+    .examples('pod pack ./album album.tree', 'pod write photos album.tree')
     .action((folder: string, file: string | undefined, options: Where) =>
       run('pack', options, folder, file, options),
     );
-  solid(alone('carry <file> <url>', 'put an archive on a Solid server, where nothing is yet'))
-    .option('--web-id <url>', 'yours there')
-    .option('--reader <id=url...>', 'whose key has which WebID: they read there what you let them read here')
+  addSolid(
+    'upload <file> <url>',
+    'Upload an archive to a Solid server',
+    'The URL must end with a slash and must not be in use.',
+  )
+    .alias('carry')
+    .option('--web-id <url>', 'your WebID on that server (required)')
+    .option(
+      '--reader <id=url...>',
+      "map a reader's id to a WebID, so that their grant also applies on the server",
+    )
+    .examples('pod upload diary.pod.zip "$SOLID_URL/diary/" --web-id "$WEB_ID"')
     .action((file: string, url: string, options: Where) => run('carry', options, file, url, options));
-  solid(alone('fetch <url> <file>', 'take a pod back from a Solid server'))
-    .option('--force', 'replace the file if there is one')
+  addSolid('fetch <url> <file>', 'Download a pod from a Solid server')
+    .option('--force', FORCE_HELP)
+    .examples('pod fetch "$SOLID_URL/diary/" fetched.pod.zip')
     .action((url: string, file: string, options: Where) => run('fetch', options, url, file, options));
+}
+
+/** These commands need no owner's key. */
+function addHostCommands(pod: CliCommand): void {
+  const addHost = (usage: string, summary: string, details?: string): CliCommand =>
+    pod
+      .add(usage, summary, details)
+      .renamedOption('--at', federationOption('place', 'folder of a live federation, or the URL of a node'));
+  addHost('hosts', 'Show which hosts are in quarantine or have an unconfirmed clock')
+    .examples('pod hosts')
+    .action(async (options: HostOptions) => {
+      process.exitCode = await (await import('./hosts.ts')).showHosts(options);
+    });
+  for (const [verb, summary, details] of [
+    [
+      'release',
+      "End a host's quarantine (operators only)",
+      'Pods whose deletion was not certified may reappear.',
+    ],
+    [
+      'confirm-clock',
+      "Confirm a host's clock after a jump (operators only)",
+      'The host then erases expired pods.',
+    ],
+  ] as const)
+    addHost(`${verb} <host...>`, summary, details)
+      .option('--key <dir>', "folder of the operator's key (default: the one in the federation folder)")
+      .examples(`pod ${verb} europe/lyon`)
+      .action(async (hosts: string[], options: HostOptions) => {
+        process.exitCode = await (await import('./hosts.ts')).overrideHosts(verb, hosts, options);
+      });
 }
 
 function days(text: string): number {
   if (!/^[1-9]\d{0,5}$/.test(text) || Number(text) > MAX_DAYS)
-    throw new InvalidArgumentError(`a number of days is expected, 1 to ${MAX_DAYS}`);
+    throw new InvalidArgumentError(`Expected a number of days from 1 to ${MAX_DAYS}.`);
   return Number(text);
 }

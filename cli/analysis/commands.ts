@@ -1,0 +1,57 @@
+import { EXCEL_HELP, portNumber, wholeNumber, type CliCommand } from '../terminal/command.ts';
+import type { TablesOptions } from './tables.ts';
+
+export function addAnalysisCommands(program: CliCommand): void {
+  program
+    .add('view', 'Open a run in the dashboard')
+    .argument('[run]', 'run folder (default: the newest in runs/)')
+    .option('--port <n>', 'port to listen on', portNumber, 4173)
+    .examples('view', 'view runs/quickstart-1 --port 8080')
+    .action(async (run: string | undefined, options: { port: number }) => {
+      const { viewRun } = await import('./view.ts');
+      process.exitCode = await viewRun(run, options);
+    });
+
+  program
+    .add('why', 'Explain an outcome in a run')
+    .argument('<run>', 'run folder')
+    .argument('<subject>', 'pod, model, node, request or agent')
+    .argument(
+      '<name>',
+      'its name in the run, e.g. france/pod-3, lifeos/sense-maker-v1, france/compute-1, r108, p12 or a5',
+    )
+    .option('--at <time>', 'explain the state at this time, e.g. 90s (default: the end)')
+    .option('--setting <name>', "explain the value of a node's parameter, e.g. retries")
+    .examples('why runs/quickstart-1 request r108', 'why runs/quickstart-1 node france/compute-1 --at 90s')
+    .action(
+      async (run: string, subject: string, name: string, options: { at?: string; setting?: string }) => {
+        const { whyRun } = await import('./why.ts');
+        process.exitCode = await whyRun(run, subject, name, options);
+      },
+    );
+
+  program
+    .add('trace', "Show an event's causal history")
+    .argument('<run>', 'folder of a run that was recorded with --trace')
+    .argument('<event>', 'event number, from a violation report or trace.jsonl', wholeNumber)
+    .option('--json', 'print the messages and their contents as JSON')
+    .examples('run scenarios/small-world.yaml --trace --out runs/traced', 'trace runs/traced 500')
+    .action(async (run: string, event: number, options: { json?: boolean }) => {
+      const { traceEvent } = await import('./trace.ts');
+      process.exitCode = await traceEvent(run, event, options);
+    });
+
+  program
+    .add('tables', 'Export runs as CSV', 'The tables suit pandas, R, DuckDB and spreadsheets.')
+    .argument('<run...>', 'run folders or scenario files')
+    .option(
+      '--out <dir>',
+      'output folder (default: tables/ in the run folder, or runs/tables for several runs)',
+    )
+    .option('--excel', EXCEL_HELP)
+    .examples('tables runs/quickstart-1', 'tables scenarios/small-world.yaml --excel --out sheets')
+    .action(async (runs: string[], options: TablesOptions) => {
+      const { writeRunTables } = await import('./tables.ts');
+      process.exitCode = writeRunTables(runs, options);
+    });
+}

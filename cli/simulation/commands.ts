@@ -1,0 +1,118 @@
+import { Option } from 'commander';
+import type { StudyOptions } from '../experiments/study.ts';
+import {
+  EXCEL_HELP,
+  REDIS_HELP,
+  SEED_HELP,
+  positiveNumber,
+  repeatable,
+  wholeNumber,
+  type CliCommand,
+} from '../terminal/command.ts';
+import { complain } from '../terminal/lines.ts';
+import { USAGE } from '../terminal/usage.ts';
+
+export function addSimulationCommands(program: CliCommand): void {
+  program
+    .add('run', 'Run a scenario and save the results')
+    .argument('<file>', "scenario in YAML, or in JSON (a run's scenario.json, or the output of `resolve`)")
+    .option('--seed <n>', SEED_HELP, wholeNumber)
+    .option(
+      '--until <time>',
+      'stop early, e.g. 90s or 5min; the verdict is then "unknown" unless a check has failed',
+    )
+    .option('--out <dir>', 'output folder (default: runs/<scenario>-<seed>)')
+    .renamedOption(
+      '--storm',
+      new Option('--random-faults', 'inject the random faults that `fuzz` generates for this seed'),
+    )
+    .option('--trace', 'write every message to trace.jsonl')
+    .option('--json', 'print only the summary, as JSON')
+    .option('--quiet', 'print only the verdict and the digest')
+    .option(
+      '--set <path=value>',
+      'override a scenario value, e.g. parameters.retries=2 (repeatable)',
+      repeatable,
+    )
+    .option('--seeds <range>', 'run once per seed, e.g. 1..20, and print means with confidence intervals')
+    .option(
+      '--jobs <n>',
+      'with --seeds: number of parallel runs; otherwise: split one run across n cores, without checks or output files',
+      positiveNumber,
+    )
+    .renamedOption(
+      '--show',
+      new Option(
+        '--metrics <words>',
+        'with --seeds: print only metrics whose names contain one of these words, e.g. served,pay',
+      ),
+    )
+    .option('--redis <url>', `with --seeds: ${REDIS_HELP}`)
+    .option('--excel', `with --seeds: ${EXCEL_HELP}`)
+    .examples(
+      'run scenarios/quickstart.yaml',
+      'run scenarios/quickstart.yaml --seed 7 --set parameters.retries=1',
+      'run scenarios/small-world.yaml --seeds 1..20',
+    )
+    .action(async (file: string, options: StudyOptions) => {
+      process.exitCode = await run(file, options);
+    });
+
+  program
+    .add('validate', 'Check scenario files for errors')
+    .argument('<file...>', 'scenarios in YAML, or in the JSON that `resolve` prints')
+    .examples('validate scenarios/quickstart.yaml')
+    .action(async (files: string[]) => {
+      const { validateFiles } = await import('./validate.ts');
+      process.exitCode = await validateFiles(files);
+    });
+
+  program
+    .add(
+      'resolve',
+      'Print a scenario with defaults applied',
+      "The output is JSON, and includes the scenario's hash.",
+    )
+    .argument('<file>', 'scenario in YAML')
+    .examples('resolve scenarios/quickstart.yaml > resolved.json')
+    .action(async (file: string) => {
+      const { resolveFile } = await import('./resolve.ts');
+      process.exitCode = await resolveFile(file);
+    });
+
+  program
+    .add('schema', 'Print the scenario JSON Schema')
+    .examples('schema > scenario.schema.json')
+    .action(async () => {
+      const { printSchema } = await import('./schema.ts');
+      process.exitCode = await printSchema();
+    });
+}
+
+async function run(file: string, options: StudyOptions): Promise<number> {
+  const conflict = findConflict(options);
+  if (conflict !== null) {
+    complain(conflict);
+    return USAGE;
+  }
+  if (options.seeds !== undefined) return (await import('../experiments/study.ts')).studySeeds(file, options);
+  if ((options.jobs ?? 1) > 1)
+    return (await import('./run-threads.ts')).runOnCores(file, options.jobs!, options);
+  return (await import('./run.ts')).runScenario(file, options);
+}
+
+/** Returns an error message if options for a single run are mixed with options for many seeds. */
+function findConflict(options: StudyOptions): string | null {
+  if (options.seeds === undefined) {
+    if ('redis' in options) return '--redis requires --seeds; a single run is always local';
+    return 'excel' in options
+      ? '--excel requires --seeds; for a single run, use `watershed tables RUN --excel`'
+      : null;
+  }
+  if ('storm' in options)
+    return '--random-faults cannot be combined with --seeds; use `watershed fuzz` instead';
+  const single = ['seed', 'until', 'trace', 'quiet'].find((name) => name in options);
+  return single === undefined
+    ? null
+    : `--${single} applies to a single run and cannot be combined with --seeds`;
+}
