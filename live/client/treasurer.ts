@@ -1,4 +1,4 @@
-/** What operators of a cluster sign about its money, with keys that stay where they are, and bring to a node, which spreads it. */
+/** Signs an operator's ledger documents locally and submits them to a node, which distributes them. */
 import { takesOneSignature } from '../../core/economy/ledger/validation.ts';
 import { LEDGER_BROUGHT, LEDGER_TAKEN, type Taken } from '../../core/economy/ledger/ledger.ts';
 import type { LedgerDocument } from '../../core/economy/ledger/documents.ts';
@@ -20,7 +20,7 @@ export class Treasurer {
   private readonly log: DecisionLog;
   private readonly genesis: string;
 
-  /** @param log read with the numbers of `caller` */
+  /** @param log must have been parsed with the id table of `caller` */
   constructor(caller: Caller, log: DecisionLog, genesis: string) {
     this.caller = caller;
     this.log = log;
@@ -32,7 +32,7 @@ export class Treasurer {
     return { ...NO_LEDGER_DOCUMENT, [sort]: signed };
   }
 
-  /** Throws for whoever is no operator by now. */
+  /** Throws if the key does not belong to a current operator. */
   get operator(): Peer {
     const { ids, identity } = this.caller;
     const { operators, cluster } = this.log.authority;
@@ -51,7 +51,7 @@ export class Treasurer {
     return { ...document, [sort]: { ...signed, signatures: [...others, { operator, signature }] } };
   }
 
-  /** How many operators have yet to sign it: one enters what comes in, and a tariff on which all decide. */
+  /** Returns the number of missing signatures. Incoming payments and tariffs that go to a vote need only one. */
   lacking(document: LedgerDocument): number {
     const { authority, archive } = this.log;
     const [sort, { signatures }] = statedIn(document);
@@ -61,7 +61,7 @@ export class Treasurer {
     return Math.max(0, (isEntry ? 1 : authority.threshold) - signers);
   }
 
-  /** Rejects with what the node says is wrong with it. What it knows already is welcome. */
+  /** Submits a document. Rejects with the node's reason if it is invalid. A duplicate is not an error. */
   async bring(document: LedgerDocument): Promise<void> {
     const { faults } = await this.caller.ask<Taken>(LEDGER_BROUGHT, { documents: [document] }, LEDGER_TAKEN);
     const [fault = ''] = faults;
@@ -71,7 +71,7 @@ export class Treasurer {
 
 export type Stated = { [Sort in keyof LedgerDocument]: [Sort, NonNullable<LedgerDocument[Sort]>] };
 
-/** The one thing that a document states. */
+/** Returns the kind and value of a document's only non-null field. */
 export function statedIn(document: LedgerDocument): Stated[keyof LedgerDocument] {
   return Object.entries(document).find(([, value]) => value !== null) as Stated[keyof LedgerDocument];
 }

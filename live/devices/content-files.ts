@@ -1,4 +1,4 @@
-/** Contents that records on disk name: a file each, called by its hash, gone when no record names it any more. */
+/** Stores the contents that disk records refer to, one file per hash. A file is deleted with its last reference. */
 import { existsSync, readdirSync, readFileSync, statSync, unlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { diskRecordShape, type DiskRecord } from '../../core/schema/disk-records.ts';
@@ -7,22 +7,22 @@ import { isContentOf } from './contents.ts';
 import { isFull, makeFolderDurably, writeDurably } from '../base/durable-file.ts';
 
 const HASH = /^[0-9a-f]{64}$/;
-/** Contents that have come and that no record names yet: so many, and so long until they are erased. */
+/** Limits on the number and age of files that no record refers to yet. */
 const MAX_UNNAMED = 512;
 const UNNAMED_MS = 10 * 60_000;
 
 export class ContentFiles {
   private readonly folder: string;
-  /** How often records name each. */
+  /** Reference counts by hash. */
   private readonly counts = new Map<string, number>();
-  /** Fetched or brought, and not named by a record yet: since when, the oldest first. */
+  /** Arrival times of the unreferenced files, oldest first. */
   private readonly unnamed = new Map<string, number>();
 
   constructor(folder: string) {
     this.folder = folder;
   }
 
-  /** Writes what is not there yet; it is on disk when this returns. Throws as the file system does. */
+  /** Writes a content durably unless it is already stored. Throws file system errors. */
   write(content: Ref, bytes: Uint8Array): void {
     if (!HASH.test(content.hash)) throw new Error(`a content is called by its SHA-256, not ${content.hash}`);
     const path = join(this.folder, content.hash);
@@ -31,18 +31,18 @@ export class ContentFiles {
     writeDurably(path, bytes, 0o600);
   }
 
-  /** Whether a record on disk names it. */
+  /** Returns true if a disk record refers to the content. */
   has(hash: string): boolean {
     return this.counts.has(hash);
   }
 
-  /** Whether there is a file of that size; what it holds is seen when it is read. */
+  /** Returns true if a file of the right size exists. Its hash is checked only on reading. */
   lies({ hash, sizeBytes }: Ref): boolean {
     if (!HASH.test(hash)) return false;
     return statSync(join(this.folder, hash), { throwIfNoEntry: false })?.size === sizeBytes;
   }
 
-  /** Writes bytes that are the content of the reference before any record names it. False if there is no room, or none on the disk. */
+  /** Stores verified bytes before any record refers to them. Returns false if too many are waiting or the disk is full. */
   adopt(content: Ref, bytes: Uint8Array): boolean {
     const beforeMs = performance.now() - UNNAMED_MS;
     for (const [hash, sinceMs] of this.unnamed) {
@@ -62,13 +62,13 @@ export class ContentFiles {
     return true;
   }
 
-  /** The bytes, if they are there and are what the reference says. */
+  /** Returns the bytes, or undefined if they are missing or do not match the hash. */
   read(content: Ref): Uint8Array | undefined {
     if (!HASH.test(content.hash)) return undefined;
     try {
       const bytes = readFileSync(join(this.folder, content.hash));
       if (isContentOf(content, bytes)) return bytes;
-      // It has rotted: whoever needs it fetches it again, and finds room for it.
+      // The file is corrupt. Delete it so that it can be fetched again.
       if (bytes.length === content.sizeBytes) this.erase(content.hash);
       return undefined;
     } catch (error) {
@@ -77,7 +77,7 @@ export class ContentFiles {
     }
   }
 
-  /** A record comes in the place of another; what only the other named is erased. Returns what that was, by hash. */
+  /** Updates the reference counts when a record is replaced. Deletes unreferenced contents and returns their hashes. */
   replace(old: DiskRecord | null, record: DiskRecord | null): string[] {
     const erased: string[] = [];
     for (const { hash } of refsOf(record)) {
@@ -96,7 +96,7 @@ export class ContentFiles {
     return erased;
   }
 
-  /** Erases what no record names: a crash came between a content and its record, or between a record and its erasure. */
+  /** Deletes unreferenced files, which a crash between a content update and its record update leaves behind. */
   sweep(select = (names: string[]): string[] => names): void {
     if (!existsSync(this.folder)) return;
     for (const name of select(readdirSync(this.folder).filter((name) => !this.counts.has(name))))
@@ -109,7 +109,6 @@ export class ContentFiles {
   }
 }
 
-/** The contents that a record names. */
 export function refsOf(record: DiskRecord | null): Ref[] {
   const found: Ref[] = [];
   if (record !== null) visitRefs(diskRecordShape as Shape, record, (content) => found.push(content));

@@ -6,13 +6,12 @@ import { hashBytes } from '../base/identity.ts';
 import { payloadType } from './payloads.ts';
 import { SEALING_BYTES } from './encryption.ts';
 
-/** All contents of a node together are at most so large, and each is forgotten so long after it was last needed. */
+/** Memory limit for all contents of a node. */
 const MAX_TOTAL_BYTES = 64 * 1024 * 1024;
-/** One content is at most so large. */
 export const MAX_CONTENT_BYTES = 4 * 1024 * 1024;
-/** All versions of a pod together: what one envelope can bring to another node. */
+/** Limit for all versions of a pod together, which must fit in one frame. */
 export const MAX_POD_BYTES = 16 * 1024 * 1024;
-/** Longer than a request can live and its outcome is remembered for duplicates (R5.3-3). */
+/** How long an unused content stays in memory: longer than a request plus its duplicate detection window (R5.3-3). */
 const HOLD_MS = 200_000;
 /** When memory is full, a prompt is evicted once its deadline has passed, and a model's output once it has had time to be delivered. */
 const PROMPT_NEEDED_MS = MAX_DEADLINE_US / 1_000;
@@ -26,17 +25,14 @@ interface Held {
   usedMs: number;
 }
 
-/**
- * The prompts and answers that a node holds, by hash, in memory: they die with the process. What a record on the node's
- * disk names lies there, too, and is read again when it is needed.
- */
+/** A node's in-memory store of prompts and answers, by hash. It falls back to disk for contents that records refer to. */
 export class Contents {
-  /** In the order of last use. */
+  /** Least recently used first. */
   private readonly held = new Map<string, Held>();
   private readonly maxTotalBytes: number;
   private readonly secret = randomBytes(32);
   totalBytes = 0;
-  /** Where contents lie that records name; null: nowhere. */
+  /** The on-disk store, or null if there is none. */
   files: ContentFiles | null = null;
 
   constructor(maxTotalBytes = MAX_TOTAL_BYTES) {
@@ -47,7 +43,7 @@ export class Contents {
     return this.held.size;
   }
 
-  /** Keeps content made here. Null if it is too large or there is no room. */
+  /** Hashes and stores a content. Returns null if it is too large or memory is full. */
   put(bytes: Uint8Array): Ref | null {
     const content = { hash: hashBytes(bytes), sizeBytes: bytes.length, keyId: 0 };
     return this.keep(content, bytes) ? content : null;
@@ -71,7 +67,6 @@ export class Contents {
     return { ...content, hash: decipher.update(content.hash.slice(PRIVATE_PREFIX.length), 'hex', 'hex') };
   }
 
-  /** The bytes of a reference, or undefined if they are not, or no longer, held. */
   get(content: Ref): Uint8Array | undefined {
     const found = this.held.get(content.hash);
     if (found === undefined) return this.files?.read(content);
@@ -80,7 +75,7 @@ export class Contents {
     return found.bytes;
   }
 
-  /** Whether the bytes are here, without reading them. */
+  /** Returns true if the content is in memory or on disk, without reading it. */
   has(content: Ref): boolean {
     const found = this.held.get(content.hash);
     return found === undefined
@@ -88,12 +83,12 @@ export class Contents {
       : found.bytes.length === content.sizeBytes;
   }
 
-  /** Keeps them on disk, for a record that will name them. False if there is no room. */
+  /** Stores a content on disk for a record that will refer to it. Returns false if there is no room. */
   keepApart(content: Ref, bytes: Uint8Array): boolean {
     return bytes.length <= MAX_CONTENT_BYTES && this.files?.adopt(content, bytes) === true;
   }
 
-  /** Keeps bytes that are the content of the reference. False if they are too large or there is no room. */
+  /** Stores bytes that the caller has verified. Returns false if they are too large or memory is full. */
   keep(content: Ref, bytes: Uint8Array): boolean {
     this.expire();
     const known = this.held.get(content.hash);
@@ -107,7 +102,7 @@ export class Contents {
     return true;
   }
 
-  /** Holds it no longer in memory: what was erased is nowhere, and what was only passed on does not stay. */
+  /** Drops a content from memory, e.g. after it was deleted or only forwarded. */
   forget(hash: string): void {
     const found = this.held.get(hash);
     if (found === undefined) return;
@@ -143,7 +138,7 @@ export class Contents {
   }
 }
 
-/** Whether these bytes are what the reference names. */
+/** Returns true if the bytes match the reference's size and hash. */
 export function isContentOf(content: Ref, bytes: Uint8Array): boolean {
   return bytes.length === content.sizeBytes && hashBytes(bytes) === content.hash;
 }

@@ -1,19 +1,13 @@
 /**
- * A text embedding by hashed n-grams and a random projection, as an ONNX model written on the spot.
- *
- * What it is: a real graph that an accelerator really runs (two matrix products, a tanh, a norm), whose answer means
- * something: texts that share most of their character 3-grams get vectors that point the same way, so near-duplicates
- * are near. What it is not: a trained language model. No weight was learnt; it knows nothing of words or meaning, and
- * two texts that say the same in other words are as far apart as any.
- *
- * Text becomes features here, in plain code; features become the embedding in the graph.
+ * The built-in embedding model: hashed character 3-grams and a fixed random projection, generated as an ONNX graph (two
+ * matrix products, a tanh and a norm). Near-duplicate texts get similar vectors. The model is untrained and knows
+ * nothing about meaning, so paraphrases are not close. Feature extraction runs here, outside the graph.
  */
 import { createHash } from 'node:crypto';
 import { readFile, writeFile } from 'node:fs/promises';
 import { encodeModel, type ModelGraph } from './onnx-writer.ts';
-/** Length of a feature vector: the buckets into which n-grams are hashed. */
+/** Length of a feature vector, i.e. the number of n-gram hash buckets. */
 export const FEATURE_COUNT = 512;
-/** Length of an embedding. */
 export const EMBEDDING_LENGTH = 64;
 /** The model's one input, float32 [batch, FEATURE_COUNT], and one output, float32 [batch, EMBEDDING_LENGTH]. */
 export const INPUT_NAME = 'features';
@@ -29,18 +23,17 @@ const FNV_PRIME = 0x01000193;
 const WEIGHT_SEED = 0x57a7e25d;
 const FIRST_LAYER = 1;
 const SECOND_LAYER = 2;
-/** Keeps the zero vector (the empty text) at zero instead of 0 / 0; too small to move any other. */
+/** Avoids 0 / 0 for the empty text. It is too small to affect any other vector. */
 const NORM_EPSILON = 1e-12;
 
-/** What `writeEmbeddingModel` wrote: the SHA-256 of the file in lower-case hex, and its size in bytes. */
 export interface WrittenModel {
   readonly sha256: string;
   readonly sizeBytes: number;
 }
 
 /**
- * The character 3-grams of a text, in order: lower case, Unicode NFC, one mark before and one after, by code points.
- * A text of n code points (after folding) has n of them; the empty text none.
+ * Returns a text's 3-grams of code points, after lower-casing, NFC normalisation and adding start and end marks. A text
+ * of n code points has n of them.
  */
 export function listNgrams(text: string): string[] {
   const folded = text.toLowerCase().normalize('NFC');
@@ -53,8 +46,8 @@ export function listNgrams(text: string): string[] {
 }
 
 /**
- * Features of a text: how often its 3-grams fall into each of `buckets` (≥ 1), scaled to Euclidean length 1. The empty
- * text gives all zeros. Depends on the text and `buckets` alone. Throws RangeError where `buckets` is no count.
+ * Counts a text's 3-grams by hash bucket and scales the counts to unit length. The empty text gives zeros. Throws
+ * RangeError unless `buckets` is a positive integer.
  */
 export function hashNgrams(text: string, buckets: number = FEATURE_COUNT): Float32Array {
   return hashGramList(listNgrams(text), buckets);
@@ -80,22 +73,16 @@ export function hashFnv1a32(text: string): number {
   return hash >>> 0;
 }
 
-/**
- * Writes the model to `path`, replacing what is there. The same bytes for a seed every time, on every machine; models of
- * different seeds differ in their weights only.
- */
+/** Writes the model to `path`. A seed gives the same bytes on every machine, and affects only the weights. */
 export async function writeEmbeddingModel(path: string, seed = WEIGHT_SEED): Promise<WrittenModel> {
   const bytes = encodeModel(createEmbeddingGraph(seed));
-  // What is there already needs no room.
+  // Skip an identical file, so that this also works on a full disk.
   const known = await readFile(path).catch(() => null);
   if (known === null || !known.equals(bytes)) await writeFile(path, bytes);
   return { sha256: createHash('sha256').update(bytes).digest('hex'), sizeBytes: bytes.length };
 }
 
-/**
- * The embedding of one feature vector (FEATURE_COUNT entries), computed without ONNX in double precision: what the
- * model should answer, up to float32 rounding. Throws RangeError for another length.
- */
+/** Reference implementation in double precision, which the ONNX model must match up to float32 rounding. */
 export function embedReference(features: Float32Array, seed = WEIGHT_SEED): Float64Array {
   if (features.length !== FEATURE_COUNT) {
     throw new RangeError(`features has ${FEATURE_COUNT} entries, found ${features.length}`);
@@ -122,7 +109,7 @@ export function embedReference(features: Float32Array, seed = WEIGHT_SEED): Floa
   return embedding.map((value) => value * scale);
 }
 
-/** No layer has a bias, so that the empty text, with no features, stays the zero vector and is near to nothing. */
+/** No layer has a bias, so the empty text maps to the zero vector. */
 function createEmbeddingGraph(seed: number): ModelGraph {
   return {
     name: 'hashed-ngram-embedding',
@@ -167,15 +154,14 @@ function drawWeights(seed: number, layer: number, count: number): Float32Array {
 }
 
 /**
- * Weight `index` of a layer, uniform in [−2, 2): 16 bits of a mixed counter, so that every weight is exact in float32
- * and the file and the reference hold the very same numbers. With features of length 1 a hidden sum has a standard
- * deviation near 1.15, where tanh bends but seldom saturates.
+ * Returns a weight that is uniform in [−2, 2). It has 16 bits, so it is exact in float32 and equal in the file and the
+ * reference. For unit-length features a hidden sum has a standard deviation near 1.15, where tanh rarely saturates.
  */
 function drawWeight(seed: number, layer: number, index: number): number {
   return (mixBits(mixBits(seed ^ layer) ^ index) >>> 16) / 0x4000 - 2;
 }
 
-/** A bijective mix of 32 bits in which each bit of the input sways each of the result (the finaliser of MurmurHash3). */
+/** The 32-bit finaliser of MurmurHash3. */
 function mixBits(value: number): number {
   let bits = value;
   bits = Math.imul(bits ^ (bits >>> 16), 0x85ebca6b);

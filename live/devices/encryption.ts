@@ -1,7 +1,7 @@
 /**
- * How KEYS seals contents and wraps keys (R6.1-4). Contents: AES-256-GCM (NIST SP 800-38D) with a nonce of 96 random bits, bound by
- * its additional data to a pod and to the write that made it. Keys: the same, with a key agreed on by X25519 (RFC 7748) between one
- * made for this once and the receiver's, through HKDF-SHA-256 (RFC 5869).
+ * Content encryption and key wrapping for the KEYS device (R6.1-4). Contents use AES-256-GCM (NIST SP 800-38D) with a
+ * random 96-bit nonce, and additional data that binds them to a pod and a write. Keys are wrapped the same way, under a
+ * key from ephemeral X25519 (RFC 7748) and HKDF-SHA-256 (RFC 5869).
  */
 import {
   createCipheriv,
@@ -19,12 +19,12 @@ import { hashBytes, type Identity } from '../base/identity.ts';
 export const KEY_BYTES = 32;
 const NONCE_BYTES = 12;
 const TAG_BYTES = 16;
-/** What sealing adds to a content. */
+/** The number of bytes that encryption adds. */
 export const SEALING_BYTES = NONCE_BYTES + TAG_BYTES;
 const PUBLIC_BYTES = 32;
 /** 32 bytes in base64url. */
 const PUBLIC_KEY = /^[A-Za-z0-9_-]{43}$/;
-/** Told apart, so that nothing sealed for one purpose opens for another. */
+/** Domain separation: ciphertext made for one purpose cannot be decrypted for another. */
 const CONTENT_DOMAIN = 'watershed content of pod';
 const KEY_DOMAIN = 'watershed key of pod';
 const NAME_DOMAIN = 'watershed name of key';
@@ -32,7 +32,7 @@ const RESULT_DOMAIN = 'watershed key of results';
 /** The PKCS #8 prefix of a raw X25519 private key (RFC 8410). */
 const X25519_PKCS8 = Buffer.from('302e020100300506032b656e04220420', 'hex');
 
-/** The two halves of an agreement key; the private one stays in memory. */
+/** An X25519 key pair. The private key is never written to disk. */
 export interface Agreement {
   readonly privateKey: KeyObject;
   /** The raw public key in base64url. */
@@ -60,23 +60,23 @@ export function createKey(): Buffer {
   return randomBytes(KEY_BYTES);
 }
 
-/** What a key is called: 1 … 2^52, from a hash of it, so that whoever is handed one can tell that it is the one that was meant. */
+/** Derives a key's id (1 to 2^52) from its hash, so that a receiver can check that it got the right key. */
 export function nameOfKey(key: Uint8Array): number {
   const hash = hashBytes(Buffer.concat([Buffer.from(`${NAME_DOMAIN}\0`), key]));
   return 1 + parseInt(hash.slice(0, 13), 16);
 }
 
-/** Nonce, ciphertext and tag: 28 bytes more than came in. */
+/** Returns the nonce, ciphertext and tag, which are 28 bytes longer than the input. */
 export function sealContent(key: Uint8Array, bytes: Uint8Array, pod: string, bound: string): Buffer {
   return encrypt(key, bytes, dataOf(CONTENT_DOMAIN, pod, bound));
 }
 
-/** Null: it was not sealed with this key, for this pod and this write, or it has been changed. */
+/** Returns null if the key, pod or write does not match, or the ciphertext was modified. */
 export function openContent(key: Uint8Array, sealed: Uint8Array, pod: string, bound: string): Buffer | null {
   return decrypt(key, sealed, dataOf(CONTENT_DOMAIN, pod, bound));
 }
 
-/** The key for whoever holds the private half of an agreement key; null if that is none. */
+/** Encrypts a key for the holder of the X25519 public key `to`. Returns null if `to` is invalid. */
 export function wrapKey(key: Uint8Array, pod: string, to: string): Buffer | null {
   const once = createAgreement();
   const secret = agree(once.privateKey, once.publicKey, to, to);
@@ -85,7 +85,7 @@ export function wrapKey(key: Uint8Array, pod: string, to: string): Buffer | null
   return Buffer.concat([Buffer.from(once.publicKey, 'base64url'), encrypt(secret, key, data)]);
 }
 
-/** Null: it was not wrapped for this agreement key and this pod, or it has been changed. */
+/** Returns null if the key was wrapped for another recipient or pod, or was modified. */
 export function unwrapKey(own: Agreement, wrapped: Uint8Array, pod: string): Buffer | null {
   const once = Buffer.from(wrapped.subarray(0, PUBLIC_BYTES)).toString('base64url');
   const secret = agree(own.privateKey, once, once, own.publicKey);
@@ -94,7 +94,7 @@ export function unwrapKey(own: Agreement, wrapped: Uint8Array, pod: string): Buf
   return key?.length === KEY_BYTES ? key : null;
 }
 
-/** The key that two agree on, bound to both public halves; null where the other's is no point that gives one. */
+/** Derives the shared key, bound to both public keys. Returns null if the other party's key is invalid. */
 function agree(privateKey: KeyObject, once: string, other: string, receiver: string): Buffer | null {
   if (!PUBLIC_KEY.test(other)) return null;
   try {
@@ -102,7 +102,7 @@ function agree(privateKey: KeyObject, once: string, other: string, receiver: str
     const shared = diffieHellman({ privateKey, publicKey });
     return Buffer.from(hkdfSync('sha256', shared, '', `${KEY_DOMAIN}\0${once}\0${receiver}`, KEY_BYTES));
   } catch {
-    // OpenSSL refuses what would give nothing but zeros.
+    // OpenSSL rejects low-order points, which would give an all-zero secret.
     return null;
   }
 }

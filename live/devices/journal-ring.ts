@@ -1,30 +1,29 @@
-/** The journals of a live node: parts of a stated size altogether, of which the oldest goes when there is a new one. */
+/** Journal rotation: a node's journal is split into files, and the oldest are deleted to stay within a size limit. */
 import { readdirSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { JournalWriter, type JournalHeader, type JournalStep } from './journal.ts';
 import type { NodeSnapshot } from './node-snapshot.ts';
 
-/** How much journals may take. */
 export interface JournalRoom {
-  /** Of all journals of a node, those of earlier boots too; 0: it keeps none. */
+  /** Limit for all journals of a node, including earlier boots. 0 disables journaling. */
   readonly bytes: number;
-  /** So many parts have room in it: the more there are, the less is lost with the oldest. */
+  /** Number of files within the limit. With more files, each rotation discards less. */
   readonly parts: number;
 }
 
 export const JOURNAL_ROOM: JournalRoom = { bytes: 64_000_000, parts: 8 };
 
-/** After a journal could not be written the next one is begun when so much time has gone by. */
+/** Delay before a new journal is started after a write failure. */
 const REST_MS = 60_000;
 const NAME = /^journal-(\d{1,15})(?:\.(\d{1,9}))?\.jsonl$/;
 
 export interface JournalPlace {
   readonly boot: number;
-  /** From 1. */
+  /** 1-based. */
   readonly part: number;
 }
 
-/** Which journal a file is by its name; null: it is none. */
+/** Parses a journal's file name. Returns null for any other file. */
 export function placeOfJournal(name: string): JournalPlace | null {
   const [, boot, part] = NAME.exec(name) ?? [];
   return boot === undefined ? null : { boot: Number(boot), part: Number(part ?? 1) };
@@ -34,7 +33,7 @@ export function nameOfJournal({ boot, part }: JournalPlace): string {
   return part === 1 ? `journal-${boot}.jsonl` : `journal-${boot}.${part}.jsonl`;
 }
 
-/** The names of the journals in a folder, the oldest first. */
+/** Returns the journal file names in a folder, oldest first. */
 export function listJournals(folder: string): string[] {
   return readdirSync(folder)
     .flatMap((name) => placeOfJournal(name) ?? [])
@@ -47,16 +46,16 @@ export interface JournalRingOptions {
   readonly boot: number;
   readonly room: JournalRoom;
   readonly header: JournalHeader;
-  /** What the node is like now. */
+  /** Takes a snapshot of the node's current state. */
   readonly saveState: () => NodeSnapshot;
   readonly sign: (hash: string) => string;
-  /** Told when nothing is written down for a while, and why. */
+  /** Called with the cause when journaling is first suspended. */
   readonly onGivenUp: (error: Error) => void;
 }
 
-/** Whatever keeps it from writing never reaches the node: then it begins again later, with the state of that time. */
+/** Write errors never reach the node. Journaling pauses, and later resumes from a new snapshot. */
 export class JournalRing {
-  /** Of this boot. */
+  /** Entries written in this boot. */
   entries = 0;
   private readonly options: JournalRingOptions;
   private readonly partBytes: number;
@@ -79,7 +78,7 @@ export class JournalRing {
       this.writer.append(step);
       this.entries++;
     }
-    // What a broken step has left is no state to begin with.
+    // The state after a failed step may be inconsistent, so do not take a snapshot of it.
     if (step.broken !== null) return;
     if (this.writer === null ? performance.now() < this.restUntilMs : this.writer.entryBytes < this.partBytes)
       return;
@@ -88,13 +87,13 @@ export class JournalRing {
     this.goOn();
   }
 
-  /** Ends it with a seal. */
+  /** Ends the journal with a signed seal. */
   close(): void {
     this.isOver = true;
     this.writer?.close(this.options.sign);
   }
 
-  /** Ends it as it is. */
+  /** Ends the journal without a seal. */
   leave(): void {
     this.isOver = true;
     this.writer?.leave();
@@ -115,9 +114,9 @@ export class JournalRing {
       this.makeRoom(name);
       const writer = new JournalWriter(join(folder, name), header, (error) => this.giveUp(error));
       if (writer.isOpen) this.writer = writer;
-      // It has given up with its first line.
+      // The writer failed on its header line.
       else rmSync(join(folder, name), { force: true });
-      // What it begins with may be long.
+      // The header's snapshot may be large, so check the limit again.
       this.makeRoom(name);
     } catch (error) {
       this.giveUp(error as Error);
@@ -131,7 +130,7 @@ export class JournalRing {
     if (isNew) this.options.onGivenUp(error);
   }
 
-  /** Erases the oldest, but not this one, until there is room for the entries of a part. */
+  /** Deletes the oldest files, except the current one, until another part fits. */
   private makeRoom(current: string): void {
     const { folder, room } = this.options;
     const files = listJournals(folder).map((name) => join(folder, name));

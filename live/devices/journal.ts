@@ -1,11 +1,10 @@
 /**
- * A part of the journal of a live node: all that it was told, when, and what it then sent, byte for byte. The node can be run again from
- * it with nothing else at hand: it begins with a boot, or with the state that the node was in. No content and no secret is in it: prompts
- * and answers are references here, and a signature is what KEYS answered.
+ * One journal file: every input of a live node, with its time and the exact outputs. A file starts from a boot or a
+ * snapshot, so it can be replayed on its own. It holds no contents or secrets, only references and signatures.
  *
- * One JSON text a line: a header, an entry for each step, and, if the node was stopped in order, a seal. Each line
- * carries the SHA-256 of the chain before it and of itself, so that a changed, missing or moved line shows at its
- * place; the seal carries the node's signature, so that nobody else can write another chain to its end.
+ * The format is JSON lines: a header, one entry per step and, after a clean stop, a seal. The lines form a SHA-256 hash
+ * chain, which locates any changed, missing or moved line. The seal carries the node's signature, so the chain cannot
+ * be forged.
  */
 import { hash } from 'node:crypto';
 import { closeSync, openSync, writeSync } from 'node:fs';
@@ -16,10 +15,10 @@ import type { NodeSnapshot } from './node-snapshot.ts';
 
 export const JOURNAL_FORMAT = 1;
 
-/** What a node is built from again. */
+/** Everything needed to rebuild the node for a replay. */
 export interface JournalHeader {
   readonly format: typeof JOURNAL_FORMAT;
-  /** Of Watershed: another version may answer otherwise, and rightly. */
+  /** The Watershed version. Another version may legitimately produce different outputs. */
   readonly version: string;
   readonly name: string;
   readonly self: string;
@@ -28,7 +27,7 @@ export interface JournalHeader {
   readonly roster: readonly RosterEntry[];
   /** NodeConfig with ids in place of peers. */
   readonly node: unknown;
-  /** What the node was like when this part began; absent: it was booted then. */
+  /** The node's state at the start of this file. Absent if the file starts with a boot. */
   readonly state?: NodeSnapshot;
 }
 
@@ -38,11 +37,11 @@ export interface JournalStep {
   /** The envelope received, as bytes; null for boot and wake. */
   readonly input: Uint8Array | null;
   readonly outputs: readonly Uint8Array[];
-  /** What our own code said when it broke in this step, or null. */
+  /** The error message if the core threw in this step, or null. */
   readonly broken: string | null;
 }
 
-/** A step as it is written: times in µs, bytes in base64. */
+/** A step as stored, with bytes in base64. */
 export interface JournalEntry {
   readonly entry: number;
   readonly cause: JournalStep['cause'];
@@ -56,19 +55,19 @@ export interface JournalEntry {
 export interface JournalSeal {
   readonly sealed: true;
   readonly entries: number;
-  /** Over the chain before this line. */
+  /** Signs the hash chain up to the previous line. */
   readonly signature: string;
 }
 
 const FLUSH_MS = 200;
 const FLUSH_CHARACTERS = 1 << 16;
 
-/** The chain after a line. */
+/** Extends the hash chain by one line. */
 export function chainOf(before: string, text: string): string {
   return hash('sha256', `${before}\n${text}`);
 }
 
-/** A line with its chain, which comes last so that the rest of the text can be told from it. */
+/** Appends the chain hash as the last field, so that a reader can recover the hashed text. */
 export function chainLine(text: string, chain: string): string {
   return `${text.slice(0, -1)},"chain":"${chain}"}`;
 }
@@ -79,12 +78,12 @@ export class JournalWriter {
   private readonly timer: NodeJS.Timeout;
   private chain = '';
   private buffer = '';
-  /** Of the entries, without what the journal begins with. */
+  /** Size of the entries, excluding the header. */
   entryBytes = 0;
   isOpen = true;
   private readonly onGivenUp: (error: Error) => void;
 
-  /** @param onGivenUp is told why the journal ends early, as on a full disk: its node goes on without it */
+  /** @param onGivenUp called if a write fails, e.g. on a full disk. The node keeps running without the journal. */
   constructor(path: string, header: JournalHeader, onGivenUp: (error: Error) => void = () => undefined) {
     this.onGivenUp = onGivenUp;
     this.file = openSync(path, 'w', 0o600);
@@ -94,7 +93,7 @@ export class JournalWriter {
     this.flush();
   }
 
-  /** Notes a step. The system has it within 200 ms; after a loss of power what came in the last seconds may be missing. */
+  /** Buffers a step for at most 200 ms. The file is not synced, so a power failure can lose the last few seconds. */
   append({ cause, now: { monoUs, wallUs }, input, outputs, broken }: JournalStep): void {
     if (!this.isOpen) return;
     const entry: JournalEntry = {
@@ -112,7 +111,7 @@ export class JournalWriter {
     if (this.buffer.length >= FLUSH_CHARACTERS) this.flush();
   }
 
-  /** Ends the journal with a seal. */
+  /** Ends the journal with a signed seal. */
   close(sign: (hash: string) => string): void {
     if (!this.isOpen) return;
     const seal: JournalSeal = { sealed: true, entries: this.entries, signature: sign(this.chain) };
@@ -120,7 +119,7 @@ export class JournalWriter {
     this.leave();
   }
 
-  /** Ends the journal as it is. */
+  /** Ends the journal without a seal. */
   leave(): void {
     if (!this.isOpen) return;
     this.flush();

@@ -18,26 +18,26 @@ import {
 } from './encryption.ts';
 
 /**
- * With random nonces of 96 bits two of 2^32 contents under one key have the same with a chance of 2^−33, and no more may be sealed
- * with it (NIST SP 800-38D, 8.3). No KEYS knows what others seal, so each stops, in one boot, at what 256 of them can do together.
+ * NIST SP 800-38D (8.3) allows 2^32 encryptions per key with random 96-bit nonces, for a collision probability of
+ * 2^−33. Nodes cannot see each other's counts, so each allows itself 1/256 of that per boot.
  */
 const MAX_SEALED_A_KEY = 2 ** 24;
 
-/** In the folder of the node, apart from all else. */
+/** A subfolder of the node's folder that holds only pod keys. */
 const KEYS_FOLDER = 'keys';
 
-/** The keys of a live node, and those of pods that are entrusted to it: it uses them, and never shows them. */
+/** The KEYS device. It uses the node's root key and the pod keys that the node holds, and never reveals them. */
 export class Keys implements Device {
   private readonly folder: string;
   private readonly identity: Identity;
   private readonly contents: Contents;
   private readonly fail: (error: Error) => void;
-  /** Of this boot: what was wrapped for an earlier one opens no more. */
+  /** New for each boot, so keys that were wrapped for an earlier boot cannot be unwrapped. */
   private readonly agreement = createAgreement();
   private readonly sealed = new Map<number, number>();
   private opened: KeyFiles | null = null;
 
-  /** What keeps it from writing or reading, other than a full disk, ends the node: `fail` is told why. */
+  /** @param fail called on any I/O error other than a full disk. It stops the node. */
   constructor(folder: string, identity: Identity, contents: Contents, fail: (error: Error) => void) {
     this.folder = join(folder, KEYS_FOLDER);
     this.identity = identity;
@@ -114,7 +114,7 @@ export class Keys implements Device {
     return wrapped === null ? null : this.contents.put(wrapped);
   }
 
-  /** The key, if it was wrapped for this KEYS in this boot and is the one of that name. */
+  /** Returns the key, or null unless it was wrapped for this boot and matches `keyId`. */
   private unwrap(wrapped: Ref, pod: string, keyId: number): Buffer | null {
     const bytes = this.contents.get(wrapped);
     const key = bytes === undefined ? null : unwrapKey(this.agreement, bytes, pod);
@@ -123,7 +123,7 @@ export class Keys implements Device {
     return null;
   }
 
-  /** Does something with a content and the key to it, which is in memory meanwhile and no longer. */
+  /** Runs `act` with a content and its unwrapped key, and then zeroes the key. */
   private withKey(
     { pod, keyId, wrapped, content }: kinds.Seal | kinds.Open,
     act: (key: Buffer, bytes: Uint8Array) => Ref | null,

@@ -1,6 +1,6 @@
 /**
- * The state of a node as JSON, and back: where a journal goes on that does not begin with a boot. Written is all that can be reached, each
- * object once, so that what was shared is shared again. What the state is made of says `nodeStateShape`; nothing here names a field.
+ * Saves and restores a node's state as JSON, for journal files that do not start with a boot. Each reachable object is
+ * written once, so shared references are preserved. `nodeStateShape` defines which fields are state.
  */
 import { configInForce } from '../../core/node/config-in-force.ts';
 import { findAskers } from '../../core/node/device-answers.ts';
@@ -9,7 +9,7 @@ import { type Node, nodeStateShape } from '../../core/node/node-state.ts';
 import type { Shape } from '../../core/kernel/shape.ts';
 import type { LiveIds } from '../base/identity.ts';
 
-/** A value is one that JSON knows; an object is its number, alone in a list. */
+/** A JSON primitive, or a reference to an object: its index in a one-element list. */
 type Saved = null | boolean | number | string | readonly [number];
 type SavedObject =
   | readonly Saved[]
@@ -19,23 +19,23 @@ type SavedObject =
   | { readonly class: string | null; readonly fields: Readonly<Record<string, Saved>> };
 
 export interface NodeSnapshot {
-  /** What the numbers of peers stand for, from 0. */
+  /** Ids by peer number. */
   readonly ids: readonly string[];
-  /** The first is the state itself. */
+  /** The first object is the root. */
   readonly objects: readonly SavedObject[];
 }
 
-/** Throws TypeError if the state holds what cannot be written. */
+/** Throws TypeError if the state contains a value that cannot be serialised. */
 export function saveNode(node: Node, ids: LiveIds): NodeSnapshot {
   const state: Record<string, unknown> = {};
   for (const name of stateNames) state[name] = node[name];
   return { ids: ids.all, objects: new Saver().save(state) };
 }
 
-/** Puts a state into a node that was made with the same configuration, and with ids that have these numbers. */
+/** Restores a snapshot into a node that has the same configuration and peer numbers. */
 export function restoreNode(node: Node, { objects }: NodeSnapshot): void {
   Object.assign(node, restore(objects));
-  // A release that had fewer features has written nothing of the others.
+  // Snapshots from earlier releases lack the newer features.
   node.features = { ...NO_FEATURES, ...node.features };
   node.config = configInForce(node);
   node.askers = findAskers(node);
@@ -46,7 +46,7 @@ const stateNames = (nodeStateShape as unknown as { names: readonly (keyof Node)[
 type Class = new () => object;
 type Fields = Record<string, unknown>;
 
-/** What state is made of beside plain values: classes by name, and what never changes and is never written, by where it stands. */
+/** The classes that state may contain, by name, and the constants that are saved only as their path. */
 const classes = new Map<string, Class>();
 const constants = new Map<string, object>();
 const placeOf = new Map<object, string>();
@@ -67,7 +67,7 @@ function learnShape(shape: Shape, path: string): void {
   }
 }
 
-/** A new one of its kind has parts of all classes that it is ever made of, and the shapes that it goes by. */
+/** Registers the classes and shapes in a fresh instance, which must contain every class that it can ever contain. */
 function learnObject(made: object, path: string): void {
   if (isShape(made)) {
     if (placeOf.has(made)) return;
@@ -88,7 +88,7 @@ class Saver {
   save(state: object): SavedObject[] {
     this.value(state, 'state');
     const saved: SavedObject[] = [];
-    // What an object leads to is found while it is written.
+    // The list grows during the loop, as saving an object discovers its children.
     for (let i = 0; i < this.found.length; i++) saved.push(this.object(this.found[i]!));
     return saved;
   }
@@ -129,7 +129,7 @@ class Saver {
       throw new TypeError(`a node's state holds a ${name}, of which its shape says nothing`);
     const fields: Record<string, Saved> = {};
     for (const [field, value] of Object.entries(object as Fields))
-      // Functions belong to the class, and a new one of it has them.
+      // Functions are not saved, because the constructor recreates them.
       if (typeof value !== 'function' && value !== undefined) fields[field] = this.value(value, field);
     return { class: name, fields };
   }

@@ -1,8 +1,4 @@
-/**
- * Writes ONNX models: the protobuf wire format and the few ONNX messages that a feed-forward graph needs
- * (ModelProto, GraphProto, NodeProto, AttributeProto, TensorProto, ValueInfoProto). Field numbers are those of onnx.proto.
- * Equal graphs give equal bytes: nothing here depends on time, host or library version.
- */
+/** A minimal, deterministic ONNX encoder for feed-forward graphs. Field numbers are those of onnx.proto. */
 
 /** A dimension of a tensor: a size ≥ 0, or the name of a size known only when the model runs. */
 export type Dimension = number | string;
@@ -20,7 +16,7 @@ export interface FloatInitializer {
   readonly data: Float32Array;
 }
 
-/** An attribute of a node. The type is said outright, for 1 may be an int or a float. */
+/** A node attribute. The type is explicit because 1 could be an int or a float. */
 export type Attribute =
   | { readonly type: 'int'; readonly value: number }
   | { readonly type: 'float'; readonly value: number }
@@ -56,7 +52,7 @@ export const WIRE_VARINT = 0;
 export const WIRE_BYTES = 2;
 export const WIRE_FIXED32 = 5;
 
-/** Encodes a model. Throws RangeError for a dimension that is no size, or data that does not fill its shape. */
+/** Encodes a model. Throws RangeError for an invalid dimension, or data that does not match its shape. */
 export function encodeModel(graph: ModelGraph): Uint8Array {
   const operatorSet = concat([encodeString(1, ''), encodeInt(2, OPERATOR_SET_VERSION)]);
   return concat([
@@ -177,7 +173,7 @@ export function encodeTag(field: number, wireType: number): Uint8Array {
   return encodeVarint(field * 8 + wireType);
 }
 
-/** Seven bits a byte, low bits first; a negative int64 is written as its 64-bit two's complement, as protobuf asks. */
+/** Encodes a protobuf varint. A negative value is written as its 64-bit two's complement. */
 export function encodeVarint(value: number): Uint8Array {
   let rest = BigInt.asUintN(64, BigInt(value));
   const bytes: number[] = [];

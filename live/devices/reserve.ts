@@ -1,7 +1,7 @@
 /**
- * Room that is kept for the day on which the disk is full. To start, to delete, and to take back a consent, a little has to be written, or
- * nobody could read what is there, and nobody make room. So there is a file of noise in the folder, which goes when such a write finds no
- * room, and is there again right after it, as large as then fits.
+ * Reserves disk space for essential writes. Booting, deleting and withdrawing consent all need a small write, so
+ * without a reserve a node with a full disk could neither serve reads nor free space. The reserve is a file that is
+ * deleted when such a write fails, and then regrown as far as possible.
  */
 import { randomBytes } from 'node:crypto';
 import { closeSync, openSync, rmSync, statfsSync, statSync, truncateSync, writeSync } from 'node:fs';
@@ -9,14 +9,14 @@ import { join } from 'node:path';
 import { isFull } from '../base/durable-file.ts';
 
 const FILE = 'reserve';
-/** For the records of a node, which are written anew when there are 64 kB of them, and for its configuration. */
+/** Enough to compact a node's record log, which happens at 64 kB, and to write its configuration. */
 const RESERVE_BYTES = 256 * 1024;
-/** Where less is free nothing of use can be written. */
+/** A disk with less free space than this counts as full. */
 const LEAST_BYTES = 64 * 1024;
 
 /**
- * Does what has to be done on a full disk, too. Throws as `act` does.
- * @param share which part of the reserve has to be left, so that something else never lacks it
+ * Runs `act`, and retries it with the reserve freed if the disk is full.
+ * @param share the reserve is not used once it has shrunk to this fraction, which is left for more important writes
  */
 export function withReserve<T>(folder: string, act: () => T, share = 0): T {
   try {
@@ -32,12 +32,12 @@ export function withReserve<T>(folder: string, act: () => T, share = 0): T {
   }
 }
 
-/** Fills up the reserve of a folder, as far as there is room. */
+/** Refills a folder's reserve as far as space allows. */
 export function keepReserve(folder: string): void {
   growTo(folder, RESERVE_BYTES);
 }
 
-/** Whether a node finds room on its disk, or in its share of it. */
+/** Tracks whether a node's disk or quota is full. */
 export class DiskRoom {
   isFull = false;
   private readonly folder: string;
@@ -47,16 +47,16 @@ export class DiskRoom {
     this.folder = folder;
   }
 
-  /** Something has found no room: that is looked into with the next look. */
+  /** Records a failed write, which the next `look` investigates. */
   doubt(): void {
     this.isDoubtful = true;
   }
 
-  /** To be called now and then. As long as all is well nothing is written. */
+  /** Updates `isFull`. Call it periodically. It writes nothing while the disk has space. */
   look(): void {
     if (!this.isFull && !this.isDoubtful && freeBytes(this.folder) >= LEAST_BYTES) return;
     this.isDoubtful = false;
-    // Whether a share of the disk is used up only a write can tell.
+    // Only a write can detect an exhausted quota.
     this.isFull = !growTo(this.folder, RESERVE_BYTES + LEAST_BYTES);
     if (sizeOf(this.folder) > RESERVE_BYTES) truncateSync(join(this.folder, FILE), RESERVE_BYTES);
   }
@@ -66,7 +66,7 @@ function sizeOf(folder: string): number {
   return statSync(join(folder, FILE), { throwIfNoEntry: false })?.size ?? 0;
 }
 
-/** Whether there was room for all of it. It is noise, since some file systems take no room for zeros. */
+/** Returns false if the disk filled up. The data is random, because some file systems do not allocate zeros. */
 function growTo(folder: string, bytes: number): boolean {
   const missing = bytes - sizeOf(folder);
   if (missing <= 0) return true;
@@ -85,7 +85,7 @@ function growTo(folder: string, bytes: number): boolean {
   }
 }
 
-/** Infinity where that cannot be told: what is wrong with such a folder shows when something is to be kept there. */
+/** Returns Infinity on error. A broken folder is reported by the next write. */
 function freeBytes(folder: string): number {
   try {
     const { bavail, bsize } = statfsSync(folder);

@@ -1,4 +1,4 @@
-/** Money over HTTP: what use costs, for anybody; what somebody has used and owes, for that person and operators; the books, for operators. */
+/** Billing routes. Tariffs are public, an account is visible to its subscriber and operators, and the ledger to operators. */
 import type { Express, Request, Response } from 'express';
 import { isOperator, recordsOf } from '../../core/economy/ledger/accounts.ts';
 import { billOf, billsOf, type Bill, type BillLine } from '../../core/economy/billing/bill.ts';
@@ -59,7 +59,7 @@ export function routeAccounts(
   );
 }
 
-/** Strangers are told what all together have paid and owe. */
+/** Sums all subscriber balances into one, so that the public cannot see individual accounts. */
 function sumUpSubscribers(balances: ReadonlyMap<string, number>): Map<string, number> {
   const sums = new Map<string, number>();
   for (const [account, micros] of balances) {
@@ -78,7 +78,7 @@ class AccountAnswers {
     this.authenticator = authenticator;
   }
 
-  /** Which cluster, when, and what use costs. */
+  /** Returns the cluster, the time and the tariffs. */
   describe(): object {
     const { node } = this.live.driver;
     const { billingDayUs, billingMonthUs } = node.config.parameters;
@@ -92,7 +92,7 @@ class AccountAnswers {
     };
   }
 
-  /** Each keeps some of the accounts: whoever wants all of the books asks all of them. */
+  /** Lists the cluster's gateways. Each stores only some accounts, so a client needs all of them for the full ledger. */
   gateways(): object[] {
     const { node } = this.live.driver;
     const peers = [...new Set([node.self, ...gatewaysOf({ node })])];
@@ -118,7 +118,7 @@ class AccountAnswers {
     return told;
   }
 
-  /** Tells of an account whoever may know, at a gateway that keeps it: others lack some of what it takes. */
+  /** Serves an account request if the caller is authorised and this gateway stores the account. */
   serve(
     request: Request,
     response: Response,
@@ -147,7 +147,7 @@ class AccountAnswers {
     const keepers = findKeepers(node, subscriber);
     if (!keepers.includes(node.self)) {
       const names = keepers.map((keeper) => nameOf(this.live, keeper)).join(' and ');
-      // Not 421, which `fetch` answers by sending the same once more: that counts as heard before.
+      // Not 421: `fetch` would resend the same request, which would be rejected as a replay.
       return sendFault(response, 404, 'ELSEWHERE', `the account is kept by ${names}: ask there`);
     }
     const wallUs = Date.now() * 1_000;
@@ -170,7 +170,7 @@ class AccountAnswers {
     };
   }
 
-  /** R2-8: it carries what it counts. */
+  /** Returns a month's bill with the receipts that it is based on (R2-8). */
   bill(subscriber: Peer, wallUs: number, month: number): object {
     const { node } = this.live.driver;
     const { parameters } = node.config;
@@ -184,7 +184,7 @@ class AccountAnswers {
     };
   }
 
-  /** The same of all months. */
+  /** Returns the bills and receipts of all months. */
   receipts(subscriber: Peer, wallUs: number): object {
     const { node } = this.live.driver;
     const records = recordsOfSubscriber(node, subscriber);
@@ -195,7 +195,7 @@ class AccountAnswers {
     };
   }
 
-  /** What operators have signed of an account. */
+  /** Returns the operator-signed documents of an account. */
   private signedAbout({ subscriptions, payments, spendings }: Records, subscriber: Peer): object {
     const isOwn = (one: { readonly subscriber: Peer | null }): boolean => one.subscriber === subscriber;
     return {

@@ -1,4 +1,4 @@
-/** What a gateway says of agents in the name of whoever they act for: begin, list, stop, and what steps have made (R4-6). */
+/** Sends agent messages to the core on an owner's behalf: start, list, stop and fetch results (R4-6). */
 import type { Peer } from '../../core/kernel/peers.ts';
 import { Envelope } from '../../core/kernel/envelope.ts';
 import {
@@ -24,46 +24,45 @@ import type {
 import { OVERLOADED } from '../../core/schema/outcomes.ts';
 import type { LiveNode } from '../node/live-node.ts';
 
-/** With its owner, which agent it is: the request that began it. */
+/** An agent is identified by its owner and the request that started it. */
 export interface AgentId {
   readonly owner: Peer;
   readonly boot: number;
   readonly n: number;
 }
 
-/** What came of something said of an agent; null: nobody has answered. */
+/** The outcome of an agent request, or null on timeout. */
 export type Said = { readonly state: AgentState } | { readonly refused: Refused } | null;
 
 export interface FoundAgents {
   readonly agents: readonly AgentState[];
-  /** Every host that was asked, and those of them that have not answered. */
+  /** All hosts that were queried, and those that did not respond. */
   readonly asked: readonly Peer[];
   readonly silent: readonly Peer[];
 }
 
-/** What a step has made, as bytes, and which pods it was given. */
+/** A step's result and the pods that it read. */
 export interface StepMade {
   readonly bytes: Uint8Array;
   readonly used: readonly UsedPod[];
 }
 
-/** A message that came as an answer. */
 export interface Answered {
   readonly kind: number;
   readonly body: unknown;
 }
 
-/** Hosts that have not answered by then are told of as silent. */
+/** Timeout for hosts. */
 const ANSWER_MS = 1_500;
 const MAX_WAITING = 1_024;
-/** Agents whose results are compared with what comes later; the oldest make room. */
+/** Number of agents whose result hashes are remembered. The oldest are evicted. */
 const MAX_HEARD = 256;
 
-/** Takes what belongs to it; true: it has heard all that it waits for. */
+/** A listener. It returns true once it has received all the replies that it waits for. */
 type Hear = (envelope: Envelope) => boolean;
 
 export class AgentCalls {
-  /** Results that came: for the first time, again and the same, or another than before, which must never be. */
+  /** Counts of results: new, repeated identically, or different from before (which is a bug). */
   readonly results = new Map<string, number>([
     ['first', 0],
     ['again', 0],
@@ -71,7 +70,7 @@ export class AgentCalls {
   ]);
   private readonly live: LiveNode;
   private readonly waiting = new Map<Hear, () => void>();
-  /** By agent, the hash of each result by step. */
+  /** Result hashes by agent and step. */
   private readonly heard = new Map<string, Map<number, string>>();
   private nextAttempt = 1;
 
@@ -79,9 +78,9 @@ export class AgentCalls {
     this.live = live;
   }
 
-  /** Whether the envelope was of an agent, and for whom it acts. */
+  /** Returns true if the envelope was an agent reply for its owner. */
   receive(envelope: Envelope): boolean {
-    // What hosts say to other gateways passes here, too.
+    // Replies from hosts to other gateways also pass through here.
     if (envelope.to !== envelope.origin) return false;
     if (envelope.kind === STEP_RESULT) this.countResult(envelope, envelope.body as StepResult);
     let isTaken = ([AGENT_STATE, AGENTS_FOUND, STEP_RESULT] as number[]).includes(envelope.kind);
@@ -97,12 +96,15 @@ export class AgentCalls {
     for (const end of [...this.waiting.values()]) end();
   }
 
-  /** Resolves when a host has it on disk. */
+  /** Starts an agent. Resolves once a host has stored it on disk. */
   begin(id: AgentId, plan: Plan, withinMs: number): Promise<Said> {
     return this.say(id, 0, AGENT, plan, withinMs);
   }
 
-  /** Asks every host for the agents that act for somebody. @param id of the question */
+  /**
+   * Asks every host for an owner's agents.
+   * @param id the id of this list request
+   */
   async list(id: AgentId): Promise<FoundAgents> {
     const agents: AgentState[] = [];
     const answered = new Set<Peer>();
@@ -120,13 +122,13 @@ export class AgentCalls {
     return { agents, asked, silent: asked.filter((host) => !answered.has(host)) };
   }
 
-  /** No further step of it begins; `isRevoked`: because the consent is withdrawn. */
+  /** Stops an agent. `isRevoked` means that the owner withdrew consent. */
   stop(state: AgentState, isRevoked: boolean): Promise<Said> {
     const body: StopAgent = { host: state.host, isRevoked };
     return this.say(idOf(state), this.nextAttempt++, AGENT_STOP, body, ANSWER_MS);
   }
 
-  /** What its steps have made; undefined where that could not be had. */
+  /** Fetches each step's result. An entry is undefined if it is unavailable. */
   async fetch(state: AgentState): Promise<(StepMade | undefined)[]> {
     const steps = Array.from({ length: state.step }, (_, step) => step);
     return Promise.all(steps.map((step) => this.fetchStep(state, step)));
@@ -148,7 +150,7 @@ export class AgentCalls {
     return bytes === undefined ? undefined : { bytes, used: result!.used };
   }
 
-  /** Says anything, and resolves to what is answered first, or to null if that is nothing in time. */
+  /** Sends any message, and resolves to the first reply, or to null on timeout. */
   async ask(id: AgentId, kind: number, body: unknown, ms: number): Promise<Answered | null> {
     if (this.waiting.size >= MAX_WAITING)
       return { kind: REFUSED, body: full('too many wait at this gateway') };
@@ -177,7 +179,7 @@ export class AgentCalls {
     return said;
   }
 
-  /** Resolves when `hear` has heard all, or the time is over. */
+  /** Resolves when `hear` returns true or the timeout expires. */
   private hear(ms: number, hear: Hear): Promise<void> {
     return new Promise((resolve) => {
       const end = (): void => {
@@ -199,7 +201,7 @@ export class AgentCalls {
     envelope.n = n;
     envelope.attempt = attempt;
     envelope.body = body;
-    // One that is not taken is counted there, and answered by silence.
+    // The driver counts a rejected envelope, and the caller then times out.
     this.live.driver.deliverOwn(envelope);
   }
 

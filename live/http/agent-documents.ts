@@ -1,4 +1,4 @@
-/** What an owner signs of an agent (R4-6): what it will do, that it may, and where it is given pods, that each may be used for just that. */
+/** The documents that an owner signs for an agent (R4-6): the plan, consent to it, and consent to each pod's use. */
 import { randomBytes } from 'node:crypto';
 import type { Peer, Pure } from '../../core/kernel/peers.ts';
 import type { Ref } from '../../core/kernel/shape.ts';
@@ -27,11 +27,11 @@ import { deriveAgreement } from '../devices/encryption.ts';
 import type { AgentRequest } from './agent-request.ts';
 import { hashBytes, signHash, type Identity } from '../base/identity.ts';
 
-/** An agent is to begin within so long. */
+/** An agent must start within this time. */
 export const BEGIN_MS = 20_000;
 const MAX_PURPOSE_BYTES = 128;
 
-/** A plan, with the texts that it names by their hashes: the proposal and the prompts of its steps. */
+/** A plan, with the texts that it refers to by hash: the proposal and the steps' prompts. */
 export interface SignedPlan {
   readonly plan: Plan;
   readonly texts: readonly string[];
@@ -40,8 +40,8 @@ export interface SignedPlan {
 }
 
 /**
- * All that was asked for, as a plan that both locks are opened for by whom it is of.
- * @param logs what is known of consent to uses of each pod that it names, by number
+ * Builds a plan from a request, and signs both consent locks as its owner.
+ * @param logs the consent log of each pod in the plan, by pod number
  */
 export function signPlan(
   pure: Pure,
@@ -79,7 +79,7 @@ function planOf(owner: Peer, asked: AgentRequest, beginByWallUs: number, salt: s
     allowedRegions: [...regions],
     budgetTokens,
     budgetUs: budgetMs * 1_000,
-    // A host that was down meanwhile has as long again.
+    // Twice the time budget, which leaves room for a host's downtime.
     untilWallUs: beginByWallUs + 2 * budgetMs * 1_000,
   };
 }
@@ -95,7 +95,7 @@ export function refOf(bytes: Uint8Array): Ref {
   return { hash: hashBytes(bytes), sizeBytes: bytes.length, keyId: 0 };
 }
 
-/** For each pod that the plan names: both locks, opened by its owner, who is also the agent's. */
+/** Signs both consent locks for each pod in the plan. The pods and the agent have the same owner. */
 function signPermissions(
   pure: Pure,
   identity: Identity,
@@ -109,7 +109,7 @@ function signPermissions(
   const wallUs = Date.now() * 1_000;
   const { allowedRegions: regions, untilWallUs } = plan;
   const terms: Proposed = {
-    // Of the owner's requests no two have one number.
+    // The timestamp gives each of the owner's proposals a distinct number.
     ...{ proposer: owner, number: wallUs, round: 1, use: AGENT_USE, plan: proposalHash(pure, plan) },
     ...{ purpose: shortened(described), pods, writtenByWallUs: untilWallUs, regions, untilWallUs },
     ...{ uses: 0, answer: '' },
@@ -130,9 +130,9 @@ function signPermissions(
   });
 }
 
-/** As much of it as a purpose can have, which stands on each receipt. */
+/** Truncates a text to fit the purpose field, which appears on every receipt. */
 function shortened(text: string): string {
   const bytes = Buffer.from(text).subarray(0, MAX_PURPOSE_BYTES);
-  // A character that was cut is left out.
+  // Drop a character that was cut in half.
   return new TextDecoder('utf-8').decode(bytes).replace(/\ufffd+$/, '');
 }

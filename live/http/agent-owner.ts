@@ -1,4 +1,4 @@
-/** Who has agents act for it over HTTP without a key of its own: the user of a gateway, whose key lies there (R4-6). */
+/** Runs agents for unsigned HTTP requests, on behalf of the gateway's default user (R4-6). */
 import type { Peer } from '../../core/kernel/peers.ts';
 import type { AgentState, Plan } from '../../core/schema/agent-plan.ts';
 import { AgentCalls, full, type AgentId, type FoundAgents, type Said } from './agent-calls.ts';
@@ -8,9 +8,9 @@ import type { IdempotencyKeys } from './idempotency-keys.ts';
 import type { Identity } from '../base/identity.ts';
 import type { LiveNode } from '../node/live-node.ts';
 
-/** Nobody waits much longer than an agent has to begin to hear of it. */
+/** How long to wait for a reply beyond the agent's start deadline. */
 const PATIENCE_MS = 5_000;
-/** Plans that are held, to be said again in the same words; the oldest make room. */
+/** Number of signed plans that are cached so that a retry resends the same plan. The oldest are evicted. */
 const MAX_PLANS = 256;
 
 export class AgentOwner {
@@ -20,10 +20,10 @@ export class AgentOwner {
   private readonly self: Peer;
   private readonly keys: IdempotencyKeys;
   private readonly takeN: () => number;
-  /** What was asked for under a key. */
+  /** Plans of requests with an idempotency key, by request number. */
   private readonly plans = new Map<number, Plan>();
 
-  /** @param takeN numbers requests: questions and agents of one user are counted together */
+  /** @param takeN returns the next request number, from the counter that the user's inference requests also use */
   constructor(live: LiveNode, identity: Identity, keys: IdempotencyKeys, takeN: () => number) {
     this.calls = new AgentCalls(live);
     this.live = live;
@@ -34,8 +34,8 @@ export class AgentOwner {
   }
 
   /**
-   * Has an agent begun that does what was asked, and consents to just that. Resolves when a host has it on disk. Under a key that
-   * was used before it is the same agent, which is begun once. Throws KeyReused if the key was for something else.
+   * Signs and starts an agent, and resolves once a host has stored it. A retry with the same key refers to the same
+   * agent. Throws KeyReused if the key was used for a different request.
    */
   async begin(asked: AgentRequest, key: string | null): Promise<{ id: AgentId; said: Said }> {
     const known = key === null ? undefined : this.keys.find(key, asked);

@@ -1,4 +1,4 @@
-/** What an agent may be asked to do over HTTP, and what is wrong with what was asked. */
+/** Validates the body of an agent request. */
 import { MAX_TOUCHED } from '../../core/schema/consent-documents.ts';
 import { MAX_BUDGET_US, MAX_STEPS } from '../../core/schema/agent-plan.ts';
 import { MAX_PODS_OF_REQUEST } from '../../core/schema/request-spec.ts';
@@ -17,25 +17,25 @@ import {
 
 export interface RequestedStep {
   readonly model: string;
-  /** Null: it goes on from what the step before it has made. */
+  /** Null if the step continues from the previous step's result. */
   readonly text: string | null;
   /** The most tokens that the step generates; 0 means as many as the budget and the model's context allow. */
   readonly maxTokens: number;
-  /** Numbers of pods of its owner that the model is given, too. */
+  /** Numbers of the owner's pods that the model also receives. */
   readonly pods: readonly number[];
 }
 
 export interface AgentRequest extends Terms {
   readonly steps: readonly RequestedStep[];
-  /** In words: what will happen, and why. */
+  /** A description of what the agent will do, and why. */
   readonly proposal: string;
   readonly budgetTokens: number;
   readonly budgetMs: number;
-  /** All pods of its steps, each once. */
+  /** The distinct pods of all steps. */
   readonly pods: readonly number[];
 }
 
-/** What is wrong: with how it was said, or that its owner has not consented. */
+/** The request is malformed, or lacks the owner's consent. */
 export interface AgentFault {
   readonly code: 'BAD_REQUEST' | 'CONSENT_REQUIRED';
   readonly detail: string;
@@ -56,12 +56,12 @@ const MAX_PROPOSAL_CHARACTERS = 10_000;
 const MAX_BUDGET_MS = MAX_BUDGET_US / 1_000;
 const DEFAULT_BUDGET_MS = 60_000;
 const MAX_BUDGET_TOKENS = 1_000_000_000;
-/** In so many regions one consent to the use of a pod can hold. */
+/** Maximum number of regions in one consent to use a pod. */
 const MAX_POD_REGIONS = 4;
 
 /**
- * Reads the body of `POST /v1/agents`. Nothing is done on anybody's behalf unless both locks were opened, each by its own
- * field (R6.2-4); without `regions` the agent stays in `homeRegion`.
+ * Parses the body of `POST /v1/agents`. Consent needs both the `understood` and `authorise` fields (R6.2-4). Without
+ * `regions`, the agent stays in `homeRegion`.
  */
 export function readAgentRequest(body: unknown, homeRegion: string): AgentRequest | AgentFault {
   if (typeof body !== 'object' || body === null || Array.isArray(body))
@@ -94,7 +94,7 @@ export function readAgentRequest(body: unknown, homeRegion: string): AgentReques
   return { steps, proposal, ...terms, budgetTokens, budgetMs, pods };
 }
 
-/** Which of the two locks is closed, or null. */
+/** Returns a message about the missing consent field, or null. */
 function findClosedLock({ understood, authorise }: Record<string, unknown>): string | null {
   if (understood !== true) return 'the owner must say to have understood the proposal: "understood": true';
   if (authorise !== 'execute') return 'the owner must authorise the proposal: "authorise": "execute"';

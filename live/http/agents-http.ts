@@ -1,4 +1,4 @@
-/** Agents over HTTP: to begin one, to see all and each, to stop one (R4-6). They act for the gateway's user, or for who has signed the request. */
+/** Routes to start, list, inspect and stop agents (R4-6), for the request's signer or else the gateway's default user. */
 import type { Express, Request, RequestHandler, Response } from 'express';
 import { AGENT_STATES, type AgentState } from '../../core/schema/agent-plan.ts';
 import { ERROR_CODES, OK, UNKNOWN_OUTCOME } from '../../core/schema/outcomes.ts';
@@ -13,10 +13,10 @@ import type { LiveNode } from '../node/live-node.ts';
 import { readDocument, sendUnsigned, sendWrong, type Authenticator } from './authenticator.ts';
 
 const AGENT_ID = /^(\d{1,15})-(\d{1,15})$/;
-/** Of a signed plan with its texts. */
+/** Size limit of a signed plan with its texts. */
 const PLAN_LIMIT = 512 * 1024;
 
-/** Who has agents begun: the gateway's user, and people who sign with keys of their own. */
+/** The handlers for the gateway's default user (`owner`) and for signed requests (`visits`). */
 export interface AgentHttp {
   readonly owner: AgentOwner;
   readonly visits: AgentVisits;
@@ -24,7 +24,7 @@ export interface AgentHttp {
   readonly readBody: RequestHandler;
 }
 
-/** In whose name somebody asks: lists the agents that act for just them. */
+/** Lists the agents of the authenticated caller only. */
 type Lister = () => Promise<FoundAgents>;
 
 export function routeAgents(app: Express, live: LiveNode, http: AgentHttp): void {
@@ -68,14 +68,14 @@ function isSigned(request: Request): boolean {
   return request.get('Authorization') !== undefined;
 }
 
-/** Who does not sign is whoever runs the gateway, and sits at its machine: another would have, see and stop agents of theirs. */
+/** Unsigned requests act as the gateway's own user, so they must be local. Otherwise anyone could control its agents. */
 function mayActUnsigned({ socket }: Request, response: Response): boolean {
   if (isOfThisMachine(socket.remoteAddress)) return true;
   sendUnsigned(response, 'from another machine, agents are asked for signed: Authorization: Watershed key=…');
   return false;
 }
 
-/** Null if it is not signed as it should be; that is answered. */
+/** Returns null, after sending an error response, if authentication fails. */
 function listerOf(
   { owner, visits, authenticator }: AgentHttp,
   request: Request,
@@ -159,7 +159,7 @@ async function stopAgent(
   sendSaid(live, response, nameAgent(idOf(found)), said);
 }
 
-/** The agent that the path names, as its host says now. Null if whoever asks has none of that name; that is answered. */
+/** Fetches the state of the agent in the path. Returns null, after sending an error response, if the caller has none. */
 async function findAgent(
   live: LiveNode,
   http: AgentHttp,
@@ -219,7 +219,7 @@ function readResult(made: StepMade | undefined): unknown {
     : decodeResult(bytes);
 }
 
-/** Which pods steps were given, in the order of steps, and under which consent: by its hash, as it stands on receipts (R6.2-4). */
+/** Lists the pods that each step read, with the consent hash that also appears on receipts (R6.2-4). */
 function describeUses(live: LiveNode, made: readonly (StepMade | undefined)[]): object[] {
   return made.flatMap((step, i) =>
     (step?.used ?? []).map(({ owner, number, proposal }) => {
@@ -228,7 +228,7 @@ function describeUses(live: LiveNode, made: readonly (StepMade | undefined)[]): 
   );
 }
 
-/** Unique among those of its owner. */
+/** The name is unique among one owner's agents. */
 function nameAgent({ boot, n }: Pick<AgentId, 'boot' | 'n'>): string {
   return `${boot}-${n}`;
 }

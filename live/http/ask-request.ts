@@ -1,4 +1,4 @@
-/** What may be asked over HTTP, and what is wrong with what was asked. */
+/** Validates the body of `POST /v1/ask`. */
 import { MAX_NAME_BYTES } from '../../core/schema/manifest.ts';
 import { TRUST_LEVELS } from '../../core/trust/attestation.ts';
 import { MAX_DEADLINE_US, WALL_SKEW_BOUND_US } from '../../core/schema/request-spec.ts';
@@ -16,10 +16,7 @@ const MAX_DEADLINE_MS = MAX_DEADLINE_US / 1_000;
 const DEFAULT_DEADLINE_MS = 30_000;
 const REGION = /^[a-z0-9-]+(\/[a-z0-9-]+)*$/;
 
-/**
- * Reads the body of `POST /v1/ask`. Returns the question, or a sentence that says what is wrong. Without `regions` the
- * prompt may be computed on in `homeRegion` only: nothing leaves unless whoever asks says so (R5.3-4).
- */
+/** Parses the body, or returns an error message. Without `regions`, the prompt never leaves `homeRegion` (R5.3-4). */
 export function readQuestion(body: unknown, homeRegion: string): Question | string {
   if (typeof body !== 'object' || body === null || Array.isArray(body))
     return 'a JSON object is expected, sent as application/json: {"model": "…", "text": "…"}';
@@ -50,7 +47,7 @@ export function isCount(value: unknown, most: number): value is number {
   return Number.isInteger(value) && (value as number) >= 1 && (value as number) <= most;
 }
 
-/** Clocks differ by so much, and nothing is asked for longer than a minute. */
+/** Tolerated clock skew. */
 const MAX_SKEW_MS = WALL_SKEW_BOUND_US / 1_000;
 
 function isNow(untilMs: unknown): boolean {
@@ -58,7 +55,7 @@ function isNow(untilMs: unknown): boolean {
   return aheadMs > -MAX_SKEW_MS && aheadMs <= MAX_DEADLINE_MS + MAX_SKEW_MS;
 }
 
-/** What is wrong with the names of fields, or null. */
+/** Returns an error message for the first unknown field, or null. */
 export function findUnknownField(
   fields: Readonly<Record<string, unknown>>,
   known: readonly string[],
@@ -70,13 +67,13 @@ export function findUnknownField(
   return `${shown(unknown)} is no field of ${what}; ${hint}`;
 }
 
-/** By whom and where something may be computed on. */
+/** Restrictions on which nodes may process a request. */
 export interface Terms {
   readonly minTrust: number;
   readonly regions: readonly string[];
 }
 
-/** Reads the terms, or says what is wrong with them. */
+/** Parses the restrictions, or returns an error message. */
 export function readTerms(minTrust: unknown, regions: unknown): Terms | string {
   const level = typeof minTrust === 'string' ? TRUST_LEVELS.findIndex((name) => name === minTrust) : minTrust;
   if (!Number.isInteger(level) || (level as number) < 1 || (level as number) > 4)
@@ -89,7 +86,7 @@ export function readTerms(minTrust: unknown, regions: unknown): Terms | string {
   return { minTrust: level as number, regions: regions as string[] };
 }
 
-/** What the protocol can carry as a name. */
+/** Returns true if the value is a valid name in the protocol. */
 export function isName(value: unknown): value is string {
   if (typeof value !== 'string' || value === '' || Buffer.byteLength(value) > MAX_NAME_BYTES) return false;
   return !/[\p{Cc}\p{Cs}]/u.test(value);
@@ -99,7 +96,7 @@ function isRegion(region: unknown): boolean {
   return typeof region === 'string' && region.length <= MAX_NAME_BYTES && REGION.test(region);
 }
 
-/** The text itself is private: its length is all that an error says of it. */
+/** Describes a text by its length only, because errors must not quote private text. */
 export function measure(text: unknown): string {
   if (typeof text === 'string') return `one of ${text.length}`;
   return text === undefined ? 'nothing' : `a value of type ${text === null ? 'null' : typeof text}`;

@@ -1,4 +1,4 @@
-/** Who asks a node for something over HTTP: it counts who has signed just this request, to this node, for now. */
+/** Authenticates signed HTTP requests. A signature is valid only for one request, one node and a short time. */
 import { buffer } from 'node:stream/consumers';
 import type { Request, Response } from 'express';
 import type { Peer } from '../../core/kernel/peers.ts';
@@ -12,7 +12,7 @@ import { ParcelFault } from './pod-parcel.ts';
 import { HeardRequests } from './replay-guard.ts';
 import { findTimeFault, readAuthorization, textOf, type Authorization } from '../base/signed-request.ts';
 
-/** Somebody asks, and has proved who it is. */
+/** An authenticated request. */
 export interface Visit {
   readonly person: Peer;
   readonly key: string | null;
@@ -20,7 +20,7 @@ export interface Visit {
   readonly bodyHash: string;
 }
 
-/** The same, about a pod. */
+/** An authenticated request about a pod. */
 export interface PodVisit extends Visit {
   readonly owner: Peer;
   readonly number: number;
@@ -39,7 +39,7 @@ export class Authenticator {
     this.live = live;
   }
 
-  /** Who asks, and about which pod; null if that is not proved or not said, which is answered. */
+  /** Authenticates a pod request. Returns null after sending an error response. */
   admit(request: Request, response: Response): PodVisit | null {
     const visit = this.admitPerson(request, response);
     if (visit === null) return null;
@@ -51,7 +51,7 @@ export class Authenticator {
     }
   }
 
-  /** Who asks; null if that is not proved, which is answered. */
+  /** Authenticates a request. Returns null after sending an error response. */
   admitPerson(request: Request, response: Response): Visit | null {
     const authorization = readAuthorization(request.get('Authorization'));
     if (authorization === null) {
@@ -71,7 +71,7 @@ export class Authenticator {
 
   private podOf(request: Request): Pick<PodVisit, 'owner' | 'number' | 'pod'> {
     const { ids } = this.live;
-    // Whoever asks about all of its pods names none.
+    // A request to list all pods has no pod number.
     const [ownerId, number] = [String(request.params['owner']), Number(request.params['number'] ?? 0)];
     if (!/^[0-9a-f]{64}$/.test(ownerId) || !Number.isSafeInteger(number) || number < 0)
       throw new JsonFault('a pod is named by the id of its owner, 64 hexadecimal digits, and a number');
@@ -87,7 +87,7 @@ export class Authenticator {
     return { person, key, waitMs, bodyHash };
   }
 
-  /** Throws Unsigned or Refusal unless just this was signed, for now, and counts. */
+  /** Throws Unsigned or Refusal unless the signature is valid, current and not a replay. */
   private check(
     request: Request,
     { publicKey, untilMs, bodyHash, signature }: Authorization,
@@ -101,7 +101,7 @@ export class Authenticator {
     const text = textOf({ method, target, gateway, key: key ?? '', untilMs, bodyHash });
     if (!this.live.ids.verifyRequest(publicKey, text, Buffer.from(signature, 'base64url')))
       throw new Unsigned(`the signature is not of this request to ${this.live.config.name}`);
-    // A change with a key is done once, however often it is asked for.
+    // A write with an idempotency key is safe to replay.
     if (key !== null && method !== 'GET' && method !== 'HEAD') return;
     this.heard ??= new HeardRequests(this.live.folder);
     const hearing = this.heard.take(hashBytes(`${publicKey}\n${text}`), untilMs, nowMs);
@@ -110,7 +110,7 @@ export class Authenticator {
   }
 }
 
-/** The body of a signed request, as JSON. */
+/** Reads a JSON body and checks it against the signed hash. */
 export async function readDocument(request: Request, { bodyHash }: Visit, limit: number): Promise<unknown> {
   if (Number(request.headers['content-length'] ?? Infinity) > limit)
     throw new ParcelFault(413, `a document has a length, of at most ${limit} bytes`);
@@ -119,12 +119,12 @@ export async function readDocument(request: Request, { bodyHash }: Visit, limit:
   return parseJson(bytes, 'the body');
 }
 
-/** Another body came than was signed for. */
+/** The request's signature is invalid, expired or replayed, or does not match the body. */
 export class Unsigned extends Error {
   override readonly name = 'Unsigned';
 }
 
-/** The node itself refuses, before anybody else is asked. */
+/** The HTTP layer rejected the request before it reached the core. */
 export class Refusal extends Error {
   override readonly name = 'Refusal';
   readonly code: ErrorCode;
@@ -139,9 +139,9 @@ export function sendUnsigned(response: Response, detail: string): void {
   sendFault(response.setHeader('WWW-Authenticate', 'Watershed'), 401, 'NOT_SIGNED', detail);
 }
 
-/** Answers what is wrong with a request; whatever else was thrown goes on. */
+/** Sends the error response for a known request error, and rethrows any other error. */
 export function sendWrong(live: LiveNode, response: Response, visit: PodVisit | null, error: unknown): void {
-  // Whoever asked is gone in mid-sentence: there is nobody to answer, and nothing is wrong here.
+  // The client disconnected, so there is no one to respond to.
   if ((error as NodeJS.ErrnoException).code === 'ECONNRESET') return;
   if (error instanceof ParcelFault) {
     const code = error.status === 413 ? 'TOO_LARGE' : 'BAD_REQUEST';

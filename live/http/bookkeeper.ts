@@ -1,4 +1,4 @@
-/** The books of a cluster, as far as a gateway knows: folded when somebody asks, in short turns, since there may be a million uses. */
+/** Computes a gateway's view of the ledger on demand. It yields often, because there may be a million usage records. */
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { recordsOf } from '../../core/economy/ledger/accounts.ts';
 import { billsOf } from '../../core/economy/billing/bill.ts';
@@ -7,20 +7,20 @@ import { findKeepers } from '../../core/economy/usage/account-status.ts';
 import { recordsOfSubscriber } from '../../core/economy/usage/state.ts';
 import type { LiveNode } from '../node/live-node.ts';
 
-/** What follows from the uses that lie here. */
+/** Bills and balances, computed from this gateway's usage records. */
 export interface KeptBooks {
   readonly wallUs: number;
-  /** Bills of the accounts that this node keeps. */
+  /** Bills of the accounts that this node stores. */
   readonly bills: readonly Transaction[];
-  /** Null: a sum is beyond what can be counted exactly. */
+  /** Null if a sum is too large to compute exactly. */
   readonly books: Books | null;
-  /** How many accounts there are, and how many of them are kept here. */
+  /** The number of accounts in the cluster, and the number stored here. */
   readonly accounts: number;
   readonly kept: number;
 }
 
 const TURN_MS = 10;
-/** It is done again after so many times as long as it took. */
+/** A result is cached for this multiple of the time that it took to compute. */
 const REST = 20;
 const LEAST_REST_MS = 1_000;
 

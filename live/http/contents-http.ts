@@ -1,4 +1,4 @@
-/** Large contents over HTTP: handed out to whoever holds a token, in ranges; and brought by publishers. */
+/** Routes for large contents: ranged downloads with a token, and uploads by publishers. */
 import express, { type Express, type Request, type Response } from 'express';
 import { verifyUpload } from '../node/content-upload.ts';
 import { isContentOf, MAX_CONTENT_BYTES } from '../devices/contents.ts';
@@ -25,7 +25,7 @@ export function routeContents(app: Express, live: LiveNode): void {
   });
 }
 
-/** A content is named by its hash, and read by whoever was sent an envelope that names it: the token that came with that says so. */
+/** Serves a content to a node that presents the token from an envelope referring to it. */
 function handOut({ contents, transport }: LiveNode, request: Request, response: Response): void {
   const { carrier } = transport;
   const token = /^Bearer (\S+)$/.exec(request.headers.authorization ?? '')?.[1] ?? '';
@@ -34,7 +34,7 @@ function handOut({ contents, transport }: LiveNode, request: Request, response: 
     const detail = 'a content is handed out to whoever was sent an envelope that names it';
     return sendFault(response.setHeader('WWW-Authenticate', 'Bearer'), 401, 'NOT_ADMITTED', detail);
   }
-  // Read as a whole: what has rotted on this disk is not handed out.
+  // Read the whole content, so that its hash is verified and corrupt data is never served.
   const bytes = contents.get(content);
   if (bytes === undefined) return sendFault(response, 404, 'NOT_FOUND', 'the content is no longer held here');
   const range = request.range(bytes.length);
@@ -53,7 +53,7 @@ function handOut({ contents, transport }: LiveNode, request: Request, response: 
   response.setHeader('Content-Length', part.length).end(part);
 }
 
-/** What a publisher brings lies here until an envelope names it, and is erased if none does. */
+/** Stores a publisher's upload. It is deleted unless an envelope refers to it in time. */
 function takeIn({ contents }: LiveNode, request: Request, response: Response): void {
   const bytes: unknown = request.body;
   const hash = String(request.params['hash']);

@@ -1,4 +1,4 @@
-/** What a node has of its cluster's decisions, whole: whoever reads it can check it without the node. */
+/** Serves a node's complete decision log, which clients can verify offline. */
 import type { Express } from 'express';
 import { recordsOf } from '../../core/economy/ledger/accounts.ts';
 import { tariffShape } from '../../core/economy/ledger/documents.ts';
@@ -12,26 +12,26 @@ import { genesisShape } from '../../core/schema/admission-documents.ts';
 import { toJson } from '../base/json-shape.ts';
 import type { LiveNode } from '../node/live-node.ts';
 
-/** As files have it, too. Peers are ids, and of a document only the field stands that is not null. */
+/** The response, which is also the export format. Peers are ids, and documents omit their null fields. */
 export interface ToldDecisions {
   readonly format: 1;
-  /** Who has told it, and when by its clock. */
+  /** The responding node and its wall clock. */
   readonly node: string;
   readonly wallMs: number;
-  /** What founded the cluster. */
+  /** The cluster's genesis record. */
   readonly genesis: unknown;
-  /** How this node calls others, by id: nobody has signed that. */
+  /** Node names by id. They are not signed. */
   readonly names: Readonly<Record<string, string>>;
   readonly documents: readonly unknown[];
   /** All tariffs, since proposals name them only by hash. `fromWallUs` is null unless the tariff has been adopted. */
   readonly tariffs: readonly { readonly tariff: unknown; readonly fromWallUs: number | null }[];
 }
 
-/** What the node itself goes by. */
+/** The node's own settings. */
 export interface ToldSettings {
   readonly configured: Parameters;
   readonly inForce: Parameters;
-  /** What the cluster has decided otherwise than the council that it follows: its own decision holds. */
+  /** Settings on which the cluster overrides the council that it follows. */
   readonly divergences: readonly Divergence[];
 }
 

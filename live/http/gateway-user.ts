@@ -1,4 +1,4 @@
-/** Who asks a gateway over HTTP: its one user, in whose name all go who bring no name, and people who sign with a key of their own. */
+/** Submits HTTP inference requests to the core, on behalf of their signer or else the gateway's default user. */
 import { createHash } from 'node:crypto';
 import type { Peer } from '../../core/kernel/peers.ts';
 import { Envelope } from '../../core/kernel/envelope.ts';
@@ -43,7 +43,7 @@ export interface Question {
   readonly minTrust: number;
   readonly regions: readonly string[];
   readonly deadlineMs: number;
-  /** Until when it holds, by the clock of whoever asks: the same for whoever asks again (R2-7). Missing: until the deadline. */
+  /** Expiry by the client's clock, which stays the same across retries (R2-7). Defaults to the deadline. */
   readonly untilMs?: number;
 }
 
@@ -57,14 +57,14 @@ export interface Client {
   readonly onPiece?: (text: string, piece: Piece) => void;
 }
 
-/** Which request a question is. */
+/** A request's id. */
 interface Asked {
   readonly person: Peer;
   readonly boot: number;
   readonly n: number;
 }
 
-/** How a question ended. */
+/** A request's outcome. */
 export interface Ending extends Asked {
   readonly question: Question;
   readonly askedWallUs: number;
@@ -72,9 +72,9 @@ export interface Ending extends Asked {
   readonly code: ErrorCode;
   readonly answer: Answer | null;
   readonly refused: Refused | null;
-  /** Of whoever has an account, where people pay. It comes with the answer. */
+  /** Present if the cluster bills for usage and the caller has an account. */
   readonly receipt: Use | null;
-  /** How well it was protected; null: nobody pays here. */
+  /** The request's priority class, or null if the cluster does not bill. */
   readonly priority: Priority | null;
 }
 
@@ -86,32 +86,32 @@ interface OpenQuestion extends Asked {
   readonly attempt: number;
   timer: NodeJS.Timeout;
   hasPieces: boolean;
-  /** An earlier question with the same key has been counted already. */
+  /** True if an earlier request with the same key was already counted. */
   readonly isRepeated: boolean;
-  /** Null: nobody pays here. */
+  /** Null if the cluster does not bill. */
   readonly priority: Priority | null;
   receipt: Use | null;
 }
 
-/** After the deadline and so much more, nobody knows what came of it. */
+/** If no outcome arrives this long after the deadline, the result is UNKNOWN_OUTCOME. */
 const PATIENCE_MS = 5_000;
 /** The gateway has no tokenizer. This estimate serves routing, and the model's own count is billed. */
 const BYTES_PER_TOKEN = 4;
 
 export class GatewayUser implements LocalUser {
   readonly peer: Peer;
-  /** Questions that ended, by OK or error code. */
+  /** Counts of finished requests, by OK or error code. */
   readonly outcomes = new Map<string, number>();
-  /** Where people pay: how many were answered, and how many were not, by how well they are protected. */
+  /** Counts of served and failed requests by priority class, if the cluster bills. */
   readonly answered = new Map<string, number>();
   readonly unanswered = new Map<string, number>();
-  /** The same person, who also has agents act for it. */
+  /** The default user's agents. */
   readonly owner: AgentOwner;
   private readonly live: LiveNode;
   private readonly onEnded: (ending: Ending) => void;
   private readonly open = new Map<string, OpenQuestion>();
   private readonly keys: IdempotencyKeys;
-  /** Of people with keys of their own. */
+  /** Idempotency keys of signed requests. */
   private readonly keysOfOthers: IdempotencyKeys;
   /** On a retry the core repeats its cached answer without the receipt. So receipts are kept here for as long as their answers. */
   private readonly receipts = new WeakMap<Answer, Use>();
@@ -133,9 +133,8 @@ export class GatewayUser implements LocalUser {
   }
 
   /**
-   * Asks, and resolves when the question has ended, one way or another. Under a key that was used within the last two
-   * minutes it is the same request again, and the gateway gives the same outcome without a second run (R5.3-2).
-   * Throws KeyReused if that was another question.
+   * Submits a request and resolves to its outcome. A key that was used in the last two minutes returns the same outcome
+   * without running the model again (R5.3-2). Throws KeyReused if the key was used for a different request.
    */
   ask(question: Question, key: string | null, client: Client = {}): Promise<Ending> {
     const known = key === null ? undefined : this.keys.find(key, question);
@@ -145,11 +144,11 @@ export class GatewayUser implements LocalUser {
     return this.begin(asked, question, client, known !== undefined);
   }
 
-  /** The same for somebody who has signed the question: under a key it is one request, through whichever gateway. */
+  /** Like `ask`, for a signed request. The same key identifies the same request at every gateway. */
   askFor(person: Peer, question: Question, key: string | null, client: Client): Promise<Ending> {
     const place = `${person} ${key}`;
     const isKnown = key !== null && this.keysOfOthers.find(place, question) !== undefined;
-    // Nodes cache answers by these numbers, also where the key is not known: another question must not get them.
+    // Nodes cache answers by request id without knowing the key, so the id must also depend on the request's content.
     const name =
       key === null ? null : JSON.stringify([key, question.model, question.task, question.maxTokens]);
     const personId = this.live.ids.idOf(person);
@@ -160,7 +159,7 @@ export class GatewayUser implements LocalUser {
     return this.begin(asked, question, client, isKnown, salt);
   }
 
-  /** Says a message of a feature, and resolves to what is answered; null: nothing in time. */
+  /** Sends a feature's message, and resolves to the reply, or to null on timeout. */
   say(kind: number, body: unknown, ms: number): Promise<Answered | null> {
     const id = { owner: this.peer, boot: this.live.bootNumber, n: this.nextN++ };
     return this.owner.calls.ask(id, kind, body, ms);
@@ -170,15 +169,15 @@ export class GatewayUser implements LocalUser {
     if (!this.owner.calls.receive(envelope)) this.hear(envelope);
   }
 
-  /** False: it is for nobody who has asked here, or waits any more. */
+  /** Handles a reply. Returns false if no open request matches it. */
   hear({ kind, to, origin, originBoot, n, body }: Envelope): boolean {
     const id = keyOf({ person: origin, boot: originBoot, n });
     const open = this.open.get(id);
-    // What is said to other nodes about the question passes here, too.
+    // Messages about the request to other nodes also pass through here.
     if (open === undefined || to !== origin) return false;
     if (kind === RECEIPT) open.receipt = body as Use;
     else if (kind === PIECE) this.relay(id, open, body as Piece);
-    // Its receipt leaves in the same step, after it.
+    // Defer, because the receipt follows the answer in the same step.
     else if (kind === ANSWER) queueMicrotask(() => this.end(id, OK, body as Answer, null));
     else if (kind === REFUSED) {
       const refused = body as Refused;
@@ -187,7 +186,7 @@ export class GatewayUser implements LocalUser {
     return true;
   }
 
-  /** Nobody will hear any more what comes of the open questions. */
+  /** Ends all open requests with UNKNOWN_OUTCOME. */
   close(): void {
     for (const id of [...this.open.keys()]) this.end(id, UNKNOWN_OUTCOME, null, null);
     this.owner.calls.close();
@@ -317,7 +316,7 @@ function countIn(counts: Map<string, number>, name: string): void {
   counts.set(name, (counts.get(name) ?? 0) + 1);
 }
 
-/** Its date, by which it is billed. */
+/** Returns the request's expiry time, which is also its billing date. */
 function untilMsOf({ untilMs }: Question, leftMs: number): number {
   return untilMs ?? Date.now() + leftMs;
 }

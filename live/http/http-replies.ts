@@ -1,4 +1,4 @@
-/** What the HTTP side of a node answers when it does not answer what was asked for; one form for all of it. */
+/** HTTP error responses, which all share one format. */
 import type { Request, Response } from 'express';
 import type { Refused } from '../../core/schema/kinds.ts';
 import {
@@ -30,7 +30,7 @@ export const STATUS: Readonly<Record<ErrorName, number>> = {
   CANCELLED: 499,
 };
 
-/** Answers with an error of the protocol. `more` names what was asked about. */
+/** Sends a protocol error. `more` adds fields that identify the request. */
 export function sendRefused(
   live: LiveNode,
   response: Response,
@@ -63,7 +63,7 @@ export function describeRefusal(
   };
 }
 
-/** Answers with an error of the question itself, or of where it was asked. */
+/** Sends a definite, non-retryable error about the HTTP request itself. */
 export function sendFault(response: Response, status: number, code: string, detail: string): void {
   response.status(status).json({
     code,
@@ -77,7 +77,7 @@ export function sendFault(response: Response, status: number, code: string, deta
 
 const MAX_KEY_CHARACTERS = 256;
 
-/** The Idempotency-Key of a request, null if it has none; undefined if it is no key, which is answered. */
+/** Returns the Idempotency-Key, or null if there is none. Returns undefined after responding to an invalid key. */
 export function readKey(request: Request, response: Response): string | null | undefined {
   const key = request.get('Idempotency-Key') ?? null;
   if (key === null || (key !== '' && key.length <= MAX_KEY_CHARACTERS)) return key;
@@ -86,13 +86,12 @@ export function readKey(request: Request, response: Response): string | null | u
   return undefined;
 }
 
-/** Answers that a key was used for something else. Whatever else was thrown goes on. */
+/** Responds to KeyReused, and rethrows any other error. */
 export function sendKeyReused(response: Response, error: unknown): void {
   if (!(error instanceof KeyReused)) throw error;
   sendFault(response, 409, 'KEY_REUSED', 'this Idempotency-Key belongs to another question');
 }
 
-/** What a question is called at its gateway. */
 export function requestIdOf(
   live: LiveNode,
   { boot, n }: { readonly boot: number; readonly n: number },

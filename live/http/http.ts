@@ -1,4 +1,8 @@
-/** The HTTP side of a live node: questions to a gateway, and how the node is. */
+/**
+ * A live node's HTTP API. This file installs the site and overload guards, and mounts the routes from the `*-http.ts`
+ * files and `openai/`. Routes validate a request, authenticate it with `Authenticator`, and pass it to the core as an
+ * envelope.
+ */
 import { hostname } from 'node:os';
 import express, { type ErrorRequestHandler, type Express, type Request, type Response } from 'express';
 import { isStarted } from '../../core/membership/members.ts';
@@ -43,7 +47,7 @@ const BUSY: Refused = {
 const OF_GATEWAYS = /^\/v1\/(ask|agents|messages|pods|ledger|account|bill|receipts)(\/|$)/;
 const PHASES = ['down', 'loading', 'storing', 'signing', 'ready'] as const;
 
-/** The application of a node; `user` and `visitors` are null unless it is a gateway. `onFault` is told what breaks in it. */
+/** Creates the Express app. `user` and `visitors` are null except on a gateway. `onFault` receives internal errors. */
 export function createHttp(
   live: LiveNode,
   user: GatewayUser | null,
@@ -104,12 +108,12 @@ export function createHttp(
 
 function sendHealth(live: LiveNode, response: Response): void {
   const phase = phaseOf(live.driver.node);
-  // It is ready all the same: what it keeps can be read.
+  // A node with a full disk still counts as ready, because it can serve reads.
   const disk = live.room.isFull ? { disk: 'full' } : {};
   response.status(phase === 'ready' ? 200 : 503).json({ name: live.config.name, phase, ...disk });
 }
 
-/** A node that has yet to be admitted to its cluster, has left it, or whose admission has run out is outside, and serves nobody. */
+/** A node is `outside`, and serves no requests, if it is not yet admitted, has left, or its admission has expired. */
 function phaseOf(node: Node): (typeof PHASES)[number] | 'outside' {
   return node.phase === READY && !isStarted(node) ? 'outside' : PHASES[node.phase]!;
 }
@@ -133,7 +137,7 @@ function describeNode(live: LiveNode): unknown {
   };
 }
 
-/** A page of another site must not ask through the browser of whoever runs the node. */
+/** Rejects cross-site and DNS-rebinding requests from a browser. */
 function siteCheck(names: readonly string[]): (request: Request) => string | null {
   return (request) => {
     const { origin, host } = request.headers;
@@ -145,13 +149,13 @@ function siteCheck(names: readonly string[]): (request: Request) => string | nul
   };
 }
 
-/** What the node's own address calls it. */
+/** Returns the host name in the node's configured address. */
 function ownNameOf({ driver }: LiveNode): string[] {
   const { address } = driver.node.config;
   return URL.canParse(address) ? [new URL(address).hostname] : [];
 }
 
-/** What express itself refuses: a body that is no JSON, or too large. What is our own fault is told to `onFault`, not to who asked. */
+/** Handles body parser errors. Internal errors go to `onFault`, and their details are hidden from the client. */
 function answerFault(onFault: (error: unknown) => void): ErrorRequestHandler {
   return (error: { status?: number; type?: string }, _request, response, next) => {
     const status = error.status ?? 500;

@@ -3,22 +3,22 @@ import { hashBytes } from '../base/identity.ts';
 
 const MAX_KEYS = 4_096;
 
-/** The same key was used for something else. */
+/** An idempotency key was reused for a different request. */
 export class KeyReused extends Error {
   override readonly name = 'KeyReused';
 }
 
-/** What was asked under which Idempotency-Key, oldest first: asked again it is the same request (R5.3-2). */
+/** Maps each Idempotency-Key to its request, oldest first, so that a retry is the same request (R5.3-2). */
 export class IdempotencyKeys {
   private readonly keys = new Map<string, { n: number; fingerprint: string; untilMs: number }>();
   private readonly rememberMs: number;
 
-  /** @param rememberMs not longer than the gateway itself remembers what came of a request */
+  /** @param rememberMs must not exceed the time for which the core caches outcomes */
   constructor(rememberMs: number) {
     this.rememberMs = rememberMs;
   }
 
-  /** The number of the request that was made under a key. Throws KeyReused if that was another one. */
+  /** Returns the number of the request with this key. Throws KeyReused if that request was different. */
   find(key: string, asked: unknown): number | undefined {
     const nowMs = performance.now();
     for (const [old, { untilMs }] of this.keys) {
@@ -41,7 +41,7 @@ export class IdempotencyKeys {
   }
 }
 
-/** Numbers of a request of somebody with a key: under one key the same, whichever gateway hears it and however often (R5.3-2). */
+/** Derives a signed request's id from its idempotency key, so that all gateways give a retry the same id (R5.3-2). */
 export function numbersOf(person: string, key: string | null): { boot: number; n: number } {
   const hash = key === null ? randomBytes(32).toString('hex') : hashBytes(`${person}\n${key}`);
   return { boot: parseInt(hash.slice(0, 7), 16), n: parseInt(hash.slice(8, 20), 16) };

@@ -1,4 +1,4 @@
-/** What features take from people, for programs: any message of theirs as JSON, said in the name of the gateway's user. */
+/** Lets programs send any user message of a feature as JSON, on behalf of the gateway's default user. */
 import type { Express, RequestHandler } from 'express';
 import { FEATURES } from '../../core/node/features.ts';
 import { REFUSED, type Refused } from '../../core/schema/kinds.ts';
@@ -13,7 +13,7 @@ import { sendFault, sendRefused } from './http-replies.ts';
 
 const WAIT_MS = 5_000;
 
-/** By name, as `DISCOVER/governance`. Contents are not carried: what names some is not among them. */
+/** Messages by name, e.g. `DISCOVER/governance`. Messages that refer to contents are not supported. */
 const MESSAGES = new Map(
   FEATURES.flatMap(({ messages = [] }) => messages)
     .filter(({ kind, saidBy }) => (saidBy === 'users' || saidBy === 'anybody') && !KINDS[kind]!.hasRefs)

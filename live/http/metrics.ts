@@ -11,12 +11,12 @@ import type { OpenRequests } from './open-requests.ts';
 import type { PodCounts } from '../node/pod-counts.ts';
 import type { PodVisitors } from './pod-requests.ts';
 
-/** What a node counts, read when it is asked for. Nothing in it names a user or what was asked. */
+/** A node's Prometheus metrics, collected at each scrape. They never identify a user or reveal a prompt. */
 export class Metrics {
   private readonly registry = new Registry();
   private readonly seconds: Histogram | null;
   private readonly live: LiveNode;
-  /** What the node thinks and holds, gone through once for each answer. */
+  /** A summary of the node's state, computed once per scrape. */
   private view: NodeView;
 
   private readonly bookkeeper: Bookkeeper;
@@ -104,7 +104,7 @@ export class Metrics {
     return this.registry.metrics();
   }
 
-  /** To be called with the time that a question took. */
+  /** Records a request's latency. */
   observe(seconds: number): void {
     this.seconds?.observe(seconds);
   }
@@ -150,7 +150,7 @@ export class Metrics {
     });
   }
 
-  /** Nothing in it tells what one person uses or owes. */
+  /** Billing metrics. They never reveal one person's usage or debt. */
   private watchMoney(user: GatewayUser): void {
     const byClass = 'where people pay, by class: lifeline, paid, arrears, no account';
     this.countBy('answers', `questions that were answered ${byClass}`, 'class', () => user.answered);

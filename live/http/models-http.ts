@@ -1,4 +1,4 @@
-/** What a node knows of models, and has of them, for whoever asks over HTTP: the registry is for everybody to read (R7.1-1). */
+/** Serves a node's model registry and download progress. The registry is public (R7.1-1). */
 import type { Express, Response } from 'express';
 import { countChunks, type ModelEntry } from '../../core/schema/model-documents.ts';
 import { isLoaded } from '../../core/models/loading.ts';
@@ -6,7 +6,6 @@ import { keysInOrder, type ModelHost } from '../../core/models/model-state.ts';
 import { sendFault } from './http-replies.ts';
 import type { LiveNode } from '../node/live-node.ts';
 
-/** A version as a node knows it. */
 export interface ListedVersion {
   readonly id: string;
   readonly version: number;
@@ -19,27 +18,27 @@ export interface ListedVersion {
   readonly regions: readonly string[];
   readonly keptIn: readonly string[];
   readonly chunks: number;
-  /** How many of them lie here; all: the node hands the version out. */
+  /** Number of chunks stored here. A node that has all of them serves the version to others. */
   readonly held: number;
   readonly withdrawnFrom: string | null;
-  /** How it has fared where it was tried for this cluster. */
+  /** The result of this cluster's canary trial. */
   readonly verdict: 'good' | 'bad' | null;
 }
 
 export interface StablePointer {
   readonly id: string;
   readonly sequence: number;
-  /** What it pointed at before, or ''. */
+  /** The previous stable version, or ''. */
   readonly previous: string;
 }
 
 export interface ListedModel {
   readonly name: string;
-  /** What its publisher points at. */
+  /** The publisher's stable channel. */
   readonly stable: StablePointer | null;
-  /** What runs here. */
+  /** The version that this node runs. */
   readonly runs: { readonly id: string; readonly isTrial: boolean; readonly isLoaded: boolean } | null;
-  /** The newest first. */
+  /** Newest first. */
   readonly versions: readonly ListedVersion[];
 }
 

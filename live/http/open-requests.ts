@@ -1,30 +1,30 @@
 /**
- * How many requests over HTTP are open at a node, and how long those that come now may have waited. Whoever asks a gateway that has more to do
- * than it can is told so at once, while there is time to ask another.
+ * Load shedding. Tracks open HTTP requests and event loop lag, so that an overloaded gateway rejects new requests while
+ * the client still has time to try another.
  */
 import type { RequestHandler, Response } from 'express';
 
 const MAX_OPEN = 1_024;
-/** So few are taken however slow the machine is. */
+/** This many requests are always admitted, whatever the lag. */
 const FEW = 32;
-/** A node whose turns take longer is busy. */
+/** Event loop lag above which the node counts as overloaded. */
 const BUSY_MS = 500;
 const TICK_MS = 50;
 
 const BEGAN = 'beganMs';
 
-/** Since when whoever waits for this has waited, as far as the node can tell: `performance.now()`. */
+/** Returns the request's estimated arrival time, on the `performance.now()` clock. */
 export function beganMsOf({ locals }: Response): number {
   return locals[BEGAN] as number;
 }
 
 export class OpenRequests {
-  /** How many were refused, since all had enough to do. */
+  /** Number of requests rejected for overload. */
   refused = 0;
   private open = 0;
   private readonly timer: NodeJS.Timeout;
   private tickMs = performance.now();
-  /** How late a tick was, and until when that counts: what has come meanwhile is worked off in about the same time. */
+  /** The last lag, and when it expires. The backlog from a stall takes about as long as the stall to clear. */
   private lateMs = 0;
   private untilMs = 0;
 
@@ -40,12 +40,12 @@ export class OpenRequests {
     this.timer.unref();
   }
 
-  /** What is heard now may have come since then: when it did nobody tells. */
+  /** Estimates how long a new request may have waited in the socket, because its real arrival time is unknown. */
   get waitedMs(): number {
     return Math.max(0, this.lateMs, performance.now() - this.tickMs - TICK_MS);
   }
 
-  /** Lets a request pass, or has `refuse` answer it. */
+  /** Returns middleware that admits a request, or calls `refuse` under overload. */
   guard(refuse: (response: Response) => void): RequestHandler {
     return (_request, response, next) => {
       if (this.open >= MAX_OPEN || (this.open >= FEW && this.waitedMs > BUSY_MS)) {

@@ -1,4 +1,4 @@
-/** `POST /v1/ask`: questions to a gateway, in the name of its user, or, signed, in one's own. */
+/** `POST /v1/ask`: inference requests, on behalf of their signer or else the gateway's default user. */
 import type { Express, RequestHandler, Response } from 'express';
 import { useShape, type Use } from '../../core/economy/ledger/documents.ts';
 import type { Refused } from '../../core/schema/kinds.ts';
@@ -32,7 +32,7 @@ import { readQuestion } from './ask-request.ts';
 const BODY_LIMIT = 512 * 1024;
 const NDJSON = 'application/x-ndjson';
 
-/** What has come of a question whose answer nobody waits for any more. */
+/** The outcome that replaces an answer that arrived after the deadline. */
 const LATE: Pick<Ending, 'code' | 'answer' | 'refused'> = {
   code: DEADLINE_EXCEEDED,
   answer: null,
@@ -73,7 +73,7 @@ export function routeQuestions(
         },
       });
       metrics.observe((ending.endedWallUs - ending.askedWallUs) / 1_000_000);
-      // What has a receipt is billed, so it is given however late it is.
+      // An answer with a receipt is billed, so it is delivered even if it is late.
       const isLate =
         ending.receipt === null && !response.headersSent && performance.now() - beganMs > question.deadlineMs;
       sendEnding(live, response, isLate && ending.code === OK ? { ...ending, ...LATE } : ending, streamed);
@@ -143,7 +143,7 @@ function writeLine(response: Response, value: object): void {
   response.write(`${JSON.stringify(value)}\n`);
 }
 
-/** A receipt, as files have it, too. */
+/** Converts a receipt to the JSON form that files also use. */
 export function tellUse(live: LiveNode, use: Use): unknown {
   return toJson(useShape, use, (peer) => live.ids.idOf(peer));
 }

@@ -1,4 +1,4 @@
-/** What a pod host tells owners of their pods on its disk, and anybody of the pod hosts of its cluster. */
+/** Routes that list an owner's pods and replicas on a pod host, and the pod hosts of a cluster. */
 import type { Express, Response } from 'express';
 import type { Peer } from '../../core/kernel/peers.ts';
 import { addressOf, hasMemberType, memberStateOf } from '../../core/membership/members.ts';
@@ -11,7 +11,7 @@ import { describeAbsence } from '../node/pod-counts.ts';
 import { toJson } from '../base/json-shape.ts';
 import type { Authenticator, PodVisit } from './authenticator.ts';
 
-/** Whether an owner asks a pod host about its own pods; if not, that is answered. */
+/** Returns true if this node is a pod host and the caller is the owner. Otherwise it sends an error response. */
 function isOwnersAsking({ driver }: LiveNode, visit: PodVisit, response: Response): boolean {
   if (driver.node.pods === null) sendFault(response, 404, 'NOT_FOUND', 'this node is no pod host');
   else if (visit.person !== visit.owner)
@@ -20,12 +20,11 @@ function isOwnersAsking({ driver }: LiveNode, visit: PodVisit, response: Respons
   return false;
 }
 
-/** Pods that are told at once to who asks for pages. */
 const PODS_A_PAGE = 256;
 
 /**
- * `GET /v1/pods/OWNER`: the pods of an owner that this host has heard of, told to the owner alone. Hosts hear of every pod of their cluster.
- * With `?from=NUMBER` they come in pages, in the order of their numbers: `next` is where the next page begins.
+ * `GET /v1/pods/OWNER`: lists an owner's pods, for the owner only. Every host knows all pods of its cluster. With
+ * `?from=NUMBER` the list is paginated by pod number, and `next` is the next cursor.
  */
 export function routeOwnPods(app: Express, live: LiveNode, authenticator: Authenticator): void {
   app.get('/v1/pods/:owner', (request, response) => {
@@ -57,7 +56,7 @@ export function routeOwnPods(app: Express, live: LiveNode, authenticator: Authen
   });
 }
 
-/** `GET /v1/pods/OWNER/NUMBER/copy`: what lies here, told to the owner alone. */
+/** `GET /v1/pods/OWNER/NUMBER/copy`: describes this host's replica, for the owner only. */
 export function routeInventory(app: Express, live: LiveNode, authenticator: Authenticator): void {
   app.get('/v1/pods/:owner/:number/copy', (request, response) => {
     const visit = authenticator.admit(request, response);
@@ -82,7 +81,7 @@ export function routeInventory(app: Express, live: LiveNode, authenticator: Auth
   });
 }
 
-/** `GET /v1/pod-hosts`: who keeps pods in the cluster of this node, as it knows them. A pod host adds its own state as `self`. */
+/** `GET /v1/pod-hosts`: lists the cluster's pod hosts. A pod host adds its own state as `self`. */
 export function routePodHosts(app: Express, live: LiveNode): void {
   app.get('/v1/pod-hosts', (_request, response) => {
     const { node } = live.driver;

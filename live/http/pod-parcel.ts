@@ -1,16 +1,16 @@
-/** What pods travel as over HTTP: a line of JSON that says what comes, and then the bytes of contents, one after the other. */
+/** The HTTP body format for pods (a parcel): one line of JSON, followed by the concatenated contents. */
 import { createHash } from 'node:crypto';
 import { parseJson, type JsonFault } from '../base/json-shape.ts';
 
 export const PARCEL_TYPE = 'application/vnd.watershed.pod';
-/** The line of JSON is at most so long where it comes from a stranger. */
+/** Default size limit of the JSON line. */
 const MAX_HEAD_BYTES = 64 * 1024;
 const LINE_BREAK = 0x0a;
 
 export interface Parcel {
   readonly head: unknown;
   readonly content: Uint8Array;
-  /** SHA-256 of all of it, in hexadecimal digits. */
+  /** SHA-256 of the whole body, in hexadecimal. */
   readonly hash: string;
 }
 
@@ -29,8 +29,8 @@ export function packParcel(head: unknown, contents: readonly Uint8Array[]): Buff
 }
 
 /**
- * Reads a parcel as it comes; `onHead` may throw before a byte of the content is kept. Rejects with ParcelFault if it is none,
- * its first line is longer than `maxHeadBytes`, or its content longer than `maxContentBytes`.
+ * Reads a parcel from a stream. `onHead` can throw to reject it before any content is buffered. Rejects with
+ * ParcelFault if the parcel is malformed or exceeds a size limit.
  */
 export async function readParcel(
   source: AsyncIterable<Uint8Array>,

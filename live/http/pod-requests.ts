@@ -1,11 +1,11 @@
-/** People who come to a gateway over HTTP with keys of their own: what they want of pods is said in their name. */
+/** Submits signed pod requests to the core on behalf of their signers, and waits for the replies. */
 import type { Peer } from '../../core/kernel/peers.ts';
 import { Envelope } from '../../core/kernel/envelope.ts';
 import { REFUSED, type Refused } from '../../core/schema/kinds.ts';
 import { ERROR_CODES, OK, OVERLOADED } from '../../core/schema/outcomes.ts';
 import type { LiveNode, Visitors } from '../node/live-node.ts';
 
-/** One thing that somebody wants of a pod; with who it is, `boot` and `n` say which, however often it is asked. */
+/** A pod request. `person`, `boot` and `n` identify it, and stay the same across retries. */
 export interface PodRequest {
   readonly person: Peer;
   readonly boot: number;
@@ -20,10 +20,10 @@ interface PodAnswer {
   readonly body: unknown;
 }
 
-/** What came of it; null: nobody has answered. */
+/** The outcome, or null on timeout. */
 export type PodSaid = PodAnswer | { readonly refused: Refused } | null;
 
-/** After the time is over a gateway still says what it knows. */
+/** Extra time for the core to report what it knows after the request's own timeout. */
 const PATIENCE_MS = 3_000;
 const MAX_WAITING = 1_024;
 
@@ -33,7 +33,7 @@ interface Waiting {
 }
 
 export class PodVisitors implements Visitors {
-  /** How requests ended, by OK or error code. */
+  /** Counts of finished requests, by OK or error code. */
   readonly outcomes = new Map<string, number>();
   private readonly live: LiveNode;
   private readonly waiting = new Map<string, Waiting>();
@@ -46,7 +46,7 @@ export class PodVisitors implements Visitors {
     return this.waiting.size;
   }
 
-  /** Resolves when somebody has answered, or nobody has in time. The same request is under way once. */
+  /** Resolves on a reply or a timeout. Duplicates of an open request share its outcome. */
   ask(request: PodRequest): Promise<PodSaid> {
     const key = keyOf(request.person, request.boot, request.n);
     const already = this.waiting.get(key);
