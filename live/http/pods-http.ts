@@ -1,4 +1,4 @@
-/** Pods over HTTP (§6): what owners, and those whom they let read, want of them; each request is signed by whoever asks. */
+/** Pod routes, for owners and the readers they have authorised. Every request is signed. */
 import type { Express, Request, Response } from 'express';
 import type { Peer } from '../../core/kernel/peers.ts';
 import * as kinds from '../../core/schema/kinds.ts';
@@ -66,7 +66,7 @@ class PodCounter {
   private readonly authenticator: Authenticator;
   private readonly visitors: PodVisitors;
   private readonly keys: IdempotencyKeys;
-  /** Contents that writes under way have brought: by hash, how many. */
+  /** The number of writes in progress for each content hash. */
   private readonly brought = new Map<string, number>();
 
   constructor(live: LiveNode, authenticator: Authenticator, visitors: PodVisitors) {
@@ -83,7 +83,7 @@ class PodCounter {
     try {
       const announced = Number(request.headers['content-length'] ?? 0);
       if (announced > MAX_CONTENT_BYTES + DOCUMENT_LIMIT) throw tooLarge(MAX_CONTENT_BYTES);
-      // The connection stays, so that whoever is refused half-way hears why.
+      // Keep the connection open, so that a client that is refused mid-upload receives the reason.
       const parts = request.iterator({ destroyOnReturn: false });
       const { content, hash } = await readParcel(parts, MAX_CONTENT_BYTES, (json) => {
         head = this.readWriteHead(json);
@@ -109,8 +109,8 @@ class PodCounter {
   }
 
   /**
-   * Every version, as a line that says which there are, and then their bytes. Readers bound the line, so what grows with use is left out
-   * of it: receipts are counted there, and told by `describe`.
+   * Sends all versions as a parcel. Clients limit the size of its header, so the header has only the number of
+   * receipts. `describe` returns the receipts themselves.
    */
   async sendContents(request: Request, response: Response): Promise<void> {
     const visit = this.authenticator.admit(request, response);
@@ -145,7 +145,7 @@ class PodCounter {
     }
   }
 
-  /** Something is said of consent to uses of a pod, or nothing: the answer is how it stands, as far as the asker may see it. */
+  /** Adds zero or more entries to a pod's consent log, and returns the part of the log that the caller may see. */
   async consent(request: Request, response: Response): Promise<void> {
     const visit = this.authenticator.admit(request, response);
     if (visit === null) return;
@@ -167,7 +167,7 @@ class PodCounter {
     }
   }
 
-  /** Deletes; who asks again is told how far it has come: 200 with a certificate, 202 with who is missing. */
+  /** Deletes a pod or reports the progress: 200 with a certificate, or 202 with the hosts that have not confirmed. */
   async remove(request: Request, response: Response): Promise<void> {
     const visit = this.authenticator.admit(request, response);
     if (visit === null) return;
@@ -185,7 +185,7 @@ class PodCounter {
     }
   }
 
-  /** What comes first of a write. Throws before anything of it is taken where it may not lie, not even in passing (R6.1-2). */
+  /** Parses a write's header. Throws before any content is buffered if the policy forbids this region (R6.1-2). */
   private readWriteHead(json: unknown): { policy: PodPolicy; context: Vector } {
     const { policy, context } = fieldsOf(json, 'write');
     const ids = this.live.ids.forStrangers;
@@ -224,7 +224,7 @@ class PodCounter {
     }
   }
 
-  /** A content that was brought is held for as long as a write of it is under way, however that ends. */
+  /** Drops an uploaded content from memory once no write in progress uses it. */
   private letGoOf(hash: string): void {
     const left = this.brought.get(hash)! - 1;
     if (left > 0) {
@@ -244,7 +244,7 @@ class PodCounter {
       const permission = this.readConsent(request, 'Watershed-Consent', permissionShape);
       const opening = this.readConsent(request, 'Watershed-Opening', consentShape);
       const { owner, number } = visit;
-      // Where it is read, and how keys are wrapped for it, the gateway itself says.
+      // The core fills in `region` and `agreement` for this gateway.
       const plan = request.query['versions'] === 'all' ? records.ALL_VERSIONS : '';
       const use = { permission, use: READING_USE, plan, opening, agreement: '' };
       const body = { owner, number, ...use, region: '', ...timeOf(visit) };
@@ -257,7 +257,7 @@ class PodCounter {
     return null;
   }
 
-  /** What an owner has signed of consent, for whoever asks. */
+  /** Parses an owner-signed consent from a request header. */
   private readConsent<T>(request: Request, name: string, shape: Shape<T>): T | null {
     const header = request.get(name);
     if (header === undefined) return null;
@@ -288,7 +288,7 @@ class PodCounter {
     else response.status(status).json(this.documentOf(visit, shape, said.body));
   }
 
-  /** What was said, with ids; and the names of the nodes that it names, for people. */
+  /** Converts a reply to JSON, and adds display names for the node ids in it. */
   private documentOf({ pod }: PodVisit, shape: Shape, body: unknown): object {
     const names: Record<string, string> = {};
     const said = toJson(shape, body, (peer) => {
@@ -309,7 +309,7 @@ class PodCounter {
     };
   }
 
-  /** What only passes through does not stay in memory. */
+  /** Drops contents from memory that the gateway only relayed. */
   private letGo({ copy }: records.PodFound): void {
     for (const { content } of copy.versions)
       if (!this.brought.has(content.hash)) this.live.contents.forget(content.hash);

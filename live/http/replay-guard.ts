@@ -1,17 +1,16 @@
 /**
- * Which signed requests have counted, until their time is over, so that none counts twice. It is a table of a fixed size on disk: what
- * comes takes the place of what means nothing any more. So it neither grows nor needs room on a full disk, and a gateway that was killed
- * starts with what it knew. After a loss of power what came in the last seconds may be missing.
+ * Replay protection: remembers signed requests until they expire. The table is a fixed-size file whose expired entries
+ * are reused, so it works on a full disk and survives a crash. A power failure can lose the last few seconds.
  */
 import { openSync, readFileSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import { writeDurably } from '../base/durable-file.ts';
 
 const FILE = 'heard-requests';
-/** A request has its place in one of these rows, by its hash; a row takes so many. */
+/** A request's hash selects one row, which has a fixed number of entries. */
 const ROWS = 8_192;
 const ROW_ENTRIES = 8;
-/** Until when it counts (ms, wall), and what tells it from others in its row. */
+/** An entry is the expiry time (wall clock, ms) and 8 bytes of the request's hash. */
 const UNTIL_BYTES = 8;
 const ENTRY_BYTES = 16;
 const ROW_BYTES = ROW_ENTRIES * ENTRY_BYTES;
@@ -20,7 +19,7 @@ export type Hearing = 'new' | 'heard' | 'full';
 
 export class HeardRequests {
   private readonly table: Buffer;
-  /** Null where the disk takes no file: then it is forgotten at the end of the process. */
+  /** Null if the file cannot be created, in which case the table is kept only in memory. */
   private readonly file: number | null;
 
   constructor(folder: string) {
@@ -30,10 +29,7 @@ export class HeardRequests {
     this.file = openTable(path, known === null ? this.table : null);
   }
 
-  /**
-   * Notes a request by the SHA-256 of what was signed, in hexadecimal digits. It counts if it is new; if its row is full it may be
-   * signed anew, and has another place.
-   */
+  /** Records a request by the SHA-256 of its signed text. After `full`, signing it again will select another row. */
   take(hash: string, untilMs: number, nowMs: number): Hearing {
     const digest = Buffer.from(hash, 'hex');
     const row = (digest.readUInt32LE(0) % ROWS) * ROW_BYTES;
@@ -51,7 +47,7 @@ export class HeardRequests {
   }
 }
 
-/** Null: there is none, or it is not whole. */
+/** Returns null if the file is missing or truncated. */
 function readTable(path: string): Buffer | null {
   try {
     const bytes = readFileSync(path);
@@ -61,7 +57,7 @@ function readTable(path: string): Buffer | null {
   }
 }
 
-/** @param fresh to be written first, as a whole, so that there is room for all that comes */
+/** @param fresh a new table, which is written in full to allocate its disk space */
 function openTable(path: string, fresh: Buffer | null): number | null {
   try {
     if (fresh !== null) writeDurably(path, fresh, 0o600);

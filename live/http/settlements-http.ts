@@ -1,4 +1,4 @@
-/** `GET /v1/settlements`: what a bridge knows of what its cluster and others owe one another, for operators of the cluster. */
+/** `GET /v1/settlements`: a bridge's record of debts between its cluster and others, for the cluster's operators only. */
 import type { Express } from 'express';
 import { isOperator } from '../../core/economy/ledger/accounts.ts';
 import type { Arrears, Statement } from '../../core/economy/settlement/documents.ts';
@@ -8,7 +8,7 @@ import type { LiveNode } from '../node/live-node.ts';
 import { sendFault } from './http-replies.ts';
 import type { Authenticator } from './authenticator.ts';
 
-/** What one side has served the other, and the other way round. */
+/** The value of the service given to, and taken from, the other cluster. */
 interface Served {
   readonly givenMicros: number;
   readonly takenMicros: number;
@@ -16,30 +16,30 @@ interface Served {
 
 export interface ToldStatement extends Served {
   readonly number: number;
-  /** The end of its period. */
+  /** The end of the statement's period. */
   readonly wallUs: number;
-  /** What has been paid of the difference so far. */
+  /** The amount of the difference that has been paid so far. */
   readonly paidMicros: number;
-  /** How often that total has been corrected; absent: never. */
+  /** The number of corrections to that amount, if any. */
   readonly revision?: number;
-  /** The last part of that; null: nothing has been paid. */
+  /** The last instalment, or null if nothing has been paid. */
   readonly lastPaid: { readonly wallUs: number; readonly reference: string } | null;
 }
 
 export interface ToldSettlement {
-  /** The other cluster, as it calls itself. */
+  /** The other cluster's name. */
   readonly cluster: string;
   readonly left: string;
   readonly right: string;
   readonly currency: string;
   readonly statements: readonly ToldStatement[];
-  /** Of periods that are over, known to this side alone. */
+  /** Usage from closed periods that only this side has recorded. */
   readonly disputed: Served;
-  /** Since the last statement. */
+  /** Usage since the last statement. */
   readonly running: Served;
-  /** What the other should have paid by now, and when it is served lifelines only; null: nothing. */
+  /** The other cluster's overdue amount and when it is restricted to lifeline requests, or null. */
   readonly arrears: Arrears | null;
-  /** The same of this cluster, as the other says. */
+  /** This cluster's arrears according to the other cluster. */
   readonly notice: Arrears | null;
 }
 

@@ -1,4 +1,4 @@
-/** Agents of people with keys of their own (R4-6): a plan that its owner has signed is looked at, and begun in the owner's name. */
+/** Checks a plan that its owner has signed, and starts the agent on the owner's behalf (R4-6). */
 import type { Peer } from '../../core/kernel/peers.ts';
 import { POD_CONSENT, type Refused } from '../../core/schema/kinds.ts';
 import type { Ref } from '../../core/kernel/shape.ts';
@@ -30,7 +30,7 @@ import type { LiveNode } from '../node/live-node.ts';
 import type { PodVisitors } from './pod-requests.ts';
 import type { Visit } from './authenticator.ts';
 
-/** So long pod hosts have to say how it stands with a pod before an agent begins. */
+/** Timeout for checking a pod's consent log before an agent starts. */
 const LOOK_MS = 2_000;
 
 export class AgentVisits {
@@ -47,8 +47,8 @@ export class AgentVisits {
   }
 
   /**
-   * Begins what was signed; asked again with the same key, here, it is the same agent. Throws JsonFault if it is no plan, and
-   * KeyReused if the key was for another.
+   * Starts a signed plan. A retry with the same key at this gateway refers to the same agent. Throws JsonFault for an
+   * invalid plan, and KeyReused if the key was used for another.
    */
   async begin(visit: Visit, json: unknown): Promise<{ id: AgentId; said: Said }> {
     const { person, key, waitMs, bodyHash } = visit;
@@ -64,7 +64,7 @@ export class AgentVisits {
     return { id, said: await this.calls.begin(id, plan, waitMs) };
   }
 
-  /** Every agent that acts for somebody. */
+  /** Lists a person's agents. */
   list(person: Peer): Promise<FoundAgents> {
     return this.calls.list({ owner: person, ...numbersOf('', null) });
   }
@@ -86,7 +86,7 @@ export class AgentVisits {
     return { plan, contents };
   }
 
-  /** Why a step could not be given a pod, or null: what its hosts can say before anybody is shown the plan. */
+  /** Checks the plan's pods with their hosts before the plan is sent anywhere. Returns the first refusal, or null. */
   private async findPodRefusal(person: Peer, asked: Plan): Promise<Refused | null> {
     const named = new Map<string, PodOfRequest>();
     for (const step of asked.plan.steps.keys())
@@ -111,12 +111,12 @@ export class AgentVisits {
     if (said === null) return refuse(NOT_READY, 'no pod host has answered', 1_000_000);
     if ('refused' in said) {
       const { code, detail, retryAfterUs } = said.refused;
-      // Of another's pod hosts tell a stranger nothing, and who has a permission in hand is no stranger to its owner.
+      // Hosts do not show another person's consent log to a stranger, so check the permission on its own.
       if (code === CONSENT_REQUIRED) {
         const shut = this.findShutLock(person, pod, EMPTY_CONSENT_LOG);
         return shut === null ? null : refuse(code, shut);
       }
-      // Nothing was to be done yet: nobody need fear that it was.
+      // Nothing has been started yet, so the outcome is definite.
       return refuse(code === UNKNOWN_OUTCOME ? NOT_READY : code, detail, retryAfterUs);
     }
     const { book, hasSealed } = said.body as PodConsented;
@@ -131,7 +131,7 @@ export class AgentVisits {
     book: ConsentLog,
   ): string | null {
     const { ids, driver } = this.live;
-    // Whether it holds where it is used, whoever is to use it there looks.
+    // Use any permitted region here. The node that uses the pod checks its real region.
     const [region = ''] = permission?.proposal.terms.regions ?? [];
     const use = { pod: podIdOf(ids, owner, number), owner, reader, use: AGENT_USE, plan, region };
     const { emergencyUs } = driver.node.config.parameters;

@@ -1,21 +1,20 @@
-/** Fetches one large content from whoever has named it: over HTTP, in ranges, so that what broke off is gone on with. */
+/** Downloads one large content over HTTP, and resumes with a range request after an interruption. */
 import type { Ref } from '../../core/kernel/shape.ts';
 import { isContentOf } from '../devices/contents.ts';
 import { urlOf } from './link.ts';
 
-/** A holder from which nothing has come for so long is given up for this time. */
+/** Idle timeout for one attempt. */
 const SILENT_MS = 5_000;
-/** How often it is asked to go on. */
 const MAX_TRIES = 4;
 const PAUSE_MS = 100;
 
-/** `false`: what it handed out is not the content. `lost`: it handed out too little, or nothing. */
+/** `false`: the bytes do not match the hash. `lost`: the download is incomplete. */
 export type FetchEnd = 'fetched' | 'false' | 'lost';
 
 export interface Fetched {
   readonly end: FetchEnd;
   readonly bytes: Uint8Array;
-  /** All that came over the wire, whatever it was. */
+  /** All bytes received, valid or not. */
   readonly cameBytes: number;
 }
 
@@ -23,7 +22,7 @@ export function pathOf({ hash }: Pick<Ref, 'hash'>): string {
   return `/v1/contents/${hash}`;
 }
 
-/** Never rejects: whatever a holder does is one of three ends. */
+/** Never rejects. The result's `end` reports any failure. */
 export async function fetchContent(
   address: string,
   content: Ref,
@@ -41,11 +40,11 @@ export async function fetchContent(
   return { end: isTrue ? 'fetched' : part.isFull ? 'false' : 'lost', bytes, cameBytes: part.cameBytes };
 }
 
-/** What has come so far, from the beginning on. */
+/** The bytes downloaded so far. */
 class Part {
   have = 0;
   cameBytes = 0;
-  /** Whether more came than there is. */
+  /** True if the server sent more than the content's size. */
   isOver = false;
   private readonly bytes: Uint8Array;
 
@@ -68,7 +67,7 @@ class Part {
   }
 }
 
-/** Asks for what is missing, and takes what comes. False: it is of no use to ask again. */
+/** Requests the remaining bytes. Returns false if a retry cannot help. */
 async function goOn(url: URL, part: Part, token: string, ended: AbortSignal): Promise<boolean> {
   const silence = new AbortController();
   let timer = setTimeout(() => silence.abort(), SILENT_MS);
@@ -87,7 +86,7 @@ async function goOn(url: URL, part: Part, token: string, ended: AbortSignal): Pr
       if (part.isOver) break;
     }
   } catch {
-    // The connection broke, or nothing came any more: what has come stays.
+    // The connection broke or timed out. The next attempt keeps the bytes received so far.
   } finally {
     clearTimeout(timer);
   }

@@ -1,14 +1,14 @@
-/** Leave to fetch large contents: whoever was sent an envelope that names one may fetch that one, for a while, and nobody else. */
+/** Download tokens. The recipient of an envelope that refers to a large content may fetch it for a limited time. */
 import { randomBytes } from 'node:crypto';
 import type { Ref } from '../../core/kernel/shape.ts';
 
 const TOKEN_BYTES = 16;
 const TOKEN = /^[0-9a-f]{32}$/;
-/** Longer than whoever asked waits for a chunk by default. */
+/** Longer than the default timeout for a chunk request. */
 const GRANT_MS = 120_000;
-/** The oldest make room. */
+/** The oldest tokens are evicted. */
 const MAX_GRANTS = 4_096;
-/** A fetch that broke off is gone on with; so often the whole content may be handed out at most. */
+/** A token allows this multiple of the content's size, so that interrupted downloads can resume. */
 const MAX_TIMES = 4;
 
 interface Grant {
@@ -20,7 +20,7 @@ interface Grant {
 export class ContentGrants {
   private readonly grants = new Map<string, Grant>();
 
-  /** The token that goes with the envelope, in the place of the bytes. */
+  /** Issues the token that is sent in place of the bytes. */
   give(content: Ref): string {
     const token = randomBytes(TOKEN_BYTES).toString('hex');
     const untilMs = performance.now() + GRANT_MS;
@@ -29,7 +29,7 @@ export class ContentGrants {
     return token;
   }
 
-  /** The content that a token is for, if it is called by that hash and the token still holds. */
+  /** Returns the token's content, or null if the token is expired, used up or for another hash. */
   find(token: string, hash: string): Ref | null {
     const grant = this.grants.get(token);
     if (grant === undefined || grant.content.hash !== hash) return null;
@@ -42,7 +42,7 @@ export class ContentGrants {
   }
 }
 
-/** What came with an envelope in the place of bytes, if it can be a token. */
+/** Returns true if the value has the format of a token. */
 export function isGrant(sent: unknown): sent is string {
   return typeof sent === 'string' && TOKEN.test(sent);
 }

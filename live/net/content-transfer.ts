@@ -1,7 +1,7 @@
 /**
- * Contents on their way between nodes. Small ones go in the frame of the envelope that names them. For a large chunk of a model a token goes
- * there, with which the receiver fetches it over HTTP from whoever said so; the envelope waits, and is delivered when all that it
- * names is here, verified, or dropped as one.
+ * Transfers contents between nodes. Small contents travel in the envelope's frame. For a large model chunk the frame
+ * carries a token, and the receiver downloads the chunk from the sender over HTTP. The envelope is delivered once all
+ * its contents are verified, and is otherwise dropped.
  */
 import type { Ref } from '../../core/kernel/shape.ts';
 import type { Carried } from '../base/frames.ts';
@@ -10,19 +10,19 @@ import { fetchContent, type FetchEnd } from './content-fetch.ts';
 import { CHUNK, MODEL_STOCK } from '../../core/schema/kinds.ts';
 import { isContentOf, MAX_CONTENT_BYTES, type Contents } from '../devices/contents.ts';
 
-/** Chunks of models up to this size go in frames like all else, larger ones are fetched. */
+/** Model chunks above this size are downloaded separately. */
 export const APART_BYTES = 1024 * 1024;
 
-/** Whether a content does not go in the frame of an envelope of that kind: frames of many MiB would hold up all that comes after them. */
+/** Returns true if a content is downloaded separately, because a large frame would block the frames behind it. */
 export function isApart(kind: number, { sizeBytes }: Ref): boolean {
   return sizeBytes > APART_BYTES && (kind === CHUNK || kind === MODEL_STOCK);
 }
 
-/** Envelopes that wait for contents at once: in all, and from one peer. */
+/** Limits on envelopes that wait for downloads, in total and per peer. */
 const MAX_WAITING = 32;
 const MAX_WAITING_OF_ONE = 16;
 
-/** Why an envelope was not delivered; `isLie` if what came for a content is not it. */
+/** The reason why an envelope was not delivered. `isLie` is true if a content did not match its hash. */
 export interface Fault {
   readonly reason: string;
   readonly isLie: boolean;
@@ -31,7 +31,7 @@ export interface Fault {
 const fault = (reason: string, isLie = false): Fault => ({ reason, isLie });
 
 export class ContentCarrier {
-  /** Bytes of large contents handed out and fetched, whole or not. */
+  /** Bytes of large contents served and downloaded, including incomplete transfers. */
   servedBytes = 0;
   fetchedBytes = 0;
   readonly grants = new ContentGrants();
@@ -43,7 +43,7 @@ export class ContentCarrier {
     this.contents = contents;
   }
 
-  /** What is put into a frame for contents, or why it cannot be sent. */
+  /** Returns the contents or tokens for a frame, or the reason why it cannot be sent. */
   pack(kind: number, refs: readonly Ref[]): Carried[] | string {
     const packed: Carried[] = [];
     for (const content of refs) {
@@ -55,7 +55,7 @@ export class ContentCarrier {
     return packed;
   }
 
-  /** Takes in what came in a frame. Null: all is here; a promise: what is missing is being fetched from that address. */
+  /** Stores a frame's contents. Returns null if all are present, or a promise while the rest are downloaded. */
   unpack(
     kind: number,
     refs: readonly Ref[],
@@ -89,12 +89,12 @@ export class ContentCarrier {
     });
   }
 
-  /** Breaks off what is being fetched. */
+  /** Aborts all downloads. */
   close(): void {
     this.ended.abort();
   }
 
-  /** What is to be done about a large content; null: it is here. */
+  /** Returns the download that a large content needs, a fault, or null if it is already stored. */
   private look(content: Ref, sent: unknown): Fault | { content: Ref; token: string } | null {
     if (content.sizeBytes > MAX_CONTENT_BYTES) return fault('content too large');
     if (this.contents.has(content)) return null;

@@ -1,4 +1,4 @@
-/** Connections that a node makes to others: frames go out over them, and so do dials. */
+/** Outgoing connections to other nodes: persistent links for frames, and one-off dials that identify a peer. */
 import { randomBytes } from 'node:crypto';
 import { lookup } from 'node:dns/promises';
 import { io, type Socket } from 'socket.io-client';
@@ -13,19 +13,18 @@ import {
 import { idOfPublicKey, type LiveIds } from '../base/identity.ts';
 import type { Session, SessionOpening } from './session.ts';
 
-/** Parcels that wait for a connection: at most so many a peer, and none older than this; old ones go first. */
+/** Limits on the messages per peer that wait for a connection. The oldest are dropped first. */
 const MAX_QUEUED = 256;
 const MAX_QUEUED_MS = 5_000;
-/** Packets and bytes that a connection has taken and not yet put on the wire; beyond, further frames are dropped. */
+/** Limits on a connection's send buffer, beyond which frames are dropped. */
 const MAX_UNSENT = 1_024;
 const MAX_UNSENT_BYTES = 16 * 1024 * 1024;
-/** Between two attempts to connect: at first, and at most. */
+/** Initial and maximum reconnect backoff. */
 const PAUSE_MS = 100;
 const MAX_PAUSE_MS = 2_000;
-/** Until nobody is thought to listen. */
 const DIAL_TIMEOUT_MS = 3_000;
 const CHALLENGE_BYTES = 32;
-/** Addresses of one name that are tried. */
+/** Maximum number of DNS records to try for one name. */
 const MAX_RECORDS = 8;
 
 interface QueuedParcel {
@@ -34,26 +33,26 @@ interface QueuedParcel {
 }
 
 export interface LinkEvents {
-  /** Signs what is about to be said. */
+  /** Signs a frame. */
   seal(parcel: Parcel, place: FramePlace): FrameArguments;
   /** Opens a session with the key that the peer offered. Returns null if it offered none. */
   openSession(nonce: Uint8Array, offered: unknown): { session: Session; opening: SessionOpening } | null;
-  /** The peer has proved to listen there. */
+  /** Called when the peer has authenticated at this address. */
   onMet(address: string): void;
-  /** What was taken to be sent never left. */
+  /** Called when a queued message is dropped. */
   onLost(reason: string): void;
-  /** Nobody listens at any of the peer's addresses, and something has been sent to it since that was last said. */
+  /** Called when all the peer's addresses refuse connections, if a message was sent since the last call. */
   onUnreached(): void;
-  /** What the other side says over this connection, which it does if it knows no other way. */
+  /** Called for a frame from the peer, which uses this connection if it has no address for us. */
   onFrame(frame: unknown[], hearer: Hearer): void;
 }
 
 /**
- * The connection to one peer: made when first needed, and again when it is lost. Where the peer listens may be told in several ways, of
- * which some are of yesterday, when another node may listen there today: they are tried in turn, and spoken to is only who proves to be the peer.
+ * A lazy, reconnecting connection to one peer. The peer may have several known addresses, and another node may now use
+ * a stale one. The link tries them in turn, and sends only after the peer has authenticated.
  */
 export class Link {
-  /** Where it is connected to, or tries to be. */
+  /** The address of the current connection or attempt. */
   address = '';
   private readonly peer: string;
   private readonly ids: LiveIds;
@@ -61,22 +60,22 @@ export class Link {
   private readonly events: LinkEvents;
   private socket: Socket | null = null;
   private hearer = new Hearer();
-  /** Null until the other side has given its nonce, and proved who it is. */
+  /** Null until the peer has sent its nonce and authenticated. */
   private speaker: Speaker | null = null;
   private session: Session | null = null;
   private queue: QueuedParcel[] = [];
   private timer: NodeJS.Timeout | undefined;
-  /** Attempts in vain since the peer was last met. */
+  /** Failed attempts since the last successful connection. */
   private failures = 0;
-  /** How many attempts in a row have been refused, which is known at once, unlike silence. */
+  /** Consecutive attempts that ended with "connection refused" rather than a timeout. */
   private refusals = 0;
   private attemptedMs = 0;
-  /** Where it is looked for after the pause. */
+  /** The address to try after the backoff. */
   private next = '';
-  /** Whether something has been sent since it was last said that nobody listens. */
+  /** True if a message was sent since `onUnreached` was last called. */
   private isAwaited = false;
 
-  /** `addresses`: where the peer may listen, at least one, as is known by then. */
+  /** @param addresses returns the peer's currently known addresses, at least one */
   constructor(peer: string, ids: LiveIds, addresses: () => readonly string[], events: LinkEvents) {
     this.peer = peer;
     this.ids = ids;
@@ -89,7 +88,7 @@ export class Link {
     return this.speaker !== null;
   }
 
-  /** Null if it was taken, or why not. */
+  /** Returns null if the message was sent or queued, or else the reason. */
   send(parcel: Parcel): string | null {
     this.isAwaited = true;
     if (this.speaker !== null) return this.emit(parcel, this.speaker) ? null : 'peer too slow';
@@ -98,7 +97,7 @@ export class Link {
       this.queue.shift();
       this.events.onLost('peer out of reach');
     }
-    // Who was refused a while ago asks again at once: the answer takes no time, and the peer may be back.
+    // After a refused connection, cut the backoff short: a refusal is cheap, and the peer may be back.
     const isPausing = this.socket === null;
     if (isPausing && this.refusals > 0) this.openAfter(this.attemptedMs + PAUSE_MS - performance.now());
     return null;
@@ -129,7 +128,7 @@ export class Link {
     this.timer = setTimeout(() => this.openNext(), DIAL_TIMEOUT_MS);
   }
 
-  /** Where it was met it is looked for first. */
+  /** Schedules a reconnect, first to the address that last worked. */
   private openNext(isRefused = false): void {
     const wasMet = this.isSpeaking;
     this.close();
@@ -190,8 +189,8 @@ export class Link {
 }
 
 /**
- * Whether the other side takes less than is said to it. What engine.io still has is little: a client calls a packet sent when the WebSocket
- * has it, which keeps what its connection does not take. Private only in the types of engine.io, where the ends call it by two names.
+ * Returns true if the send buffer is full. Most of it is in the WebSocket, because engine.io hands packets over at
+ * once. engine.io's types hide that field, which is `ws` on a client and `socket` on a server.
  */
 export function isStalled(engine: object): boolean {
   const { writeBuffer, transport } = engine as {
@@ -204,14 +203,14 @@ export function isStalled(engine: object): boolean {
   return writeBuffer.length >= MAX_UNSENT || (wire?.bufferedAmount ?? 0) >= MAX_UNSENT_BYTES;
 }
 
-/** Who was found to listen where; `url` is the very machine, also where the address names several. */
+/** The node found at an address. `url` names the specific machine if the address resolves to several. */
 export type DialResult =
   | { readonly id: string; readonly url: string; readonly detail: '' }
   | { readonly id: string | null; readonly url: null; readonly detail: string };
 
 /**
- * Asks whoever listens at an address to prove who it is. With an id it must be that one, and call the address its own: a
- * machine that only passes the question on to the real one is found out. A name is tried under each of its addresses in turn.
+ * Challenges the node at an address to prove its identity. If `id` is given, the node must have that id and claim the
+ * address as its own, which exposes a relay. A host name's addresses are tried in turn.
  */
 export async function dial(address: string, id: string | null, ids: LiveIds): Promise<DialResult> {
   let urls: string[];
@@ -229,14 +228,14 @@ export async function dial(address: string, id: string | null, ids: LiveIds): Pr
   return failed;
 }
 
-/** `host:port`, or a URL of http or https. Throws if it is neither. */
+/** Parses `host:port` or an HTTP(S) URL. Throws on anything else. */
 export function urlOf(address: string): URL {
   const url = new URL(address.includes('://') ? address : `http://${address}`);
   if (url.protocol !== 'http:' && url.protocol !== 'https:') throw new Error('http or https is expected');
   return url;
 }
 
-/** The URL of an address; null if nothing can be reached by it: what others call their address may be anything. */
+/** Like `urlOf`, for untrusted addresses. Returns null if the address is invalid. */
 export function hrefOf(address: string): string | null {
   try {
     const { host, href } = urlOf(address);
@@ -246,14 +245,14 @@ export function hrefOf(address: string): string | null {
   }
 }
 
-/** The URLs of all machines that a name stands for. */
+/** Resolves a host name to one URL per DNS record. */
 async function resolveAddress(address: string): Promise<string[]> {
   const url = urlOf(address);
   const host = url.hostname.replace(/^\[|\]$/g, '');
   const records = await lookup(host, { all: true });
   return records.slice(0, MAX_RECORDS).map(({ address: found, family }) => {
     const one = new URL(url);
-    // A certificate is made out for the name: over https the name stays.
+    // HTTPS keeps the host name, because the certificate is issued for it.
     if (one.protocol === 'http:') one.hostname = family === 6 ? `[${found}]` : found;
     return one.href;
   });
@@ -281,7 +280,7 @@ function dialUrl(url: string, address: string, wanted: string | null, ids: LiveI
   });
 }
 
-/** Asks who listens there to prove whose key it holds, and what it calls its address; null: it proves nothing. */
+/** Sends a challenge, and calls `respond` with the peer's id (null if unproven) and the address that it claims. */
 function askWho(socket: Socket, ids: LiveIds, respond: (id: string | null, own: string) => void): void {
   const challenge = randomBytes(CHALLENGE_BYTES);
   socket.emit('hello', challenge, (publicKey: unknown, own: unknown, signature: unknown) => {
@@ -296,7 +295,6 @@ function askWho(socket: Socket, ids: LiveIds, respond: (id: string | null, own: 
   });
 }
 
-/** Whether the machine is there and nobody listens. */
 function isRefusal(error: Error): boolean {
   const { description } = error as { description?: { error?: NodeJS.ErrnoException } };
   return description?.error?.code === 'ECONNREFUSED';
@@ -304,7 +302,7 @@ function isRefusal(error: Error): boolean {
 
 type GiveHandshake = (handshake: { readonly nonce: string }) => void;
 
-/** Once: whoever wants to stay connected tries again. */
+/** Connects once. The caller handles reconnection. */
 function connect(
   address: string,
   auth: (give: GiveHandshake) => void = (give) => give({ nonce: '' }),

@@ -5,10 +5,10 @@ import type { LiveIds } from '../base/identity.ts';
 import { dial, hrefOf } from './link.ts';
 import type { Transport } from './transport.ts';
 
-/** Dials under way at most; further ones fail at once. */
+/** Maximum concurrent dials. Further dials fail immediately. */
 const MAX_DIALS = 64;
 
-/** The network as a node can ask about it: who listens where, and that somebody does. */
+/** The NETWORK device: it identifies the node at an address (DIAL), and records peers' addresses. */
 export class NetworkDevice implements Device {
   private readonly ids: LiveIds;
   private readonly transport: Transport;
@@ -37,12 +37,12 @@ export class NetworkDevice implements Device {
     respond(DIALLED, {
       peer: id === null ? null : this.ids.peerOf(id),
       isReached: url !== null,
-      // At most three bytes each.
+      // A character takes at most three bytes, so this fits the field.
       detail: detail.slice(0, 160),
     } satisfies Dialled);
   }
 
-  /** An address that is none leads nowhere. */
+  /** Ignores invalid addresses. */
   private route({ peer, address }: Route): void {
     if (hrefOf(address) !== null) this.transport.route(this.ids.idOf(peer), address);
   }

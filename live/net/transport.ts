@@ -1,7 +1,8 @@
 /**
- * Envelopes between live nodes, over socket.io. Each goes as one frame: who sends it, its place in the order, its bytes, the
- * sender's signature over them (see frames.ts), and the contents that it names. Small frames carry an HMAC instead (see session.ts).
- * What cannot be trusted is refused with a reason and counted; nothing that a peer sends can throw here.
+ * Sends envelopes between live nodes over socket.io. link.ts manages outgoing connections, and content-transfer.ts
+ * moves contents. A frame holds the sender's key, a sequence number, the envelope, a signature (see frames.ts) and the
+ * contents. Small frames carry an HMAC instead (see session.ts). Invalid frames are rejected and counted by reason, and
+ * never throw.
  */
 import type { Server as HttpServer } from 'node:http';
 import { Server, type Socket } from 'socket.io';
@@ -33,18 +34,17 @@ import {
 import { hrefOf, isStalled, Link, urlOf } from './link.ts';
 import { createExchange, Session } from './session.ts';
 
-/** One frame: an envelope and the contents it names. */
 const MAX_FRAME_BYTES = MAX_ENVELOPE_BYTES + MAX_POD_BYTES;
-/** Peers without an address whose connections to us are remembered, to answer them; the oldest make room. */
+/** Number of inbound connections remembered for replying to peers without an address. The oldest are evicted. */
 const MAX_RETURNS = 1_024;
-/** Where one peer may listen, as the transport is told. */
+/** Maximum known addresses per peer. */
 const MAX_ADDRESSES = 4;
-/** Proofs that one connection may ask for. */
+/** Maximum identity challenges per connection. */
 const MAX_HELLOS = 4;
 const MAX_CHALLENGE_BYTES = 64;
 const NOWHERE: readonly string[] = [];
 
-/** What was sent to one node: all of it, and what never left. */
+/** Envelopes sent to one node, and how many of them were dropped. */
 export interface SentCount {
   sent: number;
   dropped: number;
@@ -55,19 +55,19 @@ export interface TransportOptions {
   readonly identity: Identity;
   readonly ids: LiveIds;
   readonly contents: Contents;
-  /** Where this node listens, as it tells others. */
+  /** This node's advertised address. */
   readonly address: string;
-  /** Where a member of the node's cluster listens, as the node knows; '' if it does not. */
+  /** Returns a cluster member's address from the membership table, or ''. */
   readonly addressOf: (id: string) => string;
-  /** Takes a verified envelope, whose contents are held; or says why not. */
+  /** Delivers a verified envelope whose contents are stored. Returns null, or the reason for rejecting it. */
   readonly deliver: (envelope: Envelope, bytes: Uint8Array) => string | null;
-  /** An envelope was dropped, since what its sender handed out is not the contents that it names. */
+  /** Called when an envelope is dropped because its contents do not match their hashes. */
   readonly onFalse?: (envelope: Envelope) => void;
-  /** Nobody listens where a node was to which something has been sent. */
+  /** Called when a message's destination refuses connections. */
   readonly onUnreached?: (id: string) => void;
 }
 
-/** A connection that somebody made to us, and our end of it to speak over; null if they do not want to hear. */
+/** An inbound connection. `speaker` is null if the peer does not accept replies on it. */
 interface Return {
   readonly socket: Socket;
   readonly speaker: Speaker | null;
@@ -82,11 +82,11 @@ interface AuthenticFrame {
 }
 
 export class Transport {
-  /** Frames that came and were not delivered, by reason. */
+  /** Counts of rejected inbound frames, by reason. */
   readonly refused = new Map<string, number>();
-  /** Envelopes that were not sent, by reason. */
+  /** Counts of dropped outbound envelopes, by reason. */
   readonly unsent = new Map<string, number>();
-  /** By id of the node. */
+  /** By node id. */
   readonly sentTo = new Map<string, SentCount>();
   received = 0;
   readonly carrier: ContentCarrier;
@@ -94,9 +94,9 @@ export class Transport {
   private readonly server: Server;
   private readonly exchange = createExchange();
   private readonly links = new Map<string, Link>();
-  /** Where others may listen: URLs by id. First stands where one was last met, or what was told first. */
+  /** Candidate URLs by node id. The first is the last one verified, or else the first one learned. */
   private readonly routes = new Map<string, readonly string[]>();
-  /** By id: over which connection somebody last spoke of whom the node knows no address. */
+  /** The latest inbound connection of each peer that has no advertised address. */
   private readonly returns = new Map<string, Return>();
 
   constructor(options: TransportOptions) {
@@ -133,10 +133,7 @@ export class Transport {
     });
   }
 
-  /**
-   * Says where a node may listen; what was said before holds as well. Connections are made when first needed, to where it proves
-   * to be. Throws if it is no address.
-   */
+  /** Adds a candidate address for a node, without connecting yet. Throws if the address is invalid. */
   route(id: string, address: string, isProven = false): void {
     if (id === this.options.identity.id) return;
     const { href } = urlOf(address);
@@ -144,7 +141,7 @@ export class Transport {
     if (!isProven && told.includes(href)) return;
     const others = told.filter((one) => one !== href);
     const known = isProven ? [href, ...others] : [...others, href];
-    // The first stays; of the others the oldest makes room.
+    // Keep the first address, and evict the oldest of the others.
     if (known.length > MAX_ADDRESSES) known.splice(1, 1);
     this.routes.set(id, known);
   }
@@ -187,19 +184,19 @@ export class Transport {
     return [identity.publicKey, place.n, bytes, signature, ...joinContents(contents)];
   }
 
-  /** The connection over which somebody speaks to us, if there is no better way: it is there, and where it was told to be perhaps not. */
+  /** Returns the peer's inbound connection, unless the peer has an advertised address or a working outbound link. */
   private backTo(id: string): Return | null {
     const back = this.returns.get(id);
     if (back?.socket.connected !== true || this.announcedBy(id) !== null) return null;
     return this.links.get(id)?.isSpeaking === true ? null : back;
   }
 
-  /** Where a member of the node's cluster itself says that it listens. */
+  /** Returns a cluster member's advertised address. */
   private announcedBy(id: string): string | null {
     return hrefOf(this.options.addressOf(id));
   }
 
-  /** What the node knows of members holds before what the transport was told. */
+  /** An advertised address takes precedence over candidate addresses. */
   private addressesOf(id: string): readonly string[] {
     const announced = this.announcedBy(id);
     return announced === null ? (this.routes.get(id) ?? NOWHERE) : [announced];
@@ -207,7 +204,7 @@ export class Transport {
 
   private linkTo(id: string, addresses: readonly string[]): Link {
     let link = this.links.get(id);
-    // Who has moved says so; that the old connection is broken may take long to be seen.
+    // Reconnect when the peer advertises a new address, because the old connection may take long to fail.
     if (link !== undefined && !addresses.includes(link.address)) {
       link.close();
       link = undefined;
@@ -226,7 +223,7 @@ export class Transport {
     return link;
   }
 
-  /** Proves to whoever asks that the key of this node listens here. */
+  /** Responds to an identity challenge. */
   private proveSelf(challenge: unknown, respond: unknown): void {
     if (!(challenge instanceof Uint8Array) || challenge.length > MAX_CHALLENGE_BYTES) return;
     if (typeof respond !== 'function') return;
@@ -279,7 +276,7 @@ export class Transport {
     else increment(this.refused, reason);
   }
 
-  /** Null if the envelope was delivered, or why it was refused; undefined: it waits for contents. */
+  /** Returns null if the envelope was delivered, the reason if it was rejected, or undefined while contents download. */
   private tryReceive(frame: AuthenticFrame, hearer: Hearer, back: Return | null): string | null | undefined {
     const { from, n, bytes, contents } = frame;
     const { ids, identity } = this.options;
@@ -297,12 +294,12 @@ export class Transport {
       this.rememberReturn(from, back);
     const fault = this.carrier.unpack(envelope.kind, refsOf(envelope), contents, from, address);
     if (!(fault instanceof Promise)) return this.finish(envelope, bytes, fault);
-    // It is counted when its contents have come.
+    // The envelope is counted when the download ends.
     void fault.then((late) => this.count(this.finish(envelope, bytes, late)));
     return undefined;
   }
 
-  /** Delivers an envelope whose contents are here; null, or why not. */
+  /** Delivers an envelope unless its contents failed. Returns null, or the reason for rejecting it. */
   private finish(envelope: Envelope, bytes: Uint8Array, fault: Fault | null): string | null {
     if (fault === null) return this.options.deliver(envelope, bytes);
     if (fault.isLie) this.options.onFalse?.(envelope);
@@ -329,7 +326,7 @@ function readSessionFrame(frame: unknown[], session: Session | null): AuthenticF
   return { from: session.from, n, bytes, contents };
 }
 
-/** The different contents that an envelope names. */
+/** Returns the distinct contents that an envelope refers to. */
 function refsOf(envelope: Envelope): Ref[] {
   const entry = KINDS[envelope.kind]!;
   const found = new Map<string, Ref>();
@@ -341,7 +338,7 @@ function isPlace(n: unknown): n is number {
   return Number.isSafeInteger(n) && (n as number) > 0;
 }
 
-/** Whether a connection was ended because more came at once than a frame may be; nothing of it was kept. */
+/** Returns true if a connection was closed because a frame exceeded the size limit. */
 function isOversize(cause: unknown): boolean {
   return cause instanceof Error && /max payload size/i.test(cause.message);
 }

@@ -1,4 +1,4 @@
-/** What a live node is started with, as it lies in its folder and at the head of its journal. */
+/** A live node's configuration, as stored in its folder and in its journal headers. */
 import { clusterRecordShape, peeringShape, revocationShape } from '../../core/schema/border-documents.ts';
 import { DETECTORS, type NodeConfig } from '../../core/schema/config.ts';
 import type { Ids } from '../../core/kernel/peers.ts';
@@ -26,7 +26,7 @@ export interface LiveConfig {
   readonly format: 1;
   readonly name: string;
   readonly host: string;
-  /** 0: any that is free. */
+  /** 0 selects any free port. */
   readonly port: number;
   readonly provider: Provider;
   /** The files of the models that this node runs. */
@@ -35,11 +35,11 @@ export interface LiveConfig {
   readonly cpuThreads?: number;
   /** The OpenAI-compatible servers that compute some of this node's models. */
   readonly upstreams?: readonly UpstreamConfig[];
-  /** Every node and every attestor of the federation; ids are checked against keys. */
+  /** All nodes and attestors of the federation. Each id is checked against its key. */
   readonly roster: readonly RosterEntry[];
   /** NodeConfig with ids in place of peers. */
   readonly node: unknown;
-  /** Absent: as much as is usual. */
+  /** Defaults to `JOURNAL_ROOM`. */
   readonly journals?: JournalRoom;
 }
 
@@ -80,10 +80,10 @@ export function writeNodeConfig(config: NodeConfig, ids: Ids): unknown {
   return toJson(nodeConfigShape as Shape<NodeConfig>, config, (number) => ids.idOf(number));
 }
 
-/** Throws JsonFault, naming the place. */
+/** Throws JsonFault with the path of the bad field. */
 export function readNodeConfig(json: unknown, ids: Ids): NodeConfig {
   const fields = fieldsOf(json, 'node');
-  // What an earlier version wrote lacks the parameters that came later.
+  // Configurations from earlier versions lack the newer parameters.
   const parameters = { ...DEFAULT_PARAMETERS, ...fieldsOf(fields['parameters'], 'node.parameters') };
   const { upstreams, ...others } = fields;
   const config = fromJson(nodeConfigShape, { ...others, parameters }, ids, 'node');
@@ -93,7 +93,7 @@ export function readNodeConfig(json: unknown, ids: Ids): NodeConfig {
   return { ...config, detector, upstreams: fromJson(upstreamsShape, upstreams, ids, 'node.upstreams') };
 }
 
-/** Throws JsonFault, naming the place. */
+/** Throws JsonFault with the path of the bad field. */
 export function readRoster(json: unknown): RosterEntry[] {
   if (!Array.isArray(json)) throw new JsonFault('roster: a list is expected');
   return json.map((item: unknown, i) => {

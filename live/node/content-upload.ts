@@ -1,18 +1,18 @@
-/** Who may bring contents to a node: the publishers of its models, who sign for each content, for one node and a few minutes. */
+/** Upload authorisation. Only a node's publishers may upload, with a signature for one content and one node. */
 import { pathOf } from '../net/content-fetch.ts';
 import { idOfPublicKey, type Identity } from '../base/identity.ts';
 import type { LiveNode } from './live-node.ts';
 import { authorize, readAuthorization, textOf, type RequestTerms } from '../base/signed-request.ts';
 
-/** A signature holds so long, and none is taken that would hold for longer. */
+/** Validity of an upload signature. A node accepts up to twice this, to allow for clock skew. */
 const UPLOAD_MS = 5 * 60_000;
 
-/** The value of the header Authorization with which a content is brought to a node, signed at `nowMs`. */
+/** Returns the Authorization header for an upload. */
 export function signUpload(publisher: Identity, node: string, hash: string, nowMs: number): string {
   return authorize(publisher, termsOf(node, hash, nowMs + UPLOAD_MS));
 }
 
-/** Why it is not taken, or null. */
+/** Returns the reason for rejecting an upload, or null. */
 export function verifyUpload(live: LiveNode, hash: string, header: string | undefined): string | null {
   const signed = readAuthorization(header);
   if (signed === null) return 'a publisher signs for what it brings';

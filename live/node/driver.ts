@@ -1,4 +1,4 @@
-/** The loop of a live node. It takes the time from the machine; no rule of the federation is in here. */
+/** A live node's event loop. It feeds envelopes and real time to the core, and contains no protocol logic. */
 import { OBSERVER } from '../../core/kernel/peers.ts';
 import { NEVER_US, type Now } from '../../core/kernel/time.ts';
 import { decodeEnvelope, sizeOfEnvelope, Encoder } from '../../core/node/codec.ts';
@@ -10,14 +10,14 @@ import { Clocks } from '../base/clocks.ts';
 import type { Device } from '../devices/device.ts';
 import type { JournalStep } from '../devices/journal.ts';
 
-/** What a driver acts on. */
+/** The driver's connections to the journal, devices and network. */
 export interface Surroundings {
   readonly journal: { append(step: JournalStep): void } | null;
   deviceOf(envelope: Envelope): Device;
-  /** Takes what goes to another node or to a user. The record is reused: what is kept of it is copied. */
+  /** Sends an envelope to another node or a user. The envelope object is reused, so copy anything you keep. */
   send(envelope: Envelope, bytes: Uint8Array): void;
   onNoted(envelope: Envelope, wallUs: number): void;
-  /** A step broke a promise of our own code: nothing it left is acted on, and the node is at its end. */
+  /** Called when a step throws. Its outputs are discarded and the node stops. */
   onBroken(error: unknown): void;
 }
 
@@ -31,7 +31,7 @@ const MAX_TIMER_MS = 2 ** 31 - 1;
 export class Driver {
   readonly node: Node;
   steps = 0;
-  /** What devices and users of this process said and was not taken, by reason. */
+  /** Counts of undelivered messages from local devices and users, by reason. */
   readonly undelivered = new Map<string, number>();
   private readonly surroundings: Surroundings;
   private readonly encoder: Encoder;
@@ -71,7 +71,7 @@ export class Driver {
     if (this.turn !== null) clearImmediate(this.turn);
   }
 
-  /** Queues what came over the network, with the bytes that it was decoded from; or says why not. */
+  /** Queues an envelope from the network with its encoded bytes. Returns null, or the reason for rejecting it. */
   deliver(envelope: Envelope, bytes: Uint8Array): 'not running' | 'inbox full' | null {
     if (!this.isRunning) return 'not running';
     if (!this.inbox.offer(classOfKind(envelope.kind), { envelope, bytes })) return 'inbox full';
@@ -80,8 +80,8 @@ export class Driver {
   }
 
   /**
-   * Queues what a device or a user of this process says. It goes through bytes like all else, so that the journal
-   * holds exactly what the step is given. Otherwise counts and returns why it was not taken.
+   * Queues an envelope from a local device or user. It is encoded and decoded first, so that the journal holds exactly
+   * what the step receives. Returns null, or the reason for rejecting it.
    */
   deliverOwn(envelope: Envelope): string | null {
     const bytes = this.encoder.envelope(envelope);
@@ -91,7 +91,7 @@ export class Driver {
     return reason;
   }
 
-  /** Between two turns sockets and timers are heard. */
+  /** Runs a bounded number of steps, so that sockets and timers are served between turns. */
   private takeTurn(): void {
     this.turn = null;
     for (let i = 0; i < STEPS_A_TURN && this.isRunning; i++) {
@@ -100,7 +100,7 @@ export class Driver {
       const { envelope, bytes } = arrival;
       this.step('receive', bytes, () => receive(this.node, this.now, envelope, this.out));
     }
-    // What waited is served first, but an alarm that is due has its turn however much goes on waiting.
+    // Queued envelopes go first, but a due timer runs in every turn so that it cannot starve.
     if (this.isAlarmDue && this.isRunning) {
       this.isAlarmDue = false;
       this.step('wake', null, () => wake(this.node, this.now, this.out));

@@ -1,4 +1,4 @@
-/** One live node in this process: its core, its driver, its devices and its sockets. */
+/** One live node: it connects the core to its driver (driver.ts), its devices (../devices) and the transport (../net). */
 import { randomBytes } from 'node:crypto';
 import { createServer, type RequestListener, type Server as HttpServer } from 'node:http';
 import type { AddressInfo, Socket } from 'node:net';
@@ -34,27 +34,26 @@ import { VERSION } from '../../core/node/version.ts';
 
 export interface LiveNodeEvents {
   onNoted(envelope: Envelope, wallUs: number): void;
-  /** The node is at its end: its disk failed, or our own code broke a promise. */
+  /** Called when the node stops because its disk failed or the core threw. */
   onFailed(error: Error): void;
-  /** Its disk is a backup that was put back, or a copy: it goes on as one that was away, under a past that outranks all that it has said. */
+  /** Called if the disk is a restored backup or a copy. The node rejoins as if after an absence, with a newer epoch. */
   onPutBack?(): void;
-  /** Its journal cannot be written for now, as on a full disk. It goes on without one. */
+  /** Called when the journal cannot be written, e.g. on a full disk. The node keeps running. */
   onUnwritten?(error: Error): void;
-  /** A model that it is to run cannot be loaded. */
   onUnloadable?(model: string, reason: string): void;
 }
 
-/** Who asks a node from inside its process. */
+/** A client inside the node's process. */
 export interface LocalUser {
   readonly peer: number;
   receive(envelope: Envelope): void;
-  /** The node stops: whoever still waits is told so. */
+  /** Called when the node stops, to end pending requests. */
   close(): void;
 }
 
-/** People with keys of their own, who come and go. */
+/** Receives the replies to signed HTTP requests. */
 export interface Visitors {
-  /** False: it is for none of them. */
+  /** Returns false if no pending request matches the envelope. */
   receive(envelope: Envelope): boolean;
   close(): void;
 }
@@ -64,27 +63,26 @@ export class LiveNode {
   readonly config: LiveConfig;
   readonly identity: Identity;
   readonly ids: LiveIds;
-  /** By id, for people. */
+  /** Display names by id. */
   readonly names: ReadonlyMap<string, string>;
   readonly contents = new Contents();
-  /** Answers HTTP requests; socket.io takes its own before. */
+  /** Handles the HTTP requests that socket.io does not take. */
   handler: RequestListener = (_request, response) => response.writeHead(404).end();
   readonly http: HttpServer;
   readonly driver: Driver;
   readonly transport: Transport;
-  /** How often it was booted with this disk: journals are named by it. */
+  /** The number of boots with this disk, which is used in journal file names. */
   readonly bootCount: number;
-  /** The number of this boot, in the id of whatever is asked here: no other boot has it, nor had before a disk was lost. */
+  /** Identifies this boot in request ids. It is unique even if the disk was lost. */
   readonly bootNumber: number;
   readonly journal: JournalRing;
   readonly room: DiskRoom;
-  /** Who has handed out what is not true of a model, by name, and how often. */
+  /** Counts of invalid model data received, by sender name. */
   readonly lies = new Map<string, number>();
-  /** Set before `start` by whoever asks through this node. */
+  /** The gateway's default user. Set it before `start`. */
   user: LocalUser | null = null;
-  /** Whoever gives it orders from inside its process. */
+  /** The in-process operator console. */
   console: LocalUser | null = null;
-  /** Whoever asks through this node in a name of their own. */
   visitors: Visitors | null = null;
   private readonly accelerator: Accelerator | null;
   private readonly boot: Boot;
@@ -97,17 +95,17 @@ export class LiveNode {
   private readonly upstreams: ReadonlyMap<string, Upstream>;
 
   /**
-   * Opens everything that the node needs and listens, but says nothing yet. Rejects if the folder cannot be used, the
-   * configuration is wrong, the provider or a model is missing, or the port is taken.
+   * Opens the node's devices and port without booting it. Rejects if the folder is unusable, the configuration is
+   * invalid, the provider or a model is missing, or the port is in use.
    */
   static async open(folder: string, config: LiveConfig, events: LiveNodeEvents): Promise<LiveNode> {
     const { provider, models, cpuThreads = 1 } = config;
-    // The models are tried before the boot is counted: a node without its accelerator does not start.
+    // Load the models before counting the boot, because a node cannot start without its accelerator.
     const isUsed = models.length > 0 || hasMovingModels(config);
     const accelerator = isUsed ? await Accelerator.create({ provider, models, cpuThreads }) : null;
     const http = createServer().on('timeout', closeIfIdle);
     try {
-      // What the node says of itself, its address, must be known before it says anything.
+      // Listen first, because the node's configuration needs its address.
       await listen(http, config);
       return new LiveNode(folder, config, accelerator, http, events);
     } catch (error) {
@@ -219,18 +217,17 @@ export class LiveNode {
     this.network = new NetworkDevice(this.ids, this.transport);
   }
 
-  /** Where it listens. */
   get port(): number {
     return (this.http.address() as AddressInfo).port;
   }
 
-  /** Boots the node. `addresses` are URLs of those who are known to begin with, by id. */
+  /** Boots the node. `addresses` gives the initially known URLs by node id. */
   start(addresses: Readonly<Record<string, string>>): void {
     for (const [id, url] of Object.entries(addresses)) this.transport.route(id, url);
     this.driver.start(this.boot);
   }
 
-  /** Stops in order: nothing more is heard, the journal is sealed, the sockets are closed. */
+  /** Shuts down cleanly: stops the driver, seals the journal and closes the sockets. */
   async stop(): Promise<void> {
     this.driver.stop();
     this.journal.close();
@@ -239,7 +236,7 @@ export class LiveNode {
     this.visitors?.close();
     this.podContexts.close();
     for (const upstream of this.upstreams.values()) upstream.close();
-    // Last answers leave before their connections end.
+    // Let the final responses be sent before closing their connections.
     await nextTurn();
     this.http.closeAllConnections();
     await Promise.all([this.transport.close(), this.accelerator?.close()]);
@@ -258,7 +255,7 @@ export class LiveNode {
     return this.keys;
   }
 
-  /** The name of whom a note says that it has handed out what is not true of a model; null: it says something else. */
+  /** If the note reports invalid model data, returns the sender's name. Otherwise returns null. */
   liarIn({ body }: Envelope): string | null {
     const { note, chosen } = body as Noted;
     if (note !== NOTE_LIED) return null;
@@ -266,13 +263,13 @@ export class LiveNode {
     return this.names.get(id) ?? id;
   }
 
-  /** The node hears from NETWORK that what it was to be sent was not what it was called. */
+  /** Tells the core that a received content did not match its hash. */
   private tellFalse({ from, origin, originBoot, n, attempt }: Envelope): void {
     const body: ContentFalse = { peer: from };
     this.tell({ kind: CONTENT_FALSE, origin, originBoot, n, attempt, body });
   }
 
-  /** The node hears from NETWORK, which it has not asked, that a connection was refused. */
+  /** Tells the core that a peer refused a connection. */
   private tellUnreached(id: string): void {
     const body: Dialled = { peer: this.ids.peerOf(id), isReached: false, detail: '' };
     this.tell({ kind: DIALLED, origin: this.driver.node.self, body });
@@ -290,10 +287,10 @@ export class LiveNode {
   }
 }
 
-/** Versions of models that move, while they are loaded. */
+/** The subfolder for the files of loaded published models. */
 const LOADED_FOLDER = 'loaded';
 
-/** Whether a node may be told to run models that it pulls. */
+/** Returns true if the node may have to download and run published models. */
 function hasMovingModels({ node }: LiveConfig): boolean {
   const fields = fieldsOf(node, 'node');
   const { types } = fieldsOf(fields['manifest'], 'node.manifest') as { types?: unknown };
@@ -303,8 +300,8 @@ function hasMovingModels({ node }: LiveConfig): boolean {
 }
 
 /**
- * Timers run before sockets are read. After a long turn, a connection whose time to be idle is over may hold a request
- * that came in time, and closing it at once would reset it.
+ * Timers run before sockets are read. After a long turn, a connection that has timed out may hold an unread request
+ * that arrived in time, and closing it at once would reset that request.
  */
 function closeIfIdle(socket: Socket): void {
   const { bytesRead } = socket;
@@ -323,7 +320,7 @@ function listen(http: HttpServer, { host, port }: LiveConfig): Promise<void> {
   });
 }
 
-/** NodeConfig as JSON; one that does not say where others reach the node is completed by where it listens. */
+/** Returns the NodeConfig JSON, with an empty address replaced by the listening address. */
 function withAddress({ host, node }: LiveConfig, port: number): object {
   const fields = fieldsOf(node, 'node');
   return fields['address'] === '' ? { ...fields, address: `http://${host}:${port}` } : fields;

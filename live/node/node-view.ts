@@ -1,23 +1,22 @@
-/** What a node thinks of its cluster, in numbers: for people, metrics and whoever started it. */
+/** A summary of a node's view of its cluster, for metrics and the launcher. */
 import { DEAD, LEFT, MEMBER_STATES } from '../../core/membership/member.ts';
 import type { Node } from '../../core/node/node-state.ts';
 import { REFUSALS } from '../../core/base/refusals.ts';
 import { countPods, type PodCounts } from './pod-counts.ts';
 import { AGENT_STATES } from '../../core/schema/agent-plan.ts';
 
-/** What one node thinks ill of another: by id of that one. */
+/** A member that this node does not consider alive. */
 export type Opinion = readonly [id: string, view: 'suspect' | 'dead' | 'left'];
 
 export interface NodeView {
-  /** Members by state, see MEMBER_STATES; null: it knows of none, or nobody probes here. */
+  /** Member counts, indexed like MEMBER_STATES. Null if the node has no membership table. */
   readonly members: readonly number[] | null;
-  /** Nodes in its directory; null: it is no index node. */
+  /** The number of nodes in the directory. Null unless this is an index node. */
   readonly directory: number | null;
-  /** Agents by state, see AGENT_STATES. */
+  /** Agent counts, indexed like AGENT_STATES. */
   readonly agents: readonly number[];
-  /** Members of which it thinks other than that they are alive. */
   readonly opinions: readonly Opinion[];
-  /** Null: it is no pod host. */
+  /** Null unless this is a pod host. */
   readonly pods: PodCounts | null;
 }
 
@@ -44,7 +43,7 @@ function opinionsOf({ membership, pure }: Node): Opinion[] {
   return [...suspicions.map(({ peer }): Opinion => [pure.idOf(peer), 'suspect']), ...gone];
 }
 
-/** What the steps of this boot have not taken in, by reason. */
+/** Counts the envelopes that the core rejected in this boot, by reason. */
 export function turnedAwayBy(node: Node): Map<string, number> {
   return new Map(REFUSALS.map((reason, i) => [reason, node.refusals[i]!]));
 }

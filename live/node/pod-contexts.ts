@@ -1,6 +1,6 @@
 /**
- * Contents of pods that came to be given to models here. They are held for as long as a job waits with them: once it has begun, or is given
- * up, they are nowhere on this node, if it does not keep the pod itself (R6.1-2).
+ * Tracks pod contents that were fetched as model input, and drops them from memory once no queued job needs them. A
+ * compute node thus keeps no pod data unless it also hosts the pod (R6.1-2).
  */
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import { POD_FOUND } from '../../core/schema/kinds.ts';
@@ -8,14 +8,14 @@ import type { Node } from '../../core/node/node-state.ts';
 import type { PodFound } from '../../core/schema/pod-records.ts';
 import type { Contents } from '../devices/contents.ts';
 
-/** What has just come is taken up by then, by whoever it came for: a job, or somebody who reads at this gateway. */
+/** Time allowed for a job or a gateway read to claim a newly arrived content. */
 const TAKEN_UP_MS = 5_000;
 const SWEEP_MS = 1_000;
 
 export class PodContexts {
   private readonly node: Node;
   private readonly contents: Contents;
-  /** When each came last, by hash. */
+  /** The latest arrival time of each content, by hash. */
   private readonly came = new Map<string, number>();
   private timer: NodeJS.Timeout | null = null;
 
@@ -24,7 +24,7 @@ export class PodContexts {
     this.contents = contents;
   }
 
-  /** Of all that comes over the network. */
+  /** Call this for every envelope from the network. */
   hear({ kind, body }: Envelope): void {
     if (kind !== POD_FOUND || this.node.compute === null) return;
     for (const { content } of (body as PodFound).copy.versions)
@@ -32,7 +32,7 @@ export class PodContexts {
     this.timer ??= setInterval(() => this.sweep(), SWEEP_MS).unref();
   }
 
-  /** A model has been given it. Others that begin in the same step of the node have theirs before it is forgotten. */
+  /** Drops a content that a model has read. This is deferred so that other jobs from the same step can read it too. */
   used(hash: string): void {
     setImmediate(() => {
       if (!this.isAwaited(hash)) this.forget(hash);
@@ -47,7 +47,7 @@ export class PodContexts {
   private sweep(): void {
     const nowMs = performance.now();
     const beforeMs = nowMs - TAKEN_UP_MS;
-    // What came sealed waits here as it was opened.
+    // Refresh the contents of queued jobs. This also starts tracking decrypted contents, which have new hashes.
     for (const hash of this.awaited()) this.came.set(hash, nowMs);
     for (const [hash, cameMs] of [...this.came]) if (cameMs < beforeMs) this.forget(hash);
     if (this.came.size === 0) this.close();
@@ -62,7 +62,7 @@ export class PodContexts {
     return this.awaited().includes(hash);
   }
 
-  /** What jobs wait with that have not begun. */
+  /** Returns the hashes of the contents that queued jobs need. */
   private awaited(): string[] {
     const waiting = (this.node.compute?.jobs ?? []).filter(({ isStarted }) => !isStarted);
     return waiting.flatMap(({ fetches }) =>

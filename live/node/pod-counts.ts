@@ -4,14 +4,14 @@ import { eligiblePlaces } from '../../core/pods/replication/placement.ts';
 import { DELETING, ruleOf, type PodEntry, type PodHost } from '../../core/pods/state.ts';
 import { missingOf } from '../../core/pods/metadata/confirmations.ts';
 
-/** Pods of one host, in numbers. */
+/** Pod statistics of one host. */
 export interface PodCounts {
-  /** Copies on its disk, and their bytes. */
+  /** The number and total size of its replicas. */
   readonly held: number;
   readonly bytes: number;
-  /** Held ones of which it knows fewer holders than there should be: a host is away, or the policy permits no more. */
+  /** Under-replicated pods: a host is unavailable, or the policy allows too few hosts. */
   readonly short: number;
-  /** Deletions that it was asked for and that are not certified; and the names of those who have not confirmed, each once. */
+  /** The number of uncertified deletions that this host coordinates, and the hosts that have not confirmed them. */
   readonly deleting: number;
   readonly missing: readonly string[];
 }
@@ -27,7 +27,7 @@ export interface PodAbsence {
   readonly wallMs: number;
 }
 
-/** Returns null if the node is no pod host. */
+/** Returns null unless the node is a pod host. */
 export function describeAbsence(node: Node, names: ReadonlyMap<string, string>): PodAbsence | null {
   const { pods } = node;
   if (pods === null) return null;
@@ -40,7 +40,7 @@ export function describeAbsence(node: Node, names: ReadonlyMap<string, string>):
   };
 }
 
-/** Null if the node is no pod host. */
+/** Returns null unless the node is a pod host. */
 export function countPods(node: Node, names: ReadonlyMap<string, string>): PodCounts | null {
   const { pods } = node;
   if (pods === null) return null;
@@ -60,7 +60,7 @@ export function countPods(node: Node, names: ReadonlyMap<string, string>): PodCo
   return { held, bytes, short, deleting, missing: ids.map((id) => names.get(id) ?? id) };
 }
 
-/** Itself, and whoever may hold it and has said to hold just what it holds. */
+/** Counts the eligible hosts, including this one, that are known to have the same revision. */
 function holdersKnown(node: Node, pods: PodHost, { pod, law, others, revision }: PodEntry): number {
   const rule = ruleOf(law);
   if (rule === null) return 0;
@@ -70,7 +70,7 @@ function holdersKnown(node: Node, pods: PodHost, { pod, law, others, revision }:
   ).length;
 }
 
-/** Only who was asked for a deletion collects what the others say of it. */
+/** Returns the hosts that have not confirmed a deletion. Only the host that coordinates it tracks them. */
 function missingOfAsked(node: Node, pods: PodHost, entry: PodEntry): number[] {
   if (entry.law.deletion === null || entry.isCertified) return [];
   const isAsked =

@@ -1,4 +1,4 @@
-/** Runs the journal of a live node through the core again, and compares what it sends. */
+/** Replays a live node's journal through the core, and compares the outputs. */
 import { readFileSync } from 'node:fs';
 import type { Peer } from '../../core/kernel/peers.ts';
 import type { Now } from '../../core/kernel/time.ts';
@@ -21,9 +21,9 @@ import {
 import { fieldsOf, JsonFault, toJson } from '../base/json-shape.ts';
 import { restoreNode } from '../devices/node-snapshot.ts';
 
-/** The first place where a journal and what was recomputed from it part. */
+/** The first difference between a journal and its replay. */
 export interface ReplayDifference {
-  /** Which step, from 1; 0 for the header. */
+  /** The step number, from 1, or 0 for the header. */
   readonly entry: number;
   readonly what: string;
   readonly expected: string;
@@ -32,18 +32,18 @@ export interface ReplayDifference {
 
 export interface ReplayResult {
   readonly name: string;
-  /** Of the Watershed that wrote it; another may answer otherwise, and rightly. */
+  /** The Watershed version that wrote the journal. Another version may legitimately produce different outputs. */
   readonly version: string;
   readonly inputs: number;
   readonly outputs: number;
-  /** Whether the node signed the journal when it stopped; a node that was killed could not. */
+  /** True if the node signed the journal on a clean stop. */
   readonly isSealed: boolean;
   readonly verdict: 'equal' | ReplayDifference;
   /** True if the journal is intact and another version wrote it, so the difference in `verdict` proves no fault. */
   readonly isInconclusive: boolean;
 }
 
-/** The file is no journal. */
+/** The file is not a valid journal. */
 export class JournalFault extends Error {
   override readonly name = 'JournalFault';
 }
@@ -58,7 +58,7 @@ export class OtherVersionJournal extends JournalFault {
   }
 }
 
-/** Replays a journal. A last line that is torn is passed over. Throws JournalFault if the file is no journal. */
+/** Replays a journal, ignoring a truncated last line. Throws JournalFault if the file is not a journal. */
 export function replayJournal(path: string): ReplayResult {
   const lines = readLines(path);
   const head = splitLine(lines[0]!);
@@ -91,7 +91,7 @@ function readLines(path: string): string[] {
     throw new JournalFault(`${path}: ${(error as Error).message}`);
   }
   const lines = text.split('\n');
-  // What follows the last line break was being written when the node died.
+  // Text after the last line break is an incomplete write.
   lines.pop();
   if (lines.length === 0) throw new JournalFault(`${path}: no line is whole: this is no journal`);
   return lines;
@@ -107,7 +107,7 @@ function readHeader(value: unknown, path: string): { ids: LiveIds; header: Journ
     const { bootCount, seedWords } = fieldsOf(fields['boot'], 'header.boot');
     if (!Number.isSafeInteger(bootCount) || !Array.isArray(seedWords))
       throw new JsonFault('header.boot: a count and words are expected');
-    // Numbers are given in the order in which ids are met.
+    // Restore the peer numbers, which are assigned in order of first appearance.
     for (const id of header.state?.ids ?? []) ids.peerOf(id);
     if (!ids.knows(header.self)) throw new JsonFault('header.self: it is not on the roster');
     return { ids, header, self: ids.peerOf(header.self) };
@@ -132,7 +132,7 @@ class Replay {
   inputs = 0;
   outputs = 0;
   isSealed = false;
-  /** After the last line that was taken. */
+  /** The chain hash after the last line read. */
   chain: string;
   /** The first step at which this version differs from the version that wrote the journal. After it, only the chain and seal are checked. */
   divergence: ReplayDifference | null = null;
@@ -154,7 +154,7 @@ class Replay {
     this.chain = chain;
   }
 
-  /** Null if all is as it was. */
+  /** Checks one line. Returns null if it matches. */
   takeLine(line: string): ReplayDifference | null {
     const number = this.inputs + 1;
     const split = splitLine(line);
@@ -202,7 +202,7 @@ class Replay {
     return null;
   }
 
-  /** Does the step again, and writes down what it sends. Returns what broke in it, or null. */
+  /** Runs a step and collects its outputs. Returns the error that it threw, or null. */
   private act(
     { cause, monoUs, wallUs }: JournalEntry,
     envelope: Envelope,
@@ -224,7 +224,7 @@ class Replay {
     }
   }
 
-  /** An envelope in words: its kind, who to whom, and its body with names. */
+  /** Describes an envelope: its kind, sender, receiver and body. */
   private describe(base64: string | undefined): string {
     if (base64 === undefined) return 'nothing';
     const envelope = new Envelope();
@@ -246,7 +246,7 @@ class Replay {
 
 const DEVICE_NAMES = ['', 'DISK', 'ACCELERATOR', 'OBSERVER', 'KEYS', 'NETWORK'];
 
-/** A line without its chain, the chain, and what the line says; null if it is no such line. */
+/** Splits a line into its hashed text, chain hash and parsed value. Returns null if it is malformed. */
 function splitLine(line: string): { text: string; chain: string; value: Record<string, unknown> } | null {
   const chain = line.slice(-66, -2);
   const text = `${line.slice(0, -`,"chain":"${chain}"}`.length)}}`;

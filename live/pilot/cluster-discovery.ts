@@ -1,4 +1,4 @@
-/** The console of a live node inside its own process, and the interface of §5.1 over it. */
+/** A live node's in-process operator console, and the cluster discovery API on top of it. */
 import type { Peer } from '../../core/kernel/peers.ts';
 import { Envelope } from '../../core/kernel/envelope.ts';
 import { PENDING } from '../../core/schema/kinds.ts';
@@ -7,12 +7,12 @@ import { NodeDiscovery, type JoinOptions, type NodeConsole } from '../../sim/con
 import { idOfConsole } from '../base/identity.ts';
 import type { LiveNode, LocalUser } from '../node/live-node.ts';
 
-/** Orders under way at most; the one that has waited longest is given up. */
+/** Maximum pending commands. The oldest is dropped. */
 const MAX_ORDERS = 64;
 
 type Hear = (kind: number, body: unknown) => boolean;
 
-/** Whoever runs a node, in the process of the node: it takes orders from here as from its operator. */
+/** An in-process client whose commands the node accepts as its operator's. */
 export class LiveConsole implements NodeConsole, LocalUser {
   readonly peer: Peer;
   readonly node: Node;
@@ -52,7 +52,7 @@ export class LiveConsole implements NodeConsole, LocalUser {
   }
 }
 
-/** §5.1 over a running node of this process. */
+/** Returns the cluster discovery API of a node in this process. */
 export function discoveryOf(console: LiveConsole, options: JoinOptions = {}): NodeDiscovery {
   return new NodeDiscovery(console, options);
 }

@@ -1,4 +1,4 @@
-/** What the nodes of a running federation say of their clusters, in a line each, told whenever it has changed. */
+/** Prints a status line for each cluster of a running federation whenever its status changes. */
 import { MEMBER_STATES } from '../../core/membership/member.ts';
 import { AGENT_BEGUN } from '../../core/schema/agent-plan.ts';
 import type { RunningNode } from './federation.ts';
@@ -11,7 +11,7 @@ export class ClusterWatch {
   private readonly reportedLogs = new Set<string>();
   private isFull = false;
 
-  /** What is new since it was last asked. Of a cluster whose nodes do not agree nothing is told before they do. */
+  /** Returns the lines that are new since the last call. A cluster is reported only once its nodes agree. */
   takeNews(nodes: readonly RunningNode[]): string[] {
     return [...this.takeDamage(nodes), ...this.takeRoom(nodes), ...this.takeLines(nodes)];
   }
@@ -26,7 +26,7 @@ export class ClusterWatch {
     );
   }
 
-  /** Nodes that were started together share a disk: that is told once, whoever notices. */
+  /** The nodes share a disk, so a full disk is reported once. */
   private takeRoom(nodes: readonly RunningNode[]): string[] {
     const isFull = nodes.some(({ isDiskFull }) => isDiskFull);
     if (isFull === this.isFull) return [];
@@ -64,12 +64,12 @@ function describe(nodes: readonly RunningNode[]): string | null {
     .join('; ');
 }
 
-/** What the hosts hold together; copies of which there are too few are short; and deletions that wait for somebody. */
+/** Summarises replicas, under-replicated pods and pending deletions across hosts. */
 function podsOf(counts: readonly PodCounts[]): string[] {
   const sum = (of: (one: PodCounts) => number): number => counts.reduce((all, one) => all + of(one), 0);
   const copies = sum(({ held }) => held);
   const short = sum((one) => one.short);
-  // Of one deletion several may have been asked.
+  // Several hosts may coordinate the same deletion, so take the maximum.
   const deleting = Math.max(0, ...counts.map((one) => one.deleting));
   const missing = [...new Set(counts.flatMap((one) => one.missing))].sort((a, b) => (a < b ? -1 : 1));
   return [
@@ -78,7 +78,7 @@ function podsOf(counts: readonly PodCounts[]): string[] {
   ];
 }
 
-/** What all say alike; null if they do not, undefined if nobody says anything. */
+/** Returns the common value, null if the values differ, or undefined if there are none. */
 function agreed<T>(said: readonly T[]): T | null | undefined {
   return said.every((one) => one === said[0]) ? said[0] : null;
 }

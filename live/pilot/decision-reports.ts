@@ -1,4 +1,4 @@
-/** What a node holds of the decisions of its cluster, as whoever started it is told. */
+/** Reports a node's view of its cluster's decisions to the launcher. */
 import type { Archive } from '../../core/governance/documents/archive.ts';
 import { CLUSTER } from '../../core/governance/documents/documents.ts';
 import type { Scopes } from '../../core/governance/state.ts';
@@ -14,7 +14,7 @@ export class DecisionReports {
   private readonly stories: DecisionStories;
   private revision = '';
 
-  /** Times are told from `startedWallUs` on. */
+  /** Reported times are relative to `startedWallUs`. */
   constructor(live: LiveNode, startedWallUs: number) {
     this.live = live;
     this.startedWallUs = startedWallUs;
@@ -32,12 +32,12 @@ export class DecisionReports {
     return scopes?.scopes.get(CLUSTER)?.archive ?? null;
   }
 
-  /** Entries of the chain that it has; null: it knows of no charter. */
+  /** The height of the node's decision log, or null if it has no charter. */
   get height(): number | null {
     return this.archive?.chain.height ?? null;
   }
 
-  /** All that it knows; null: nothing is new. */
+  /** Returns all decisions if anything has changed since the last call, and otherwise null. */
   takeNews(): Decisions | null {
     const { archive, stories } = this;
     if (archive === null) return null;

@@ -1,4 +1,4 @@
-/** Where the nodes of a running federation listen, in a file of its folder: for whoever comes from another terminal. */
+/** Lists a running federation's node addresses in its folder, so that other commands can find them. */
 import { existsSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { writeDurably } from '../base/durable-file.ts';
@@ -12,26 +12,24 @@ export function writeFederationFile(folder: string, nodes: readonly RunningNode[
   writeDurably(join(folder, FILE), `${JSON.stringify({ format: 1, nodes: told }, null, 1)}\n`);
 }
 
-/** Nobody listens there any more. */
 export function removeFederationFile(folder: string): void {
   rmSync(join(folder, FILE), { force: true });
 }
 
-/** A node of a running federation. */
 export interface ListedNode {
   readonly name: string;
   readonly types: readonly string[];
   readonly url: string;
 }
 
-/** The nodes of the federation that runs in a folder; null if none does. */
+/** Returns the nodes of the federation running in a folder, or null if none is running. */
 export function readNodes(folder: string): readonly ListedNode[] | null {
   const path = join(folder, FILE);
   if (!existsSync(path)) return null;
   return fieldsOf(JSON.parse(readFileSync(path, 'utf8')), path)['nodes'] as readonly ListedNode[];
 }
 
-/** URLs of the gateways of the federation that runs in a folder; null if none does. Throws if the file is none of ours. */
+/** Returns the gateway URLs of the federation running in a folder, or null if none is. Throws if the file is invalid. */
 export function readGatewayUrls(folder: string): string[] | null {
   const path = join(folder, FILE);
   if (!existsSync(path)) return null;
@@ -41,12 +39,12 @@ export function readGatewayUrls(folder: string): string[] | null {
     .map(({ url }) => url);
 }
 
-/** The folder, of those below a parent, in which a federation was started last and runs; null if there is none. */
+/** Returns the subfolder of the most recently started running federation, or null. */
 export function findRunningFederation(parent: string): string | null {
   return findLast(parent, FILE);
 }
 
-/** The folder below a parent that has this file or folder, written last; null if none has. */
+/** Returns the subfolder in which `path` was modified most recently, or null if none has it. */
 export function findLast(parent: string, path: string): string | null {
   if (!existsSync(parent)) return null;
   const found = readdirSync(parent)

@@ -1,4 +1,7 @@
-/** A whole pilot on one machine: each node of a scenario as a process of its own, with its own folder, key and port. */
+/**
+ * The launcher: runs a scenario on one machine, with one process, folder, key and port per node. layout.ts prepares the
+ * folders, node-child.ts supervises each node-process.ts, and live-recorder.ts feeds the dashboard.
+ */
 import { existsSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import type { Logger } from 'pino';
@@ -25,13 +28,13 @@ import type { NodeReport } from './process-messages.ts';
 import { Renewals, type Renewable } from './renewals.ts';
 
 export interface FederationOptions extends LayoutOptions {
-  /** A node whose process has ended without being told to is started again after so long, in ms; without it, nobody does. */
+  /** Delay before a crashed node is restarted. By default it is not restarted. */
   readonly restartAfterMs?: number;
-  /** Told when a node's process has ended without being told to, and why if that is known. */
+  /** Called when a node's process exits unexpectedly. */
   readonly onLost?: (name: string, reason: string) => void;
-  /** Told when it runs again. */
+  /** Called when that node is running again. */
   readonly onBack?: (name: string) => void;
-  /** Breaks off the start, and stops what has started. */
+  /** Aborts the start, and stops any nodes that have started. */
   readonly signal?: AbortSignal;
 }
 
@@ -41,14 +44,14 @@ export interface RunningNode {
   readonly types: readonly string[];
   readonly folder: string;
   readonly url: string;
-  /** Of its process; it stands in a file `pid` in its folder, too. */
+  /** The process id, which is also written to the file `pid` in the node's folder. */
   readonly pid: number;
   readonly isRunning: boolean;
-  /** Its disk has no room: what it keeps can be read, and writes are refused. */
+  /** While the disk is full, the node serves reads and refuses writes. */
   readonly isDiskFull: boolean;
   /** Paths of the damaged record logs that were preserved in its folder when it last started. */
   readonly damagedLogs?: readonly string[];
-  /** As it last said itself, while it runs; at most a second or so ago. */
+  /** The node's latest report, about a second old at most. Null while it is not running. */
   readonly view: NodeView | null;
 }
 
@@ -56,24 +59,24 @@ export interface Federation {
   readonly nodes: readonly RunningNode[];
   readonly gatewayUrls: readonly string[];
   readonly source: FrameSource;
-  /** Ends a node's process as a power cut would. */
+  /** Kills a node's process with SIGKILL. */
   kill(name: string): Promise<void>;
-  /** Starts a node again that was killed or has ended. */
+  /** Restarts a node that is not running. */
   restart(name: string): Promise<void>;
-  /** Renews admissions that run out within so long, in ms; without it those that are in the second half of their time, as is done each day. */
+  /** Renews admissions that expire within this time. The default, as in the daily check, is half their lifetime. */
   renew(withinMs?: number): Promise<void>;
-  /** Stops every process, in order where that is possible, within about 4 s. Calling it again does no harm. */
+  /** Stops all processes within about 4 s, cleanly where possible. It is safe to call this twice. */
   stop(): Promise<void>;
 }
 
-/** One process a node: more is for the simulator. */
+/** Each node is a process. Use the simulator for larger federations. */
 const MAX_NODES = 64;
 const PID_FILE = 'pid';
 const MAX_RESTART_MS = 60_000;
 
 /**
- * Starts a federation, and resolves when every node is ready. Rejects, with nothing left running, and says which node
- * did not start and why: a missing provider or model, a port that is taken, a folder that cannot be used.
+ * Starts a federation, and resolves when all nodes are ready. On failure it stops them all, and rejects with the failed
+ * node's name and the cause.
  */
 export async function startFederation(
   scenario: ResolvedScenario,
@@ -120,7 +123,7 @@ interface Member extends LaidOut {
   url: string;
   isKilled: boolean;
   damagedLogs: readonly string[];
-  /** What its process said last; null while it does not run, or has not said anything. */
+  /** The latest report, or null if the node is not running or has not reported yet. */
   report: NodeReport | null;
 }
 
@@ -221,7 +224,7 @@ class LiveFederation implements Federation {
   async start(): Promise<void> {
     await Promise.all(this.members.map((member) => this.open(member)));
     if (this.isStopping) throw new Error('the start was broken off');
-    // Others know it by its port: it gets the same one again.
+    // Save each port, so that a restarted node keeps the address that the others know.
     for (const { folder, config, url } of this.members)
       writeConfig(folder, { ...config, port: Number(new URL(url).port) });
     await Promise.all(this.members.map((member) => this.boot(member)));
@@ -259,7 +262,7 @@ class LiveFederation implements Federation {
     await this.renewals.renew(this.renewable, withinMs);
   }
 
-  /** Starts the process of a member, up to where it listens. */
+  /** Starts a node's process and waits until it listens. */
   private async open(member: Member): Promise<void> {
     const place = this.members.indexOf(member);
     this.recorder.onState(place, 'starting');
@@ -285,7 +288,7 @@ class LiveFederation implements Federation {
     member.url = `http://${HOST}:${port}`;
   }
 
-  /** Tries again and again, each time after twice as long; its machine may be full, or its port taken for a while. */
+  /** Restarts with exponential backoff, because a full disk or an occupied port may be temporary. */
   private restartLater({ spec: { name } }: Member, afterMs: number, told = ''): void {
     const timer = setTimeout(() => {
       if (this.isStopping) return;
@@ -316,7 +319,7 @@ class LiveFederation implements Federation {
   }
 }
 
-/** Nobody is to end the process that had the number before: where there is no room for the new one, there is none. */
+/** Removes the old pid file even if the new one cannot be written, so that a reused pid is never killed by mistake. */
 function writePid(folder: string, pid: number): void {
   const path = join(folder, PID_FILE);
   rmSync(path, { force: true });

@@ -1,4 +1,4 @@
-/** What the nodes of a scenario are given before they are started: folders, keys, documents and configurations. */
+/** Prepares the folders, keys, documents and configurations of a scenario's nodes. */
 import { join } from 'node:path';
 import type { Peer } from '../../core/kernel/peers.ts';
 import { Encoder } from '../../core/node/codec.ts';
@@ -28,16 +28,13 @@ import { HOST } from './ports.ts';
 import { withReserve } from '../devices/reserve.ts';
 
 export interface LayoutOptions {
-  /** Where nodes keep their keys, state, journals and logs; made if it is not there. */
+  /** The folder for the nodes' keys, state, journals and logs. It is created if needed. */
   readonly folder: string;
-  /**
-   * The first node listens there, the next one port further. Without it nodes listen where they did when they were last started in this folder,
-   * if that is free, and at first on any ports that are.
-   */
+  /** The first node's port, with the others following. By default each node reuses its last port, or takes a free one. */
   readonly basePort?: number;
   /** Default `cpu`. */
   readonly provider?: Provider;
-  /** What the journals of each node may take; 64 MB by default. */
+  /** Journal size limit per node. Default 64 MB. */
   readonly journals?: JournalRoom;
   /** Threads that each compute node gives to a model on the CPU. Default 1. */
   readonly cpuThreads?: number;
@@ -50,7 +47,7 @@ export interface LayoutOptions {
   readonly upstreams?: readonly UpstreamEntry[];
 }
 
-/** A node that can be started. */
+/** A node that is ready to start. */
 export interface LaidOut {
   readonly spec: ResolvedNode;
   readonly folder: string;
@@ -58,20 +55,19 @@ export interface LaidOut {
   readonly id: string;
 }
 
-/** Of the key whose word on models counts, in the folder of the federation. */
+/** The model publisher's key folder, relative to the federation's folder. */
 export const PUBLISHER_FOLDER = join('publishers', '1');
 
 const DAY_MS = 24 * 3_600_000;
-/** So long an admission holds; it is renewed while nodes run. */
+/** Lifetime of an admission certificate. It is renewed while the nodes run. */
 export const ADMITTED_MS = 365 * DAY_MS;
-/** So long an attestation holds: a node that runs is brought no other. */
+/** Lifetime of an attestation. It is long because a running node cannot receive a new one. */
 const ATTESTED_MS = 10 * ADMITTED_MS;
 
 export function foldersOf({ nodes }: ResolvedScenario, folder: string): string[] {
   return nodes.map(({ name }) => join(folder, 'nodes', name.replaceAll('/', '.')));
 }
 
-/** Gives every node its folder, its key and its configuration. */
 export function layOut(
   scenario: ResolvedScenario,
   folder: string,
@@ -126,7 +122,7 @@ export function layOut(
   });
 }
 
-/** The configurations of the scenario, with attestations and certificates that hold today, by this machine's calendar. */
+/** Builds the node configurations, with attestations and certificates that are valid now by the local clock. */
 function configureLive(
   scenario: ResolvedScenario,
   ids: LiveIds,
@@ -153,19 +149,19 @@ function configureLive(
   const attested = { fromWallUs, untilWallUs: nowUs + ATTESTED_MS * 1_000 };
   const sign = (signer: Peer, hash: string): string => {
     const key = signers.get(signer);
-    // Attestations are signed below, with the dates that they get there.
+    // Attestations are signed below, once they have their real dates.
     return key === undefined ? '' : signHash(key, hash);
   };
-  // Ports that nobody knows yet cannot be signed: such addresses the driver is told when all listen.
+  // Unknown ports cannot be signed. The transport receives those addresses once all nodes listen.
   const addressOf = (node: ResolvedNode): string =>
     basePort === undefined ? '' : `http://${HOST}:${basePort + scenario.nodes.indexOf(node)}`;
   const configs = configureNodes(scenario, cast, ids, sign, nowUs, addressOf);
   return configs.map((config, i) => ({
     ...plainConfig(config),
     manifest: liveManifest(config.manifest),
-    // It is where the node listens, on a port that may be free only then.
+    // The node fills in its address once it has a port.
     address: '',
-    // Whoever starts the nodes tells them where the others listen.
+    // The launcher supplies the seeds' addresses.
     seeds: config.seeds.map(({ peer }) => ({ peer, address: '' })),
     orderedBy: [...config.orderedBy, ids.peerOf(idOfConsole(ids.idOf(config.manifest.id)))],
     certificate:
@@ -185,7 +181,7 @@ function configureLive(
   }));
 }
 
-/** What goes to another node at once has a bound, which a pod cannot exceed: the node declares that. */
+/** Caps the declared pod size limit, because a pod must fit in one frame. */
 function liveManifest(manifest: NodeConfig['manifest']): NodeConfig['manifest'] {
   const { podStorage } = manifest;
   if (podStorage === null) return manifest;

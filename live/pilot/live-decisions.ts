@@ -1,10 +1,10 @@
-/** What the nodes of a live federation know of decisions, put together. */
+/** Merges the decision reports of all nodes in a live federation. */
 import type { Decisions, ProposalStory } from '../../sim/record/decisions.ts';
 import type { Frame, FrameHeader, NodeState } from '../../sim/record/frame.ts';
 
 export class LiveDecisions {
   private readonly byCluster = new Map<string, Decisions>();
-  /** Entries that each node has; null: it has no charter, or has not said. */
+  /** Each node's decision log height, or null if it has no charter or has not reported. */
   private readonly heights: (number | null)[];
   private readonly nodes: FrameHeader['nodes'];
 
@@ -25,7 +25,7 @@ export class LiveDecisions {
     this.heights[node] = height;
   }
 
-  /** Of each proposal that stays which says most of it, and of two that say as much the first: who has started again knows no times. */
+  /** Keeps the most complete report of each proposal. On a tie the earlier wins, because a restarted node lacks the times. */
   take(node: number, { proposals, rules }: Decisions): void {
     const { cluster } = this.nodes[node]!;
     const known = this.byCluster.get(cluster) ?? { proposals: [], rules: [] };
@@ -36,7 +36,7 @@ export class LiveDecisions {
     }
     const [last, now] = [known.rules.at(-1), rules.at(-1)];
     const isNew = now !== undefined && textOf(now) !== (last === undefined ? '' : textOf(last));
-    // Who lags still goes by what was in force before.
+    // Ignore the rules of a lagging node, which are out of date.
     const isLate = this.heights.some(
       (height, i) => this.nodes[i]!.cluster === cluster && (height ?? 0) > (this.heights[node] ?? 0),
     );
@@ -46,7 +46,7 @@ export class LiveDecisions {
     });
   }
 
-  /** Nodes that run and lack entries; undefined: no cluster has a charter. */
+  /** Returns the running nodes that lack log entries, or undefined if no cluster has a charter. */
   findBehind(states: readonly NodeState[]): Frame['behind'] {
     const heights = new Map<string, number>();
     this.heights.forEach((height, i) => {

@@ -1,4 +1,4 @@
-/** Whether what everybody needs most goes before all else: questions that have ended since the federation began, day by day. */
+/** Daily counts of lifeline and other requests, which show whether lifeline requests get priority. */
 import { dayOf, startOfDay, type Billing } from '../../core/economy/billing/calendar.ts';
 import { LIFELINE } from '../../core/schema/priority.ts';
 import { SOON_US } from '../../sim/checks/lifelines.ts';
@@ -8,13 +8,13 @@ import type { Ended } from './process-messages.ts';
 const NONE = { lifelines: 0, begunSoon: 0, refused: 0, others: 0, othersRefused: 0 };
 type Counts = typeof NONE;
 
-/** So many days are told, the last ones: a day may be as short as a minute. */
+/** Number of recent days to report. A billing day can be as short as a minute. */
 const MOST_DAYS = 400;
 
 export class LiveLifelines {
   private readonly billing: Billing;
   private readonly startedWallUs: number;
-  /** By cluster, and by day. */
+  /** Counts by cluster and day. */
   private readonly clusters = new Map<string, Map<number, Counts>>();
 
   constructor(billing: Billing, startedWallUs: number) {
@@ -34,12 +34,12 @@ export class LiveLifelines {
     const isLifeline = priority === LIFELINE;
     counts[isLifeline ? 'lifelines' : 'others']++;
     if (outcome === 'OVERLOADED') counts[isLifeline ? 'refused' : 'othersRefused']++;
-    // By when the answer was there: the way back counts as waiting, so it is never said too early.
+    // The estimated start time includes the response's return trip, so it is never too early.
     if (isLifeline && computedUs !== null && endedWallUs - computedUs - askedWallUs <= SOON_US)
       counts.begunSoon++;
   }
 
-  /** All days up to now, also those on which nobody asked. */
+  /** Returns every day up to now, including days without requests. */
   tell(cluster: string, wallUs: number): DayOfLifelines[] {
     const { billing, startedWallUs } = this;
     const last = dayOf(billing, wallUs);

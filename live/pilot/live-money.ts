@@ -1,4 +1,4 @@
-/** What becomes of money in the clusters of a live federation, for its page: sums of what gateways answer its operators. */
+/** Collects each cluster's billing totals for the dashboard, by querying its gateways with an operator's key. */
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { billsOf } from '../../core/economy/billing/bill.ts';
@@ -16,9 +16,9 @@ import type { RunningNode } from './federation.ts';
 import { LiveLifelines } from './live-lifelines.ts';
 import { paidOut } from '../../sim/checks/money.ts';
 
-/** So long one answer is good for all who look. */
+/** How long a result is cached. */
 const FRESH_MS = 1_000;
-/** A month may be as short as a minute. */
+/** Number of recent months to report. A billing month can be as short as a minute. */
 const MOST_MONTHS = 400;
 
 type ToldOfOne = Required<Pick<Money, 'money' | 'tariffs'>>;
@@ -28,14 +28,14 @@ export class LiveMoney {
   private readonly folder: string;
   private readonly startedWallUs: number;
   private readonly nodes: () => readonly RunningNode[];
-  /** What each cluster answered last, if it has a tariff. */
+  /** The latest result of each cluster that has a tariff. */
   private readonly known = new Map<string, ToldOfOne>();
-  /** What its bridges answered last. */
+  /** The latest transfers that each cluster's bridges reported. */
   private readonly transfers = new Map<string, readonly Transfer[]>();
   private last: Promise<Money> | null = null;
   private againMs = 0;
 
-  /** @param folder of the federation, with the keys of operators */
+  /** @param folder the federation's folder, which holds the operators' keys */
   constructor(folder: string, billing: Billing, startedWallUs: number, nodes: () => readonly RunningNode[]) {
     this.lifelines = new LiveLifelines(billing, startedWallUs);
     this.folder = folder;
@@ -43,7 +43,7 @@ export class LiveMoney {
     this.nodes = nodes;
   }
 
-  /** One question at a time, however many look. */
+  /** Concurrent callers share one query. */
   read(): Promise<Money> {
     if (this.last === null || performance.now() >= this.againMs) {
       this.againMs = Infinity;
@@ -72,12 +72,12 @@ export class LiveMoney {
     };
   }
 
-  /** Null: nobody answers, or nobody pays there. */
+  /** Returns null if no gateway responds or the cluster has no tariff. */
   private async readOne(cluster: string, urls: readonly string[]): Promise<ToldOfOne | null> {
     const folder = join(this.folder, 'operators', cluster);
     const ids = new LiveIds([]);
     try {
-      // Who was an operator may be none by now.
+      // Try each key, because some operators may have been removed.
       for (const name of readdirSync(folder).sort()) {
         const identity = readIdentity(join(folder, name));
         const ledger = await readLedger(urls, identity, ids);
@@ -121,13 +121,13 @@ interface Sums {
   incomeMicros: number;
   fromOthersMicros: number;
   toOthersMicros: number;
-  /** Put aside for new machines. */
+  /** The amount added to the reserve for new machines. */
   putMicros: number;
   readonly spentMicros: Record<Purpose, number>;
   readonly leakedMicros: Record<Purpose, number>;
 }
 
-/** Months of which something is known, the last ones, and the one that runs. */
+/** Returns the totals of recent months with activity, and of the current month. */
 export function tellMonths(
   ids: LiveIds,
   ledger: Pick<ToldLedger, 'cluster' | 'billing' | 'wallUs' | 'tariffs' | 'bills'>,
@@ -146,7 +146,7 @@ export function tellMonths(
   sumsOf(wallUs);
   const bills = new Map<string, Transaction>();
   for (const subscriber of records.subscriptions.keys())
-    // Uses are not known here: it is what is charged for the month itself.
+    // Usage records are not available here, so these bills contain only the fixed monthly charge.
     for (const bill of billsOf(records, billing, subscriber, wallUs) ?? []) {
       const known = charge(ids, billing, bill, wallUs);
       sumsOf(known.wallUs).fixedMicros += bill.fixedMicros;

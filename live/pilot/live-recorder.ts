@@ -1,4 +1,4 @@
-/** Turns what the processes of a live federation tell into frames and stories. It only watches. */
+/** Turns the node processes' reports into dashboard frames and request traces. It never affects the nodes. */
 import type {
   Frame,
   FrameHeader,
@@ -14,9 +14,9 @@ import { LiveDecisions } from './live-decisions.ts';
 import type { EndedStory, FromNode, NodeReport, NotedStep } from './process-messages.ts';
 
 export const FRAME_PERIOD_MS = 1_000;
-/** What other processes noted of a request may come a little later than its end. */
+/** Notes from other processes can arrive this long after a request has ended. */
 const STORY_DELAY_MS = 500;
-/** Requests whose end was never told are forgotten, the oldest first. */
+/** Limit on traces of unfinished requests. The oldest are dropped. */
 const MAX_OPEN_STORIES = 10_000;
 
 export class LiveRecorder {
@@ -28,12 +28,12 @@ export class LiveRecorder {
   private readonly opens: number[];
   private readonly clusterOfId: ReadonlyMap<string, number>;
   private readonly placeOfId: ReadonlyMap<string, number>;
-  /** What each thinks ill of others, and has of pods; null: it does not run, or has not said. */
+  /** Each node's latest view, or null if it is not running or has not reported. */
   private readonly views: (NodeView | null)[];
   private readonly decisions: LiveDecisions;
   private isPriced = false;
   private readonly news = new MembershipChanges();
-  /** Nodes that went down and are not up again; and who has gone or come since the last frame. */
+  /** The nodes that are down, and the up and down transitions since the last frame. */
   private readonly downs = new Set<number>();
   private turns: Omit<MemberChange, 'timeUs'>[] = [];
   private readonly steps = new Map<string, NotedStep[]>();
@@ -42,7 +42,7 @@ export class LiveRecorder {
   private outcomes: Record<string, number> = {};
   private served = { local: 0, cluster: 0, federation: 0 };
 
-  /** `ids`: of the nodes, in the order of the header. */
+  /** @param ids node ids, in the order of `header.nodes` */
   constructor(header: FrameHeader, ids: readonly string[]) {
     this.source = new MemoryFrameSource(header);
     this.decisions = new LiveDecisions(header);
@@ -57,7 +57,7 @@ export class LiveRecorder {
     this.timer.unref();
   }
 
-  /** To be called with each message of the node at that place of the header. */
+  /** Handles a message from the node with this index in the header. */
   onMessage(node: number, message: FromNode): void {
     switch (message.type) {
       case 'report':
@@ -124,7 +124,7 @@ export class LiveRecorder {
   private takeEnd(node: number, story: EndedStory): void {
     this.outcomes[story.outcome] = (this.outcomes[story.outcome] ?? 0) + 1;
     if (story.servedBy !== null) this.served[story.servedBy]++;
-    // It waits no more, whatever the last report said.
+    // The last report may still count this request as open.
     this.opens[node] = Math.max(0, this.opens[node]! - 1);
     setTimeout(() => this.finishStory(node, story), STORY_DELAY_MS).unref();
   }
@@ -155,7 +155,7 @@ export class LiveRecorder {
     const frame: Frame = {
       timeUs,
       regards: [...membership],
-      // At the moment of the frame, whose states show them.
+      // Transitions get the time of the frame that first shows them.
       changes: [...this.turns.map((turn) => ({ timeUs, ...turn })), ...this.news.take(membership, timeUs)],
       pods: this.views.flatMap((view, node) => {
         const pods = view?.pods ?? null;
@@ -184,7 +184,7 @@ export class LiveRecorder {
     this.source.pushFrame(frame);
   }
 
-  /** What most of those who run in its cluster, itself apart, think of each node. */
+  /** Returns the majority view of each node among the other running members of its cluster. */
   private findMembershipViews(): Map<number, MembershipView> {
     const { nodes } = this.source.header;
     const votes = nodes.map(() => ({ suspect: 0, dead: 0, left: 0 }));

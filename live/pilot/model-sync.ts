@@ -1,4 +1,4 @@
-/** The interface of §7.2 over a running node of this process. */
+/** Returns the model synchronisation API of a node in this process. */
 import { NodeModels } from '../../sim/conform/model-sync.ts';
 import type { LiveConsole } from './cluster-discovery.ts';
 

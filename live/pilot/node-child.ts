@@ -1,4 +1,4 @@
-/** The process of one node, as whoever started it sees it. */
+/** The launcher's handle on one node process. */
 import { fork, type ChildProcess } from 'node:child_process';
 import { closeSync, openSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -6,14 +6,14 @@ import { fileURLToPath } from 'node:url';
 import { findProgram } from '../base/fresh-build.ts';
 import type { FromNode, ToNode } from './process-messages.ts';
 
-/** From starting a process to its being ready; generous, for many may start at once on a small machine. */
+/** Startup timeout. It is generous because many nodes may start at once on a small machine. */
 const START_MS = 90_000;
-/** A process that has been told to stop and has not is ended. */
+/** A process that has not stopped within this time is killed. */
 const STOP_MS = 4_000;
 
 export class NodeChild {
   readonly pid: number;
-  /** Resolves when the process is gone, to whether it ended in order. */
+  /** Resolves when the process exits, to true if it exited cleanly. */
   readonly exited: Promise<boolean>;
   private readonly name: string;
   private readonly folder: string;
@@ -59,12 +59,12 @@ export class NodeChild {
     return this.hasBeenReady;
   }
 
-  /** Why it failed, in its own words, or null. */
+  /** The failure that the node reported, or null. */
   get reason(): string | null {
     return this.failure;
   }
 
-  /** Resolves to the message of that type; rejects with what went wrong if the process ends before, or takes too long. */
+  /** Resolves to the next message of this type. Rejects if the process exits first or the timeout expires. */
   waitFor<T extends FromNode['type']>(type: T): Promise<Extract<FromNode, { type: T }>> {
     return new Promise((resolve, reject) => {
       const timer = setTimeout(
@@ -91,10 +91,10 @@ export class NodeChild {
     if (this.child.connected) this.child.send(message, () => undefined);
   }
 
-  /** Asks the process to end, and ends it if it does not. */
+  /** Asks the process to stop, and kills it after a timeout. */
   async stop(): Promise<void> {
     if (this.isGone) return;
-    // Before it listens there is nothing to put in order.
+    // Before the node listens, it has nothing to shut down cleanly.
     if (!this.hasListened) return this.kill();
     this.send({ type: 'stop' });
     const timer = setTimeout(() => this.child.kill('SIGKILL'), STOP_MS);
@@ -102,7 +102,6 @@ export class NodeChild {
     clearTimeout(timer);
   }
 
-  /** Takes the power away. */
   async kill(): Promise<void> {
     this.child.kill('SIGKILL');
     await this.exited;

@@ -1,6 +1,6 @@
 /**
- * One node as a process of its own, started by a federation with the folder of the node as its argument. It stops in
- * order on SIGTERM, when told to, and when whoever started it is gone: nobody is orphaned.
+ * Entry point of a node's process. The launcher passes the node's folder as the argument. The node stops cleanly on
+ * SIGTERM, on request, or when the launcher exits.
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -37,9 +37,9 @@ const REPORT_MS = 1_000;
 /** Messages about requests wait this long, so that the launcher wakes up once for many of them. */
 const BATCH_MS = 50;
 const DAY_MS = 24 * 3_600_000;
-/** So long before its admission runs out a node warns of that each day. */
+/** A node warns daily when its admission expires within this many days. */
 const WARN_DAYS = 60;
-/** sysexits: software that broke its own promise, and a start that failed. */
+/** Exit codes from sysexits: EX_SOFTWARE and EX_CONFIG. */
 const EXIT_FAILED = 70;
 const EXIT_NOT_STARTED = 78;
 
@@ -53,16 +53,16 @@ let user: GatewayUser | null = null;
 let decided: DecisionReports | null = null;
 let isStopping = false;
 const batch: FromNode[] = [];
-/** What was reported as sent and as dropped, by id of the other node. */
+/** The sent and dropped counts at the last report, by peer id. */
 const lastSent = new Map<string, [number, number]>();
 
 process.on('disconnect', () => void stop('whoever started the node is gone', 0));
 process.on('SIGTERM', () => void stop('SIGTERM', 0));
-// Ctrl-C reaches every process of the terminal; when to stop is said by the one that was started there.
+// Ctrl-C reaches the whole process group, but the launcher decides when to stop.
 process.on('SIGINT', () => undefined);
-// So does the end of the terminal, which is no end of the node.
+// Closing the terminal must not kill the node either.
 process.on('SIGHUP', () => undefined);
-// A file that is as large as files may be is an error of whoever writes to it.
+// Exceeding the file size limit should fail the write, not kill the process.
 process.on('SIGXFSZ' as NodeJS.Signals, () => undefined);
 process.on('message', (message: ToNode) => {
   if (message.type === 'stop') void stop('told to', 0);
@@ -111,7 +111,6 @@ async function open(path: string): Promise<void> {
   setInterval(warnOfExpiry, DAY_MS).unref();
 }
 
-/** Whoever runs the node hears in time that nobody has renewed its admission. */
 function warnOfExpiry(): void {
   const certificate = live === null ? null : certificateOf(live.driver.node);
   if (certificate === null) return;
@@ -218,7 +217,7 @@ function fail(error: Error): void {
 async function stop(reason: string, exitCode: number): Promise<void> {
   if (isStopping) return;
   isStopping = true;
-  // Whatever hangs, the process ends.
+  // Exit even if the shutdown hangs.
   setTimeout(() => process.exit(exitCode), 3_000).unref();
   log.info({ reason, steps: live?.driver.steps ?? 0 }, 'stopping');
   try {

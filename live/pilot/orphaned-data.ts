@@ -1,11 +1,11 @@
-/** What an edit of the scenario does to what lies in the folder of a federation from an earlier start. */
+/** Warns when an edited scenario would orphan data that an earlier run left in the federation's folder. */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
 import { CONFIG_FILE } from '../node/config.ts';
 import { foldersOf } from './layout.ts';
 
-/** What a node was configured with when it ran last. */
+/** The relevant parts of a node's previous configuration. */
 interface Last {
   readonly manifest: { readonly types: readonly string[]; readonly region: string };
   readonly genesis: {
@@ -16,12 +16,12 @@ interface Last {
   };
 }
 
-/** Warnings, a line each. To be asked before the nodes are laid out anew. */
+/** Returns one warning per line. Call it before `layOut` overwrites the configurations. */
 export function findLeftBehind(scenario: ResolvedScenario, folder: string): string[] {
   return [...findRefounded(scenario, folder), ...findStrandedPods(scenario, folder)];
 }
 
-/** What operators sign names the genesis record, so with another it counts no more. */
+/** Finds clusters whose genesis record changed, which invalidates everything that their operators signed. */
 function findRefounded(scenario: ResolvedScenario, folder: string): string[] {
   const before = foldersOf(scenario, folder).flatMap((own) => readLast(own)?.genesis ?? []);
   return scenario.clusters.flatMap(({ name, region, operators: { count = 1, threshold = 1 } = {} }) => {
@@ -35,7 +35,7 @@ function findRefounded(scenario: ResolvedScenario, folder: string): string[] {
   });
 }
 
-/** Pod hosts with contents that are no longer started, or that are moved. */
+/** Finds pod hosts with data that were removed from the scenario or moved to another region. */
 function findStrandedPods(scenario: ResolvedScenario, folder: string): string[] {
   const folders = foldersOf(scenario, folder);
   return listOf(join(folder, 'nodes')).flatMap((name) => {
@@ -59,7 +59,7 @@ function listOf(folder: string): string[] {
   return existsSync(folder) ? readdirSync(folder).sort() : [];
 }
 
-/** Null: it has not run, or nothing can be read of that. */
+/** Returns null if the node has never run or its configuration is unreadable. */
 function readLast(folder: string): Last | null {
   try {
     return JSON.parse(readFileSync(join(folder, CONFIG_FILE), 'utf8')).node ?? null;

@@ -1,4 +1,4 @@
-/** Where nodes listen: clients and firewalls know them by it, so it stays from start to start. */
+/** Port assignment. Ports stay the same across restarts, because clients and firewalls depend on them. */
 import { readFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
@@ -6,7 +6,7 @@ import { CONFIG_FILE, type LiveConfig } from '../node/config.ts';
 
 export const HOST = '127.0.0.1';
 
-/** Where each node is to listen; 0: on any port that is free. */
+/** Returns each node's port. 0 selects any free port. */
 export async function findPorts(folders: readonly string[], basePort?: number): Promise<number[]> {
   if (basePort !== undefined) return folders.map((_, i) => basePort + i);
   const known = folders.map(readPort);
@@ -15,7 +15,7 @@ export async function findPorts(folders: readonly string[], basePort?: number): 
   );
 }
 
-/** Where the node of a folder listened last; 0 if there is none yet, or its configuration is to be written anew. */
+/** Returns the port that a node last used, or 0 if its configuration is missing or invalid. */
 function readPort(folder: string): number {
   try {
     const { port } = JSON.parse(readFileSync(join(folder, CONFIG_FILE), 'utf8')) as LiveConfig;

@@ -3,19 +3,19 @@ import type { Decisions } from '../../sim/record/decisions.ts';
 import type { NodeState, StoryStep } from '../../sim/record/frame.ts';
 import type { NodeView } from '../node/node-view.ts';
 
-/** What a node's process tells whoever started it. */
+/** Messages from a node's process to the launcher. */
 export type FromNode =
   | { readonly type: 'listening'; readonly port: number }
   | { readonly type: 'ready' }
-  /** It does not start, or cannot go on. */
+  /** The node failed to start, or stopped on an error. */
   | { readonly type: 'failed'; readonly message: string }
   | NodeReport
-  /** All that it knows of the decisions of its cluster, whenever there is more. */
+  /** The node's full view of its cluster's decisions, sent whenever it changes. */
   | { readonly type: 'decisions'; readonly decisions: Decisions }
   | { readonly type: 'note'; readonly request: string; readonly step: NotedStep }
   | Ended;
 
-/** Once a second. */
+/** A status report, sent once a second. */
 export interface NodeReport {
   readonly type: 'report';
   readonly state: NodeState;
@@ -23,25 +23,25 @@ export interface NodeReport {
   readonly open: number;
   readonly isDiskFull: boolean;
   readonly view: NodeView;
-  /** Decisions of its cluster that it has; null: it knows of no charter. */
+  /** The height of the decision log, or null if there is no charter. */
   readonly decisions: number | null;
-  /** Whether people pay for what they use, or are about to. */
+  /** True if the cluster has a current or future tariff. */
   readonly isPriced: boolean;
-  /** By id of the other node, since the report before: sent, and not sent of them. */
+  /** Envelopes sent to each peer since the last report, and how many of them were dropped. */
   readonly traffic: readonly (readonly [id: string, sent: number, dropped: number])[];
 }
 
-/** What was asked has ended. */
+/** A request has ended. */
 export interface Ended {
   readonly type: 'ended';
   readonly story: EndedStory;
-  /** How well it was protected, see PRIORITIES; null: nobody pays there. */
+  /** The request's priority class (see PRIORITIES), or null if the cluster does not bill. */
   readonly priority: Priority | null;
-  /** Time on the accelerator; null: nobody answered. */
+  /** Time on the accelerator, or null if the request was not served. */
   readonly computedUs: number | null;
 }
 
-/** A step of a story, in wall time. */
+/** A step of a request trace, with its wall time. */
 export interface NotedStep extends Omit<StoryStep, 'timeUs'> {
   readonly wallUs: number;
 }
@@ -57,12 +57,12 @@ export interface EndedStory {
   readonly detail: string;
 }
 
-/** What it is told. It also stops when it is told nothing any more: when whoever started it is gone. */
+/** Messages from the launcher to a node. The node also stops when the launcher disconnects. */
 export type ToNode =
   | {
       readonly type: 'start';
       readonly addresses: Readonly<Record<string, string>>;
-      /** When the federation began. */
+      /** The federation's start time. */
       readonly startedWallUs: number;
     }
   | { readonly type: 'stop' };

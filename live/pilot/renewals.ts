@@ -1,6 +1,6 @@
 /**
- * Admissions run out. While nodes run, whoever has started them brings each a later one in time, signed with the keys of its operators
- * that lie in the folder of the federation. What operators have signed by hand they renew by hand.
+ * Renews the running nodes' admission certificates before they expire, using the operator keys in the federation's
+ * folder. Certificates that operators signed by hand must be renewed by hand.
  */
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
@@ -15,7 +15,7 @@ import { readNodeConfig, type LiveConfig } from '../node/config.ts';
 import { LiveIds, readIdentity, signHash, type Identity } from '../base/identity.ts';
 import { ADMITTED_MS } from './layout.ts';
 
-/** Between two looks at the dates. */
+/** Interval between expiry checks. */
 const LOOK_MS = 24 * 3_600_000;
 
 export interface Renewable {
@@ -23,7 +23,7 @@ export interface Renewable {
   readonly id: string;
   readonly cluster: string;
   readonly url: string;
-  /** Whether it is a member of its cluster now: who has left is not brought back. */
+  /** Only current members are renewed, so that a node that has left does not rejoin. */
   readonly isMember: boolean;
 }
 
@@ -31,7 +31,7 @@ export class Renewals {
   private readonly folder: string;
   private readonly log: Logger;
   private readonly timer: NodeJS.Timeout;
-  /** Until when each node is admitted, by id. */
+  /** Expiry times by node id. */
   private readonly untilMs = new Map<string, number>();
 
   constructor(folder: string, log: Logger, nodes: () => readonly Renewable[]) {
@@ -41,7 +41,7 @@ export class Renewals {
     this.timer.unref();
   }
 
-  /** Renews what runs out within so long. One that cannot be renewed now is tried again at the next look. */
+  /** Renews the certificates that expire within `withinMs`. Failures are retried at the next check. */
   async renew(nodes: readonly Renewable[], withinMs = ADMITTED_MS / 2): Promise<void> {
     for (const node of nodes) {
       if (!node.isMember || this.leftMs(node) > withinMs) continue;
@@ -76,7 +76,7 @@ export class Renewals {
     try {
       const { ids } = caller;
       const told = await readFrom(url, '/v1/decisions');
-      // Operators may have decided on others since.
+      // Decisions may have changed the operators since the genesis.
       const genesis = new DecisionLog(told, ids, url).authority;
       const keyOf = (operator: Peer): Identity | undefined =>
         keys.find((key) => key.id === ids.idOf(operator));

@@ -1,7 +1,7 @@
-/** What is wrong with an archive, a tree or a file of one, and where: the human's mistake or a stranger's, never ours. */
+/** Invalid input in an archive, a tree or one of their files. It never indicates an internal error. */
 export class ArchiveFault extends Error {
   override readonly name = 'ArchiveFault';
-  /** The file in the archive, the path of the resource or the field of the manifest. */
+  /** The location: a file in the archive, a resource path or a manifest field. */
   readonly where: string;
 
   constructor(where: string, message: string) {

@@ -1,8 +1,9 @@
 /**
- * A pod in one file that its owner can carry away (R6.2-3): the tree of its resources in a form of the owner's choice, what the owner
- * has said of it, and a list of all that with checksums, signed with the owner's key.
+ * The portable pod archive (R6.2-3): a ZIP with the pod's resources, the owner's documents, and a signed manifest of
+ * checksums. Equal input gives equal bytes, and the reader rejects any modification.
  *
- * Equal input is equal bytes. Reading believes nothing: of two archives that differ in one bit at least one is refused.
+ * tree.ts models the resources, rdf-formats.ts serialises them, and packing.ts writes the ZIP. pod-migration.ts moves
+ * archives between federations, and the solid-*.ts files move them to and from Solid servers.
  */
 import { z } from 'zod';
 import { podIdOf } from '../../core/schema/pod-documents.ts';
@@ -17,20 +18,19 @@ import { POD_ROOT } from './resource-path.ts';
 import { readTreeFiles, writeTreeFiles, type Listed } from './tree-files.ts';
 import { createTree, hashOfTree, type ResourceTree } from './tree.ts';
 
-/** What a pod holds: a tree, bytes of its owner's own, or nothing any more. */
+/** A pod's contents: a resource tree, opaque bytes, or nothing if it was deleted. */
 export type PodContents =
   | { readonly kind: 'tree'; readonly tree: ResourceTree }
   | { readonly kind: 'bytes'; readonly bytes: Uint8Array }
   | { readonly kind: 'none' };
 
 export interface PodArchive {
-  /** Of the owner's key. */
   readonly ownerId: string;
-  /** Which of the owner's pods. */
+  /** The pod's number among the owner's pods. */
   readonly number: number;
-  /** When it was made by its owner's clock: UTC, as `2026-01-31T12:00:00.000Z`. */
+  /** Creation time by the owner's clock, in UTC: `2026-01-31T12:00:00.000Z`. */
   readonly madeAt: string;
-  /** Of its graphs. */
+  /** The RDF format of the graphs. */
   readonly form: FormName;
   readonly contents: PodContents;
   readonly documents: OwnerDocuments;
@@ -39,26 +39,26 @@ export interface PodArchive {
 export const MANIFEST = 'manifest.json';
 export const SIGNATURE = 'manifest.sig';
 const FORMAT = 'watershed pod archive';
-/** What is signed begins with it, so that no signature on another document can stand for one on an archive. */
+/** Domain separation: a signature on another document is never valid for an archive. */
 const SIGNED_DOMAIN = `${FORMAT}\0`;
-/** Where bytes that are no tree lie in one. */
+/** The resource path under which opaque bytes are archived. */
 const OWN_BYTES = 'content';
 const OWN_TYPE = 'application/octet-stream';
 
 const hash = z.string().regex(/^[0-9a-f]{64}$/, 'a hash of 64 hexadecimal digits is expected');
 const manifestSchema = z.strictObject({
   format: z.literal(FORMAT),
-  /** In version 1 files have names as in a URL; that is still written where people's names are the same. */
+  /** Version 1 has percent-encoded file names. It is still written if no name needs encoding. */
   version: z.union([z.literal(1), z.literal(2)], { error: '1 or 2 is expected: a later program wrote this' }),
   owner: hash,
   number: z.int().nonnegative(),
   pod: z.string(),
   madeAt: z.iso.datetime({ precision: 3 }),
   form: z.enum(FORM_NAMES),
-  /** What IRIs of the pod begin with. */
+  /** The prefix of the pod's IRIs. */
   root: z.literal(POD_ROOT),
   contents: z.enum(['tree', 'bytes', 'none']),
-  /** The same in every form. */
+  /** Independent of the RDF format. */
   treeHash: hash,
   documents: z.unknown(),
   containers: z.array(z.string()),
@@ -67,7 +67,7 @@ const manifestSchema = z.strictObject({
 type Manifest = z.infer<typeof manifestSchema>;
 const NAMING: Readonly<Record<Manifest['version'], Naming>> = { 1: 'encoded', 2: 'given' };
 
-/** @throws ArchiveFault when the pod is more than an archive may hold, or the form cannot say it */
+/** @throws ArchiveFault if the pod exceeds the archive limits, or the format cannot represent it */
 export async function writeArchive(archive: PodArchive, owner: Identity, ids: LiveIds): Promise<Uint8Array> {
   const { ownerId, number, madeAt, form, contents, documents } = archive;
   if (owner.id !== ownerId) throw new ArchiveFault(SIGNATURE, 'only its owner signs the archive of a pod');
@@ -92,21 +92,21 @@ export async function writeArchive(archive: PodArchive, owner: Identity, ids: Li
   return packSigned(bytesOfJson(manifest), signHash(owner, signedHash(bytesOfJson(manifest))), files);
 }
 
-/** Puts an archive together whose manifest was signed before. */
+/** Assembles an archive from an already signed manifest. */
 export function packSigned(manifest: Uint8Array, signature: string, files: Files): Uint8Array {
   return packFiles(new Map([[MANIFEST, manifest], [SIGNATURE, Buffer.from(`${signature}\n`)], ...files]));
 }
 
-/** The files of a tree as they are in the archive that a manifest is of. Throws ArchiveFault. */
+/** Serialises a tree with the format and file naming of an existing manifest. Throws ArchiveFault. */
 export async function filesAsIn(manifest: Uint8Array, tree: ResourceTree): Promise<Files> {
   const { form, version, containers } = readJson(manifest, MANIFEST, manifestSchema);
-  // No file shows an empty container.
+  // An empty container has no file, so the file list would not reveal it.
   const added = tree.containers.find((one) => !containers.includes(one));
   if (added !== undefined) throw new ArchiveFault(added, 'is there, and is not listed');
   return (await writeTreeFiles(tree, FORMS[form], NAMING[version])).files;
 }
 
-/** Checks all of it. Throws ArchiveFault, which says where and what is wrong. */
+/** Reads and fully verifies an archive. Throws ArchiveFault. */
 export async function readArchive(bytes: Uint8Array, ids: LiveIds): Promise<PodArchive> {
   const files = unpackFiles(bytes);
   const names = [...files.keys()];
@@ -147,7 +147,7 @@ async function readTree(
   return tree;
 }
 
-/** The signature, in the one way in which its bytes can be written. */
+/** Verifies the signature, which must be canonically encoded. */
 function checkSignature(signed: Uint8Array, file: Uint8Array, owner: number, ids: LiveIds): void {
   const text = Buffer.from(file).toString('latin1');
   const [, signature, publicKey] = /^([^.]+)\.([^.\n]+)\n$/.exec(text) ?? [];

@@ -1,13 +1,13 @@
-/** What the files of a tree are called in an archive, and which of these names other systems cannot tell apart or have at all. */
+/** Names a tree's files in an archive, and finds names that collide or are invalid on other systems. */
 import type { Form } from './rdf-formats.ts';
 import type { Resource } from './tree.ts';
 
-/** `given`: as people call them. `encoded`: as in a URL, which is how a pod's own content has them, and archives of version 1. */
+/** `given`: decoded names. `encoded`: percent-encoded names, as in a pod's stored content and version 1 archives. */
 export type Naming = 'given' | 'encoded';
 
 const TREE = 'tree/';
 
-/** As file systems under Solid servers name them: `card$.ttl` is the resource `card`, in Turtle. */
+/** Follows the file naming of Solid servers: `card$.ttl` is the resource `card`, in Turtle. */
 export function fileOf({ kind, path }: Resource, { ending }: Form, naming: Naming): string {
   const name = naming === 'given' ? decodeURIComponent(path) : path;
   return TREE + name + (kind === 'graph' && !path.endsWith(ending) ? `$${ending}` : '');
@@ -17,10 +17,10 @@ export function isInTree(file: string): boolean {
   return file.startsWith(TREE);
 }
 
-/** Of a folder or a file: https://learn.microsoft.com/windows/win32/fileio/naming-a-file */
+/** See https://learn.microsoft.com/windows/win32/fileio/naming-a-file */
 const NOT_ON_WINDOWS = /[<>:"|?*]|[. ]$|^(con|prn|aux|nul|(com|lpt)[1-9¹²³])(\.|$)/i;
 
-/** Names that would be lost where people unpack them on another system, a line each. */
+/** Returns a warning for each name that could be lost when unpacked on Windows or macOS. */
 export function findLostNames(resources: readonly Resource[], form: Form): string[] {
   const names = resources.map((resource) => fileOf(resource, form, 'given').slice(TREE.length));
   const alike = new Map<string, string[]>();

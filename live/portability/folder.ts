@@ -1,4 +1,4 @@
-/** A folder of files as the tree of a pod: how people make one who have no program for it. */
+/** Reads a folder of ordinary files as a pod's resource tree. */
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { ArchiveFault } from './archive-error.ts';
@@ -7,7 +7,7 @@ import { MAX_RESOURCE_BYTES, MAX_RESOURCES } from './limits.ts';
 import { iriOfPath } from './resource-path.ts';
 import { createTree, type Resource, type ResourceTree } from './tree.ts';
 
-/** By the ending of a file's name: https://www.iana.org/assignments/media-types */
+/** Media types by file extension: https://www.iana.org/assignments/media-types */
 const MEDIA_TYPES: Readonly<Record<string, string>> = {
   css: 'text/css',
   csv: 'text/csv',
@@ -20,7 +20,7 @@ const MEDIA_TYPES: Readonly<Record<string, string>> = {
   md: 'text/markdown',
   mp3: 'audio/mpeg',
   mp4: 'video/mp4',
-  // RDF that is not read here: refused by its type, since as bytes its triples would be lost.
+  // Unsupported RDF types are listed so that they are rejected. Stored as bytes, they would lose their triples.
   n3: 'text/n3',
   nt: 'application/n-triples',
   owl: 'application/rdf+xml',
@@ -33,12 +33,12 @@ const MEDIA_TYPES: Readonly<Record<string, string>> = {
   webp: 'image/webp',
 };
 const ANY_BYTES = 'application/octet-stream';
-/** What desktops put beside people's files, in small letters. */
+/** Metadata files of desktop systems, in lower case. */
 const OF_DESKTOPS = ['.ds_store', 'thumbs.db', 'desktop.ini'];
 
 /**
- * Reads a folder: files whose names end as those of the three forms do are graphs, IRIs relative to them, `card$.ttl` being the resource `card`.
- * `output` is where the tree will be written, and is no part of it. Throws ArchiveFault, naming the file.
+ * Turtle, JSON-LD and N-Quads files become graphs, with IRIs relative to the file. `card$.ttl` becomes the resource
+ * `card`. The `output` file is skipped. Throws ArchiveFault.
  */
 export async function readFolder(folder: string, output?: string): Promise<ResourceTree> {
   const resources: Resource[] = [];
@@ -65,7 +65,7 @@ export async function readFolder(folder: string, output?: string): Promise<Resou
   return createTree(resources, containers);
 }
 
-/** Macs and others write the same accents in different ways, and a name is one name. */
+/** Normalises to NFC, because macOS encodes accents differently from other systems. */
 function segmentOf(name: string): string {
   return encodeURIComponent(name.normalize('NFC'));
 }

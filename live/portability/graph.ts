@@ -1,15 +1,15 @@
 /**
- * The triples of one resource, in the one text that equal graphs share: canonical N-Quads by RDFC-1.0 (https://www.w3.org/TR/rdf-canon/),
- * in which names of blank nodes and order do not matter.
+ * Canonicalises a resource's triples as N-Quads by RDFC-1.0 (https://www.w3.org/TR/rdf-canon/), so that equal graphs
+ * have equal text whatever their order and blank node labels.
  */
 import type { BaseQuad, Literal, Term } from '@rdfjs/types';
 import { canonize } from 'rdf-canonize';
 import { ArchiveFault } from './archive-error.ts';
 import { MAX_CLOSER_LOOKS, MAX_IRI, MAX_RESOURCE_BYTES, MAX_TRIPLES_OF_RESOURCE } from './limits.ts';
 
-/** Absolute, and of characters that an IRI may have (RFC 3987) and the three forms can write without an escape. */
+/** An absolute IRI (RFC 3987) that all three formats can write without escapes. */
 const IRI = /^[A-Za-z][A-Za-z0-9+.-]*:[^\u0000-\u0020<>"{}|\\^`\u007f-\u009f]*$/;
-/** A surrogate without its other half: no bytes of UTF-8 stand for it. */
+/** A lone surrogate, which UTF-8 cannot encode. */
 export const HALF_CHARACTER = /\p{Surrogate}/u;
 const LANGUAGE = /^[a-z]{1,8}(-[a-z0-9]{1,8})*$/;
 
@@ -33,19 +33,19 @@ interface PlainQuad {
 
 const DEFAULT_GRAPH: PlainTerm = { termType: 'DefaultGraph', value: '' };
 
-/** Takes the triples of one resource as a parser finds them, and refuses what a graph of a pod cannot have. */
+/** Collects and validates one resource's triples from a parser. */
 export class GraphReader {
   private readonly where: string;
   private readonly iri: string;
-  /** By what they say: a graph is a set, and who says a thing twice would otherwise hash it twice. */
+  /** Keyed by content to remove duplicates, which would otherwise be hashed twice. */
   private readonly quads = new Map<string, PlainQuad>();
-  /** rdf-canonize 5 leaves names alone that begin as its own do, so none comes to it that a file has given. */
+  /** Blank nodes are relabelled, because rdf-canonize 5 skips labels that start with its own prefix. */
   private readonly blankNodes = new Map<string, string>();
   private characters = 0;
 
   /**
-   * @param where what to say where a fault is
-   * @param iri of the resource: the one graph that its quads may name
+   * @param where the location for error messages
+   * @param iri the resource's IRI, the only graph name that its quads may use
    */
   constructor(where: string, iri: string) {
     this.where = where;
@@ -67,12 +67,12 @@ export class GraphReader {
       graph: DEFAULT_GRAPH,
     };
     this.quads.set(JSON.stringify([plain.subject, plain.predicate.value, plain.object]), plain);
-    // Canonical text can be no shorter; so short names of long IRIs come to an end here.
+    // The canonical text is at least this long. This check stops prefix expansion from exhausting memory.
     if (this.characters > MAX_RESOURCE_BYTES)
       throw this.fault(`written out it has more than ${MAX_RESOURCE_BYTES} bytes`);
   }
 
-  /** The canonical text: a sorted line a triple, `\n` after each. Throws ArchiveFault. */
+  /** Returns the canonical text: one line per triple, sorted, each ending in `\n`. Throws ArchiveFault. */
   async canonical(): Promise<string> {
     let text: string;
     try {
@@ -103,7 +103,7 @@ export class GraphReader {
   private literalOf({ value, language, direction, datatype }: Literal): PlainTerm {
     if (HALF_CHARACTER.test(value)) throw this.fault('a literal has half a character (a lone surrogate)');
     if (direction) throw this.fault('the direction of a text (RDF 1.2) is not carried');
-    // Languages are compared without regard to case (RDF 1.1 Concepts, 3.3).
+    // Language tags are case-insensitive (RDF 1.1 Concepts, 3.3).
     const lower = language.toLowerCase();
     if (language !== '' && !LANGUAGE.test(lower)) throw this.fault(`“${language}” is no language tag`);
     if (language === '' && LANGUAGE_TYPES.includes(datatype.value))

@@ -1,4 +1,4 @@
-/** JSON-LD (https://www.w3.org/TR/json-ld11/), expanded: without a context, so that nothing need be loaded to read it. */
+/** JSON-LD (https://www.w3.org/TR/json-ld11/). It is written in expanded form, so readers need no context. */
 import type { Quad, Term } from '@rdfjs/types';
 import { JsonLdParser } from 'jsonld-streaming-parser';
 import { ArchiveFault } from './archive-error.ts';
@@ -9,19 +9,19 @@ import { quadsOf } from './n-quads.ts';
 const RDF_TYPE = 'http://www.w3.org/1999/02/22-rdf-syntax-ns#type';
 const XSD_STRING = 'http://www.w3.org/2001/XMLSchema#string';
 
-/** A context elsewhere could change from one reading to the next, and tells its host who reads. */
+/** Remote contexts are never loaded: they can change, and fetching one reveals the reader to its host. */
 const NOTHING_IS_LOADED = {
   load(url: string): never {
     throw new Error(`the context ${url} would have to be loaded: write it out in the file`);
   },
 };
 
-/** An object of JSON-LD that stands for one subject. */
+/** A JSON-LD node object, which describes one subject. */
 type NodeObject = Record<string, unknown[] | string>;
 
 /**
- * Each subject once, each value with all that it is: no number or list of JSON stands for triples, and JSON inside a literal stays text,
- * because how it is written would be lost otherwise.
+ * Writes one object per subject with fully typed values. Native numbers, lists and JSON literals are avoided, because
+ * they would lose the exact lexical form.
  */
 export function writeJsonLd(canonical: string): string {
   const nodes = new Map<string, NodeObject>();
@@ -47,14 +47,14 @@ function nameOf({ termType, value }: Term): string {
   return termType === 'BlankNode' ? `_:${value}` : value;
 }
 
-/** The canonical text of what a file says of a resource, IRIs relative to it. Throws ArchiveFault. */
+/** Parses a file to canonical N-Quads, resolving relative IRIs against `iri`. Throws ArchiveFault. */
 export async function readJsonLd(text: string, iri: string, where: string): Promise<string> {
   checkJson(text, where);
   const graph = new GraphReader(where, iri);
   const parser = new JsonLdParser({
     baseIRI: iri,
     documentLoader: NOTHING_IS_LOADED,
-    // Otherwise what is not understood would be dropped without a word.
+    // Otherwise the parser silently drops what it does not understand.
     strictValues: true,
     rdfstar: false,
   });
@@ -75,7 +75,7 @@ export async function readJsonLd(text: string, iri: string, where: string): Prom
 
 const NUMBER = /-?[\d.eE+-]+/y;
 
-/** Integers beyond 2^53 become others, or texts, when JSON is read. */
+/** Rejects integers beyond 2^53, which JSON parsing would alter. */
 function checkNumber(number: string, text: string, at: number, where: string): void {
   if (!/^-?\d{16,}(\.0*)?$/.test(number) || Number.isSafeInteger(Number(number))) return;
   const line = text.slice(0, at).split('\n').length;
@@ -83,7 +83,7 @@ function checkNumber(number: string, text: string, at: number, where: string): v
   throw new ArchiveFault(where, `line ${line} has ${number}, which JSON rounds: write ${exact}`);
 }
 
-/** JSON that nests without end would be followed into by recursion, and half a character would be replaced without a word. */
+/** Rejects deep nesting, which would overflow the stack, and lone surrogates, which would be silently replaced. */
 function checkJson(text: string, where: string): void {
   let depth = 0;
   let isText = false;

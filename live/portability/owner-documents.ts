@@ -1,4 +1,4 @@
-/** What an owner has said of a pod, and what a host has told of it: it goes with the archive, as it was signed. */
+/** The documents that travel with a pod's archive: the owner's signed statements and the hosts' receipts. */
 import type { Peer } from '../../core/kernel/peers.ts';
 import { list, optional, record, type Of } from '../../core/kernel/shape.ts';
 import { isLogSigned, revokedTo } from '../../core/consent/consent-log.ts';
@@ -22,17 +22,17 @@ import { fromJson, JsonFault, toJson } from '../base/json-shape.ts';
 import { ArchiveFault } from './archive-error.ts';
 import type { Consented } from './solid-access.ts';
 
-/** Of the last uses. */
+/** Only the most recent receipts are archived. */
 export const MAX_RECEIPTS = 65_536;
 
 const documentsShape = record({
-  /** Null: the pod is deleted. */
+  /** Null if the pod is deleted. */
   policy: optional(podPolicyShape),
-  /** That the pod is to be no more: whoever takes the archive in must not bring it back. */
+  /** Present if the pod is deleted, so that an import cannot resurrect it. */
   deletion: optional(podDeletionShape),
-  /** What was said of consent to uses by others, and taken back. It names the pod by its owner and number, so it holds wherever the pod is. */
+  /** Consents and withdrawals. They name the pod by owner and number, so they stay valid in any federation. */
   consent: consentLogShape,
-  /** Who has used it, by the word of its last hosts: none elsewhere can vouch for that, so it stays with the archive. */
+  /** Access receipts from the pod's last hosts. Other hosts cannot verify them, so they are not imported. */
   receipts: list(receiptShape, MAX_RECEIPTS),
 });
 export type OwnerDocuments = Readonly<Of<typeof documentsShape>>;
@@ -41,7 +41,7 @@ export function documentsToJson(documents: OwnerDocuments, ids: LiveIds): unknow
   return toJson(documentsShape, documents, (of) => ids.idOf(of));
 }
 
-/** Throws ArchiveFault, unless all of it is the owner's and of this pod. */
+/** Throws ArchiveFault unless all documents are validly signed and belong to this pod. */
 export function documentsFromJson(
   json: unknown,
   ids: LiveIds,
@@ -91,7 +91,7 @@ function findDocumentFault(
   return null;
 }
 
-/** Whom the owner lets read, and what of that others cannot be told of. */
+/** Returns the readers that the owner has authorised, with any restriction that a Solid server cannot enforce. */
 export function consentedIn(
   { consent }: OwnerDocuments,
   ids: LiveIds,
@@ -126,7 +126,7 @@ function ofConsentRequest(
   const isRevoked = revokedTo(log) >= decided.version;
   if (isRevoked || isWithdrawn(log, proposedHash(ids, terms), decided.wallUs)) return [];
   const untilWallUs = Math.min(terms.untilWallUs, decided.untilWallUs, decided.wallUs + MAX_CONSENT_US);
-  // A proposal holds in the regions that it names: without any it holds nowhere.
+  // A proposal is always restricted to the regions that it lists.
   const limit = terms.uses > 0 ? COUNTED : PLACED;
   return [{ id: ids.idOf(terms.proposer), untilWallUs, limit }];
 }

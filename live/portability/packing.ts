@@ -1,8 +1,7 @@
 /**
- * Files in one: a ZIP that any desktop opens, in which nothing is compressed, so that it unpacks to no more than it is.
- *
- * There is one way to write given files, and only that is read. Whatever else a ZIP could say (comments, dates, a second entry of one
- * name, bytes that no entry owns) is refused without looking for it: what was read is packed again, and must give the same bytes.
+ * Packs files as an uncompressed ZIP, which any desktop opens and which cannot be a zip bomb. The encoding is
+ * canonical: the reader repacks the files and requires the same bytes. That rejects comments, changed dates, duplicate
+ * entries and stray bytes without checking for each.
  */
 import { unzipSync, zipSync, type Zippable } from 'fflate';
 import { ArchiveFault } from './archive-error.ts';
@@ -10,13 +9,13 @@ import { MAX_ARCHIVE_BYTES, MAX_RESOURCES } from './limits.ts';
 
 export type Files = ReadonlyMap<string, Uint8Array>;
 
-/** Where faults of the whole are. */
+/** The error location for the archive as a whole. */
 export const WHOLE = 'archive';
-/** Besides the resources: what lists them, and its signature. */
+/** The resources, plus the manifest and its signature. */
 const MAX_FILES = MAX_RESOURCES + 2;
-/** Local time, as ZIP counts it; so these are the same bytes wherever they are written. */
+/** ZIP stores local time, so a local date gives the same bytes in every time zone. */
 const EPOCH = new Date(1980, 0, 1, 12);
-/** Without what no system has in the name of a file: whoever unpacks them is led nowhere else. */
+/** A relative path without backslashes or control characters, so that unpacking stays inside the target folder. */
 const FILE_NAME = /^[^/\\\u0000-\u001f\u007f]+(\/[^/\\\u0000-\u001f\u007f]+)*$/;
 
 export function packFiles(files: Files): Uint8Array {
@@ -27,7 +26,7 @@ export function packFiles(files: Files): Uint8Array {
   return packed;
 }
 
-/** In their order. Throws ArchiveFault. */
+/** Returns the files in archive order. Throws ArchiveFault. */
 export function unpackFiles(packed: Uint8Array): Files {
   if (packed.length > MAX_ARCHIVE_BYTES) throw tooLarge(packed.length);
   const names: string[] = [];

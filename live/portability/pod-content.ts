@@ -1,8 +1,6 @@
 /**
- * The bytes that a pod's content is: to the core one content with versions, to whoever reads it a tree of resources.
- *
- * Equal trees are equal bytes, so pods of equal trees have one hash in every federation. Bytes that are no tree are somebody's own, and are
- * carried as they are.
+ * Encodes a resource tree as a pod's content, which the core treats as opaque bytes. Equal trees give equal bytes, and
+ * so have the same hash in every federation. A content that is not a tree is carried unchanged.
  */
 import { z } from 'zod';
 import { ArchiveFault } from './archive-error.ts';
@@ -13,7 +11,7 @@ import type { ResourceTree } from './tree.ts';
 
 const LIST = 'tree.json';
 const FORMAT = 'watershed pod tree';
-/** Of a ZIP whose first file is the list. */
+/** The signature of a ZIP local file header. */
 const BEGINNING = Buffer.from('PK\u0003\u0004', 'latin1');
 
 export const listedSchema = z.array(
@@ -38,7 +36,7 @@ export async function contentOfTree(tree: ResourceTree): Promise<Uint8Array> {
   return packFiles(new Map([[LIST, bytesOfJson(list)], ...files]));
 }
 
-/** Null: the bytes are no tree. Throws ArchiveFault if they are a broken one. */
+/** Returns null if the bytes are not a tree. Throws ArchiveFault for a malformed tree. */
 export async function treeOfContent(content: Uint8Array): Promise<ResourceTree | null> {
   if (!isTree(content)) return null;
   const files = unpackFiles(content);
@@ -46,7 +44,7 @@ export async function treeOfContent(content: Uint8Array): Promise<ResourceTree |
   return readTreeFiles(files, list.resources, list.containers, FORMS['n-quads']);
 }
 
-/** By the name of the first file in it, as it stands in its header: 30 bytes after the beginning (APPNOTE.TXT 4.3.7). */
+/** Checks the name of the ZIP's first file, which starts at byte 30 (APPNOTE.TXT 4.3.7). */
 export function isTree(content: Uint8Array): boolean {
   const start = Buffer.from(content.subarray(0, 30 + LIST.length));
   return start.subarray(0, 4).equals(BEGINNING) && start.subarray(30).toString('latin1') === LIST;
@@ -56,7 +54,7 @@ export function bytesOfJson(value: object): Uint8Array {
   return Buffer.from(`${JSON.stringify(value, null, 2)}\n`);
 }
 
-/** JSON in the one way in which it is written here. Throws ArchiveFault. */
+/** Parses and validates JSON, which must be formatted exactly as `bytesOfJson` writes it. Throws ArchiveFault. */
 export function readJson<T>(bytes: Uint8Array, where: string, schema: z.ZodType<T>): T {
   let json: unknown;
   try {

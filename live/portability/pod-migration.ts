@@ -1,4 +1,4 @@
-/** An owner takes a pod from hosts of one federation and brings it to those of another (R6.2-3). The key stays with the owner. */
+/** Exports a pod from one federation and imports it into another (R6.2-3). The key stays with the owner. */
 import type { PodPolicy } from '../../core/schema/pod-terms.ts';
 import { joinLogs, isEmptyLog, pruneLog } from '../../core/consent/consent-log.ts';
 import { EMPTY_CONSENT_LOG, type ConsentLog, type Pattern } from '../../core/schema/consent-documents.ts';
@@ -14,17 +14,16 @@ import { contentOfTree, treeOfContent } from './pod-content.ts';
 
 export interface ExportOptions {
   readonly form: FormName;
-  /** By the owner's clock. */
   readonly nowMs: number;
-  /** Of several that were written without knowledge of each other, the one whose hash begins so. */
+  /** A hash prefix that selects one of several concurrent versions. */
   readonly version?: string;
-  /** What the owner has allowed beforehand and given to readers: hosts hear of it when it is used. */
+  /** Standing consents that the owner gave to readers. Hosts learn of one only when it is used. */
   readonly patterns?: readonly Pattern[];
-  /** All uses that the owner knows of, with those that hosts still hold; without it there are these alone. */
+  /** Merges the hosts' receipts with those that the owner has collected. By default only the hosts' are archived. */
   readonly usesWith?: (held: readonly Receipt[]) => readonly Receipt[];
 }
 
-/** What a pod holds now, to be written as an archive; of a deleted pod its deletion. Throws GatewayRefused or ArchiveFault. */
+/** Returns a pod's current state as an archive, or its deletion if it was deleted. Throws GatewayRefused or ArchiveFault. */
 export async function exportPod(
   owner: PodOwner,
   number: number,
@@ -63,7 +62,7 @@ export async function exportPod(
   return { ...common, contents, documents };
 }
 
-/** A host's word that a pod is deleted must not get the owner to sign that. */
+/** Checks for the owner's own earlier signature, so that a host cannot trick the owner into signing a deletion. */
 async function hasSignedDeletion(owner: PodOwner, number: number): Promise<boolean> {
   return (await owner.pods()).some((pod) => pod.number === number && pod.policy === null);
 }
@@ -71,25 +70,25 @@ async function hasSignedDeletion(owner: PodOwner, number: number): Promise<boole
 export interface ImportOptions {
   readonly nowMs: number;
   readonly homeRegion?: string | null;
-  /** The last policy of the pod that its owner knows of. */
+  /** The latest policy in the owner's local records. */
   readonly noted?: PodPolicy | null;
 }
 
 export interface Imported {
-  /** Under which it lies there. */
+  /** The pod's policy in the target federation. */
   readonly policy: PodPolicy;
   readonly vector: PodContents['vector'];
-  /** The same was there before, and nothing was written. */
+  /** True if the same contents were already there, so nothing was written. */
   readonly wasThere: boolean;
   readonly isFragile: boolean;
-  /** Requests for consent of which the owner has said nothing: hosts take them only from those who have. */
+  /** Consent requests that the owner never answered. Hosts accept those only from their authors. */
   readonly requestsLeftOut: number;
 }
 
 /**
- * Brings what an archive holds to the hosts that `owner` speaks with. There, the policy is the last that the owner has signed, or, with another
- * home, one that follows it; consent is what it was, and what was taken back stays so. Throws GatewayRefused if the pod was deleted
- * there, or holds something else that this would replace.
+ * Imports an archive into the federation that `owner` is connected to. The pod keeps the owner's latest policy, or gets
+ * a successor if its home region changes. Consents and withdrawals carry over. Throws GatewayRefused if the pod was
+ * deleted there or has different contents.
  */
 export async function importPod(
   owner: PodOwner,
@@ -116,7 +115,7 @@ export async function importPod(
   const known = Math.max(0, ...places.map(({ policyVersion }) => policyVersion));
   const there = places.some(({ sizes }) => sizes.length > 0) ? await owner.read(number) : null;
   const bytes = contents.kind === 'tree' ? await contentOfTree(contents.tree) : contents.bytes;
-  // By the bytes, since hosts may hold them sealed.
+  // Compare the bytes, because hashes differ if the hosts store the pod encrypted.
   const others = there?.versions.filter(({ bytes: held }) => !Buffer.from(held).equals(bytes)) ?? [];
   if (others.length > 0) {
     const detail = `the pod holds something else there: ${others.map(({ content }) => content.hash.slice(0, 12)).join(', ')}`;
@@ -145,8 +144,8 @@ export async function importPod(
 }
 
 /**
- * Hosts take all that is said at once or none of it. So withdrawals go first and alone, and delegates are named before their words come.
- * Returns how many requests were left out.
+ * Hosts accept a batch atomically, so withdrawals go first on their own, and delegations precede the delegates'
+ * decisions. Returns the number of requests left out.
  */
 async function bringConsent(owner: PodOwner, number: number, log: ConsentLog): Promise<number> {
   const { withdrawals, all, patterns } = log;
@@ -165,12 +164,12 @@ async function bringConsent(owner: PodOwner, number: number, log: ConsentLog): P
   return log.matters.length - matters.length;
 }
 
-/** Of one pod: that of the archive, of the hosts, and of its owner's records. */
+/** A pod's policy according to the archive, the hosts and the owner's records. */
 interface Policies {
   readonly carried: PodPolicy;
   readonly held: PodPolicy | null;
   readonly noted: PodPolicy | null;
-  /** The highest version that a host says it knows. */
+  /** The highest policy version that any host reports. */
   readonly known: number;
 }
 
@@ -183,8 +182,8 @@ function laterOf(one: PodPolicy, other: PodPolicy | null): PodPolicy {
 }
 
 /**
- * An old archive must not lift a hold, sealing or a border that was set since: terms and home are those of the latest policy. Days that
- * have run out since are the exception, or no backup could undo a mistyped number.
+ * Chooses the policy for an import. It is based on the latest one, so that an old archive cannot lift a legal hold,
+ * encryption or a region limit. Expired retention is the exception, so that a backup can undo a mistyped period.
  */
 function policyThere(
   owner: PodOwner,
@@ -195,7 +194,7 @@ function policyThere(
   const latest = laterOf(laterOf(carried, held), noted);
   const { terms } = latest;
   const isOver = hasExpired(latest, nowMs);
-  // Hosts would take the policy, and the pod for deleted from then on.
+  // Hosts would accept the expired policy and then treat the pod as deleted.
   if (isOver && hasExpired(carried, nowMs))
     throw GatewayRefused.definitely(
       'EXPIRED',

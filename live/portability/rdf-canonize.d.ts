@@ -1,4 +1,4 @@
-/** What is used of rdf-canonize, which has no types of its own. */
+/** Types for the part of rdf-canonize that we use. */
 declare module 'rdf-canonize' {
   interface CanonizeOptions {
     readonly algorithm: 'RDFC-1.0';

@@ -1,4 +1,4 @@
-/** The three forms in which the graphs of a pod are written. */
+/** The three RDF formats for a pod's graphs. */
 import { decodeText, SAVE_AS_UTF8 } from '../../sim/scenario/text-encoding.ts';
 import { ArchiveFault } from './archive-error.ts';
 import { readJsonLd, writeJsonLd } from './json-ld.ts';
@@ -11,9 +11,9 @@ export type FormName = 'turtle' | 'json-ld' | 'n-quads';
 export interface Form {
   readonly name: FormName;
   readonly mediaType: string;
-  /** Of file names, with the dot. */
+  /** The file extension, with the dot. */
   readonly ending: string;
-  /** @param iri of the resource that says it */
+  /** @param iri the resource's IRI */
   write(canonical: string, iri: string): string | Promise<string>;
   read(text: string, iri: string, where: string): Promise<string>;
 }
@@ -37,12 +37,12 @@ export const FORMS: Readonly<Record<FormName, Form>> = {
 };
 export const FORM_NAMES = Object.keys(FORMS) as FormName[];
 
-/** RDF in forms that are not read here: carried as bytes, a Solid server would read them as triples after all. */
+/** Unsupported RDF types. They cannot be stored as bytes, because a Solid server would parse them as triples. */
 const OTHER_FORMS = [
   ...['application/rdf+xml', 'application/trig', 'application/n-triples', 'text/n3', 'text/n-quads'],
   ...['application/xhtml+xml+rdfa', 'application/hal+json'],
 ];
-/** The types of RFC 6838 and those that IANA has added: https://www.iana.org/assignments/media-types */
+/** The top-level types of RFC 6838 and later additions: https://www.iana.org/assignments/media-types */
 const MEDIA_TYPE =
   /^(application|audio|example|font|haptics|image|message|model|multipart|text|video)\/[a-z0-9][a-z0-9!#$&^_.+-]{0,126}$/;
 
@@ -50,7 +50,7 @@ export function isRdf(mediaType: string): boolean {
   return OTHER_FORMS.includes(mediaType) || FORM_NAMES.some((name) => FORMS[name].mediaType === mediaType);
 }
 
-/** Throws ArchiveFault when bytes of that type cannot be a resource. */
+/** Throws ArchiveFault unless a byte resource may have this media type. */
 export function checkMediaType(mediaType: string, where: string): void {
   if (!MEDIA_TYPE.test(mediaType))
     throw new ArchiveFault(

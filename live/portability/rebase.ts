@@ -1,13 +1,10 @@
-/**
- * In N-Quads, IRIs that begin with one root begin with another: a pod comes to lie somewhere, or is taken from there. Names of blank nodes
- * and order are no longer canonical then.
- */
+/** Replaces the root of IRIs in N-Quads when a pod moves. The result is no longer canonical. */
 export function rebase(quads: string, from: string, to: string): string {
   const [old, fresh] = [`<${from}`, `<${to}`];
   return quads
     .split('\n')
     .map((line) => {
-      // A line has one literal at most, and nothing else in it has a quotation mark.
+      // A line has at most one literal, and only a literal contains quotation marks.
       const start = line.indexOf('"');
       if (start < 0) return line.replaceAll(old, fresh);
       const end = line.lastIndexOf('"');

@@ -1,40 +1,39 @@
 /**
- * Where a resource lies in the tree of a pod: a relative path, as in a URL.
- *
- * Segments are percent-encoded as `encodeURIComponent` does, so there is one way to write each, and all of it is ASCII.
+ * Resource paths in a pod's tree. A path is relative, and each segment is encoded as by `encodeURIComponent`, so it is
+ * ASCII and has one spelling.
  */
 import { ArchiveFault } from './archive-error.ts';
 import { MAX_PATH, MAX_PATH_SEGMENTS } from './limits.ts';
 
 /**
- * What the IRIs of a pod begin with while it lies nowhere: a name that never resolves (RFC 2606), so that no link of a pod depends on where
- * the pod has been. Whoever hosts it puts the pod's address there instead.
+ * The placeholder root of a pod's IRIs, which never resolves (RFC 2606). It keeps links independent of the pod's
+ * location. A server that hosts the pod substitutes the real address.
  */
 export const POD_ROOT = 'https://pod.invalid/';
 
 /** The containers that every pod has (Solid: a container is a path that ends with `/`). */
 export const POD_CONTAINERS = ['actions/', 'agents/', 'consent/', 'frames/', 'memory/', 'profile/'] as const;
 
-/** Where a Solid server keeps what of an archive is no resource of its pod: `solid-server.ts`. */
+/** The container on a Solid server for the archive's manifest and signature. See `solid-server.ts`. */
 export const RESERVED_CONTAINER = 'watershed/';
 
 export function iriOfPath(path: string): string {
   return POD_ROOT + path;
 }
 
-/** Throws ArchiveFault when no resource can lie there. */
+/** Throws ArchiveFault if the resource path is invalid. */
 export function checkPath(path: string): void {
   const fault = findPathFault(path);
   if (fault !== null) throw new ArchiveFault(JSON.stringify(path), fault);
 }
 
-/** Throws ArchiveFault when no container can lie there. */
+/** Throws ArchiveFault if the container path is invalid. */
 export function checkContainer(path: string): void {
   const fault = path.endsWith('/') ? findPathFault(path.slice(0, -1)) : 'a container ends with “/”';
   if (fault !== null) throw new ArchiveFault(JSON.stringify(path), fault);
 }
 
-/** The containers on the way to a path, the outermost first. */
+/** Returns a path's ancestor containers, outermost first. */
 export function containersAbove(path: string): string[] {
   const segments = path.replace(/\/$/, '').split('/');
   return segments.slice(1).map((_, i) => `${segments.slice(0, i + 1).join('/')}/`);
@@ -62,7 +61,7 @@ function findSegmentFault(segment: string): string | null {
     return 'what is percent-encoded is not UTF-8';
   }
   if (name === '.' || name === '..') return 'a path does not climb';
-  // “$” tells, in file names, a path from the ending that its form adds.
+  // In file names, "$" separates the path from the format's extension.
   if (/[\u0000-\u001f\u007f/\\$]/.test(name))
     return 'a segment has no “/”, “\\”, “$” and no control character';
   if (encodeURIComponent(name) !== segment)

@@ -1,34 +1,32 @@
 /**
- * Who may read a pod, in the two languages of Solid servers: Web Access Control (https://solidproject.org/TR/wac) and Access Control Policy
- * (https://solidproject.org/TR/acp).
- *
- * Both say that an agent with a WebID may do something with a resource and what is below. That an owner consented until a date, for what,
- * and that each use leaves a receipt, neither can say.
+ * Writes a pod's access rules in Web Access Control (https://solidproject.org/TR/wac) or Access Control Policy
+ * (https://solidproject.org/TR/acp). Both grant a WebID access to a container and its contents. Neither can express a
+ * consent's expiry, purpose or receipts.
  */
-/** The last that a Date can say. */
+/** The largest time that a Date can represent. */
 const MAX_DATE_MS = 8.64e15;
 
 const OWNER_MODES = 'acl:Read, acl:Write, acl:Control';
 
 export type AccessLanguage = 'wac' | 'acp';
 
-/** Somebody whom the owner has consented to read the pod, by key, and until when (µs, wall). */
+/** A reader whom the owner has authorised, by key id, and the consent's expiry. */
 export interface Consented {
   readonly id: string;
   readonly untilWallUs: number;
-  /** What else the consent says that no Solid server would heed; null: nothing. */
+  /** A restriction that a Solid server cannot enforce, or null. */
   readonly limit: string | null;
 }
 
-/** A reader whom a Solid server can tell, as it does not know our keys. */
+/** A reader with a WebID, which a Solid server needs because it does not know our keys. */
 export interface Reader {
   readonly id: string;
   readonly webId: string;
-  /** No server ends it by itself then. */
+  /** The consent's expiry, which the server does not enforce. */
   readonly until: string;
 }
 
-/** A consent that a Solid server is not told of, and why. */
+/** A consent that is not transferred to the Solid server, and the reason. */
 export interface NotCarried {
   readonly id: string;
   readonly reason: string;
@@ -40,7 +38,7 @@ export interface SolidAccess {
   readonly notCarried: readonly NotCarried[];
 }
 
-/** @param webIds of readers, by the id of their key; who has none there cannot be let in */
+/** @param webIds WebIDs by key id. A reader without one gets no access. */
 export function accessOf(
   consented: readonly Consented[],
   ownerWebId: string,
@@ -61,7 +59,7 @@ export function accessOf(
   return { ownerWebId, readers, notCarried };
 }
 
-/** Of a container and all below it. Throws TypeError if a WebID is no URL. */
+/** Writes the rules for a container and everything in it. Throws TypeError if a WebID is not a URL. */
 export function writeAccess(language: AccessLanguage, container: string, access: SolidAccess): string {
   const agents = [
     { name: 'owner', webId: access.ownerWebId, modes: OWNER_MODES },
@@ -71,7 +69,10 @@ export function writeAccess(language: AccessLanguage, container: string, access:
   return language === 'wac' ? writeWac(of, agents) : writeAcp(of, agents);
 }
 
-/** Of a container that is still empty: who is to own it may say who may do what, and anybody take it away again, for which some servers want reading. */
+/**
+ * Writes temporary rules for an empty container: only the owner controls access, but anyone may delete it. Some servers
+ * also require read access for deletion.
+ */
 export function writeTrial(language: AccessLanguage, container: string, ownerWebId: string): string {
   const [of, owner] = [container, ownerWebId].map((url) => new URL(url).href);
   if (language === 'wac')
@@ -108,7 +109,7 @@ function writeWac(container: string, agents: readonly Agent[]): string {
   return `@prefix acl: <http://www.w3.org/ns/auth/acl#>.\n${rules.join('')}`;
 }
 
-/** What is allowed above holds below, too, so whatever is allowed to nobody here is denied. */
+/** ACP inherits permissions from parent containers, so everything else must be denied explicitly. */
 function writeAcp(container: string, agents: readonly Agent[]): string {
   const names = agents.map(({ name }) => name);
   const allowed = agents.map(({ name, modes }) => policyOf('allow', modes, `<#${name}>`));

@@ -1,27 +1,27 @@
-/** How a Solid server is asked (https://solidproject.org/TR/protocol). */
+/** HTTP requests to a Solid server (https://solidproject.org/TR/protocol). */
 import { exchange, ExchangeFault, type Answer } from '../base/exchange.ts';
 import { MAX_RESOURCE_BYTES } from './limits.ts';
 
-/** A place on a Solid server where a pod is to lie, or lies. */
+/** A pod's location on a Solid server. */
 export interface SolidPlace {
   /** Ends with `/`. */
   readonly url: string;
-  /** Says who asks: what a server wants for that is between it and the owner. */
+  /** Authentication headers, which the owner supplies. */
   readonly headers: Readonly<Record<string, string>>;
 }
 
-/** A Solid server answers otherwise than it should. */
+/** A request to a Solid server failed. */
 export class SolidFault extends Error {
   override readonly name = 'SolidFault';
 }
 
-/** A server from which nothing has come for so long is given up. */
+/** Idle timeout. */
 const SILENT_MS = 30_000;
 const THERE = 'something lies there already, and is not replaced';
 
 /**
- * Throws SolidFault if no answer comes.
- * @param path below the place, or the URL of what the server keeps beside it
+ * Throws SolidFault if there is no response.
+ * @param path a path relative to the pod, or an absolute URL on the same server
  */
 export async function ask(
   { url, headers }: SolidPlace,
@@ -36,7 +36,7 @@ export async function ask(
   if (new URL(at).origin !== new URL(url).origin)
     throw new SolidFault(`${at}: is not on the server of ${url}, and is not told who asks`);
   try {
-    // A redirection would take the owner's headers along.
+    // Following a redirect would leak the owner's credentials.
     const request = {
       ...more,
       method,
@@ -50,14 +50,14 @@ export async function ask(
   }
 }
 
-/** The same, where any answer but a good one is a SolidFault. */
+/** Like `ask`, but also throws SolidFault on an error status. */
 export async function askFor(...[place, method, path, more]: Parameters<typeof ask>): Promise<Answer> {
   const answer = await ask(place, method, path, more);
   if (!answer.ok) throw refused(answer, path.includes('://') ? path : place.url + path);
   return answer;
 }
 
-/** Why a server does not do what is asked, or, where nothing was to be found, that something was. */
+/** Explains an error status. A successful status means that a resource unexpectedly exists. */
 export function refused({ ok, status, statusText }: Answer, at: string): SolidFault {
   const reasons: Record<number, string> = {
     401: 'who asks is not known there',
@@ -68,7 +68,7 @@ export function refused({ ok, status, statusText }: Answer, at: string): SolidFa
   return new SolidFault(`${at}: ${ok ? THERE : (reasons[status] ?? `${status} ${statusText}`.trimEnd())}`);
 }
 
-/** For comparing addresses: servers differ in which characters they percent-encode, and some drop a doubled slash. Throws SolidFault. */
+/** Normalises an IRI for comparison, since servers differ in percent-encoding and doubled slashes. Throws SolidFault. */
 export function respell(iri: string): string {
   try {
     return iri
@@ -83,10 +83,10 @@ export function respell(iri: string): string {
 const PARAMETER = /\s*;\s*([^\s=;,]+)(?:\s*=\s*(?:"((?:[^"\\]|\\.)*)"|([^\s",;]*)))?/g;
 const LINK = new RegExp(`<([^>]*)>((?:${PARAMETER.source})*)`, 'g');
 
-/** Where a link of an answer leads that has a relation, as RFC 8288 has it written: parameters in any order and case, several relations in one. */
+/** Returns the target of the Link header with this relation (RFC 8288), or null. */
 export function linkTo({ headers }: Pick<Answer, 'headers'>, relation: string): string | null {
   for (const [, target, parameters] of (headers.get('link') ?? '').matchAll(LINK)) {
-    // Only the first `rel` counts (3.3).
+    // Only the first `rel` parameter counts (section 3.3).
     const rel = [...parameters!.matchAll(PARAMETER)].find(([, name]) => name!.toLowerCase() === 'rel');
     const relations = (rel?.[2] ?? rel?.[3] ?? '').toLowerCase().split(/\s+/);
     if (relations.includes(relation)) return target!;

@@ -1,7 +1,4 @@
-/**
- * Reads a pod on a Solid server (https://solidproject.org/TR/protocol): its resources, whoever put them there, and the archive that they were if
- * one was carried there (`solid-carry.ts`).
- */
+/** Reads a pod from a Solid server, and restores its signed archive if `solid-upload.ts` put one there. */
 import type { LiveIds } from '../base/identity.ts';
 import { filesAsIn, MANIFEST, packSigned, readArchive, SIGNATURE } from './archive.ts';
 import { ArchiveFault } from './archive-error.ts';
@@ -14,27 +11,26 @@ import { askFor, respell, SolidFault, type SolidPlace } from './solid-http.ts';
 import { createTree, type Resource, type ResourceTree } from './tree.ts';
 
 const CONTAINS = 'http://www.w3.org/ns/ldp#contains';
-/** Texts in these are the same bytes as in UTF-8, which is what is taken for granted where nothing is said. */
+/** Charsets that are compatible with UTF-8, which is assumed by default. */
 const PLAIN_CHARSETS = ['', 'utf-8', 'us-ascii'];
 
-/** What lies on a Solid server: its resources, read in one form, and the archive that it was, if it is still that. */
 export interface FoundOnServer {
   readonly tree: ResourceTree;
-  /** Null: it came otherwise than from an archive, or has been changed since; then its owner signs a new one. */
+  /** The original archive. Null if there was none or the pod has changed, in which case the owner signs a new one. */
   readonly packed: Uint8Array | null;
-  /** What is not kept of it, a line each. */
+  /** A warning for each piece of information that is lost. */
   readonly notKept: readonly string[];
 }
 
 interface FoundResources {
   readonly containers: readonly string[];
   readonly resources: readonly Resource[];
-  /** What lies in `watershed/`, by its name there. */
+  /** The files in `watershed/`, by name. */
   readonly own: ReadonlyMap<string, Uint8Array>;
   readonly notKept: readonly string[];
 }
 
-/** Throws SolidFault or ArchiveFault: what a server serves is a stranger's word. */
+/** Throws SolidFault or ArchiveFault. The server's data is untrusted. */
 export async function readFromSolidServer(
   place: SolidPlace,
   form: FormName,
@@ -61,7 +57,7 @@ export async function readResources(place: SolidPlace, form: FormName): Promise<
         if (path !== RESERVED_CONTAINER) found.containers.push(path);
       } else if (container === RESERVED_CONTAINER) {
         const name = path.slice(container.length);
-        // With the uses of a pod its manifest can be larger than any resource.
+        // The manifest includes the receipts, so it can exceed the resource size limit.
         if ([MANIFEST, SIGNATURE].includes(name))
           found.own.set(name, (await get(place, path, '*/*', MAX_ARCHIVE_BYTES)).bytes);
         else found.notKept.push(`${path}: is left out, as ${container} is kept for the archive’s own`);
@@ -80,7 +76,7 @@ export async function readResources(place: SolidPlace, form: FormName): Promise<
   return found;
 }
 
-/** Puts the archive together again that a pod came from; null if it is no longer that. */
+/** Rebuilds a pod's original archive. Returns null if the pod no longer matches it. */
 async function restore(tree: ResourceTree, own: ReadonlyMap<string, Uint8Array>, ids: LiveIds) {
   const [manifest, signature] = [own.get(MANIFEST), own.get(SIGNATURE)];
   if (manifest === undefined || signature === undefined) return null;
@@ -121,7 +117,8 @@ async function getResource(
   formName: FormName,
 ): Promise<{ resource: Resource; charset: string }> {
   const form = FORMS[formName];
-  // Asked for triples, Community Solid Server gives those that are embedded in HTML, Markdown or SVG, and nothing else of the file.
+  // Accept any type first. If asked for RDF, Community Solid Server returns only the triples embedded in HTML, Markdown
+  // or SVG.
   const stored = await get(place, path, '*/*');
   const isOtherForm = isRdf(stored.mediaType) && stored.mediaType !== form.mediaType;
   const { bytes, mediaType, charset } = isOtherForm

@@ -1,8 +1,6 @@
 /**
- * Carries a pod to a Solid server: each resource is PUT where it lies in the tree, and its IRIs begin with the address of the pod there.
- *
- * What else an archive has lies in `watershed/`, for the owner alone: so what comes back is, where nobody has changed it, the archive that
- * went there, signature and all.
+ * Uploads a pod to a Solid server, with its IRIs rebased to the new address. The manifest and signature go in the
+ * owner-only container `watershed/`, so an unchanged pod can be downloaded as the same signed archive.
  */
 import { MANIFEST, SIGNATURE, type PodArchive } from './archive.ts';
 import { ArchiveFault } from './archive-error.ts';
@@ -18,16 +16,16 @@ import { createTree, type Resource, type ResourceTree } from './tree.ts';
 const CONTAINER_TYPE = '<http://www.w3.org/ns/ldp#BasicContainer>; rel="type"';
 const ACP_TYPE = 'http://www.w3.org/ns/solid/acp#AccessControlResource';
 const GONE = [404, 410];
-/** The manifest is no JSON there: some servers write JSON anew, and its signature is of these very bytes. */
+/** The manifest is uploaded as bytes, because some servers reformat JSON, which would break its signature. */
 const OWN_FILES = [
   [MANIFEST, 'application/octet-stream'],
   [SIGNATURE, 'text/plain'],
 ] as const;
 
 /**
- * Puts a pod where nothing is yet, access first: nothing of it is ever to be read by more than may. Returns what the server has
- * stored otherwise than it was sent, a line each.
- * Throws SolidFault, having changed nothing of what was there, and having taken back what it put there as far as the server let it.
+ * Uploads a pod to an unused address. Access rules go first, so that the data is never exposed. Returns a warning for
+ * each resource that the server altered. On failure it deletes what it created, as far as possible, and throws
+ * SolidFault. It never changes existing resources.
  */
 export async function putOnSolidServer(
   packed: Uint8Array,
@@ -44,12 +42,12 @@ export async function putOnSolidServer(
       : createTree([
           { kind: 'bytes', path: 'content', mediaType: 'application/octet-stream', bytes: contents.bytes },
         ]);
-  // Not every server heeds a condition on a container: whether one is there is looked at first.
+  // Check for an existing container first, because some servers ignore If-None-Match on containers.
   const there = await ask(place, 'HEAD', '');
   if (!GONE.includes(there.status)) throw refused(there, place.url);
   const made: string[] = [];
   const put = async (path: string, headers: Record<string, string>, body: string | Uint8Array) => {
-    // Without an answer, or with a proxy's 504, it may have been stored all the same.
+    // Record the path first: after a timeout or a proxy's 504, the resource may exist.
     made.push(path);
     const answer = await ask(place, 'PUT', path, { headers: { ...headers, 'if-none-match': '*' }, body });
     if (answer.ok) return;
@@ -88,8 +86,8 @@ async function writeResource(place: SolidPlace, resource: Resource): Promise<[st
 }
 
 /**
- * Whoever is named as the owner has to be who asks, or the pod would be shut to its owner, and nobody could put that right. So at first
- * the container, still empty, is anybody's to take away, and only its owner sees the rules.
+ * Checks that the caller is the owner's WebID, because a wrong WebID would lock the owner out permanently. The empty
+ * container gets temporary rules that only the owner can read, but that let anyone delete it.
  */
 async function checkOwner(place: SolidPlace, webId: string): Promise<void> {
   const { url, language, subject } = await findAccess(place, '');
@@ -102,14 +100,14 @@ async function checkOwner(place: SolidPlace, webId: string): Promise<void> {
     );
 }
 
-/** In the language of the server, which it names where it keeps what is said in it. */
+/** Writes a container's access rules in the language that the server uses. */
 async function putAccess(place: SolidPlace, path: string, access: SolidAccess): Promise<void> {
   const { url, language, subject } = await findAccess(place, path);
   const body = writeAccess(language, subject, access);
   await askFor(place, 'PUT', url, { headers: { 'content-type': 'text/turtle' }, body });
 }
 
-/** Where a server keeps who may read a container, in which language, and what it is called there. Throws SolidFault. */
+/** Returns the URL and language of a container's access rules, and its IRI for use in them. Throws SolidFault. */
 export async function findAccess(
   place: SolidPlace,
   path: string,
@@ -120,12 +118,12 @@ export async function findAccess(
   const url = new URL(target, at).href;
   const about = await ask(place, 'HEAD', url);
   const isAcp = (about.headers.get('link') ?? '').includes(ACP_TYPE) || url.endsWith('.acr');
-  // Rules that spell its address otherwise than the server does apply to nothing, and shut out the owner, too.
+  // Use the server's spelling of the address. With any other, the rules match nothing and lock out the owner.
   const spelled = new URL('.', url).href;
   return { url, language: isAcp ? 'acp' : 'wac', subject: respell(spelled) === respell(at) ? spelled : at };
 }
 
-/** Reads all of it back: a server that says that it has something may have written it anew. */
+/** Reads everything back, because a server may rewrite what it stores. */
 async function findChanged(
   place: SolidPlace,
   tree: ResourceTree,
@@ -152,7 +150,7 @@ function isSame(sent: Resource, found: Resource | undefined): boolean {
   );
 }
 
-/** Removes what was put there, the last first. Gives the address of what is left; null: nothing is. */
+/** Deletes the created resources in reverse order. Returns the pod's URL if anything remains, and otherwise null. */
 async function takeBack(place: SolidPlace, made: readonly string[]): Promise<string | null> {
   let isGone = true;
   for (const path of made.toReversed()) {
@@ -160,6 +158,6 @@ async function takeBack(place: SolidPlace, made: readonly string[]): Promise<str
     if (answer === null) return place.url;
     isGone = answer.ok || GONE.includes(answer.status);
   }
-  // The last is the pod's own container, which goes only when it is empty.
+  // The last deletion is the pod's own container, which succeeds only if it is empty.
   return isGone ? null : place.url;
 }

@@ -1,4 +1,4 @@
-/** A tree as files: one a resource, at its path below `tree/`, so that whoever opens an archive finds what they look for. */
+/** Converts a tree to files and back. Each resource is one file, at its path below `tree/`. */
 import { ArchiveFault } from './archive-error.ts';
 import { fileOf, isInTree, type Naming } from './file-names.ts';
 import { FORM_NAMES, FORMS, textOf, type Form } from './rdf-formats.ts';
@@ -6,17 +6,17 @@ import { iriOfPath } from './resource-path.ts';
 import { createTree, hashOf, type Resource, type ResourceTree } from './tree.ts';
 import type { Files } from './packing.ts';
 
-/** A resource as the list of an archive names it. */
+/** A resource's entry in the manifest. */
 export interface Listed {
   readonly path: string;
-  /** Of the file; a graph's is that of the form. */
+  /** For a graph, this is the media type of the archive's RDF format. */
   readonly mediaType: string;
   readonly file: string;
   readonly bytes: number;
   readonly sha256: string;
 }
 
-/** Throws ArchiveFault if a graph does not come back from its own file as it was: then the form cannot say it. */
+/** Throws ArchiveFault if a graph does not survive a round trip through the format. */
 export async function writeTreeFiles(
   { resources }: ResourceTree,
   form: Form,
@@ -34,7 +34,7 @@ export async function writeTreeFiles(
   return { files, listed };
 }
 
-/** Reads what the list names, and nothing else may be there. Throws ArchiveFault. */
+/** Reads the listed files. Throws ArchiveFault if any is missing, altered or unlisted. */
 export async function readTreeFiles(
   files: Files,
   listed: readonly Listed[],

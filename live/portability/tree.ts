@@ -1,6 +1,6 @@
 /**
- * What a pod holds: a tree of resources as in a Solid pod (https://solidproject.org/TR/protocol), each of which is a graph of triples or bytes
- * of a media type. A graph has no form here: it is kept as canonical text, and written in whichever form is asked for.
+ * A pod's resource tree, as in Solid (https://solidproject.org/TR/protocol). Each resource is an RDF graph, kept as
+ * canonical N-Quads, or bytes with a media type.
  */
 import { createHash } from 'node:crypto';
 import { ArchiveFault } from './archive-error.ts';
@@ -11,7 +11,7 @@ import { checkContainer, checkPath, containersAbove, POD_CONTAINERS } from './re
 export interface GraphResource {
   readonly kind: 'graph';
   readonly path: string;
-  /** Canonical N-Quads, IRIs of the pod beginning with POD_ROOT (`graph.ts`). */
+  /** Canonical N-Quads (see `graph.ts`). The pod's own IRIs start with POD_ROOT. */
   readonly canonical: string;
 }
 
@@ -24,16 +24,13 @@ export interface ByteResource {
 
 export type Resource = GraphResource | ByteResource;
 
-/** Both lists are sorted, and each container on the way to a resource is listed: there is one value for each tree. */
+/** Both lists are sorted and all ancestor containers are listed, so each tree has one representation. */
 export interface ResourceTree {
   readonly containers: readonly string[];
   readonly resources: readonly Resource[];
 }
 
-/**
- * Makes a tree of resources, and of containers that may be empty.
- * Throws ArchiveFault where two lie at one path, or one lies where it cannot.
- */
+/** Builds a tree from resources and optional empty containers. Throws ArchiveFault for an invalid or duplicate path. */
 export function createTree(resources: readonly Resource[], containers: readonly string[] = []): ResourceTree {
   if (resources.length > MAX_RESOURCES)
     throw new ArchiveFault('tree', `has ${resources.length} resources, and may have ${MAX_RESOURCES}`);
@@ -65,7 +62,7 @@ export function createTree(resources: readonly Resource[], containers: readonly 
   };
 }
 
-/** Equal for equal trees, in whatever form they were written: SHA-256, hexadecimal. */
+/** Returns a tree's SHA-256, which does not depend on the RDF format. */
 export function hashOfTree({ containers, resources }: ResourceTree): string {
   const lines = resources.map((resource) =>
     resource.kind === 'graph'
@@ -85,7 +82,7 @@ function checkBytes({ path, mediaType, bytes }: ByteResource): void {
     throw new ArchiveFault(path, `has ${bytes.length} bytes, and may have ${MAX_RESOURCE_BYTES}`);
 }
 
-/** By code units: the same on every machine. */
+/** Compares by code units, which does not depend on the locale. */
 function inOrder(left: string, right: string): number {
   return left < right ? -1 : left > right ? 1 : 0;
 }

@@ -1,9 +1,9 @@
-/** Turtle (https://www.w3.org/TR/turtle/), the form that people read best and that every Solid server takes. */
+/** Turtle (https://www.w3.org/TR/turtle/): the most readable format, and one that every Solid server accepts. */
 import { Writer } from 'n3';
 import { quadsOf, readWithN3 } from './n-quads.ts';
 import { POD_ROOT } from './resource-path.ts';
 
-/** Short names, of which a file declares those that it uses. */
+/** A file declares only the prefixes that it uses. */
 const PREFIXES: Readonly<Record<string, string>> = {
   acl: 'http://www.w3.org/ns/auth/acl#',
   as: 'https://www.w3.org/ns/activitystreams#',
@@ -34,7 +34,7 @@ export function writeTurtle(canonical: string): string {
   return text;
 }
 
-/** The canonical text of what a file says of a resource, IRIs relative to it. Throws ArchiveFault. */
+/** Parses a file to canonical N-Quads, resolving relative IRIs against `iri`. Throws ArchiveFault. */
 export function readTurtle(text: string, iri: string, where: string): Promise<string> {
   return readWithN3(text, 'text/turtle', iri, where);
 }
