@@ -32,7 +32,7 @@ import { routeModels } from './models-http.ts';
 import { routeOwnPods, routePodHosts, routeInventory } from './pod-inventory.ts';
 import { countPods } from '../node/pod-counts.ts';
 import { Authenticator } from './authenticator.ts';
-import { routeQuestions } from './outcomes-http.ts';
+import { routeQuestions } from './ask-http.ts';
 import { routeSettlements } from './settlements-http.ts';
 
 const BODY_LIMIT = '512kb';
