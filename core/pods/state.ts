@@ -250,7 +250,7 @@ export const podHostShape = record({
   isQuarantined: flag,
   /** Keyed by KEYS request id. */
   keyAsks: table(integer, keyAskShape),
-  /** The total length of the clock jumps that nobody has confirmed. Null until this boot sees a jump or loads one from disk. */
+  /** Total length of the unconfirmed clock jumps. Null until this boot sees a jump or loads one from disk. */
   unconfirmedUs: added(integer),
 });
 export type PodHost = Of<typeof podHostShape>;

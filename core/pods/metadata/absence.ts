@@ -49,7 +49,7 @@ export function watchClock(node: Node, pods: PodHost, now: Now, out: Outbox): vo
   const gapUs = now.wallUs - pods.seenWallUs;
   if (pods.seenWallUs === 0 || Math.abs(gapUs) <= normalGapUs(node)) return;
   pods.seenWallUs = now.wallUs;
-  // A jump backwards cancels an earlier jump forwards, as when somebody corrects the clock.
+  // A jump backwards cancels an earlier jump forwards, e.g. when the clock is corrected.
   const totalUs = (pods.unconfirmedUs ?? 0) + gapUs;
   pods.unconfirmedUs = totalUs > normalGapUs(node) ? totalUs : 0;
   markChanged(pods, now);
