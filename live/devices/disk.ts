@@ -1,4 +1,4 @@
-/** The disk of a live node: what it must find again after a crash. */
+/** The DISK device: a live node's durable state. Records go to record-log.ts, and their contents to content-files.ts. */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Ids } from '../../core/kernel/peers.ts';
@@ -35,9 +35,9 @@ const STOP_OLD_RELEASES =
 const OF_NODE: readonly string[] = [NODE_KEY, MEMBERSHIP_KEY, AFFILIATION_KEY, KNOWN_HOSTS_KEY];
 
 /**
- * STORE and LOAD over one file of records, and one file for each content that records name: contents are on disk before the
- * record is, and are held in memory again before a LOADED names them. A full disk and records that are damaged, or
- * whose contents are gone, are answers; whatever else keeps it from writing or reading ends the node: `fail` is told why.
+ * Serves STORE and LOAD. Contents are written before the record that refers to them, and are verified before it is
+ * loaded. A full disk, a corrupt record or a missing content is reported to the core. Any other I/O error goes to
+ * `fail`, which stops the node.
  */
 export class Disk implements Device {
   private readonly path: string;
@@ -51,8 +51,8 @@ export class Disk implements Device {
   private log: RecordLog | null = null;
 
   /**
-   * @param onPutBack called when the records turn out to be those of a backup
-   * @param onFull called when something has found no room
+   * @param onPutBack called if the record log is a restored backup
+   * @param onFull called when a write fails on a full disk
    */
   constructor(
     folder: string,
@@ -120,7 +120,7 @@ export class Disk implements Device {
     return { entries, corrupt: damaged, next, condition: DISK_FINE };
   }
 
-  /** Whether there was room. What was there before stays until all of the new is written. */
+  /** Stores a batch and returns the disk's condition. The old data stays until all the new data is written. */
   private tryToStore(log: RecordLog, { writes }: Store): number {
     try {
       for (const content of writes.flatMap(({ record }) => refsOf(record))) {
@@ -133,7 +133,7 @@ export class Disk implements Device {
       this.append(log, writes);
       writes.forEach(({ record }, i) => {
         const erased = this.files.replace(replaced[i], record);
-        // What a pod host has let go of it cannot give to anybody any more, not even for a moment (R6.2-2).
+        // Also drop an erased replica from memory, so that the host cannot serve it any more (R6.2-2).
         if (replaced[i]?.pod) erased.forEach((hash) => this.contents.forget(hash));
       });
       this.eraseDeleted(writes);
@@ -146,8 +146,8 @@ export class Disk implements Device {
   }
 
   /**
-   * What a node must write to go on, and what only changes or ends what is there, has the reserve. Nothing that is new has it, and the
-   * second half is for the node alone.
+   * On a full disk, updates and deletions may use half the reserve, and the node's own records may use all of it. Other
+   * new records may not use it.
    */
   private append(log: RecordLog, writes: readonly DiskWrite[]): void {
     const isOfNode = writes.every(({ key }) => OF_NODE.includes(key));
@@ -157,15 +157,16 @@ export class Disk implements Device {
   }
 }
 
-/** How often a node was booted with this disk, and the number that others know this boot by. */
+/** The number of boots with this disk, and the boot number that identifies this boot to other nodes. */
 export interface BootTaken {
   readonly count: number;
   readonly number: number;
 }
 
 /**
- * Counts this boot, durably, before anything is said in its name. 1 for the first. A backup that is put back has counted fewer boots than
- * there are journals: none of them is written over. Throws UnknownFormat, before any write, if a later release has used the folder.
+ * Durably counts a boot, before the node sends anything. The count starts at 1 and exceeds that of every existing
+ * journal, so that a restored backup does not overwrite one. Throws UnknownFormat, before any write, if a later release
+ * has used the folder.
  */
 export function takeBoot(folder: string, wallUs: number): BootTaken {
   checkStoredFormat(folder);
@@ -180,7 +181,7 @@ export function takeBoot(folder: string, wallUs: number): BootTaken {
   return { count, number };
 }
 
-/** How many boots were counted, and the number of the last; older disks have none. */
+/** Returns the boot count and the last boot number, which is 0 for older disks. */
 function readBoots(path: string): [number, number] {
   const written = readFileSync(path, 'utf8');
   let fields: Record<string, unknown> | null;

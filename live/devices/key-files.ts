@@ -1,9 +1,7 @@
 /**
- * The data keys of pods on the disk of a live node: a file each, in a folder of their own, so that backups can leave them out. A file
- * is written aside, synced and renamed, and never changed; it is destroyed by random bytes in its place, synced, and by its removal.
- *
- * On a plain disk that is the end of the bytes. Where the file system copies on write, keeps a journal of data or snapshots, or the disk is
- * flash that spreads its writes, an older copy may last under the surface: there the disk as a whole must be encrypted, below this.
+ * Stores pods' data keys, one immutable file each, in a separate folder that backups can exclude. A key is destroyed by
+ * overwriting its file with random bytes, syncing and deleting it. Copy-on-write file systems, data journals, snapshots
+ * and flash wear levelling can keep older copies, so use full-disk encryption on those.
  */
 import { randomBytes } from 'node:crypto';
 import {
@@ -31,11 +29,11 @@ export interface HeldKey {
 }
 
 export class KeyFiles {
-  /** By name. */
+  /** By key id. */
   readonly held = new Map<number, HeldKey>();
   private readonly folder: string;
 
-  /** Reads what is there. What was being written or destroyed when the node died is no key, and goes. */
+  /** Loads the keys, and erases files that a crash left half written or half destroyed. */
   constructor(folder: string) {
     this.folder = folder;
     makeFolderDurably(folder, 0o700);
@@ -47,7 +45,7 @@ export class KeyFiles {
     }
   }
 
-  /** It is on disk when this returns. Throws as the file system does; then nothing has changed. */
+  /** Stores a key durably and returns its id. If it throws a file system error, nothing has changed. */
   add(pod: string, key: Uint8Array): number {
     if (!POD.test(pod)) throw new Error(`a pod is called by a SHA-256, not ${pod}`);
     const keyId = nameOfKey(key);
@@ -57,7 +55,7 @@ export class KeyFiles {
     return keyId;
   }
 
-  /** All keys of a pod; none of them is on disk, or in memory, when this returns. */
+  /** Erases all keys of a pod from disk and memory. */
   destroy(pod: string): void {
     for (const file of readdirSync(this.folder)) if (file.startsWith(`${pod}-`)) this.erase(file);
     for (const [keyId, { pod: of, key }] of this.held) {

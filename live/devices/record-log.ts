@@ -1,4 +1,4 @@
-/** The records of a live node's disk: one file of checked lines, each of them a batch of writes that is there whole or not at all. */
+/** A live node's append-only record log. Each line is an atomic batch of writes with a checksum. */
 import {
   closeSync,
   fsyncSync,
@@ -30,9 +30,9 @@ const HEADER = `${LOG_HEADER}${STORED_FORMAT}`;
 const OLDER_HEADERS = [`${LOG_HEADER}1`, `${LOG_HEADER}2`];
 /** A damaged log is preserved under its own name, this suffix and a hash of its bytes. */
 const DAMAGED = '.damaged-';
-/** Digits of the SHA-256 of a line that stand before it. */
+/** Length of the SHA-256 prefix that starts each line. */
 const CHECK_DIGITS = 16;
-/** The file is written anew when it is larger than this, and has four times the bytes that its records need. */
+/** The log is compacted once it exceeds both this size and four times the size of its live records. */
 const SMALL_BYTES = 64 * 1024;
 
 interface Held {
@@ -41,24 +41,24 @@ interface Held {
 }
 
 /**
- * Appends batches, each synced before `append` returns. A last line that a crash has cut short was never acknowledged, and
- * does not count. A damaged line before it may have replaced anything that was written earlier: all of that is `corrupt`
- * until it is written again. A damaged file is never replaced before a copy of it is on disk.
+ * Each batch is synced before `append` returns. A truncated last line was never acknowledged, and is ignored. Any other
+ * damaged line may have replaced earlier records, so those are `corrupt` until rewritten. A damaged file is copied
+ * before it is replaced.
  *
- * Beside it lies what tells this file from a copy of it: a backup that is put back is older than what the node has said since, and a
- * node may not go on from all of it. Whoever copies over a file in its place, byte by byte, is not seen.
+ * A marker file identifies the log by inode and creation time. This detects a restored backup, whose records may be
+ * older than what the node has since told others. Overwriting the log in place is not detected.
  */
 export class RecordLog {
   readonly records = new Map<string, Held>();
   readonly corrupt = new Set<string>();
-  /** Whether the file is another one than was written here: a backup, or a copy of the whole folder. */
+  /** True if the file is a restored backup, or the whole folder is a copy. */
   readonly isPutBack: boolean;
   private readonly path: string;
   private readonly encoder: Encoder;
   private sizeBytes = 0;
-  /** Whether the file there is now was written here. */
+  /** True if this node wrote the current file. */
   private isOwn: boolean;
-  /** Whether the file is as it should be: else it is written anew before anything is added. */
+  /** False if the file must be rewritten before the next append. */
   private isSound = true;
   private hasOlderHeader = false;
   /** The text of a damaged file, until it has been preserved. */
@@ -98,13 +98,13 @@ export class RecordLog {
     return this.damagedText !== null;
   }
 
-  /** Leaves out what nobody may go on from after a backup was put back. Throws as the file system does. */
+  /** Drops the records that are unsafe to use after a restore from backup. Throws file system errors. */
   forgetStale(): void {
     for (const [key, { record }] of this.records) if (!outlivesBackup(record)) this.records.delete(key);
     this.rewrite();
   }
 
-  /** Throws as the file system does; then nothing has changed. */
+  /** If this throws a file system error, nothing has changed. */
   append(writes: readonly DiskWrite[]): void {
     if (!this.isSound || this.sizeBytes > Math.max(SMALL_BYTES, 4 * this.neededBytes())) this.rewrite();
     if (this.hasOlderHeader) this.upgradeHeader();
@@ -162,12 +162,12 @@ export class RecordLog {
     this.damagedText = text;
     this.isSound = false;
     for (const key of this.records.keys()) this.corrupt.add(key);
-    // Whatever the damaged line held, there was something.
+    // Report the damage even if no earlier record is affected.
     if (this.corrupt.size === 0) this.corrupt.add('unreadable');
     this.records.clear();
   }
 
-  /** Leaves out what has been replaced. */
+  /** Compacts the log, leaving out superseded records. */
   private rewrite(): void {
     if (this.damagedText !== null) {
       const bytes = Buffer.from(this.damagedText, 'latin1');
@@ -178,7 +178,7 @@ export class RecordLog {
     const lines = [...this.records].map(([key, { record }]) => this.lineOf([{ key, record }]));
     const text = `${HEADER}\n${lines.join('')}`;
     writeDurably(this.path, text, undefined, (aside) => {
-      // Whichever of the two is there after a crash is known by it. A file keeps its fingerprint when it is renamed.
+      // The marker lists both files, so either is recognised after a crash. Renaming keeps a file's fingerprint.
       const current = this.isOwn ? fingerprintOf(this.path) : '';
       writeDurably(markOf(this.path), current + fingerprintOf(aside));
     });
@@ -231,7 +231,7 @@ function markOf(path: string): string {
   return `${path}.here`;
 }
 
-/** No copy of a file has it: where its file system keeps it, and when it was made there. */
+/** Returns a file's inode and creation time, which a copy does not share. */
 function fingerprintOf(path: string): string {
   const { ino, birthtimeNs } = statSync(path, { bigint: true });
   return `${ino} ${birthtimeNs}\n`;
