@@ -150,24 +150,24 @@ export interface KindEntry {
   readonly body: Shape;
   readonly hasRefs: boolean;
   readonly class: MessageClass;
-  /** What a step of this kind costs a node of speed 1, µs; see `bench steps`. */
+  /** The CPU time for handling this kind on a node of speed 1; see `bench steps`. */
   readonly costUs: number;
-  /** The rule that asks for it; '' if there is none. */
+  /** The rule that requires this message, or ''. */
   readonly section: string;
-  /** Whether only members of a cluster may say it to one another; or users to a gateway, too, or bridges of peered clusters to a bridge. */
+  /** Access control. A kind for members may also be allowed from users to gateways, or between peered bridges. */
   readonly isForMembers: boolean;
   readonly isOfUsers: boolean;
   readonly isOfBridges: boolean;
 }
 
-/** Checking the Ed25519 signature of another node: 71 µs measured (`bench steps`), rounded up. */
+/** The cost of verifying an Ed25519 signature: 71 µs as measured by `bench steps`, rounded up. */
 const CHECK_US = 75;
 
 const FEATURE_MESSAGES = FEATURES.flatMap(({ messages = [] }) => messages);
 const saidBy = (who: string): number[] =>
   FEATURE_MESSAGES.filter((message) => message.saidBy === who).map(({ kind }) => kind);
 
-/** What users say, each for itself, to a gateway. */
+/** The kinds that users may send to a gateway on their own behalf. */
 const OF_USERS: readonly number[] = [
   ASK,
   AGENT,
@@ -178,12 +178,12 @@ const OF_USERS: readonly number[] = [
   ...saidBy('users'),
 ];
 
-/** What bridges of peered clusters say to bridges as members do. */
+/** The member-only kinds that peered bridges may also send to each other. */
 const OF_BRIDGES: readonly number[] = [...COPIES_ASKED, ...saidBy('bridges')];
 
 /**
- * What a cluster's own nodes do for one another (R5.1-2), what users ask of it among it. Not among it is what introduces or proves itself,
- * what answers a question that the receiver remembers, what bridges judge by their peerings, and what operators order.
+ * The kinds that are restricted to cluster members (R5.1-2), except as allowed above. The list omits messages that are
+ * checked in other ways: self-certifying ones, replies to pending calls, peering traffic and operator commands.
  */
 const FOR_MEMBERS: readonly number[] = [
   ...[...OF_USERS, RUN, CROSS, FIND, FIND_OFFERS, OFFERED, MANIFEST, MANIFEST_WANTED, BEAT],
@@ -196,14 +196,14 @@ const FOR_MEMBERS: readonly number[] = [
 
 const KIND_COUNT = TYPES.length * 32;
 
-/** Operations of a type that no message has. */
+/** Returns the unused operation numbers of a message type. */
 export function freeOf(entries: readonly (KindEntry | undefined)[], type: number): number[] {
   return Array.from({ length: 32 }, (_, operation) => operation).filter(
     (operation) => entries[type * 32 + operation] === undefined,
   );
 }
 
-/** Puts a kind in its place in a table. Throws if another has its number: of two, one would be read as the other. */
+/** Registers a kind. Throws if its number is taken, because the two kinds could not be told apart on the wire. */
 export function addKind(
   entries: (KindEntry | undefined)[],
   [kind, operation, direction, body, messageClass, costUs, section]: KindRow,
@@ -229,7 +229,7 @@ export function addKind(
   };
 }
 
-/** The protocol table: every kind there is, by number; holes are operations not known here. */
+/** The protocol table: every message kind, indexed by number. Unknown operations are undefined. */
 export const KINDS: readonly (KindEntry | undefined)[] = (() => {
   const entries: (KindEntry | undefined)[] = new Array<undefined>(KIND_COUNT).fill(undefined);
   const add = (...row: KindRow): void => addKind(entries, row);
@@ -290,7 +290,7 @@ export const KINDS: readonly (KindEntry | undefined)[] = (() => {
   add(AGENT_STATE, 'agent', 'compute → gateway → user', agentStateShape, REQUESTS, CHECK_US + 15, 'R4-6');
   add(AGENTS_FOUND, 'agents', 'compute → gateway → user', agentsBody, REQUESTS, CHECK_US + 20, 'R4-6');
   add(STEP_RESULT, 'step', 'compute → gateway → user', stepResultShape, REQUESTS, CHECK_US + 15, 'R4-6');
-  // Each row is checked like a manifest; envelopes are half full on average.
+  // Each row costs as much to verify as a manifest, and an envelope is half full on average.
   add(ROWS, 'directory', 'index → index', rowsBody, REPLICATION, CHECK_US + (MAX_ROWS / 2) * 200, 'R3-2');
   add(BEAT, 'beat', 'node → index', beatBody, MEMBERSHIP, CHECK_US + 10, '§5.2');
   add(SESSION, 'session', 'bridge → peered bridge', sessionBody, MEMBERSHIP, CHECK_US + 5, 'R5.2-4');
@@ -358,7 +358,7 @@ export function nameOfKind(kind: number): string {
   return KINDS[kind]?.name ?? `unknown/${kind}`;
 }
 
-/** Why an envelope is none for a node that has nothing to do with its kind. */
+/** Returns the refusal reason for an envelope that no role of the node handled. */
 export function refusalOfKind(kind: number): number {
   return KINDS[kind] === undefined ? REFUSAL_UNKNOWN : REFUSAL_MISPLACED;
 }

@@ -29,9 +29,9 @@ import { LOADING, NO_KNOWN, READY, SIGNING, STORING, type Node } from './node-st
 import { countRefusal, REFUSAL_LATE, REFUSAL_STARTING } from '../base/refusals.ts';
 import { note, reply, send } from '../base/send.ts';
 
-/** From power on to ready: what the disk has kept is taken over, what will be said is stored and signed. */
+/** Node startup: load the disk, store the new version numbers, sign the manifest, then become ready. */
 
-/** Before it is ready a node hears its devices, refuses requests, and nothing else: no announcement, no acknowledgement. */
+/** Handles an envelope during startup. Device replies advance the startup, requests get NOT_READY, and the rest is dropped. */
 export function receiveWhileStarting(node: Node, now: Now, envelope: Envelope, out: Outbox): void {
   if (envelope.from >= 0) {
     const isRequest = kinds.typeOfKind(envelope.kind) === kinds.typeOfKind(kinds.ASK);
@@ -54,7 +54,7 @@ export function receiveWhileStarting(node: Node, now: Now, envelope: Envelope, o
   if (node.phase === LOADING && envelope.kind === kinds.LOADED) {
     onLoaded(node, now, out, envelope.body as kinds.Loaded);
   } else if (node.phase === STORING && envelope.kind === kinds.STORED) {
-    // What is not stored is not said: it might be said again, of something else, after a crash (R4-3).
+    // Sign only a stored version number. After a crash it could otherwise be reused for another manifest (R4-3).
     if ((envelope.body as kinds.Stored).condition !== DISK_FINE) {
       retryLater(node, now, out);
       return;
@@ -77,13 +77,13 @@ export function receiveWhileStarting(node: Node, now: Now, envelope: Envelope, o
   } else countRefusal(node, REFUSAL_LATE);
 }
 
-/** Asks the disk for what comes after a key. */
+/** Requests the page of disk records after a key; '' starts from the beginning. */
 export function load(node: Node, out: Outbox, after: string): void {
   if (after === '') forget(node);
   send(node, out, kinds.LOAD, DISK, { after });
 }
 
-/** What a page of the disk brings is taken at once; a disk that fails half-way is read again from the start. */
+/** Restores a page of records. If the disk fails partway, loading restarts from the beginning. */
 function onLoaded(
   node: Node,
   now: Now,
@@ -101,7 +101,7 @@ function onLoaded(
     load(node, out, next);
     return;
   }
-  // A node without a past takes its epoch from the calendar, above whatever it may have said before a wipe.
+  // A node with an empty disk takes its epoch from the wall clock, so that it exceeds any epoch used before a wipe.
   if (node.epoch === 0) node.epoch = Math.floor(now.wallUs / 1_000_000);
   node.manifestVersion++;
   node.incarnation += INCARNATIONS;
@@ -109,7 +109,7 @@ function onLoaded(
   storeNode(node, out);
 }
 
-/** Forgets what an earlier reading of the disk has brought. */
+/** Discards the state restored by an earlier, incomplete load. */
 function forget(node: Node): void {
   node.epoch = 0;
   node.manifestVersion = 0;
@@ -123,7 +123,6 @@ function forget(node: Node): void {
   node.affiliation = null;
 }
 
-/** Takes over a record that the disk has kept. */
 function restore(node: Node, now: Now, out: Outbox, key: string, record: DiskRecord): void {
   if (node.index !== null) restoreIndexNode(node, node.index, now, record);
   if (record.model !== null) models.restoreModel(node, record.model);
@@ -142,7 +141,7 @@ function restore(node: Node, now: Now, out: Outbox, key: string, record: DiskRec
   }
 }
 
-/** Stores what the node must know of itself to go on after a crash. */
+/** Stores the counters that must survive a crash. */
 function storeNode(node: Node, out: Outbox): void {
   const { epoch, manifestVersion } = node;
   send(node, out, kinds.STORE, DISK, {
@@ -153,7 +152,7 @@ function storeNode(node: Node, out: Outbox): void {
   });
 }
 
-/** Until a disk that does not read or write is asked again. */
+/** The retry delay after a failed disk operation. */
 const DISK_RETRY_US = 1_000_000;
 
 function retryLater(node: Node, now: Now, out: Outbox): void {
@@ -161,7 +160,7 @@ function retryLater(node: Node, now: Now, out: Outbox): void {
   note(node, out, null, kinds.NOTE_UNSTORED, node.self);
 }
 
-/** A disk that did not read or write is asked once more. */
+/** Retries the disk operation that failed during startup. */
 export function askDiskAgain(node: Node, out: Outbox): void {
   node.retryAtUs = NEVER_US;
   if (node.phase === LOADING) load(node, out, '');

@@ -11,7 +11,7 @@ import { NOBODY } from '../kernel/peers.ts';
 import { RESEND, type Cancel } from '../schema/kinds.ts';
 import type { Node } from './node-state.ts';
 
-/** Routes a CANCEL or a RESEND to the role that holds the request. Only the peer that asked for it is obeyed. */
+/** Routes a CANCEL to the role that holds the request. Only the peer that sent the request may cancel it. */
 
 export function receiveCancel(node: Node, now: Now, out: Outbox, envelope: Envelope): void {
   const { gateway, bridge, compute } = node;

@@ -1,2 +1,2 @@
-/** The version of the simulator and of the core in it: part of what a run is. */
+/** The version of Watershed. It is part of a run's identity. */
 export const VERSION = '0.2.0';

@@ -10,20 +10,20 @@ import { isInForce, isRevokedBy, isSignedBySide, otherSideOf, peeringHash } from
 import { sortFew } from '../kernel/lists.ts';
 import { compareTexts } from '../kernel/texts.ts';
 
-/** One peering of this cluster, as a bridge holds it. */
+/** A bridge's state for one peering of its cluster. */
 const agreementShape = record({
   peering: shared(peeringShape),
   hash: text(128),
-  /** Whether the other side's signatures have been checked: that takes its genesis record, which its cluster record brings. */
+  /** True once the other side's signatures have been verified, which requires that side's cluster record. */
   isProven: flag,
   revocation: optional(shared(revocationShape)),
 });
 export type Agreement = Of<typeof agreementShape>;
 
 export const agreementsShape = record({
-  /** The hash of the own genesis record. */
+  /** The hash of this cluster's genesis record. */
   own: text(128),
-  /** By the hash of the other side's genesis record: the latest peering with it. */
+  /** The latest peering with each other cluster, by the hash of its genesis record. */
   held: table(text(128), agreementShape),
 });
 export type Agreements = Of<typeof agreementsShape>;
@@ -38,9 +38,8 @@ export function startAgreements(node: Node, agreements: Agreements): void {
 }
 
 /**
- * Takes over a peering, from whoever brings it, if the own operators have signed it and it is later than the one held.
- * @param other the genesis record of the other side, if it is known
- * @returns whether anything changed
+ * Merges a peering that is newer than the stored one and signed by this cluster's operators. `other` is the other
+ * side's genesis record, if known. Returns true if anything changed.
  */
 export function takePeering(
   node: Node,
@@ -87,7 +86,7 @@ function takeRevocation(
   return false;
 }
 
-/** Checks what could not be checked before the other side's genesis record was known. What it has not signed goes. */
+/** Verifies the other side's signatures once its genesis record is known, and drops the peering if they are invalid. */
 export function proveAgreement(node: Node, agreements: Agreements, key: string, other: Genesis): void {
   const agreement = agreements.held.get(key);
   if (agreement === undefined || agreement.isProven) return;
@@ -97,7 +96,7 @@ export function proveAgreement(node: Node, agreements: Agreements, key: string, 
   countRefusal(node, REFUSAL_FORGED);
 }
 
-/** The peering that is in force with a cluster, or null. */
+/** Returns the peering in force with a cluster, or null. */
 export function agreementWith(
   { config }: Node,
   agreements: Agreements,
@@ -114,7 +113,7 @@ function isKept({ peering, isProven, revocation }: Agreement, now: Now): boolean
   return isProven && revocation === null && isInForce(peering, now);
 }
 
-/** The clusters that a peering is held with, in an order that no driver's insertion can change. */
+/** Returns the genesis hashes of all clusters with a stored peering, sorted for determinism. */
 export function peeredKeys({ held }: Agreements): string[] {
   return sortFew([...held.keys()], compareTexts);
 }

@@ -1,3 +1,10 @@
+/**
+ * How bridges connect clusters (R5.1-5, R5.2-4). This file dispatches their messages and timers.
+ *
+ * Bridges gossip signed cluster records (`cluster-directory.ts`), which grant no access. A peering signed by the
+ * operators of both clusters does (`peering.ts`, `agreements.ts`). For each peering in force, a bridge keeps a
+ * heartbeat session with the other cluster's bridges (`sessions.ts`).
+ */
 import { compareTexts } from '../kernel/texts.ts';
 import type { Peer } from '../kernel/peers.ts';
 import type { Now } from '../kernel/time.ts';
@@ -38,8 +45,6 @@ import {
   type SessionState,
 } from './sessions.ts';
 
-/** How a bridge learns of other clusters, and what becomes of it: records, then peerings, then sessions (R5.1-5, R5.2-4). */
-
 export function startBorder(node: Node, border: Border, now: Now, out: Outbox): void {
   const { agreements, directory, sessions } = border;
   startAgreements(node, agreements);
@@ -62,7 +67,7 @@ export function onBorderAlarm(node: Node, border: Border, now: Now, out: Outbox)
     onDirectoryAlarm(node, directory, hearingOf(node, border), now, out, receiversOf(node, border));
 }
 
-/** Takes in what another bridge tells of clusters. */
+/** Merges cluster records from another bridge, and replies with the known records if it asked for them. */
 export function onClusterNews(node: Node, border: Border, now: Now, out: Outbox, envelope: Envelope): void {
   const { directory, agreements } = border;
   const { records, asks } = envelope.body as ClusterNews;
@@ -75,18 +80,18 @@ export function onClusterNews(node: Node, border: Border, now: Now, out: Outbox,
   tellClusters(node, directory, now, out, [envelope.from], keysOfRound(directory, agreements.own), false);
 }
 
-/** Takes in a peering that somebody brings: what counts is who has signed it. */
+/** Merges a received peering. Only its signatures matter, not its sender. */
 export function onPeering(node: Node, border: Border, now: Now, out: Outbox, envelope: Envelope): void {
   const { agreements, directory } = border;
   const body = envelope.body as PeeringNews;
   const key = otherSideOf(body.peering, agreements.own)?.genesis;
   const record = key === undefined ? null : recordOf(directory, key);
   if (!spendCheck(node, directory, hearingOf(node, border), now, envelope.from)) return;
-  // Before the other cluster is known its signature cannot be checked, and nothing that came by itself is kept.
+  // Reject a peering with an unknown cluster, because its signatures cannot be verified yet.
   if (record === null) countRefusal(node, REFUSAL_MISPLACED);
   else if (takePeering(node, agreements, body, record.genesis)) {
     const agreement = agreements.held.get(key!)!;
-    // Neighbours, and those who have a session by an earlier peering; others are told when their session opens.
+    // Notify the local bridges and the existing sessions. Other bridges get the peering when their session opens.
     const told = [...(recordOf(directory, agreements.own)?.bridges ?? []), ...sessionsOf(border, key!)];
     for (const { peer } of told)
       if (peer !== node.self && peer !== envelope.from) tellPeering(node, out, peer, agreement);
@@ -99,7 +104,7 @@ function sessionsOf({ sessions }: Border, key: string): SessionState[] {
   return sessions.sessions.filter(({ genesis }) => genesis === key);
 }
 
-/** Lists what this bridge has heard of, its own cluster first. */
+/** Replies with one page of the known clusters, starting with the bridge's own. */
 export function onFindClusters(node: Node, border: Border, now: Now, out: Outbox, envelope: Envelope): void {
   const { directory, agreements } = border;
   const { from } = envelope.body as FindClusters;
@@ -130,7 +135,7 @@ export function onFindClusters(node: Node, border: Border, now: Now, out: Outbox
   reply(node, out, envelope, CLUSTERS, { clusters, total: entries.length });
 }
 
-/** Whom a bridge tells of clusters: the other bridges of its own, those of peered clusters, and those it began with. */
+/** Returns the gossip targets for cluster records: the other local bridges, the peered bridges and the seed bridges. */
 export function receiversOf(node: Node, { directory, agreements, sessions }: Border): Peer[] {
   const receivers = new Set<Peer>();
   for (const { peer } of recordOf(directory, agreements.own)?.bridges ?? []) receivers.add(peer);
@@ -150,7 +155,7 @@ function hearingOf(node: Node, border: Border): Hearing {
   };
 }
 
-/** While a cluster with a peering has not been heard of, seeds and neighbours are asked each second. */
+/** While the record of a peered cluster is missing, asks all gossip targets for it at each session heartbeat. */
 function askOnward(node: Node, border: Border, now: Now, out: Outbox): void {
   const { agreements, directory } = border;
   if ([...agreements.held.keys()].every((key) => directory.entries.has(key))) return;

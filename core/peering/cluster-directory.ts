@@ -11,36 +11,36 @@ import { clusterRecordShape, type ClusterRecord } from '../schema/border-documen
 import { findRecordFault } from './cluster-record.ts';
 import { compareVersions } from '../schema/manifest.ts';
 
-/** A cluster that a bridge has heard of. Hearing is not trusting: see agreements.ts (R5.1-5). */
+/** A discovered cluster. Discovery grants no trust; see `agreements.ts` (R5.1-5). */
 const heardShape = record({
   record: shared(clusterRecordShape),
-  /** Who told of it, or this node itself; and how many bridges have passed it on. */
+  /** The peer that sent the record (or this node), and the number of hops that it has travelled. */
   source: peer,
   hops: integer,
-  /** When it was heard, and how old it was then, as far as those who passed it on are to be believed. */
+  /** The time of receipt, and the record's age at that time as reported by the sender. */
   heardUs: integer,
   ageUs: integer,
 });
 export type Heard = Of<typeof heardShape>;
 
 export const clusterDirectoryShape = record({
-  /** By the hash of the genesis record. */
+  /** Keyed by the hash of the genesis record. */
   entries: table(text(128), heardShape),
-  /** What is new and has not been passed on, oldest first. */
+  /** The keys of the records that await forwarding, oldest first. */
   news: list(text(128), 65_536),
   nextNewsUs: integer,
   nextRoundUs: integer,
-  /** Where the next round begins, if there is more than fits into one. */
+  /** The start offset of the next round, if the records do not fit into one round. */
   roundFrom: integer,
-  /** Signatures checked since then, at most a second ago, by sender; strangers are all one. */
+  /** The rate limiter: signature checks per sender in the current second. All unknown senders share one budget. */
   checks: table(peer, integer),
   checksSinceUs: integer,
 });
 export type ClusterDirectory = Of<typeof clusterDirectoryShape>;
 
-/** Records that a round, or one delivery of news, brings to each receiver at most. */
+/** The maximum number of records sent to each receiver in one round or batch. */
 const MAX_ROUND = 4 * MAX_NEWS;
-/** No age is worth telling beyond this. */
+/** The cap on reported ages. */
 const OLD_US = 1e12;
 
 export function createClusterDirectory(): ClusterDirectory {
@@ -62,16 +62,16 @@ export function startClusterDirectory(node: Node, directory: ClusterDirectory, o
   directory.nextRoundUs = now.monoUs + parameters.clusterRoundUs;
 }
 
-/** What a bridge must know of others to hear what they say. */
+/** The context that is needed to merge cluster records. */
 export interface Hearing {
   readonly own: string;
-  /** Whether it is somebody whom this bridge tells itself: strangers have a smaller share of its time. */
+  /** Returns true if the sender is one of this bridge's gossip targets, and so has its own rate limit. */
   isKnown(sender: Peer): boolean;
-  /** Whether a cluster has a peering with the own one: room is made for it. */
+  /** Returns true for a cluster with a peering. Its record may evict others from a full directory. */
   isPeered(key: string): boolean;
 }
 
-/** Takes in what a bridge tells of clusters. Returns the keys of those that are new or have a new version. */
+/** Merges cluster records. Returns the keys of those that are new or have a new version. */
 export function hearNews(
   node: Node,
   directory: ClusterDirectory,
@@ -95,7 +95,7 @@ export function hearNews(
   return learnt;
 }
 
-/** The same version again: what is remembered is when that cluster was last heard of, from whom, and how near it is. */
+/** Handles a known version: updates the record's age, source and hop count. */
 function refresh(
   node: Node,
   directory: ClusterDirectory,
@@ -108,7 +108,7 @@ function refresh(
 ): void {
   if (key === hearing.own) return;
   if (item.hops < known.hops) {
-    // It came by a longer way first, and stopped early there: it has not reached all whom it may.
+    // The record first came by a longer path and may have hit the hop limit early, so forward it again.
     known.hops = item.hops;
     tellOn(node, directory, key, item.hops);
   }
@@ -143,7 +143,7 @@ function take(
     return false;
   }
   if (!directory.entries.has(key)) noteDiscovered(node, out, sender, item.record.genesis.cluster);
-  // Of the own cluster every bridge of it speaks itself, whoever brought the latest record.
+  // A bridge counts as the origin of its own cluster's record, regardless of who sent the latest version.
   const isOwn = key === hearing.own;
   const hops = isOwn ? 0 : item.hops;
   directory.entries.set(key, {
@@ -157,12 +157,12 @@ function take(
   return true;
 }
 
-/** Has a record passed on, unless it has gone far enough. */
+/** Queues a record for forwarding, unless it has reached the hop limit. */
 function tellOn(node: Node, directory: ClusterDirectory, key: string, hops: number): void {
   if (hops < node.config.parameters.clusterHops && !directory.news.includes(key)) directory.news.push(key);
 }
 
-/** Whether there is time to check another signature for this sender in this second. */
+/** Takes one signature check from the sender's budget. Returns false if the budget for this second is spent. */
 export function spendCheck(
   node: Node,
   directory: ClusterDirectory,
@@ -184,7 +184,7 @@ export function spendCheck(
   return true;
 }
 
-/** A directory that is full turns newcomers away, except those with a peering: the oldest without one makes room. */
+/** Returns true if there is room for a record. In a full directory, a peered cluster evicts the oldest unpeered one. */
 function makeRoom(node: Node, directory: ClusterDirectory, hearing: Hearing, key: string, now: Now): boolean {
   if (directory.entries.size < node.config.parameters.maxClusters) return true;
   if (!hearing.isPeered(key)) return false;
@@ -198,7 +198,7 @@ function makeRoom(node: Node, directory: ClusterDirectory, hearing: Hearing, key
   return true;
 }
 
-/** Passes on what is new, and every so often all that is known, so that whoever missed it hears it. */
+/** Forwards new records, and periodically resends all records for the bridges that missed them. */
 export function onDirectoryAlarm(
   node: Node,
   directory: ClusterDirectory,
@@ -218,7 +218,7 @@ export function onDirectoryAlarm(
   tellClusters(node, directory, now, out, receivers, keysOfRound(directory, hearing.own), false);
 }
 
-/** Tells some clusters to some bridges. `asks`: and wants to be told what they know. */
+/** Sends cluster records to bridges. With `asks`, the receivers reply with the records that they know. */
 export function tellClusters(
   node: Node,
   directory: ClusterDirectory,
@@ -244,7 +244,7 @@ export function tellClusters(
   }
 }
 
-/** All that a bridge tells one that asks: the own cluster first. */
+/** Returns the keys for the next round: this cluster first, then the others in rotation. */
 export function keysOfRound(directory: ClusterDirectory, own: string): string[] {
   const others = byKey(directory)
     .map(([key]) => key)
@@ -258,7 +258,7 @@ export function ageOf({ heardUs, ageUs }: Heard, now: Now): number {
   return Math.min(OLD_US, ageUs + (now.monoUs - heardUs));
 }
 
-/** Entries in an order that no driver's insertion can change. */
+/** Returns the entries sorted by key, for determinism. */
 export function byKey(directory: ClusterDirectory): [string, Heard][] {
   return [...directory.entries].sort(([left], [right]) => (left < right ? -1 : 1));
 }
@@ -267,7 +267,7 @@ export function recordOf(directory: ClusterDirectory, key: string): ClusterRecor
   return directory.entries.get(key)?.record ?? null;
 }
 
-/** A cluster that nobody has spoken for in a long time is forgotten, unless there is a peering with it. */
+/** Drops the records that have not been refreshed for `clusterForgetUs`, except those of peered clusters. */
 function forgetOld(node: Node, directory: ClusterDirectory, hearing: Hearing, now: Now): void {
   for (const [key, heard] of byKey(directory)) {
     const isKept = key === hearing.own || hearing.isPeered(key);

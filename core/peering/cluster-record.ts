@@ -9,7 +9,7 @@ export function clusterRecordHash(pure: Pure, terms: ClusterTerms): string {
   return hashDocument(pure, clusterTermsShape, terms);
 }
 
-/** What is wrong with a record, or null. It does not say that its cluster may be trusted. */
+/** Returns the reason why a record is invalid, or null. A valid record does not make its cluster trustworthy. */
 export function findRecordFault(pure: Pure, record: ClusterRecord): string | null {
   const { genesis, bridges, region, signatures } = record;
   const fault = findGenesisFault(genesis);

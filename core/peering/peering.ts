@@ -20,38 +20,38 @@ export function peeringHash(pure: Pure, terms: PeeringTerms): string {
 
 const withdrawnShape = record({ revoked: text(128) });
 
-/** The hash that operators of one side sign to withdraw a peering. */
+/** The hash that the operators of one side sign to revoke a peering. */
 export function revocationHash(pure: Pure, peering: string): string {
   return hashDocument(pure, withdrawnShape, { revoked: peering });
 }
 
-/** The side of a cluster, by the hash of its genesis record; null if the peering is not its own. */
+/** Returns the side with this genesis hash, or null if that cluster is not a party to the peering. */
 export function sideOf({ left, right }: Peering, genesis: string): PeeringSide | null {
   if (left.genesis === right.genesis) return null;
   return left.genesis === genesis ? left : right.genesis === genesis ? right : null;
 }
 
-/** The side across from a cluster, or null. */
+/** Returns the opposite side, or null if the cluster is not a party. */
 export function otherSideOf(peering: Peering, genesis: string): PeeringSide | null {
   if (sideOf(peering, genesis) === null) return null;
   return peering.left.genesis === genesis ? peering.right : peering.left;
 }
 
-/** Whether the operators of a cluster have signed the peering as one of its sides. */
+/** Returns true if the cluster is a party and its operators have signed the peering. */
 export function isSignedBySide(pure: Pure, peering: Peering, genesis: Genesis): boolean {
   const side = sideOf(peering, genesisHash(pure, genesis));
   if (side === null || side.cluster !== genesis.cluster) return false;
   return isSignedByOperators(pure, genesis, peeringHash(pure, peering), side.signatures);
 }
 
-/** Whether the operators of a cluster have withdrawn the peering. */
+/** Returns true if the cluster is a party and its operators have signed the revocation. */
 export function isRevokedBy(pure: Pure, peering: Peering, revocation: Revocation, genesis: Genesis): boolean {
   const hash = peeringHash(pure, peering);
   if (revocation.peering !== hash || sideOf(peering, genesisHash(pure, genesis)) === null) return false;
   return isSignedByOperators(pure, genesis, revocationHash(pure, hash), revocation.signatures);
 }
 
-/** By its dates alone. */
+/** Checks only the validity dates, not signatures or revocation. */
 export function isInForce({ fromWallUs, untilWallUs }: Peering, { wallUs }: Now): boolean {
   return wallUs >= fromWallUs && wallUs < untilWallUs;
 }

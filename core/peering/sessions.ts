@@ -24,34 +24,34 @@ import { recordOf, type ClusterDirectory } from './cluster-directory.ts';
 import { MAX_MODELS, name } from '../schema/manifest.ts';
 import { doesExport, otherSideOf, sideOf } from './peering.ts';
 
-/** A bridge's session with a bridge of a peered cluster (R5.2-4): whether it is there, how far, and what it exports. */
+/** A session with a bridge of a peered cluster, which tracks its liveness, latency and exports (R5.2-4). */
 const sessionShape = record({
   peer,
-  /** Its cluster, by name and by the hash of its genesis record. */
+  /** The remote cluster's name and genesis hash. */
   cluster: name,
   genesis: text(128),
   region: name,
-  /** When it was last heard, by this node's steady clock; 0 never. */
+  /** The monotonic time of the last heartbeat received, or 0 if there was none. */
   lastHeardUs: integer,
-  /** Whether the observer has been told that it is heard. */
+  /** True if the session was last reported to the observer as up. */
   isUp: flag,
-  /** Its clock as last heard, to be sent back. */
+  /** The remote bridge's last timestamp, which is echoed back to measure the round trip. */
   echoUs: integer,
-  /** Smoothed round trip; 0 unknown. */
+  /** The smoothed round-trip time, or 0 if unknown. */
   rttUs: integer,
   exportsVersion: integer,
-  /** What it says that it exports, as far as the peering lets it. */
+  /** The models that the remote bridge exports, filtered by the peering. */
   models: shared(list(name, MAX_MODELS)),
 });
 export type SessionState = Of<typeof sessionShape>;
 
-/** Sessions that a bridge keeps at most: bridges further down the records of its peers are left out. */
+/** The maximum number of sessions. Further remote bridges are ignored. */
 export const MAX_SESSIONS = 256;
 
 export const sessionsShape = record({
-  /** One for each bridge of each cluster with a peering in force, in an order of their own. */
+  /** One session per bridge of each cluster with a peering in force, in a deterministic order. */
   sessions: list(sessionShape, MAX_SESSIONS),
-  /** What this cluster can offer, as last learnt; how much of it is exported each peering says. */
+  /** The models that this cluster offers. Each peering determines which of them are exported. */
   ownModels: shared(list(name, MAX_MODELS)),
   ownVersion: integer,
   beats: integer,
@@ -59,7 +59,7 @@ export const sessionsShape = record({
 });
 export type Sessions = Of<typeof sessionsShape>;
 
-/** What a bridge knows of its border. */
+/** A bridge's state about other clusters. */
 export interface Border {
   readonly sessions: Sessions;
   readonly agreements: Agreements;
@@ -71,13 +71,13 @@ export function createSessions(): Sessions {
 }
 
 export function startSessions(node: Node, sessions: Sessions, now: Now): void {
-  // A version of an earlier boot must not be mistaken for one of this. Numbers of boots may have more bits than there is room for.
+  // Include the boot number, so that versions differ between boots. It is truncated to stay within a safe integer.
   sessions.ownVersion = (node.bootCount % 2 ** 32) * 65_536;
   const periodUs = node.config.parameters.sessionUs;
   sessions.nextBeatUs = now.monoUs + 1 + drawBelow(node.random, Math.min(periodUs, 1 << 20));
 }
 
-/** Opens a session with every bridge that the records of peered clusters name, and closes those that are over. */
+/** Opens a session with every bridge of each peered cluster, and closes the sessions that no longer apply. */
 export function alignSessions(node: Node, border: Border, now: Now, out: Outbox): void {
   const { sessions } = border;
   const before = sessions.sessions;
@@ -118,7 +118,7 @@ export function onSessionsAlarm(node: Node, border: Border, now: Now, out: Outbo
   const { sessions } = border;
   if (now.monoUs < sessions.nextBeatUs) return;
   sessions.nextBeatUs = now.monoUs + node.config.parameters.sessionUs;
-  // Peerings begin and end by their dates, and the wall clock may step: looking often is simplest.
+  // Peerings start and end by the wall clock, which may jump, so recheck them at every heartbeat.
   alignSessions(node, border, now, out);
   sessions.beats++;
   for (const session of sessions.sessions) {
@@ -150,7 +150,7 @@ function beat(
 
 export function onSession(node: Node, border: Border, now: Now, out: Outbox, envelope: Envelope): void {
   const body = envelope.body as Session;
-  // A cluster may name another's bridges in its record: only they say for whom they speak.
+  // A record may falsely list another cluster's bridge, so also match the cluster that the bridge itself names.
   const session = border.sessions.sessions.find(
     ({ peer, genesis }) => peer === envelope.from && genesis === body.genesis,
   );
@@ -165,7 +165,7 @@ export function onSession(node: Node, border: Border, now: Now, out: Outbox, env
     session.isUp = true;
     note(node, out, envelope, NOTE_SESSION_UP, session.peer);
   }
-  // The clock restarts with each boot: an echo from before is no measurement.
+  // The monotonic clock restarts at each boot, so an echo from an earlier boot can give a negative time.
   const rttUs = now.monoUs - body.echoUs - body.heldUs;
   if (body.echoUs > 0 && rttUs > 0) {
     session.rttUs = session.rttUs === 0 ? rttUs : session.rttUs + Math.round((rttUs - session.rttUs) / 8);
@@ -175,7 +175,7 @@ export function onSession(node: Node, border: Border, now: Now, out: Outbox, env
   if (body.heardVersion !== border.sessions.ownVersion) sendExports(node, border, out, session);
 }
 
-/** Whoever goes on with a peering that has been withdrawn is told so. */
+/** Sends the revocation to a bridge that still uses a revoked peering. */
 function correct(node: Node, { agreements, directory }: Border, out: Outbox, from: Peer): void {
   for (const key of peeredKeys(agreements)) {
     const agreement = agreements.held.get(key)!;
@@ -185,19 +185,19 @@ function correct(node: Node, { agreements, directory }: Border, out: Outbox, fro
   }
 }
 
-/** Tells the driver where a bridge listens, as the operators of its cluster say. */
+/** Gives the driver a bridge's address from its signed cluster record. */
 function route(node: Node, out: Outbox, to: Peer, { bridges }: ClusterRecord): void {
   tellRoute(node, out, to, bridges.find(({ peer }) => peer === to)!.address);
 }
 
-/** An address that is not known to whoever signed it is left to the driver. */
+/** Gives the driver a peer's address. If the address is empty, the driver must find it by other means. */
 export function tellRoute(node: Node, out: Outbox, to: Peer, address: string): void {
   if (address === '') return;
   const body: Route = { peer: to, address };
   send(node, out, ROUTE, NETWORK, body);
 }
 
-/** Hands a peering over, and with it what has withdrawn it. */
+/** Sends a peering together with its revocation, if any. */
 export function tellPeering(node: Node, out: Outbox, to: Peer, { peering, revocation }: Agreement): void {
   const body = { peering, revocation } as PeeringNews;
   send(node, out, PEERING, to, body);
@@ -215,12 +215,12 @@ export function onExports(node: Node, { sessions, agreements }: Border, envelope
   session.models = models.filter((model) => doesExport(side, model));
 }
 
-/** The session with a bridge that has said for which cluster it speaks, or null. */
+/** Returns the session with a bridge that has confirmed its cluster by a heartbeat, or null. */
 export function sessionWith({ sessions }: Sessions, peer: Peer): SessionState | null {
   return sessions.find((session) => session.peer === peer && session.lastHeardUs > 0) ?? null;
 }
 
-/** Takes over what the cluster can offer; what is exported of it is told to every peered bridge when it changes. */
+/** Updates the models that this cluster offers, and notifies the peered bridges if they changed. */
 export function setOffers(node: Node, border: Border, out: Outbox, offered: readonly string[]): void {
   const { sessions } = border;
   const isSame =
@@ -231,7 +231,7 @@ export function setOffers(node: Node, border: Border, out: Outbox, offered: read
   tellExports(node, border, out);
 }
 
-/** What is exported has changed: everyone is told, under another version. */
+/** Raises the export version and sends the exports to all peered bridges. */
 export function tellExports(node: Node, border: Border, out: Outbox): void {
   border.sessions.ownVersion++;
   for (const session of border.sessions.sessions) sendExports(node, border, out, session);
@@ -251,7 +251,7 @@ function ownSideOf({ agreements }: Border, session: SessionState) {
   return sideOf(agreements.held.get(session.genesis)!.peering, agreements.own)!;
 }
 
-/** Whether a model may be computed here for the cluster at the other end of a session, by what is in force now. */
+/** Returns true if this cluster currently offers the model and exports it to the session's cluster. */
 export function isExportedTo(
   node: Node,
   border: Border,
@@ -263,7 +263,7 @@ export function isExportedTo(
   return border.sessions.ownModels.includes(model) && doesExport(ownSideOf(border, session), model);
 }
 
-/** One bridge of each peered cluster that has been heard lately, in an order of their own. */
+/** Picks one random live bridge of each peered cluster. */
 export function drawPeeredBridges(node: Node, now: Now): Peer[] {
   const heard = (node.bridge?.sessions.sessions ?? []).filter((session) => isHeard(node, session, now));
   const clusters = [...new Set(heard.map(({ genesis }) => genesis))];
@@ -273,7 +273,7 @@ export function drawPeeredBridges(node: Node, now: Now): Peer[] {
   });
 }
 
-/** Whether a peered bridge has been heard lately. */
+/** Returns true if the session has not timed out. */
 export function isHeard(node: Node, session: SessionState, now: Now): boolean {
   return session.lastHeardUs > 0 && now.monoUs - session.lastHeardUs < node.config.parameters.sessionSilentUs;
 }

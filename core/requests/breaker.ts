@@ -2,27 +2,27 @@ import type { Peer } from '../kernel/peers.ts';
 import type { Parameters } from '../schema/parameters.ts';
 import { flag, integer, peer, record, table, type Of } from '../kernel/shape.ts';
 
-/** What whoever asks has learnt of one peer by asking it: how far it is, and whether it is worth asking. */
+/** A caller's circuit breaker and latency estimate for one peer. */
 const targetShape = record({
-  /** Smoothed time until it says that it holds a request; 0 unknown. */
+  /** The smoothed time until the peer acknowledges a request, or 0 if unknown. */
   rttUs: integer,
-  /** Failures and silences since its last success. */
+  /** The number of failures and timeouts since the last success. */
   failures: integer,
-  /** How often it was ejected since then: each time for longer. */
+  /** The number of ejections since the last success. Each one lasts longer. */
   ejections: integer,
-  /** It is passed over until then; 0: it is not. */
+  /** The peer is skipped until this time; 0 if it is not ejected. */
   ejectedUntilUs: integer,
-  /** Half open: it is being asked once, and passed over by others until that has ended. */
+  /** The half-open state: one trial request is in flight, and other requests skip the peer. */
   isOnTrial: flag,
   lastAskedUs: integer,
 });
 export type Target = Of<typeof targetShape>;
 
-/** At most `maxTargets`; what does not fit is not judged: it is neither far nor ejected. */
+/** Holds at most `maxTargets` peers. Untracked peers have no latency estimate and are never ejected. */
 export const targetsShape = table(peer, targetShape);
 export type Targets = Of<typeof targetsShape>;
 
-/** The peer is asked: if it is due for a trial, this is the trial. */
+/** Records a request to a peer. If the peer's ejection has expired, this request is the half-open trial. */
 export function noteAsked(targets: Targets, asked: Peer, monoUs: number, parameters: Parameters): void {
   let target = targets.get(asked);
   if (target === undefined) {
@@ -40,15 +40,15 @@ export function noteAsked(targets: Targets, asked: Peer, monoUs: number, paramet
   target.lastAskedUs = monoUs;
   if (target.ejections === 0 || monoUs < target.ejectedUntilUs) return;
   target.isOnTrial = true;
-  // A trial that is told nothing of ends by itself.
+  // The trial times out if no result is recorded.
   target.ejectedUntilUs = monoUs + parameters.silenceUs;
 }
 
-/** R5.3-3: so many failures in a row, or one on trial, eject a peer for a time that doubles. Returns whether this one did. */
+/** Records a failure, and returns true if it ejects the peer: after enough in a row, or one during a trial (R5.3-3). */
 export function noteFailure(targets: Targets, failed: Peer, monoUs: number, parameters: Parameters): boolean {
   const target = targets.get(failed);
   if (target === undefined) return false;
-  // Requests that were sent before the ejection fail late: they do not count again.
+  // Do not count late failures of requests that were sent before the ejection.
   if (!target.isOnTrial && monoUs < target.ejectedUntilUs) return false;
   target.failures++;
   if (!target.isOnTrial && target.failures < parameters.breakerFailures) return false;
@@ -67,14 +67,14 @@ export function noteSuccess(targets: Targets, succeeded: Peer): void {
   target.isOnTrial = false;
 }
 
-/** An average that forgets an eighth with each measurement. */
+/** Updates the moving average of the round-trip time, with a weight of 1/8. */
 export function noteRoundTrip(targets: Targets, measured: Peer, tookUs: number): void {
   const target = targets.get(measured);
   if (target === undefined) return;
   target.rttUs = target.rttUs === 0 ? tookUs : target.rttUs + Math.round((tookUs - target.rttUs) / 8);
 }
 
-/** For how long a peer is ejected that has been so often already. */
+/** Returns the ejection time, which doubles with each previous ejection. */
 export function ejectionUs(ejections: number, { breakerLeastUs, breakerMostUs }: Parameters): number {
   let us = breakerLeastUs;
   for (let i = 0; i < ejections && us < breakerMostUs; i++) us *= 2;
@@ -88,8 +88,8 @@ export function isEjected(target: Target | undefined, monoUs: number): boolean {
 const NONE: readonly never[] = [];
 
 /**
- * Whom to pass over of those that could be asked (R5.3-3): of a small pool at most a share, of a large one any number;
- * if all are ejected, none is. Where too many are, those that come back last stay out.
+ * Returns the peers to skip (R5.3-3). If all are ejected, none is skipped. In a small pool only a limited share is
+ * skipped, namely those whose ejections end last.
  */
 export function findEjected<T extends { readonly peer: Peer }>(
   pool: readonly T[],
@@ -108,7 +108,7 @@ export function findEjected<T extends { readonly peer: Peer }>(
   return ejected.sort((left, right) => untilUs(right) - untilUs(left)).slice(0, most);
 }
 
-/** Makes room for one more: who was not asked for long is forgotten. False if the table stays full. */
+/** If the table is full, drops the peers that have been unused for a long time. Returns false if it is still full. */
 function makeRoom(targets: Targets, monoUs: number, { maxTargets, targetForgetUs }: Parameters): boolean {
   if (targets.size < maxTargets) return true;
   for (const [peer, { lastAskedUs }] of targets) {

@@ -9,16 +9,17 @@ import { isRegionAllowed } from '../schema/regions.ts';
 import type { RequestSpec } from '../schema/request-spec.ts';
 import { findEjected, type Targets } from './breaker.ts';
 
-/** The bridge to cross by, or null; and why clusters that offer the model were rejected. */
+/** The chosen remote bridge (or null), and the reasons why other bridges that offer the model were rejected. */
 export interface Crossing {
   readonly session: SessionState | null;
   readonly struck: readonly RejectedCandidate[];
 }
 
 /**
- * Chooses a bridge of another cluster for a request: it must export the model, lie itself where the prompt may be
- * (asking it is exporting the prompt, R5.3-4; that it knows nodes in narrower regions does not help), not have been
- * visited, be heard, and not fail all the time. Of two drawn at random, the nearer one.
+ * Chooses a bridge of another cluster: the faster of two random eligible ones.
+ *
+ * An eligible bridge exports the model, is untried, live and not ejected. Its own region must be allowed, even if it
+ * knows nodes in allowed regions, because contacting it already exports the prompt (R5.3-4).
  */
 export function chooseCrossing(
   node: Node,

@@ -55,16 +55,16 @@ import type { RequestSpec } from '../schema/request-spec.ts';
 import { ownTrust, TRUST_LEVELS } from '../trust/attestation.ts';
 import { bringingOf, mayDo } from '../trust/permissions.ts';
 
-/** Speaks for its cluster with other clusters (§4.1, R5.2-4): nobody else crosses a border. */
+/** A bridge, the only node type that communicates with other clusters (R5.2-4). */
 export const bridgeShape = record({
   directory: clusterDirectoryShape,
   agreements: agreementsShape,
   sessions: sessionsShape,
-  /** Requests of this cluster that are to be answered elsewhere, and those of others to be answered here. */
+  /** `outward` holds local requests that go to other clusters, and `inward` holds requests from other clusters. */
   outward: searcherShape,
   inward: searcherShape,
   nextOffersUs: integer,
-  /** What was answered, both ways: a request may cross again, by another bridge or as a duplicate (R5.2-4). */
+  /** Recent answers in both directions. A request may arrive again as a duplicate or through another bridge (R5.2-4). */
   answered: duplicateCacheShape,
 });
 export type Bridge = Of<typeof bridgeShape>;
@@ -105,7 +105,7 @@ export function onCross(node: Node, bridge: Bridge, now: Now, out: Outbox, envel
     return;
   }
   const { origin, originBoot, n, from } = envelope;
-  // A duplicate of what is under way takes no room.
+  // A duplicate of an open request does not count against the limits.
   const isNew = !(isFromOutside ? bridge.inward : bridge.outward).searches.holds(origin, originBoot, n);
   if (isNew && isDeparting(node)) {
     replyOutcome(node, out, envelope, refusal(NOT_READY, 'the node is leaving its cluster', []));
@@ -145,13 +145,13 @@ export function onCross(node: Node, bridge: Bridge, now: Now, out: Outbox, envel
   else replyOutcome(node, out, envelope, outcome);
 }
 
-/** A refusal that lists this bridge with its reason, which the asker could not tell from the error code. */
+/** Returns a refusal that lists this bridge with a rejection reason, which is more specific than the error code. */
 function refusalFor(node: Node, reason: RejectionReason, detail: string): Outcome {
   const struck = [{ peer: node.self, cluster: node.config.manifest.cluster, reason }];
   return refusal(errorOfRejections(struck), detail, struck);
 }
 
-/** Why a request of another cluster may not come in, or null. What is refused here has had no effect. */
+/** Returns the refusal for a request from another cluster, or null. A request refused here has had no effect. */
 function findBorderFault(
   node: Node,
   bridge: Bridge,
@@ -165,7 +165,7 @@ function findBorderFault(
     countRefusal(node, REFUSAL_UNPEERED);
     return refusalFor(node, REJECTED_UNPEERED, 'no peering is in force with whoever brings the request');
   }
-  // A request crosses one border only, directly from the cluster of its user.
+  // A request may cross only one border, directly from its user's cluster.
   if (path.length !== 1 || path[0] !== session.cluster) {
     countRefusal(node, REFUSAL_REPLAYED);
     return refusalFor(
@@ -176,22 +176,22 @@ function findBorderFault(
   }
   if (!isExportedTo(node, bridge, session, want.model, now))
     return refusalFor(node, REJECTED_UNEXPORTED, 'this cluster does not export the model');
-  // The asker should have checked this, so check it again (R5.3-4).
+  // Do not rely on the caller's residency check (R5.3-4).
   if (!isRegionAllowed(want.allowedRegions, node.config.manifest.region))
     return refusalFor(node, REJECTED_REGION, 'the request may not be brought to this region');
   return null;
 }
 
-/** A bridge sees what it brings: tests apart, its own cluster must have found it worth that (R8.1-2). */
+/** A bridge sees the prompts that it forwards, so it needs a sufficient trust level for all but tests (R8.1-2). */
 function findTrustFault(node: Node, now: Now, { minTrust }: RequestSpec): Outcome | null {
-  // One that has left checks no attestations when it starts. It says that it has left, so that the request may be tried again.
+  // A departed bridge has not validated its attestations. It replies NOT_READY instead, so that the caller retries.
   if (hasLeft(node)) return null;
   const level = ownTrust(node, now);
   if (mayDo(level, bringingOf(minTrust))) return null;
   return refusal(TRUST_TOO_LOW, `a node that is ${TRUST_LEVELS[level]} is a bridge for tests only`, []);
 }
 
-/** Whether a cluster has its share of requests at work here: the bridges of this cluster share the limit evenly. */
+/** Returns true if a cluster has reached this bridge's even share of the peering's in-flight limit. */
 function isAtLimit(
   { agreements, directory, sessions, inward }: Bridge,
   { genesis }: SessionState,
@@ -203,7 +203,7 @@ function isAtLimit(
     1,
     Math.floor(maxInFlight / Math.max(1, recordOf(directory, agreements.own)?.bridges.length ?? 1)),
   );
-  // Also what a bridge has asked whose session has begun anew since, and that has not been heard again.
+  // Also count the requests of bridges whose sessions have been reopened and have had no heartbeat yet.
   const ofCluster = sessions.sessions.filter((session) => session.genesis === genesis);
   let count = 0;
   for (const { asker } of inward.searches.entries())
@@ -211,7 +211,7 @@ function isAtLimit(
   return count >= roomFor(priority, share);
 }
 
-/** Ends a crossing if `outcome` says so. `by` is whoever has answered. */
+/** Completes a cross-cluster request, unless `outcome` is null. `by` is the peer that answered. */
 export function endCrossing(
   node: Node,
   bridge: Bridge,
@@ -224,7 +224,7 @@ export function endCrossing(
 ): void {
   if (outcome === null) return;
   closeSearch(node, searcher, search, out, outcome);
-  // What was refused had no effect, and may be tried again.
+  // Refusals are not cached, so that the request can be retried.
   if (outcome.answer === null) return;
   cacheOutcome(bridge.answered, now, node.config.parameters, search, search.asker, outcome);
   const isServed = searcher === bridge.inward;
@@ -232,7 +232,7 @@ export function endCrossing(
   if (cluster !== null) node.hooks.onCrossed(node, now, out, search, outcome.answer, { cluster, isServed });
 }
 
-/** Tells who asked, or another bridge of its cluster, the same again; nobody else is told what was answered. */
+/** Resends a cached answer, but only to the original caller or another bridge of the same cluster. */
 function answerAgain(node: Node, out: Outbox, envelope: Envelope, { askers, answer }: CachedOutcome): void {
   const { from } = envelope;
   if (askers.some((asker) => asker === from || isOfOneCluster(node, asker, from)))
@@ -246,7 +246,7 @@ function answerAgain(node: Node, out: Outbox, envelope: Envelope, { askers, answ
     );
 }
 
-/** The peered cluster that a bridge is of, also when the peering has just ended, and the session with it. */
+/** Returns the genesis hash of a peered bridge's cluster, even if the peering and its session have just ended. */
 function findClusterOf({ sessions, agreements, directory }: Bridge, peer: Peer): string | null {
   const session = sessionWith(sessions, peer);
   if (session !== null) return session.genesis;

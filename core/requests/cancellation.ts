@@ -19,7 +19,7 @@ import { sendToAsked, type Search, type Searcher } from './search-state.ts';
 
 const ABANDONED: Cancel = { isAbandoned: true };
 
-/** The search that the sender of a CANCEL or RESEND has opened here, if any. */
+/** Returns the search that the sender of a CANCEL or RESEND opened here, or null. */
 export function findAsked({ searches }: Searcher, envelope: Envelope): Search | null {
   const search = searches.get(envelope.origin, envelope.originBoot, envelope.n);
   const isOwn = search?.asker === envelope.from && search.askerAttempt === envelope.attempt;
@@ -43,7 +43,7 @@ export function cancelled(struck: Search['struck']): Outcome {
   return refusal(CANCELLED, 'the request was cancelled', struck);
 }
 
-/** The outcome of an abandoned search. It can be retried, in case the asker is waiting again by the time it arrives. */
+/** The outcome of an abandoned search. It is retryable, in case the caller is waiting again when it arrives. */
 export function abandoned({ struck }: Search): Outcome {
   return refusal(NOT_READY, 'the request was dropped because its asker had stopped waiting', struck);
 }

@@ -40,31 +40,28 @@ import {
 import { mayDisplace, type Priority } from '../schema/priority.ts';
 import type { RequestSpec } from '../schema/request-spec.ts';
 
-/** What was decided, and why the others were not chosen (R5.3-1). */
+/** The chosen node, and the reasons why others were rejected (R5.3-1). */
 export interface Decision {
   readonly chosen: Candidate | null;
-  /** All that it was chosen from. */
+  /** The candidates that passed the filters. */
   readonly eligible: readonly Candidate[];
   readonly struck: readonly RejectedCandidate[];
 }
 
-/** Who decides: what it has tried for the request, and what it has learnt of peers by asking them. */
+/** The caller's state that influences the choice. */
 export interface Asker {
   readonly cluster: string;
   readonly tried: readonly Peer[];
-  /** How many requests it has under way at a peer. */
+  /** The caller's number of in-flight requests per peer. */
   readonly inFlight: ReadonlyMap<Peer, number>;
   readonly targets: Targets;
   readonly monoUs: number;
   readonly parameters: Parameters;
-  /** Of the request; null where nobody pays. */
+  /** The request's priority; null if the cluster has no billing. */
   readonly priority?: Priority | null;
 }
 
-/**
- * Chooses a node for a request: hard filters first, then the better of two drawn at random by the time that a
- * request can be expected to wait there (R3-4). It knows nothing but its arguments.
- */
+/** Chooses a node: hard filters first, then power-of-two-choices on the expected wait (R3-4). It reads only its arguments. */
 export function decide(
   spec: RequestSpec,
   requiredMemoryBytes: number,
@@ -75,7 +72,7 @@ export function decide(
   const { cluster, tried, targets, monoUs, parameters, priority = null } = asker;
   const struck: RejectedCandidate[] = [];
   let eligible: Candidate[] = [];
-  // By index, and without a closure: of a hundred candidates each costs a few comparisons and nothing else.
+  // Hot path: an indexed loop avoids allocating a closure.
   for (let i = 0; i < candidates.length; i++) {
     const candidate = candidates[i];
     if (tried.includes(candidate.peer)) continue;
@@ -115,16 +112,16 @@ export function findRejection(
   return REJECTED_NONE;
 }
 
-/** What was reported of a queue counts for half after so long. */
+/** At this age, a reported queue length counts half. */
 const LOAD_HALF_LIFE_US = 2_000_000;
-/** A node that has not served yet is taken to need so long a job. */
+/** The assumed job duration for a node that has not served a job yet. */
 export const UNKNOWN_SERVICE_US = 1_000_000;
 
-/** R3-4: (own in flight + reported queue, decayed by age) × service time, over the jobs served at once, + round trip. */
+/** Returns (own in-flight requests + reported jobs, decayed by age) × service time / slots + round trip (R3-4). */
 export function expectedWaitUs(candidate: Candidate, ownInFlight: number, rttUs: number): number {
   const { load, ageUs } = candidate;
   const reported = load.running + load.queued;
-  // A hyperbola rather than an exponential: division is the same on every engine.
+  // The decay is hyperbolic, because division is deterministic across engines and `Math.exp` is not.
   const decayed = (reported * LOAD_HALF_LIFE_US) / (LOAD_HALF_LIFE_US + ageUs);
   const serviceUs = load.serviceUs === 0 ? UNKNOWN_SERVICE_US : load.serviceUs;
   return ((ownInFlight + decayed) * serviceUs) / Math.max(1, load.slots) + rttUs;
@@ -139,7 +136,7 @@ export function describeBorderRefusal(struck: readonly RejectedCandidate[]): str
   return found === undefined ? '' : `another cluster refused the request: ${REJECTION_REASONS[found.reason]}`;
 }
 
-/** The error that says most about what would have to change: the rejection that came nearest to success. */
+/** Returns the error code of the rejection that came closest to success, which is the most useful one to the user. */
 export function errorOfRejections(struck: readonly RejectedCandidate[]): ErrorCode {
   const has = (...reasons: RejectionReason[]): boolean =>
     struck.some(({ reason }) => reasons.includes(reason));

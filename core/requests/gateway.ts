@@ -47,7 +47,13 @@ import type { Plan } from '../schema/agent-plan.ts';
 import { findPlanFault, specOfPlan } from '../consent/agent-proposal.ts';
 import { findPodsFault } from '../consent/request-validation.ts';
 
-/** Entry point for users (§4.1): gets each request one terminal outcome, and remembers it for duplicates. */
+/**
+ * A gateway, the entry point for users. It gives each request one final outcome, and caches it for duplicates.
+ *
+ * Gateways and bridges (`bridge.ts`) route each request as a search (`search.ts`). A search tries the local node, the
+ * cluster and then peered clusters (`stages.ts`). It picks nodes with `decide.ts`, and skips failing ones with
+ * `breaker.ts`. The other files add streaming, cancellation, load shedding and spillover.
+ */
 export const gatewayShape = record({
   searcher: searcherShape,
   remembered: duplicateCacheShape,
@@ -66,7 +72,7 @@ export function onAsk(node: Node, gateway: Gateway, now: Now, out: Outbox, envel
   takeUp(node, gateway, now, out, envelope, SCOPE_ALL, pods.length > 0 ? { ...spec, minTrust } : spec, null);
 }
 
-/** The owner of an agent wants it begun (R4-6): by one host of this cluster, once. */
+/** Handles an owner's request to start an agent. One host of this cluster starts it, at most once (R4-6). */
 export function onAskAgent(node: Node, gateway: Gateway, now: Now, out: Outbox, envelope: Envelope): void {
   const plan = envelope.body as Plan;
   takeUp(node, gateway, now, out, envelope, SCOPE_AGENT, specOfPlan(plan, now), plan);
@@ -88,13 +94,13 @@ function takeUp(
     return;
   }
   if (known !== undefined && envelope.from === envelope.origin) {
-    // The same answer to the same request: no second effect, and no second run (R5.3-2).
+    // Answer a duplicate from the cache, so that the request does not run twice (R5.3-2).
     replyOutcome(node, out, envelope, known as Outcome);
     return;
   }
   const { origin, originBoot, n } = envelope;
   const fault = findFault(node, gateway, now, envelope, spec, plan);
-  // A duplicate of what is under way is no second request.
+  // A duplicate of an open request is not ranked again.
   const isNew = fault === null && !gateway.searcher.searches.holds(origin, originBoot, n);
   const ranked = isNew ? node.hooks.rank(node, now, out, { origin, originBoot, n, want: spec }) : null;
   const priority = ranked?.priority ?? null;
@@ -111,7 +117,7 @@ function takeUp(
 
 const KEY_IN_USE = 'a stream has already begun under this idempotency key; send the request with a new key';
 
-/** Whether a new call repeats the key of a stream that is open or is still remembered (R5.3-5). */
+/** Returns true if a new call reuses the idempotency key of an open or cached stream (R5.3-5). */
 function reusesStreamKey(gateway: Gateway, envelope: Envelope, known: CachedOutcome | undefined): boolean {
   const open = gateway.searcher.searches.get(envelope.origin, envelope.originBoot, envelope.n);
   const attempt = open === undefined ? (known?.streamAttempt ?? null) : streamAttemptOf(open);
@@ -137,7 +143,7 @@ export function onUserCancel(node: Node, gateway: Gateway, now: Now, out: Outbox
   keep(node, gateway, now, envelope, cancelled([]));
 }
 
-/** Ends a search if `outcome` says so. */
+/** Completes a search, unless `outcome` is null. A feature may hold the answer back. */
 export function endSearch(
   node: Node,
   gateway: Gateway,
@@ -153,7 +159,7 @@ export function endSearch(
   } else finish(node, gateway, now, out, search, outcome);
 }
 
-/** Lets an answer leave that a feature has held back. False: its time was up before. */
+/** Releases an answer that a feature has held back. Returns false if the request's deadline has already passed. */
 export function releaseAnswer(
   node: Node,
   now: Now,
@@ -192,21 +198,21 @@ export function onGatewayAlarm(node: Node, gateway: Gateway, now: Now, out: Outb
   onSearcherAlarm(node, gateway.searcher, now, out);
 }
 
-/** Passes a question about other clusters on to a bridge of this one: gateways know of none themselves (R5.1-5). */
+/** Forwards a cluster listing request to a local bridge, because gateways do not track other clusters (R5.1-5). */
 export function onFindClusters(node: Node, out: Outbox, envelope: Envelope): void {
   const { from, origin, originBoot, n, attempt } = envelope;
   const bridges = node.config.record?.bridges ?? [];
   if (bridges.length === 0 || from !== origin) {
-    // An empty answer is an answer.
+    // Reply with an empty list, so that the caller does not time out.
     reply(node, out, envelope, CLUSTERS, { clusters: [], total: 0 });
     return;
   }
-  // Who asks again asks another bridge.
+  // A retry goes to the next bridge.
   const bridge = bridges[(n + attempt) % bridges.length];
   out.send(FIND_CLUSTERS, node.self, bridge.peer, origin, originBoot, n, attempt, envelope.body);
 }
 
-/** False if it is none that this node has asked for. */
+/** Forwards a bridge's cluster listing to the user. Returns false if the message is not such a reply. */
 export function onClusters(node: Node, out: Outbox, envelope: Envelope): boolean {
   const { from, origin, originBoot, n, attempt } = envelope;
   const isOfBridge = node.config.record?.bridges.some(({ peer }) => peer === from) === true;
@@ -217,7 +223,7 @@ export function onClusters(node: Node, out: Outbox, envelope: Envelope): boolean
 
 type RequestId = Pick<Envelope, 'origin' | 'originBoot' | 'n' | 'attempt'>;
 
-/** Answers a request that never became a search. */
+/** Answers a request that ended before a search was opened. */
 function settle(
   node: Node,
   gateway: Gateway,
@@ -252,7 +258,7 @@ function findFault(
   const level = ownTrust(node, now);
   if (!mayDo(level, bringingOf(spec.minTrust)))
     return refusal(TRUST_TOO_LOW, `a node that is ${TRUST_LEVELS[level]} is a gateway for tests only`, []);
-  // Asking anybody to take an agent on hands out what it is about: the owner's consent comes first (R5.3-4).
+  // Check consent here, because contacting a host already discloses the request's contents (R5.3-4).
   const fault =
     plan === null
       ? findPodsFault(node, now, spec, origin, COMPUTE_USE)

@@ -8,7 +8,7 @@ import { integer, list, peer, record, shared, table, upTo, type Of } from '../ke
 import type { Search } from './search-state.ts';
 import type { RequestSpec } from '../schema/request-spec.ts';
 
-/** What an index node answered last, and to what question. */
+/** A lookup and its most recent result. */
 const cachedAnswerShape = record({
   model: name,
   minTrust: upTo(4),
@@ -19,8 +19,8 @@ const cachedAnswerShape = record({
 type CachedAnswer = Of<typeof cachedAnswerShape>;
 
 /**
- * What whoever asks index nodes keeps of their answers, so that requests go on when none of them is left (R3-1), and
- * which of them were silent of late, so that not every request waits for them.
+ * A caller's cached lookups, which keep requests working when all index nodes are down (R3-1). It also records the
+ * index nodes that recently timed out, so that later requests can skip them.
  */
 export const indexCacheShape = record({
   answers: list(cachedAnswerShape, 4_096),
@@ -52,24 +52,21 @@ export function keepAnswer(
     found: found as Of<typeof foundShape>,
     heardUs: now.monoUs,
   });
-  // The oldest stands first.
+  // Evict the oldest result.
   if (answers.length > node.config.parameters.maxRecalled) answers.shift();
 }
 
-/** An index node has let a question go by. */
+/** Records that an index node timed out. */
 export function noteSilence(node: Node, cache: IndexCache, now: Now, index: Peer): void {
   cache.silentUntilUs.set(index, now.monoUs + node.config.parameters.indexRestUs);
 }
 
-/**
- * The index node that a search asks next, or NOBODY when all were asked. One that was silent a moment ago is passed over,
- * if there is an answer to go by instead.
- */
+/** Returns the next index node to ask, or NOBODY. One that recently timed out is skipped if a cached result exists. */
 export function nextIndex(node: Node, cache: IndexCache, now: Now, search: Search): Peer {
   const indexNodes = indexNodesOf(node);
   const mayPassOver = cache.silentUntilUs.size > 0 && findAnswer(node, cache, now, search.want) !== null;
   while (search.indexTries < indexNodes.length) {
-    // Requests spread over the index nodes; one that is tried again goes on to the next.
+    // Start at a different index node for each search, to spread the load.
     const index = indexNodes[(search.key + search.indexTries) % indexNodes.length];
     search.indexTries++;
     const isResting = now.monoUs < (cache.silentUntilUs.get(index) ?? 0);
@@ -78,7 +75,7 @@ export function nextIndex(node: Node, cache: IndexCache, now: Now, search: Searc
   return NOBODY;
 }
 
-/** The last answer to this question, or else to another about the model; null if there is none that is young enough. */
+/** Returns a fresh enough result for the same lookup, or else for the same model, or null. */
 export function findAnswer(
   node: Node,
   { answers }: IndexCache,

@@ -11,7 +11,6 @@ import type { Bridge } from './bridge.ts';
 import type { Gateway } from './gateway.ts';
 import type { Stream } from './search-state.ts';
 
-/** A node that may take requests, and get them answered. */
 export interface Node extends inference.Node {
   readonly gateway: Gateway | null;
   readonly bridge: Bridge | null;
@@ -19,13 +18,13 @@ export interface Node extends inference.Node {
 }
 
 export interface RequestHooks extends MembershipHooks {
-  /** A user asks a gateway: how well the request is protected, or why it is refused. Null: as all others. */
+  /** Returns the priority of a user's request, and any refusal. Null means the default priority. */
   rank(node: Node, now: Now, out: Outbox, request: AnsweredRequest): Ranking | null;
-  /** A gateway has the answer to a request. True: it waits, see `releaseAnswer`. */
+  /** Called when a gateway has an answer. Returning true holds the answer back until `releaseAnswer`. */
   holdsAnswer(node: Node, now: Now, out: Outbox, request: AnsweredRequest, answer: Answer): boolean;
-  /** A gateway tells whoever asked for it the answer to a request. */
+  /** Called when a gateway sends an answer to the user. */
   onAnswer(node: Node, now: Now, out: Outbox, request: AnsweredRequest, answer: Answer): void;
-  /** A bridge has an answer of another cluster for its own, or has had one computed for another. */
+  /** Called when a bridge relays an answer across the border, in either direction. */
   onCrossed(
     node: Node,
     now: Now,
@@ -45,9 +44,9 @@ export interface RequestHooks extends MembershipHooks {
 }
 
 export interface Crossed {
-  /** The other cluster, by the hash of its genesis record. */
+  /** The genesis hash of the other cluster. */
   readonly cluster: string;
-  /** Whether this cluster has served the other. */
+  /** True if this cluster computed the answer for the other one. */
   readonly isServed: boolean;
 }
 

@@ -35,62 +35,62 @@ import { createIndexCache, indexCacheShape } from './index-cache.ts';
 import { priorityShape } from '../schema/priority.ts';
 import { requestSpecShape } from '../schema/request-spec.ts';
 
-/** How far a search may go: a gateway's through all stages of §5.3, a bridge's out of its cluster, or into it. */
+/** The scope of a search. A gateway's covers all stages, and a bridge's goes either out of its cluster or into it. */
 export const SCOPE_ALL = 0;
 export const SCOPE_OUTWARD = 1;
 export const SCOPE_INWARD = 2;
-/** A gateway's for somebody of its own cluster to take on an agent. */
+/** A gateway's search for a local host to run an agent. */
 export const SCOPE_AGENT = 3;
 
 /** The state of a stream, from the first piece that reaches this node. */
 const streamShape = record({
   /** The run that the pieces belong to. */
   run: integer,
-  /** When the stream must end. It is null until a piece has been forwarded to the asker. */
+  /** The time limit of the stream; null until a piece has been forwarded to the caller. */
   untilUs: optional(integer),
-  /** At a gateway: the index of the next piece for the user, the pieces that arrived early, and when a RESEND is allowed again. */
+  /** Reordering at a gateway: the next index for the user, the pieces that arrived early, and the earliest next RESEND. */
   next: integer,
   early: list(shared(pieceBody), MAX_KEPT_PIECES),
   resendUs: integer,
 });
 export type Stream = Of<typeof streamShape>;
 
-/** A request that this node has been asked to get answered, while it waits. */
+/** The state of an open request while this node looks for a node to serve it. */
 export const searchShape = record({
   key: integer,
   origin: peer,
   originBoot: integer,
   n: integer,
-  /** Who asked, under which attempt of theirs. */
+  /** The caller and its attempt number. */
   asker: peer,
   askerAttempt: integer,
   scope: upTo(SCOPE_AGENT),
   want: shared(requestSpecShape),
-  /** The agent that is to be begun, or null. */
+  /** The plan of the agent to start, or null. */
   plan: optional(shared(planShape)),
-  /** The clusters that the request has come through. */
+  /** The clusters that the request has passed through. */
   path: shared(list(name, 8)),
   deadlineUs: integer,
   stage: upTo(STAGES.length - 1),
-  /** Whom the search waits for, or NOBODY; under which attempt; and when it stops waiting. */
+  /** The peer that the search is waiting for (or NOBODY), the attempt number and the timeout. */
   asked: peer,
   attempt: integer,
   silentAtUs: integer,
-  /** When it was asked, until it has said for the first time that it holds the request; then 0. */
+  /** The send time, for measuring the round trip; 0 after the first acknowledgement. */
   askedUs: integer,
-  /** The soonest at which one that was full advises to ask again; 0 none has. */
+  /** The shortest retry delay that an overloaded peer has recommended, or 0. */
   retryAfterUs: integer,
-  /** Whether what it waits for is an index node's list. */
+  /** True while the search is waiting for an index lookup. */
   isFinding: flag,
   indexTries: integer,
   tries: integer,
-  /** How long it is expected to wait where its user is, while others are asked whether they have it sooner; else 0. */
+  /** During spillover, the expected wait in the user's own cluster; otherwise 0. */
   waitUs: integer,
-  /** Whether they were asked: once is enough. */
+  /** True once spillover has been tried. It is tried only once. */
   hasLeft: flag,
   isRetrying: flag,
   tried: list(peer, 64),
-  /** Bridges of the own cluster that were asked to take it abroad. One that computes, too, may be asked once for each. */
+  /** The local bridges already tried. They are separate from `tried`, because one node may be asked once in each role. */
   crossed: list(peer, 64),
   candidates: optional(shared(list(candidateShape, MAX_CANDIDATES))),
   bridges: shared(list(peer, MAX_BRIDGES)),
@@ -99,19 +99,19 @@ export const searchShape = record({
   /** The answer, while a feature holds it back. */
   held: added(shared(answerShape)),
   stream: added(streamShape),
-  /** True once the asker has cancelled. */
+  /** True once the caller has cancelled. */
   isCancelled: added(flag),
   /** When this node accepted the request, which decides its price (R2-8). Null if the node knew of no tariff in force. */
   acceptedWallUs: added(integer),
 });
 export type Search = Of<typeof searchShape>;
 
-/** The searches of one role, and what they have under way. */
+/** The open searches of one role, and the state that they share. */
 export const searcherShape = record({
   searches: own(() => new RequestTable(searchShape)),
-  /** Requests under way by the node that was asked. */
+  /** The number of in-flight requests per peer. */
   inFlight: table(peer, integer),
-  /** What it has learnt of those whom it has asked. */
+  /** The circuit breakers. */
   targets: targetsShape,
   retriesInFlight: integer,
   nextWorkingUs: integer,
@@ -130,10 +130,7 @@ export function createSearcher(): Searcher {
   };
 }
 
-/**
- * Remembers who was rejected and why; the same verdict on the same peer is kept once. The list goes out in bodies
- * as it stands, so it is replaced and never added to.
- */
+/** Records rejected candidates, without duplicates. The list is shared with sent messages, so it is copied on write. */
 export function reject(search: Search, rejected: readonly RejectedCandidate[]): void {
   for (const entry of rejected) {
     const isKnown = search.struck.some(({ peer, reason }) => peer === entry.peer && reason === entry.reason);
@@ -141,7 +138,7 @@ export function reject(search: Search, rejected: readonly RejectedCandidate[]): 
   }
 }
 
-/** Whether a piece has been forwarded to the asker. From then on the request is not retried (R5.3-5). */
+/** Returns true once a piece has been forwarded to the caller. The request is then never retried (R5.3-5). */
 export function hasBegun({ stream }: { readonly stream?: Stream | null }): boolean {
   return (stream?.untilUs ?? null) !== null;
 }
@@ -177,7 +174,7 @@ export function prolongWait(searcher: Searcher, search: Search, now: Now, timeou
   searcher.searches.deadlines.set(search.key, Math.min(search.silentAtUs, search.deadlineUs));
 }
 
-/** Stops waiting for whoever was asked. */
+/** Stops waiting for the current peer, and updates the in-flight counts. */
 export function releasePeer(searcher: Searcher, search: Search): void {
   if (search.asked === NOBODY) return;
   if (!search.isFinding) {

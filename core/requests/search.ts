@@ -66,7 +66,7 @@ import { abandonAsked, cancelled, repeatCancel } from './cancellation.ts';
 import { ANOTHER_RUN, brokenStream, expiredStream, takePiece } from './streams.ts';
 import { boundGeneratedTokens, boundPromptTokens } from './token-bounds.ts';
 
-/** Takes up a request. Returns the outcome if it has one at once, or null while the search goes on. */
+/** Opens a search. Returns its outcome if it ends immediately, or null while it continues. */
 export function openSearch(
   node: Node,
   searcher: Searcher,
@@ -84,7 +84,7 @@ export function openSearch(
   if (searches.holds(envelope.origin, envelope.originBoot, envelope.n)) {
     const open = searches.get(envelope.origin, envelope.originBoot, envelope.n)!;
     if (mayTakeOver(node, open, envelope)) {
-      // Whoever of that cluster asks later does so because the other was silent: the answer is for it.
+      // The remote cluster has retried through another bridge after a timeout, so send the answer to that bridge.
       open.asker = envelope.from;
       open.askerAttempt = envelope.attempt;
     }
@@ -138,7 +138,7 @@ export function openSearch(
   return advance(node, searcher, search, now, out);
 }
 
-/** The search that an answer to this node belongs to, if it is still waiting for exactly that. */
+/** Returns the search that is waiting for exactly this peer and attempt, or null. */
 export function findAwaiting(searcher: Searcher, envelope: Envelope): Search | null {
   const search = searcher.searches.get(envelope.origin, envelope.originBoot, envelope.n);
   if (search === undefined || search.asked !== envelope.from || search.attempt !== envelope.attempt)
@@ -183,7 +183,7 @@ export function onPiece(
   if (isPast(search, now)) return tooLate(search, now, 'the first piece came after the deadline');
   const outcome = takePiece(node, search, now, out, envelope.body as Piece);
   if (outcome !== null) return outcome;
-  // A piece is a sign of life, but its delay is no round trip.
+  // A piece counts as a keep-alive, but not as a round-trip sample.
   search.askedUs = 0;
   onWorking(node, searcher, search, now, out);
   return null;
@@ -198,17 +198,17 @@ export function onAnswer(searcher: Searcher, search: Search, now: Now, envelope:
   const answer = envelope.body as Answer;
   noteSuccess(searcher.targets, search.asked);
   releasePeer(searcher, search);
-  // A node that was frozen hears what waited for it before its alarm rings.
+  // A node that was paused may process a queued answer before its overdue deadline timer.
   if (isPast(search, now)) return tooLate(search, now, 'the answer came after the deadline');
   if (hasBegun(search)) {
     if ((answer.run ?? 0) !== search.stream!.run) return brokenStream(search, ANOTHER_RUN);
-    // The usage record has yet to be stored, even if the stream ended just before its limit.
+    // Allow time to store the usage record, even if the stream ended just before its limit.
     search.deadlineUs = now.monoUs + STREAM_STALL_US;
   }
   return { answer: passedOn(answer, search), refused: null, agent: null };
 }
 
-/** Field by field: V8 gives the result of a spread a layout of its own, which slows down all that reads answers. */
+/** Copies field by field, because a spread gives the result a different V8 hidden class and slows down its readers. */
 function passedOn(told: Answer, { want, stage }: Search): Answer {
   return {
     answer: told.answer,
@@ -225,7 +225,7 @@ function passedOn(told: Answer, { want, stage }: Search): Answer {
   };
 }
 
-/** An agent has been taken on: it is on the disk of its host. */
+/** Handles a host's confirmation that it has stored and started an agent. */
 export function onBegun(searcher: Searcher, search: Search, envelope: Envelope): Outcome | null {
   if (search.isFinding) return null;
   noteSuccess(searcher.targets, search.asked);
@@ -251,7 +251,7 @@ export function onRefused(
   if (code === INVALID_REQUEST) return refusal(code, detail, search.struck);
   if (hasBegun(search)) return endOfStream(search, code, detail);
   if (search.isCancelled === true) return cancelled(search.struck);
-  // The index does not know where upstream servers run, so asking such a node must not use up a try.
+  // The index does not know where upstream servers run, so this refusal must not use up a retry.
   const isOfUpstream = code === NO_ELIGIBLE_NODE && struck.some(({ reason }) => reason === REJECTED_UPSTREAM);
   if (isOfUpstream && !isAway(search) && search.tried.length < MAX_CANDIDATES) search.tries--;
   if (isAway(search)) {
@@ -265,7 +265,7 @@ export function onRefused(
     reason: struck.find(({ peer }) => peer === envelope.from)?.reason ?? rejectionOfCode(code),
   };
   if (search.stage === STAGE_FEDERATION) {
-    // If nobody there offers the model, keep the rejections at home that came nearer to success.
+    // If no other cluster offers the model, keep the local rejections, which are more informative.
     const isOfferedNowhere = code === NO_CAPABLE_NODE && struck.length === 0;
     if (!isOfferedNowhere) reject(search, struck.length === 0 ? [own] : struck);
     // Another bridge would refuse for the same reason, so do not ask it.
@@ -278,7 +278,7 @@ export function onRefused(
   } else {
     reject(search, [own]);
   }
-  // These reasons hold everywhere.
+  // Any other node would refuse for the same reason.
   if (code === DEADLINE_EXCEEDED || code === CONSENT_REQUIRED) return refusal(code, detail, search.struck);
   noteRejected(node, out, search, envelope.from, code);
   return advance(node, searcher, search, now, out);
@@ -290,7 +290,7 @@ function endOfStream(search: Search, code: ErrorCode, detail: string): Outcome {
   return isPassedOn ? refusal(code, detail, search.struck) : brokenStream(search, detail);
 }
 
-/** Nobody listens where a peer was: whoever waits for it need not wait until that counts as silence. */
+/** Times out all searches that wait for a peer immediately, because the connection to it was refused. */
 export function onUnreached({ searches }: Searcher, now: Now, peer: Peer): void {
   for (const search of searches.entries()) {
     if (search.asked !== peer) continue;
@@ -299,7 +299,7 @@ export function onUnreached({ searches }: Searcher, now: Now, peer: Peer): void 
   }
 }
 
-/** Whoever was asked has been silent too long, or the deadline has come. */
+/** Handles a peer's timeout or the request's deadline. */
 export function onSearchDue(
   node: Node,
   searcher: Searcher,
@@ -314,13 +314,13 @@ export function onSearchDue(
     const isFinding = search.isFinding;
     releasePeer(searcher, search);
     if (!isFinding) blame(node, searcher, now, out, silent);
-    // Whoever was asked may have begun it, and another would begin it a second time (R5.3-2).
+    // The host may have started the agent, so a retry could start it twice (R5.3-2).
     if (!isFinding && search.plan !== null)
       return refusal(UNKNOWN_OUTCOME, 'who was to take the agent on is silent', search.struck);
     if (hasBegun(search)) return brokenStream(search, 'the node that was sending it has stopped responding');
     if (isFinding) noteSilence(node, searcher.recall, now, silent);
     else {
-      // Who is silent in one role is so in the other.
+      // Do not try the unresponsive node again in either role, compute or bridge.
       for (const asked of [search.tried, search.crossed]) if (!asked.includes(silent)) asked.push(silent);
       reject(search, [{ peer: silent, cluster, reason }]);
       noteRejected(node, out, search, silent, 0);
@@ -331,7 +331,7 @@ export function onSearchDue(
   return advance(node, searcher, search, now, out);
 }
 
-/** Tells those who wait that their requests are still held, each second. */
+/** Sends a keep-alive to the caller of each open search, every `workingUs`. */
 export function onSearcherAlarm(node: Node, searcher: Searcher, now: Now, out: Outbox): void {
   if (now.monoUs < searcher.nextWorkingUs) return;
   if (searcher.searches.size === 0) {
@@ -344,7 +344,7 @@ export function onSearcherAlarm(node: Node, searcher: Searcher, now: Now, out: O
   }
 }
 
-/** Takes a search out of its table and answers its asker. */
+/** Removes a search and sends the outcome to its caller. */
 export function closeSearch(
   node: Node,
   searcher: Searcher,
@@ -359,20 +359,20 @@ export function closeSearch(
   out.send(kindOfOutcome(outcome), node.self, asker, origin, originBoot, n, askerAttempt, bodyOf(outcome));
 }
 
-/** The cluster of a peer that this node has asked: its own, unless it is a bridge of another. */
+/** Returns the name of a peer's cluster, which is the local one unless the peer is a foreign bridge. */
 function clusterOf(node: Node, asked: Peer): string {
   const session = node.bridge?.sessions.sessions.find(({ peer }) => peer === asked);
   return session === undefined ? node.config.manifest.cluster : session.cluster;
 }
 
-/** Two bridges of one cluster may bring a request, one after the other (R5.2-4). Nobody else gets what another asked for. */
+/** Returns true if another bridge of the caller's cluster retries the same request. No other node may take it over (R5.2-4). */
 function mayTakeOver(node: Node, { asker, want }: Search, envelope: Envelope): boolean {
   if (envelope.kind !== CROSS || envelope.from === asker) return false;
   const { prompt } = (envelope.body as Cross).want;
   return isOfOneCluster(node, asker, envelope.from) && prompt.hash === want.prompt.hash;
 }
 
-/** Whether both are bridges of one cluster that this one is peered with. */
+/** Returns true if both peers are bridges of the same peered cluster. */
 export function isOfOneCluster(node: Node, left: Peer, right: Peer): boolean {
   if (node.bridge === null) return false;
   const { sessions } = node.bridge;
@@ -380,10 +380,7 @@ export function isOfOneCluster(node: Node, left: Peer, right: Peer): boolean {
   return genesis !== undefined && sessionWith(sessions, right)?.genesis === genesis;
 }
 
-/**
- * Counts a refusal against the peer only if it says that the peer is unable, and not just that this request is none for
- * it now.
- */
+/** Counts a refusal against the peer's circuit breaker only if it indicates a fault of the peer. */
 function noteRefusal(
   node: Node,
   searcher: Searcher,
@@ -413,7 +410,7 @@ function blame(node: Node, { targets }: Searcher, now: Now, out: Outbox, failed:
     note(node, out, null, NOTE_EJECTED, failed);
 }
 
-/** The reason to record for a peer that gave none. It says no more than the error code does. */
+/** Derives a rejection reason from the error code, for a peer that gave none. */
 function rejectionOfCode(code: ErrorCode): RejectionReason {
   switch (code) {
     case OVERLOADED:

@@ -8,15 +8,15 @@ import type { Search } from './search-state.ts';
 import { roomAfterUs } from './stages.ts';
 
 /**
- * What a gateway has found full of late. Where requests have priorities it refuses those at once that are no better protected than the one
- * that found no room, until somebody may have some. Lifelines are always tried.
+ * Load shedding at a gateway. After a request finds no capacity, similar requests of equal or lower priority are
+ * refused immediately until capacity is expected again. Lifeline requests are never shed.
  */
 const fullShape = record({ what: text(4_096), priority: priorityShape, untilUs: integer });
 const MAX_FULL = 64;
 export const fullPlacesShape = list(fullShape, MAX_FULL);
 export type FullPlaces = Of<typeof fullPlacesShape>;
 
-/** Requests that the same nodes can answer. */
+/** Returns a key that is equal for requests with the same eligible nodes. */
 function whatOf({ model, minTrust, allowedRegions }: RequestSpec): string {
   return `${model} ${minTrust} ${allowedRegions.join(' ')}`;
 }
@@ -34,12 +34,12 @@ export function findFull(
   return refusal(OVERLOADED, 'others that are more protected take all there is', [], found.untilUs - monoUs);
 }
 
-/** A search has ended with nobody having room. Returns what the gateway knows from now on. */
+/** Records that a search found no capacity. Returns the updated list. */
 export function noteFull(full: FullPlaces | null, { monoUs }: Now, search: Search): FullPlaces | null {
   const { priority, want } = search;
   const untilUs = monoUs + roomAfterUs(search);
   if (priority === null || untilUs === monoUs) return full;
-  // An agent, or what is asked with pods, may have found a disk full: that says nothing of room for others.
+  // An agent or a request with pods may have hit a full disk, which says nothing about the capacity for others.
   if (search.plan !== null || want.pods.length > 0) return full;
   const what = whatOf(want);
   const others = (full ?? []).filter((one) => one.what !== what && monoUs < one.untilUs);

@@ -5,11 +5,13 @@ import { STAGE_FEDERATION, STAGE_LOCAL, REJECTED_NOT_SOONER } from '../schema/ou
 import { SCOPE_ALL, SCOPE_INWARD, reject, type Search, type Searcher } from './search-state.ts';
 
 /**
- * When a request leaves home (R5.3-1). It need not wait for long while a neighbour has room: whoever expects a longer wait than
- * `leaveAfterUs` everywhere at home asks other clusters first, and says how long it is. Who has it no sooner refuses, and it is served at home.
+ * Spillover to peered clusters (R5.3-1).
+ *
+ * If the expected wait exceeds `leaveAfterUs` on every local node, the gateway first offers the request to other
+ * clusters, together with that wait. They refuse unless they can serve it sooner, and the request then runs locally.
  */
 
-/** Who is to be asked of those that can, or null: nobody can, or others are to be asked first. */
+/** Returns the node to ask, or null if none is eligible or the spillover rules exclude them all. */
 export function chooseOrLeave(
   node: Node,
   searcher: Searcher,
@@ -18,7 +20,7 @@ export function chooseOrLeave(
 ): Candidate | null {
   if (chosen === null) return null;
   const isGuest = search.scope === SCOPE_INWARD && search.waitUs > 0;
-  // What is done with data of pods stays in their cluster.
+  // Requests that use pod data never leave their cluster.
   const mayLeave = search.scope === SCOPE_ALL && !search.hasLeft && search.want.pods.length === 0;
   if (!isGuest && !mayLeave) return chosen;
   const mostUs = isGuest ? search.waitUs - 1 : node.config.parameters.leaveAfterUs;
@@ -37,19 +39,19 @@ export function chooseOrLeave(
   return null;
 }
 
-/** How long it takes until a slot is free for one request more: not at all while one is. */
+/** Estimates the time until a node has a free slot for one more request; 0 if it has one now. */
 function waitUs({ inFlight }: Searcher, { peer, load }: Candidate): number {
   const jobs = Math.max(inFlight.get(peer) ?? 0, load.running + load.queued);
   const slots = Math.max(1, load.slots);
   return Math.ceil((Math.max(0, jobs - slots + 1) * (load.serviceUs || UNKNOWN_SERVICE_US)) / slots);
 }
 
-/** Whether others are asked only since they may have it sooner. */
+/** Returns true if the search is trying other clusters only because they might be faster. */
 export function isAway({ scope, stage, waitUs }: Search): boolean {
   return scope === SCOPE_ALL && stage === STAGE_FEDERATION && waitUs > 0;
 }
 
-/** Nobody elsewhere has it sooner: home it is, however long that takes. False if it was not away for that reason. */
+/** Returns a spilled-over search to the local cluster, whatever the wait. Returns false if it had not spilled over. */
 export function comeHome(search: Search): boolean {
   if (!isAway(search)) return false;
   search.waitUs = 0;

@@ -51,7 +51,7 @@ import { chooseOrLeave, comeHome, isAway } from './spillover.ts';
 import { findAnswer, nextIndex } from './index-cache.ts';
 import { isTooLate, type RequestSpec, type Run } from '../schema/request-spec.ts';
 
-/** §5.3: serve here, else ask the cluster, else ask the federation, else say why not. */
+/** Advances a search through its stages: this node, its cluster, then peered clusters. Returns null while it waits. */
 export function advance(
   node: Node,
   searcher: Searcher,
@@ -81,7 +81,7 @@ export function advance(
   if (comeHome(search)) return advance(node, searcher, search, now, out);
   const isDark = search.scope !== SCOPE_OUTWARD && search.candidates === null && search.struck.length === 0;
   if (isDark) return refusal(NOT_READY, 'no index node answered', search.struck);
-  // Without a live bridge nobody here knows whether another cluster offers the model, so do not report that none does.
+  // Without a live bridge, the offers of other clusters are unknown, so do not report that none has the model.
   if (search.scope === SCOPE_ALL && search.bridges.length === 0) reject(search, lostBridges(node));
   const isOfferedByNobody = search.struck.length === 0;
   const detail = isOfferedByNobody
@@ -91,12 +91,12 @@ export function advance(
   return refusal(code, detail, search.struck, code === OVERLOADED ? roomAfterUs(search) : 0);
 }
 
-/** Whether what comes now comes too late, by either clock (R5.3-3). */
+/** Returns true if the deadline has passed by the monotonic clock or the wall clock (R5.3-3). */
 export function isPast(search: Search, now: Now): boolean {
   return now.monoUs >= search.deadlineUs || (isTooLate(search.want, now) && !hasBegun(search));
 }
 
-/** Asks the next index node who offers the model. False when all were asked in vain, or were silent a moment ago. */
+/** Sends a lookup to the next index node. Returns false if there is none left to ask. */
 function askIndex(node: Node, searcher: Searcher, search: Search, now: Now, out: Outbox): boolean {
   const index = nextIndex(node, searcher.recall, now, search);
   if (index === NOBODY) return false;
@@ -128,9 +128,9 @@ function askOneOf(
   return ask(node, searcher, search, now, out, chosen.peer, RUN, runOf(search, now));
 }
 
-/** Whether one that index nodes have named may still be asked: others were asked first, and it may have died or left meanwhile. */
+/** Returns false if a candidate has died or left while other candidates were being tried. */
 function isThere(node: Node, search: Search, peer: Peer, reason: RejectionReason): boolean {
-  // The index node has just named them: that is newer than what this node knows.
+  // On the first try, the index node's result is newer than this node's membership view.
   if (search.tried.length + search.crossed.length === 0) return true;
   return memberStateOf(node, peer) !== LEFT && isAlive(node, search, peer, reason);
 }
@@ -141,12 +141,12 @@ function isAlive(node: Node, search: Search, peer: Peer, reason: RejectionReason
   return false;
 }
 
-/** No index node answers: what one said before still holds, more or less. */
+/** Falls back to a cached lookup result when no index node answers. */
 function useCachedAnswer(node: Node, { recall }: Searcher, search: Search, now: Now): void {
   const answer = findAnswer(node, recall, now, search.want);
   if (answer === null) return;
   const elapsedUs = now.monoUs - answer.heardUs;
-  // Who has left meanwhile, or is admitted no more, need not be asked.
+  // Skip the nodes that have since left, died or lost their admission.
   const mayAsk = (peer: Peer, reason: RejectionReason): boolean =>
     !isNoMember(node, peer) && isAlive(node, search, peer, reason);
   search.candidates = answer.found.candidates
@@ -155,7 +155,7 @@ function useCachedAnswer(node: Node, { recall }: Searcher, search: Search, now: 
   search.bridges = answer.found.bridges.filter((bridge) => mayAsk(bridge, REJECTED_UNREACHABLE));
 }
 
-/** Those that have the models of all steps of an agent. */
+/** Returns the candidates that have the models for all steps of an agent. */
 function ableFor(search: Search, candidates: readonly Candidate[], cluster: string): Candidate[] {
   const models = search.plan!.plan.steps.map(({ model }) => model);
   return candidates.filter(({ peer, load }) => {
@@ -165,7 +165,7 @@ function ableFor(search: Search, candidates: readonly Candidate[], cluster: stri
   });
 }
 
-/** The bridges of the cluster, if all that it has are known to be dead. */
+/** Returns the cluster's dead bridges as rejections, if it has no live bridge. */
 function lostBridges(node: Node): RejectedCandidate[] {
   const bridges = membersOf(node, 'bridge').map((peer) => ({ peer, state: memberStateOf(node, peer)! }));
   if (bridges.some(({ state }) => isLiveState(state))) return [];
@@ -175,7 +175,7 @@ function lostBridges(node: Node): RejectedCandidate[] {
     .map(({ peer }) => ({ peer, cluster, reason: REJECTED_UNREACHABLE }));
 }
 
-/** Asks a bridge of the own cluster to get the request answered elsewhere. */
+/** Asks a local bridge to forward the request to another cluster. */
 function askBridge(node: Node, searcher: Searcher, search: Search, now: Now, out: Outbox): boolean {
   const { cluster, targets, monoUs, parameters } = askerOf(node, searcher, search, now);
   const pool = search.bridges
@@ -206,13 +206,13 @@ function askCluster(node: Node, searcher: Searcher, search: Search, now: Now, ou
   const { session, struck } = chooseCrossing(node, sessions, now, want, path, tried, searcher.targets);
   reject(search, struck);
   if (session === null) return false;
-  // A neighbour cannot save the round trip to it.
+  // The remote cluster must be faster by more than the round trip to it.
   const waitUs = search.waitUs > 0 ? Math.max(1, search.waitUs - session.rttUs) : null;
   const body: Cross = { want: forwarded(search, now), path, waitUs, priority: search.priority };
   return ask(node, searcher, search, now, out, session.peer, CROSS, body);
 }
 
-/** Sends the request to a peer and waits for it; false when there have been tries enough (R5.3-3). */
+/** Sends the request to a peer. Returns false if the retry limit or the retry budget is exhausted (R5.3-3). */
 function ask(
   node: Node,
   searcher: Searcher,
@@ -231,7 +231,7 @@ function ask(
     search.isRetrying = true;
     searcher.retriesInFlight++;
   }
-  // To ask whether others have it sooner uses up no try.
+  // A spillover attempt does not count against the retry limit.
   if (!isAway(search)) search.tries++;
   search.attempt++;
   (kind === CROSS && search.scope === SCOPE_ALL ? search.crossed : search.tried).push(asked);
@@ -255,7 +255,7 @@ function askerOf(node: Node, searcher: Searcher, search: Search, now: Now): Aske
   };
 }
 
-/** When one of those that are full may have room again: what one of them has said, or the shortest job of any; 0 unknown. */
+/** Estimates when a full node will have capacity, from the retry delays and service times reported. 0 means unknown. */
 export function roomAfterUs({ retryAfterUs, candidates }: Search): number {
   let soonestUs = retryAfterUs;
   for (const { load } of candidates ?? []) {
@@ -266,12 +266,12 @@ export function roomAfterUs({ retryAfterUs, candidates }: Search): number {
   return soonestUs;
 }
 
-/** What is asked of the next one: the same, with the time that is left. */
+/** Returns the request with its remaining time, for the next hop. */
 function forwarded(search: Search, now: Now): RequestSpec {
   return { ...search.want, timeLeftUs: search.deadlineUs - now.monoUs };
 }
 
-/** Field by field, which is quicker than to copy it. */
+/** Copies field by field, which is faster than a spread. */
 function runOf(search: Search, now: Now): Run {
   const want = forwarded(search, now);
   return {

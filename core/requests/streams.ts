@@ -8,8 +8,8 @@ import type { Node } from './node.ts';
 import { hasBegun, SCOPE_ALL, sendToAsked, type Search, type Stream } from './search-state.ts';
 
 /**
- * Streams at gateways and bridges (R5.3-5). A bridge forwards each piece as it arrives. A gateway puts pieces in order, drops
- * duplicates and asks again for missing ones. Once a node has forwarded a piece, it does not retry the request.
+ * Streams at gateways and bridges (R5.3-5). A bridge forwards each piece as it arrives. A gateway reorders pieces,
+ * drops duplicates and requests missing ones. Once a node has forwarded a piece, it does not retry the request.
  */
 
 /** The shortest time between two RESENDs for one stream. */

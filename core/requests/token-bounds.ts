@@ -8,7 +8,7 @@ export const TEMPLATE_TOKENS = 4_096;
 /** The assumed longest context of a model. It bounds the tokens of one pod, and of an output without a limit. */
 export const LONGEST_CONTEXT_TOKENS = 1 << 20;
 
-/** A token covers at least one byte of the prompt. The asker's own estimate is always accepted. */
+/** Caps the prompt tokens. A token covers at least one byte, and the caller's own estimate is always accepted. */
 export function boundPromptTokens({ prompt, pods, contextTokens }: RequestSpec, answer: Answer): number {
   const most = prompt.sizeBytes + TEMPLATE_TOKENS + pods.length * LONGEST_CONTEXT_TOKENS;
   return Math.min(answer.contextTokens, Math.max(most, contextTokens));

@@ -1,17 +1,17 @@
 import { name } from './manifest.ts';
 import { integer, list, optional, peer, record, text, upTo, type Of } from '../kernel/shape.ts';
 
-/** Operators that one cluster can have, and so signatures that one certificate can carry. */
+/** The maximum number of operators in a cluster, and so of signatures on a certificate. */
 export const MAX_OPERATORS = 16;
-/** Where a node listens, in the words of its driver: the core passes it on and never reads it. */
+/** A node's network address. Only the driver interprets it. */
 export const address = text(256);
 
-/** What founds a cluster: its name, where it lies, and whose keys, how many together, admit nodes (R5.1-2). */
+/** A cluster's founding record: its name, its region, and the operators who admit nodes (R5.1-2). */
 export const genesisShape = record({
   cluster: name,
   region: name,
   operators: list(peer, MAX_OPERATORS),
-  /** So many of the operators must sign a certificate. */
+  /** The number of operators who must sign a certificate. */
   threshold: upTo(MAX_OPERATORS),
 });
 export type Genesis = Readonly<Of<typeof genesisShape>>;
@@ -26,7 +26,7 @@ const terms = {
   fromWallUs: integer,
   untilWallUs: integer,
 };
-/** What operators sign of a certificate: all but the signatures. */
+/** The signed part of a certificate. */
 export const termsShape = record(terms);
 export type AdmissionTerms = Readonly<Of<typeof termsShape>>;
 
@@ -35,11 +35,10 @@ export const certificateShape = record({
   /** In any order; each operator counts once. */
   signatures: list(operatorSignatureShape, MAX_OPERATORS),
 });
-/** A statement by operators of a cluster that a node belongs to it for so long. */
+/** The operators' statement that a node is a member of their cluster for a limited time. */
 export type Certificate = Readonly<Of<typeof certificateShape>>;
 
-/** Where a node asks to be let in. Who is there may be unknown until somebody answers. */
+/** A contact for joining a cluster. Its identity may be unknown until it answers. */
 export const seedShape = record({ peer: optional(peer), address });
-/** Seeds of one node at most. */
 export const MAX_SEEDS = 64;
 export type Seed = Readonly<Of<typeof seedShape>>;

@@ -23,33 +23,32 @@ import { ERROR_CODES } from './outcomes.ts';
 import { MAX_DETAIL } from './request-bodies.ts';
 import { MAX_PODS_OF_REQUEST } from './request-spec.ts';
 
-/** No agent has more steps. */
 export const MAX_STEPS = 32;
-/** Permissions that a plan can bring along. */
+/** The maximum number of permissions attached to a plan. */
 export const MAX_PERMISSIONS = 16;
-/** No agent is at work for longer than a day. */
+/** An agent may run for at most one day. */
 export const MAX_BUDGET_US = 24 * 3_600 * 1_000_000;
 
 const stepShape = record({
   model: name,
-  /** What the model is given; null: what the step before it has made. */
+  /** The step's prompt; null means the output of the previous step. */
   prompt: optional(ref),
   contextTokens: integer,
   maxTokens: integer,
-  /** Pods that the model is given, too (R6.2-4). */
+  /** The pods that the model receives with the prompt (R6.2-4). */
   pods: list(record({ owner: peer, number: integer }), MAX_PODS_OF_REQUEST),
 });
 export type AgentStep = Readonly<Of<typeof stepShape>>;
 
-/** All that an agent will do (R4-6): what its owner is asked about, and consents to. */
+/** The complete plan of an agent, to which its owner consents (R4-6). */
 const proposedFields = record({
-  /** In words, for the owner: what will happen, why, and what it touches. */
+  /** A description for the owner of the plan's actions, purpose and data. */
   proposal: ref,
   steps: list(stepShape, MAX_STEPS),
   minTrust: upTo(4),
   allowedRegions: list(name, 32),
   budgetTokens: integer,
-  /** How long it may be at work, and when it ends in any case. */
+  /** The agent's time budget, and its absolute deadline. */
   budgetUs: upTo(MAX_BUDGET_US),
   untilWallUs: integer,
   /** The owner's X25519 public key. If it is set, the host encrypts each step's result for it. Encrypted pods require it (R6.1-4). */
@@ -61,36 +60,36 @@ export const proposedShape: Shape<ProposedPlan> = proposedFields;
 export const planShape = record({
   plan: proposedShape,
   consent: optional(consentShape),
-  /** Of the owners of the pods that it touches. They name the plan by its hash. */
+  /** Permissions from the owners of the pods that the plan uses. They identify the plan by its hash. */
   permissions: list(record({ pod: podId, permission: permissionShape }), MAX_PERMISSIONS),
-  /** It is begun by then, or not at all: whoever asks again later does not begin it a second time. */
+  /** The agent cannot start after this time, so a late retry cannot start it a second time. */
   beginByWallUs: integer,
 });
 export type Plan = Readonly<Of<typeof planShape>>;
 
-/** How an agent does. The numbers are on the wire and on disk: never reused. */
+/** The states of an agent. Their numbers appear on the wire and on disk, so they must never be reused. */
 export const AGENT_STATES = ['begun', 'done', 'stopped', 'revoked', 'exhausted', 'failed'] as const;
 export const AGENT_BEGUN = 0;
 export const AGENT_DONE = 1;
 export const AGENT_STOPPED = 2;
-/** Its owner has withdrawn the consent. */
+/** The owner has withdrawn consent. */
 export const AGENT_REVOKED = 3;
-/** It has no tokens or no time left. */
+/** The token or time budget has run out. */
 export const AGENT_EXHAUSTED = 4;
 export const AGENT_FAILED = 5;
 
 export const agentStateShape = record({
-  /** Names the agent: the request that began it. */
+  /** An agent is identified by the id of the request that started it. */
   owner: peer,
   ownerBoot: integer,
   n: integer,
   host: peer,
   state: upTo(AGENT_STATES.length - 1),
-  /** Why it failed; OK if it did not. */
+  /** The error code of a failed agent; otherwise OK. */
   code: upTo(ERROR_CODES.length - 1),
-  /** The same in words, for its owner; '' where there is nothing to say. */
+  /** An explanation for the owner, or ''. */
   detail: text(MAX_DETAIL),
-  /** Steps that it has done, and how many there are. */
+  /** The number of completed steps, and the total number. */
   step: integer,
   steps: integer,
   spentTokens: integer,
@@ -98,11 +97,11 @@ export const agentStateShape = record({
 });
 export type AgentState = Readonly<Of<typeof agentStateShape>>;
 
-/** A pod that a step was given, and under what: the hash of the proposal to which the pod's owner has consented. */
+/** A pod that a step used, with the hash of the proposal to which the pod's owner consented. */
 const usedPodShape = record({ owner: peer, number: integer, proposal: hash });
 export type UsedPod = Readonly<Of<typeof usedPodShape>>;
 
-/** What a step has made, and of which pods besides its prompt (R6.2-4). */
+/** A step's output, and the pods that it was derived from (R6.2-4). */
 export const stepResultShape = record({
   host: peer,
   step: integer,
@@ -112,18 +111,18 @@ export const stepResultShape = record({
 });
 export type StepResult = Readonly<Of<typeof stepResultShape>>;
 
-/** What its host must know of an agent to go on after a crash. */
+/** The disk record that lets a host resume an agent after a crash. */
 const agentRecordFields = record({
   owner: peer,
   ownerBoot: integer,
   n: integer,
-  /** The gateway through which its owner speaks with it. */
+  /** The gateway through which the owner reaches the agent. */
   desk: peer,
   plan: planShape,
   state: upTo(AGENT_STATES.length - 1),
   code: upTo(ERROR_CODES.length - 1),
   detail: text(MAX_DETAIL),
-  /** What each step that it has done has made: the checkpoint. */
+  /** The results of the completed steps, which serve as the checkpoint. */
   results: list(record({ answer: ref, generatedTokens: integer }), MAX_STEPS),
   spentTokens: integer,
   leftUs: integer,
@@ -133,14 +132,14 @@ const agentRecordFields = record({
 export type AgentRecord = WithOptional<Of<typeof agentRecordFields>, 'promptTokens'>;
 export const agentRecordShape: Shape<AgentRecord> = agentRecordFields;
 
-/** Bodies of what is said of agents. */
+/** The bodies of agent messages. */
 export const stopBody = record({ host: peer, isRevoked: flag });
 export const stepBody = record({ host: peer, step: integer });
 export const MAX_LISTED = 64;
 export const MAX_ASKED = 256;
 export const agentsBody = record({
   by: peer,
-  /** Who has been asked, by a gateway; each answers for itself. */
+  /** The hosts that the gateway has queried. Each of them replies separately. */
   asked: list(peer, MAX_ASKED),
   agents: list(agentStateShape, MAX_LISTED),
 });
@@ -148,10 +147,10 @@ export type StopAgent = Readonly<Of<typeof stopBody>>;
 export type AskStep = Readonly<Of<typeof stepBody>>;
 export type AgentsFound = Readonly<Of<typeof agentsBody>>;
 
-/** Runs of steps are told from other runs of the same request by attempts that no search reaches. */
+/** Agent steps use attempt numbers from this value up, which ordinary requests never reach. */
 export const FIRST_ATTEMPT = 1 << 16;
 
-/** Whether a run is a step of an agent of this node. One that is a gateway, too, also asks itself for what people want. */
+/** Returns true for a step of a local agent. The attempt matters, because a gateway also sends user requests to itself. */
 export function isStep({ self }: { readonly self: Peer }, asker: Peer, attempt: number): boolean {
   return asker === self && attempt >= FIRST_ATTEMPT;
 }

@@ -1,12 +1,12 @@
 import { integer, peer, record, text, upTo, type Of } from '../kernel/shape.ts';
 
-/** How an action may be authorised (R6.2-4). The numbers are on the wire: never reused. */
+/** The ways to authorise an action (R6.2-4). Their numbers appear on the wire, so they must never be reused. */
 export const AUTHORISATIONS = ['explicit', 'standing', 'delegated', 'emergency'] as const;
 
-/** What the owner has signed of a proposal: that it was understood, and that it may be done. Two locks, two signatures. */
+/** An owner's consent, with two separate signatures ("locks"): that the proposal was understood, and that it is authorised. */
 export const consentShape = record({
   owner: peer,
-  /** The hash of what is proposed: what will happen, why, and what it touches. */
+  /** The hash of the proposal. */
   proposal: text(128),
   authorisation: upTo(AUTHORISATIONS.length - 1),
   untilWallUs: integer,

@@ -2,44 +2,44 @@ import { flag, integer, list, optional, peer, record, text, upTo, type Of } from
 import { clusterRecordShape, peeringShape, revocationShape } from './border-documents.ts';
 import { manifestVersionShape, MAX_MODELS, name } from './manifest.ts';
 
-/** What bridges of clusters say to one another, and of other clusters to their own. */
+/** The bodies of the messages that bridges exchange. */
 
 export const exportsBody = record({ version: integer, models: list(name, MAX_MODELS) });
-/** Records that one envelope brings at most, and bridges that a record goes through at most: its parameter is lower. */
+/** The limits on cluster records per envelope and on hops per record. The `clusterHops` parameter cannot exceed the latter. */
 export const MAX_NEWS = 8;
 export const MAX_HOPS = 16;
 export const newsItemShape = record({
   record: clusterRecordShape,
-  /** How many bridges it has gone through, this one included. */
+  /** The number of hops that the record has travelled, including this one. */
   hops: upTo(MAX_HOPS),
-  /** Since its own bridges spoke it. */
+  /** The time since a bridge of the record's own cluster sent it. */
   ageUs: integer,
 });
 export type NewsItem = Readonly<Of<typeof newsItemShape>>;
 export const clusterNewsBody = record({
   records: list(newsItemShape, MAX_NEWS),
-  /** Whether the sender wants to be told what the receiver knows. */
+  /** True if the receiver should reply with the records that it knows. */
   asks: flag,
 });
 export const peeringBody = record({ peering: peeringShape, revocation: optional(revocationShape) });
 export const findClustersBody = record({
-  /** How many of the list to pass over. */
+  /** The offset of the first cluster to list. */
   from: integer,
 });
 export const offeredBody = record({ models: list(name, MAX_MODELS) });
 export const MAX_CLUSTERS_LISTED = 32;
 export const listedClusterShape = record({
   cluster: name,
-  /** The hash of its genesis record: two clusters may have one name. */
+  /** The genesis hash identifies the cluster, because names need not be unique. */
   genesis: text(128),
   region: name,
   bridges: integer,
   exports: list(name, MAX_MODELS),
   version: manifestVersionShape,
-  /** Since its own bridges spoke for it, and which bridge told of it. */
+  /** The age of the cluster's record, and the bridge that sent it. */
   ageUs: integer,
   source: peer,
-  /** Whether a peering with it is in force: otherwise it has only been heard of. */
+  /** True if a peering with the cluster is in force. */
   isPeered: flag,
   isOwn: flag,
 });
@@ -48,14 +48,14 @@ export const clustersBody = record({
   total: integer,
 });
 export const sessionBody = record({
-  /** The version of what the sender exports, and of what it last heard that the receiver exports. */
+  /** The version of the sender's exports, and the last version of the receiver's exports that the sender has seen. */
   exportsVersion: integer,
   heardVersion: integer,
-  /** The sender's steady clock; the receiver's as last heard; and how long ago that was: their difference is the round trip. */
+  /** For measuring the round trip: the sender's monotonic time, the receiver's last timestamp, and the time since its receipt. */
   sentUs: integer,
   echoUs: integer,
   heldUs: integer,
-  /** For which cluster it speaks, by the hash of the genesis record, and which version of the peering it holds. */
+  /** The genesis hash of the sender's cluster, and the version of the peering that the sender holds. */
   genesis: text(128),
   peeringVersion: integer,
 });

@@ -3,13 +3,13 @@ import { PARAMETERS, type ParameterName, type Parameters } from './parameters.ts
 
 interface Capability {
   readonly about: string;
-  /** What parameters are by then where nobody has set or decided another value. */
+  /** The new parameter defaults once the capability is enabled. */
   readonly usual: Partial<Parameters>;
 }
 
 /**
- * What this release can do besides, once the clusters of a council have agreed on it (R8.2-1): others may not understand it before. A name is
- * never given to anything else.
+ * Protocol extensions that stay off until the clusters of a council enable them, because older nodes may not understand
+ * them (R8.2-1). A name must never be reused.
  */
 export const CAPABILITIES: Readonly<Record<string, Capability>> = {
   /** Bridges of early releases cannot read how long a request would wait. `docs/studies/overflow-threshold.md` compares other values. */
@@ -23,7 +23,7 @@ export function isCapability(name: string): boolean {
   return Object.hasOwn(CAPABILITIES, name);
 }
 
-/** The same with what is usual once the protocol can do these things. */
+/** Applies the defaults of the enabled capabilities to the parameters that still have their original default. */
 export function withCapabilities(parameters: Parameters, names: readonly string[]): Parameters {
   const changed = names.filter(isCapability).flatMap((name) => Object.entries(CAPABILITIES[name].usual));
   const open = changed.filter(

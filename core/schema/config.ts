@@ -5,11 +5,11 @@ import type { Audit, Vouch } from './standing-documents.ts';
 import type { Certificate, Genesis, Seed } from './admission-documents.ts';
 import type { Parameters } from './parameters.ts';
 
-/** `swim`: members probe one another; `heartbeat`: they tell the index nodes that they are there. */
+/** The failure detectors. With `swim`, members probe each other. With `heartbeat`, they report to the index nodes. */
 export const DETECTORS = ['swim', 'heartbeat'] as const;
 export type DetectorName = (typeof DETECTORS)[number];
 
-/** A model that the federation knows of, whoever offers it. */
+/** A model that the federation knows, whether or not any node offers it. */
 export interface KnownModel {
   readonly name: string;
   readonly requiredMemoryBytes: number;
@@ -26,90 +26,89 @@ export interface Upstream {
 
 export interface SeedBridge {
   readonly peer: Peer;
-  /** Where it listens, in the words of the driver. */
   readonly address: string;
 }
 
-/** A peering, and what withdraws it if it is over before its time. */
+/** A peering, and its revocation if it was ended early. */
 export interface AgreedPeering {
   readonly peering: Peering;
   readonly revocation: Revocation | null;
 }
 
-/** Since when tariffs take a decision, and which have been decided on, by their hash, with the time from which that holds (R2-8). */
+/** The time from which tariffs need a decision, and the approval time of each approved tariff, by hash (R2-8). */
 export interface DecidedTariffs {
   readonly sinceWallUs: number;
   readonly fromWallUs: ReadonlyMap<string, number>;
 }
 
-/** What operators have decided together since the node was configured, beside parameters (R8.2-3). */
+/** The governance decisions, other than parameters, made since the node was configured (R8.2-3). */
 export interface Decided {
-  /** Models that are exported to nobody, and names of clusters with which no peering is in force. */
+  /** The models that are never exported, and the names of the clusters whose peerings are suspended. */
   readonly withheldModels: readonly string[];
   readonly suspendedClusters: readonly string[];
-  /** Versions, as `lifeos/summary-v1@sha256:…`: whether they may run. Where one of a model has been approved, others wait until they are. */
+  /** Whether each version (`lifeos/summary-v1@sha256:…`) may run. Once one version of a model is approved, all need approval. */
   readonly versions: ReadonlyMap<string, boolean>;
-  /** What the protocol can do since, see `capabilities.ts`. */
+  /** The enabled protocol extensions; see `capabilities.ts`. */
   readonly capabilities: readonly string[];
   readonly tariffs: DecidedTariffs;
 }
 
-/** What an operator gives a node at boot. Never changed by a step; nodes may share parts of it. */
+/** The configuration that an operator supplies at boot. It is immutable, so nodes may share parts of it. */
 export interface NodeConfig {
   readonly manifest: Manifest;
-  /** Of the cluster that it belongs to, or wants to. */
+  /** The genesis record of the cluster that the node belongs to or wants to join. */
   readonly genesis: Genesis;
-  /** That it belongs to the cluster; null: it has yet to be admitted. */
+  /** The node's admission certificate; null if it has not been admitted yet. */
   readonly certificate: Certificate | null;
-  /** Where others reach it. */
+  /** The address at which other nodes reach this one. */
   readonly address: string;
-  /** Where it asks to be let in, and for the members of its cluster, besides those it knew last (R5.1-1). */
+  /** The contacts for joining the cluster, in addition to the members remembered on disk (R5.1-1). */
   readonly seeds: readonly Seed[];
-  /** Who may tell it to join and to leave: whoever runs it. */
+  /** The keys that may send operator commands, such as join and leave, to this node. */
   readonly orderedBy: readonly Peer[];
   readonly attestations: readonly Attestation[];
-  /** Whose attestations count in this cluster (R4-4). */
+  /** The issuers whose attestations this cluster accepts (R4-4). */
   readonly attestors: readonly Peer[];
-  /** For whom it vouches, signed by itself: each is said once its time has come; and what auditors say of it (R8.1-3). */
+  /** The node's signed vouches for others, each published once it takes effect, and the audits of this node (R8.1-3). */
   readonly vouches: readonly Vouch[];
   readonly audits: readonly Audit[];
-  /** Whose audits count in this cluster. */
+  /** The auditors that this cluster accepts. */
   readonly auditors: readonly Peer[];
-  /** How the cluster finds out who (R5.2-2). */
+  /** The cluster's failure detector (R5.2-2). */
   readonly detector: DetectorName;
-  /** Whom it sends heartbeats where that is all that it does; else the index nodes are those among the members. */
+  /** The index nodes for the `heartbeat` detector. With `swim` they come from the member table. */
   readonly indexNodes: readonly Peer[];
-  /** What the cluster says of itself to others, signed by its operators; null: it speaks to no others. */
+  /** The cluster's signed record; null if the cluster does not communicate with others. */
   readonly record: ClusterRecord | null;
-  /** What it has agreed on with others (R5.2-4). Nothing else is exported. */
+  /** The cluster's peerings, which define all its exports (R5.2-4). */
   readonly peerings: readonly AgreedPeering[];
-  /** Bridges of other clusters to begin with: who else there is, records tell (R5.1-5). */
+  /** The initial contacts in other clusters. Further clusters are discovered by gossip (R5.1-5). */
   readonly seedBridges: readonly SeedBridge[];
   readonly models: readonly KnownModel[];
-  /** On disk here, and held in memory from the start; sorted. */
+  /** The pinned models, which are on disk and in memory from the start. The list is sorted. */
   readonly installedModels: readonly string[];
-  /** Whose word on models counts (R7.1-1); nobody's: models do not move, and what is installed is all there is. */
+  /** The trusted model publishers (R7.1-1). If there are none, only the pinned models are available. */
   readonly publishers: readonly Peer[];
-  /** Models that this node is to have, in the version that their publishers point at. */
+  /** The models that this node downloads and keeps at their publishers' stable version. */
   readonly wantedModels: readonly string[];
-  /** Room for models on its disk. */
+  /** The disk quota for models. */
   readonly modelDiskBytes: number;
-  /** Jobs that the accelerator works on at once, and jobs that may wait. */
+  /** The maximum numbers of running and of queued jobs. */
   readonly slots: number;
   readonly queueLimit: number;
   readonly parameters: Parameters;
   /** The installed models that an upstream server computes. */
   readonly upstreams?: readonly Upstream[];
   /**
-   * True if accelerators run each job to its end. The node then neither stops jobs that nobody waits for nor rechecks consent while
+   * True if accelerators run each job to its end. The node then neither stops abandoned jobs nor rechecks consent while
    * a job runs. Only the simulator sets it, for scenarios without streams and cancellations.
    */
   readonly hasAtomicJobs?: boolean;
-  /** Never given, and only there once there is something. */
+  /** Set by governance, never by the operator. Absent until the first decision. */
   readonly decided?: Decided;
 }
 
-/** What was given, as a plain record: drivers may work fields out only when they are asked for. */
+/** Copies a configuration into a plain object, because drivers may implement its fields as lazy getters. */
 export function plainConfig(config: NodeConfig): NodeConfig {
   const { manifest, genesis, certificate, address, seeds, orderedBy, attestations, attestors } = config;
   const { detector, indexNodes, record, peerings, seedBridges, models, installedModels } = config;

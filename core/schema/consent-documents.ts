@@ -4,16 +4,17 @@ import { AUTHORISATIONS } from './authorisations.ts';
 import { podId } from './pod-terms.ts';
 
 /**
- * What is said between somebody who wants to use the data of a pod and its owner (R6.2-4). Every document is signed and dated,
- * and names the pod by its id: whoever carries it, and however often, it says the same.
+ * The documents by which a pod's owner consents to a use of its data (R6.2-4). Consent has two steps, or "locks": the
+ * owner confirms understanding a proposal, and then decides on it. Every document is signed, dated and tied to its
+ * pods, so any node may relay or repeat it.
  */
 
-/** What data can be used for. The numbers here are on the wire and on disk: never reused. */
+/** The kinds of data use. The numbers in this file appear on the wire and on disk, so they must never be reused. */
 export const USES = ['reading', 'agent', 'compute'] as const;
 export const READING_USE = 0;
 export const AGENT_USE = 1;
 export const COMPUTE_USE = 2;
-/** What an owner can say at the first lock and at the second, the stricter the later. */
+/** The owner's possible replies at the first lock (ANSWERS) and the second (DECISIONS), from least to most strict. */
 export const ANSWERS = ['understood', 'clarify', 'reject'] as const;
 export const UNDERSTOOD = 0;
 export const DECISIONS = ['execute', 'defer', 'modify', 'reject'] as const;
@@ -23,59 +24,59 @@ export const STANDING = 1;
 export const DELEGATED = 2;
 export const EMERGENCY = 3;
 
-/** Pods that one proposal can touch. */
+/** The maximum number of pods in one proposal. */
 export const MAX_TOUCHED = 8;
-/** Nothing is authorised for longer after it was signed: a leap year. */
+/** The maximum lifetime of an authorisation after it is signed. */
 export const MAX_CONSENT_US = 366 * 86_400_000_000;
 export const words = text(128);
 const signature = text(256);
 export const hash = text(128);
 
-/** What somebody proposes to do with pods. */
+/** The terms of a proposal to use pods. */
 export const proposedShape = record({
   proposer: peer,
-  /** Which of the proposer's requests; and the round of its consent flow, from 1: a question answered, a change taken up. */
+  /** The proposer's request number, and the round from 1. Answering a question or making a change starts a new round. */
   number: integer,
   round: integer,
-  /** What will happen: to be read, or to be given to the steps of an agent or to a model, as `plan` says. */
+  /** The kind of use: reading, an agent's steps, or a model run. */
   use: upTo(USES.length - 1),
-  /** Reading: ''; an agent: the hash of its plan; a model: its name. */
+  /** The plan hash for an agent, the model name for a model run, or '' for reading. */
   plan: words,
-  /** Why, in words for the owner; patterns name it. */
+  /** The purpose, as text for the owner. Patterns match on it. */
   purpose: words,
-  /** What it touches: these pods, in versions that were written by then. */
+  /** The pods to be used. Only versions written by `writtenByWallUs` are covered. */
   pods: list(podId, MAX_TOUCHED),
   writtenByWallUs: integer,
-  /** Where: in these regions, as path prefixes. */
+  /** The regions in which the data will be used, as path prefixes. */
   regions: list(name, 4),
-  /** For how long, and how often; 0: as often as wanted. */
+  /** The expiry time, and the maximum number of uses (0 means unlimited). */
   untilWallUs: integer,
   uses: integer,
-  /** What the owner asked in the round before, answered. */
+  /** The answer to the owner's question from the previous round. */
   answer: words,
 });
 export type Proposed = Readonly<Of<typeof proposedShape>>;
 export const proposalShape = record({ terms: proposedShape, signature });
 export type Proposal = Readonly<Of<typeof proposalShape>>;
 
-/** What is said at one of the two locks. */
+/** A signed reply at one of the two locks. */
 export const wordShape = record({
   by: peer,
-  /** From 1: what is said later has a higher one. */
+  /** Starts at 1 and rises with each later reply. */
   version: integer,
   said: upTo(DECISIONS.length - 1),
-  /** How it is authorised, where it is. */
+  /** The kind of authorisation, if the reply grants one. */
   authorisation: upTo(AUTHORISATIONS.length - 1),
-  /** The question, or what is to be changed. */
+  /** The owner's question or requested change. */
   detail: words,
-  /** Executed: it holds until then; deferred: to be asked again then. */
+  /** For `execute`, the expiry of the consent. For `defer`, the time to ask again. */
   untilWallUs: integer,
   wallUs: integer,
   signature,
 });
 export type Word = Readonly<Of<typeof wordShape>>;
 
-/** A proposal, and how it stands with the owner of one pod. */
+/** A proposal with the replies of one pod's owner. */
 export const consentRequestShape = record({
   proposal: proposalShape,
   understood: optional(wordShape),
@@ -83,14 +84,14 @@ export const consentRequestShape = record({
 });
 export type ConsentRequest = Readonly<Of<typeof consentRequestShape>>;
 
-/** What an owner allows beforehand: a standing authorisation, or that another key may authorise, in emergencies by itself. */
+/** A pattern authorises matching proposals in advance: as a standing rule, through a delegate, or for emergencies. */
 export const patternTermsShape = record({
   owner: peer,
   number: integer,
   authorisation: upTo(AUTHORISATIONS.length - 1),
-  /** Who may use it; null: whomever the delegate finds fit. */
+  /** The allowed proposer; null means any that the delegate accepts. */
   proposer: optional(peer),
-  /** Who may authorise what fits, and nobody further; the owner, where it stands. */
+  /** The key that may authorise matching proposals. It cannot delegate further. For a standing rule it is the owner. */
   delegate: peer,
   use: upTo(USES.length - 1),
   purpose: words,
@@ -100,7 +101,7 @@ export const patternTermsShape = record({
   wallUs: integer,
 });
 export type PatternTerms = Readonly<Of<typeof patternTermsShape>>;
-/** Two locks, two signatures, both the owner's. */
+/** A pattern with the owner's signatures for both locks. */
 export const patternShape = record({
   terms: patternTermsShape,
   understood: signature,
@@ -108,18 +109,18 @@ export const patternShape = record({
 });
 export type Pattern = Readonly<Of<typeof patternShape>>;
 
-/** An owner takes back what was authorised: a proposal or a pattern by its hash, EVERYTHING, or with '' all that was signed by its date. */
+/** Withdraws consent. The target is a proposal or pattern hash, EVERYTHING, or '' for all that was signed by `wallUs`. */
 export const withdrawalShape = record({ target: hash, wallUs: integer, signature });
 export type Withdrawal = Readonly<Of<typeof withdrawalShape>>;
 
 /**
- * The target of a withdrawal of all that was authorised before it, by whichever of the owner's devices. Their clocks may differ, so no
- * date decides: its `wallUs` is a number above that of the last such withdrawal. What is authorised after it names it: a pattern
- * has that number as its own, and a decision has a higher version.
+ * The target that withdraws all earlier authorisations, from any of the owner's devices. Device clocks may differ, so
+ * its `wallUs` is not a date but a number above that of the previous such withdrawal. Later authorisations refer to it:
+ * a pattern carries that number as its own, and a decision has a higher version.
  */
 export const EVERYTHING = 'everything';
 
-/** What goes with a use: on what ground it is said to be allowed. */
+/** The evidence of consent that accompanies a use. */
 export const permissionShape = record({
   proposal: proposalShape,
   pattern: optional(patternShape),
@@ -132,20 +133,20 @@ export const FIRST_LOCK = 1;
 export const SECOND_LOCK = 2;
 export type Lock = typeof FIRST_LOCK | typeof SECOND_LOCK;
 
-/** What is open of one pod at once, and of one proposer: more is refused. Two sides of a split may together have more for a while. */
+/** The limits on open requests per pod and per proposer. Merging the sides of a network partition may briefly exceed them. */
 export const MAX_OPEN_CONSENT_REQUESTS = 16;
 export const MAX_OPEN_OF_ONE = 4;
 export const MAX_OPEN_PATTERNS = 16;
-/** An owner who has withdrawn so much one by one has to withdraw all at once. */
+/** Beyond this many individual withdrawals, the owner must withdraw everything at once. */
 export const MAX_OPEN_WITHDRAWALS = 32;
 const TIMES = 4;
 
-/** All that was said of consent to uses of one pod, as it stands: part of what every pod host of the cluster knows of it. */
+/** The current consent documents of one pod. They are part of the metadata that every pod host of the cluster stores. */
 export const consentLogShape = record({
   matters: list(consentRequestShape, TIMES * MAX_OPEN_CONSENT_REQUESTS),
   patterns: list(patternShape, TIMES * MAX_OPEN_PATTERNS),
   withdrawals: list(withdrawalShape, TIMES * MAX_OPEN_WITHDRAWALS),
-  /** The last that withdraws all. */
+  /** The latest withdrawal of all consent. */
   all: optional(withdrawalShape),
 });
 export type ConsentLog = Readonly<Of<typeof consentLogShape>>;

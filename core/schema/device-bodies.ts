@@ -21,28 +21,28 @@ import {
   type WithOptional,
 } from '../kernel/shape.ts';
 
-/** What a node says to its devices, and they to it. */
+/** The bodies of the messages between a node and its devices. */
 
 export const condition = upTo(DISK_CONDITIONS.length - 1);
-/** Of what is there, in the order of keys, the page of entries whose keys come after this one; '' is before all. */
+/** Requests the page of entries after this key, in key order; '' starts from the beginning. */
 export const loadBody = record({ after: diskKey });
 export const loadedBody = record({
   entries: list(diskEntryShape, MAX_DISK_PAGE),
-  /** Keys of the page under which something lies that fails its checksum. */
+  /** The keys in this page whose records fail their checksum. */
   corrupt: list(diskKey, MAX_DISK_PAGE),
-  /** Where the next page begins; '' if this is the last. */
+  /** The key to pass as `after` for the next page; '' if this is the last page. */
   next: diskKey,
   condition,
 });
 export const storedBody = record({ condition });
-/** Contents that a model can be given besides its prompt. */
+/** The maximum number of contents that a model receives in addition to its prompt. */
 export const MAX_CONTEXTS = 256;
 export const inferBody = record({
   model: name,
-  /** The id of the version of a model that moves; '' of others. */
+  /** The version id of a managed model; '' for a pinned one. */
   version: text(128),
   prompt: ref,
-  /** What it is given besides. */
+  /** The pod contents that accompany the prompt. */
   contexts: list(ref, MAX_CONTEXTS),
   contextTokens: integer,
   maxTokens: integer,
@@ -64,36 +64,36 @@ export const inferredBody = record({
   computedUs: integer,
   /** Why it failed. With FAILURE_INVALID, this exact text becomes the `detail` of the user's refusal. */
   error: text(256),
-  /** The prompt's tokens, with contexts and template, as the model counted them. Null: use the asker's estimate. */
+  /** The prompt's tokens, with contexts and template, as the model counted them. Null: use the caller's estimate. */
   promptTokens: late(integer),
   /** If `answer` is null: one of the FAILURE_ constants in `infer-failures.ts`. Null means that the model or the machine failed. */
   failure: late(upTo(INFER_FAILURES.length - 1)),
 });
 export const signBody = record({ hash: text(128) });
 export const signedBody = record({ signature: text(256) });
-/** Who listens there? `peer` null: whoever does. The driver asks for a proof of the key. */
+/** Asks the driver to connect to an address and verify the key of the node there. A null `peer` accepts any node. */
 export const dialBody = record({ peer: optional(peer), address });
 export const dialledBody = record({
-  /** Who has proved to listen there; null if nobody has. Under number 0, which nobody has dialled: a connection to this peer was refused. */
+  /** The verified peer, or null. An unsolicited reply with sequence number 0 reports a refused connection to this peer. */
   peer: optional(peer),
   isReached: flag,
-  /** Why not, for people. */
+  /** A readable reason for the failure. */
   detail: text(512),
 });
 export const routeBody = record({ peer, address });
-/** Characters of a reason that a node gives its observer. */
+/** The maximum length of a note's explanation. */
 export const MAX_WHY = 256;
 
 export const notedBody = record({
-  /** What happened, see NOTES. */
+  /** The event; see NOTES. */
   note: upTo(63),
   model: text(128),
-  /** Whom the decision chose or heard from, or NOBODY as the node itself. */
+  /** The peer that the event concerns, or the node itself if there is none. */
   chosen: peer,
   stage: upTo(STAGES.length - 1),
   code: upTo(ERROR_CODES.length - 1),
   struck: rejectedCandidates,
-  /** Why, in words, where the numbers do not say it. */
+  /** An explanation, if the other fields are not enough. */
   why: text(MAX_WHY),
 });
 

@@ -1,7 +1,7 @@
-/** How a disk did what it was asked: what LOADED and STORED say beside what was read. */
+/** The result of a disk operation, as reported in LOADED and STORED. */
 export const DISK_CONDITIONS = ['fine', 'full', 'failed'] as const;
 export const DISK_FINE = 0;
-/** Of STORED: nothing was written, and what was there before is still there. */
+/** The disk is full. Nothing was written, and the previous records are intact. */
 export const DISK_FULL = 1;
-/** Nothing was read or written; another try may do better. */
+/** Nothing was read or written. A retry may succeed. */
 export const DISK_FAILED = 2;

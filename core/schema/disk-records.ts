@@ -5,33 +5,33 @@ import { certificateShape, seedShape } from './admission-documents.ts';
 import { added, flag, integer, list, optional, record, text, type Of } from '../kernel/shape.ts';
 import { absenceRecordShape, knownHostsRecordShape, podLawShape, podRecordShape } from './pod-records.ts';
 
-/** What a node holds on its disk: records by key, each of one sort. Keys are texts, `node` or `agent/…`, compared by code units. */
+/** A node's disk is a key-value store. Keys are strings such as `node` or `agent/…`, ordered by code unit. */
 export const MAX_DISK_KEY_BYTES = 160;
 export const diskKey = text(MAX_DISK_KEY_BYTES);
 
-/** What a node must know of itself to go on from where it was. */
+/** The counters that keep a node's manifest versions increasing across restarts. */
 export const nodeRecordShape = record({ epoch: integer, manifestVersion: integer });
 export type NodeRecord = Readonly<Of<typeof nodeRecordShape>>;
 export const NODE_KEY = 'node';
 
-/** The most members that a node remembers over its boots. */
+/** The maximum number of members that a node remembers on disk. */
 export const MAX_KNOWN = 16;
-/** What it must know of its cluster: no incarnation below this one has it ever used, and whom to ask who is there (R5.1-1). */
+/** The first incarnation reserved for the latest boot, and the members to contact after a restart (R5.1-1). */
 export const membershipRecordShape = record({ incarnation: integer, known: list(seedShape, MAX_KNOWN) });
 export type MembershipRecord = Readonly<Of<typeof membershipRecordShape>>;
 export const MEMBERSHIP_KEY = 'membership';
 
-/** How it has come to belong to its cluster, or to leave it, since it was configured. */
+/** The certificate that the node obtained at run time, and whether it has left its cluster. */
 export const affiliationRecordShape = record({ certificate: optional(certificateShape), hasLeft: flag });
 export type AffiliationRecord = Readonly<Of<typeof affiliationRecordShape>>;
 export const AFFILIATION_KEY = 'affiliation';
 
-/** What a feature keeps, as it reads and writes it itself: see `feature.ts`. */
+/** A record that a feature encodes and decodes itself; see `core/feature/feature.ts`. */
 export const featureName = text(32);
 export const featureDocument = text(1 << 16);
 export const featureRecordShape = record({ feature: featureName, document: featureDocument });
 
-/** One field a sort of record; all but one are null. */
+/** A union of all record types: exactly one field is not null. */
 export const diskRecordShape = record({
   node: optional(nodeRecordShape),
   membership: optional(membershipRecordShape),
@@ -49,16 +49,15 @@ export const diskRecordShape = record({
 export type DiskRecord = Readonly<Of<typeof diskRecordShape>>;
 
 /**
- * Whether a node may go on from a record that a backup brings back. Not from its counts of what it has said of itself, or it would say
- * other things under the same numbers; and not from agents, which may have ended since.
+ * Returns true if a record may be restored from a backup. Version counters may not, because the node would reuse
+ * version numbers. Agents may not, because they may have ended since the backup.
  */
 export function outlivesBackup({ node, agent }: DiskRecord): boolean {
   return node === null && agent === null;
 }
 
-/** A record of one sort. */
 export function recordOf(sort: Partial<DiskRecord>): DiskRecord {
-  // Field by field: an object that is put together of others has a layout of its own in memory, half a kilobyte each.
+  // Built field by field, because a spread gives each object its own hidden class, which costs about 500 bytes.
   return {
     node: sort.node ?? null,
     membership: sort.membership ?? null,
@@ -78,13 +77,13 @@ export function recordOf(sort: Partial<DiskRecord>): DiskRecord {
 export const diskEntryShape = record({ key: diskKey, record: diskRecordShape });
 export type DiskEntry = Readonly<Of<typeof diskEntryShape>>;
 
-/** One change of a disk: a record in the place of what was there, or nothing. */
+/** Replaces the record under a key, or deletes it if `record` is null. */
 export const diskWriteShape = record({ key: diskKey, record: optional(diskRecordShape) });
 export type DiskWrite = Readonly<Of<typeof diskWriteShape>>;
 
-/** Writes that a STORE may hold: all of them take effect, or none. */
+/** The maximum number of writes in one STORE, which is atomic. */
 export const MAX_DISK_WRITES = 16;
 export const storeShape = record({ writes: list(diskWriteShape, MAX_DISK_WRITES) });
 
-/** Entries that one LOADED may hold. */
+/** The maximum number of entries in one LOADED. */
 export const MAX_DISK_PAGE = 64;

@@ -4,38 +4,38 @@ import { DEVICE, type KindRow } from './message-types.ts';
 import { flag, integer, list, optional, record, ref, text, type Of } from '../kernel/shape.ts';
 
 /**
- * What a node asks of KEYS about the data keys of pods (R6.1-4), and what it answers. A key has a name; itself it leaves KEYS
- * only wrapped for one other KEYS, which says with which agreement key, made at each boot and held in memory.
+ * The messages between a node and its KEYS device about pod data keys (R6.1-4). The core knows keys only by id. A key
+ * leaves the device only when wrapped for another device's agreement key, which is created at each boot and never
+ * stored.
  */
 
-/** Keys that a pod can have: one, and another for each split in which it was begun on both sides. */
+/** The maximum number of keys per pod. A pod gains a key if it is first written on both sides of a network partition. */
 export const MAX_POD_KEYS = 8;
-/** Names of keys that one answer may list. */
+/** The maximum number of key ids in one reply. */
 export const MAX_KEYS_PAGE = 64;
-/** An agreement key, as text. */
 export const agreementKey = text(128);
-/** What a sealed content is bound to, besides its pod: the hash of the write that made it. */
+/** The hash of the write that an encrypted content is bound to, in addition to its pod. */
 const bound = text(128);
 
 const agreeBody = record({});
 const agreedBody = record({ agreement: agreementKey });
 const newKeyBody = record({ pod: podId });
 const takeKeyBody = record({ pod: podId, keyId: integer, wrapped: ref });
-/** 0: there is no such key, or it cannot be kept. */
+/** `keyId` is 0 if the key does not exist or could not be stored. */
 const keyedBody = record({ pod: podId, keyId: integer });
 const namedKeyShape = record({ pod: podId, keyId: integer });
-/** Of the keys that are held, in the order of names, the page after this one; 0 is before all. */
+/** Requests the page of key ids after this one, in order; 0 starts from the beginning. */
 const listKeysBody = record({ after: integer });
 const keysListedBody = record({ keys: list(namedKeyShape, MAX_KEYS_PAGE), next: integer });
 const destroyKeysBody = record({ pod: podId });
 const keysDestroyedBody = record({ pod: podId, isDone: flag });
 const wrapBody = record({ pod: podId, keyId: integer, agreement: agreementKey });
-/** Null: there is no such key, or nothing can be wrapped for that one. */
+/** Null if the key does not exist or cannot be wrapped for that agreement key. */
 const wrappedBody = record({ wrapped: optional(ref) });
 const sealBody = record({ pod: podId, keyId: integer, wrapped: ref, content: ref, bound });
 const sealedBody = record({ content: optional(ref) });
 const openBody = sealBody;
-/** Null: the key is none that was wrapped for this KEYS in this boot, or the content is not what was sealed. */
+/** Null if the key was not wrapped for this device in this boot, or the content fails authentication. */
 const openedBody = sealedBody;
 
 export type Agreed = Readonly<Of<typeof agreedBody>>;
@@ -87,7 +87,7 @@ export const KEY_ROWS: readonly KindRow[] = [
   [OPENED, 'opened', 'KEYS → node', openedBody, DEVICES, 20, 'R6.1-4'],
 ];
 
-/** Whether KEYS says it, of the data keys of pods. */
+/** Returns true for the KEYS messages about pod data keys. */
 export function isOfKeys(kind: number): boolean {
   return (kind >= AGREED && kind <= SEAL) || (kind >= SEALED && kind <= OPENED);
 }

@@ -1,3 +1,10 @@
+/**
+ * The numbers of all message kinds. This file also re-exports their bodies.
+ *
+ * `core/schema/` defines the data that layers share: message bodies (`*-bodies.ts`), kind numbers (`*-kinds.ts`),
+ * signed documents (`*-documents.ts`), disk records, configuration and parameters. The protocol table in
+ * `core/node/protocol.ts` links each kind to its body.
+ */
 import { loadShape, manifestVersionShape } from './manifest.ts';
 import { record, type Of } from '../kernel/shape.ts';
 import { ANNOUNCE, DEVICE, DISCOVER, HEARTBEAT, REPLICATE, REQUEST, RESPONSE } from './message-types.ts';

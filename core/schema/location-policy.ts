@@ -2,46 +2,45 @@ import { name } from './manifest.ts';
 import { flag, integer, list, optional, record, type Of } from '../kernel/shape.ts';
 import { coversRegion, isRegionAllowed } from './regions.ts';
 
-/** Regions that a policy can name. */
 export const MAX_POLICY_REGIONS = 32;
-/** No retention is longer: ten centuries. */
+/** The maximum retention, about a thousand years. */
 const MAX_RETENTION_DAYS = 365_000;
 const DAY_US = 86_400_000_000;
 
-/** Why somebody is not given data who lies elsewhere: another, who lies where they may be, may be. */
+/** The refusal text for a recipient in a forbidden region. A recipient in an allowed region may still succeed. */
 export const ALLOWS_NOTHING = 'lies where the policy of the pod allows nothing';
 
-/** `DataLocationPolicy` of §6.1. */
+/** A pod's data residency, encryption and retention policy. */
 export const locationPolicyShape = record({
-  /** Where data may be, as path prefixes. */
+  /** The regions in which data may be, as path prefixes. */
   allowedRegions: list(name, MAX_POLICY_REGIONS),
-  /** Where data must be. */
+  /** The region in which data must be stored. */
   requiredRegion: optional(name),
   crossBorderAllowed: flag,
   encryptionRequired: flag,
   retention: record({
-    /** Data are deleted so many days after they were first entrusted; null: they stay. */
+    /** The number of days after the pod's creation at which it is deleted; null means never. */
     maxDays: optional(integer),
-    /** Nothing is deleted while it holds, by whomever. */
+    /** A legal hold blocks every deletion, including the owner's. */
     legalHold: flag,
   }),
 });
 export type DataLocationPolicy = Readonly<Of<typeof locationPolicyShape>>;
 
-/** A policy as it is asked with each decision: where data may be, and where the durable copies must be. */
+/** A compiled policy: the regions in which data may be, and the region that must hold the durable replicas. */
 export interface PlaceRule {
   readonly selectors: readonly string[];
-  /** Null: wherever they are allowed. */
+  /** Null if any allowed region qualifies. */
   readonly required: string | null;
-  /** Whether only hosts that declare encryption may hold them, and only sealed (R6.1-4). */
+  /** True if the data must be encrypted, and stored only on hosts that declare encryption (R6.1-4). */
   readonly isSealed: boolean;
-  /** Of a copy: whether there is something in it that nobody reads without a key, whatever the policy says by now. */
+  /** True if a replica contains encrypted content, regardless of the current policy. */
   readonly needsKey?: boolean;
 }
 
 /**
- * R6.1-1. Without crossing data stay in the required region, or else in the home region; with crossing they may be where an
- * allowed region is, and the required one says where the durable copies are.
+ * Compiles a policy (R6.1-1). Without `crossBorderAllowed`, data stays in the required region, or else the home region.
+ * With it, data may be in any allowed region, and the required region holds the durable replicas.
  */
 export function compilePolicy(homeRegion: string, policy: DataLocationPolicy): PlaceRule {
   const { allowedRegions, requiredRegion, crossBorderAllowed, encryptionRequired: isSealed } = policy;
@@ -49,22 +48,22 @@ export function compilePolicy(homeRegion: string, policy: DataLocationPolicy): P
   return { selectors: [requiredRegion ?? homeRegion], required: null, isSealed };
 }
 
-/** Where data may go that cross borders, with where they are at home: whoever allows more does not mean to forbid that. */
+/** Adds the home region to the allowed regions, because an owner who allows other regions does not mean to forbid it. */
 export function withHome(homeRegion: string, allowed: readonly string[]): readonly string[] {
   return isRegionAllowed(allowed, homeRegion) ? allowed : [homeRegion, ...allowed];
 }
 
-/** Whether data may be in a region: stored there, or computed on, or in passing (R6.1-2). */
+/** Returns true if data may be stored in, processed in or routed through a region (R6.1-2). */
 export function allowsStorage({ selectors }: PlaceRule, region: string): boolean {
   return isRegionAllowed(selectors, region);
 }
 
-/** Whether a copy in this region counts before a write is acknowledged. */
+/** Returns true if a replica in this region counts towards acknowledging a write. */
 export function isDurablePlace({ selectors, required }: PlaceRule, region: string): boolean {
   return isRegionAllowed(selectors, region) && (required === null || coversRegion(required, region));
 }
 
-/** Why a policy is refused when it is set, or null. No place in the world would satisfy it, or it says two things at once. */
+/** Returns the reason why a policy is unsatisfiable or contradictory, or null. */
 export function findPolicyFault(homeRegion: string, policy: DataLocationPolicy): string | null {
   const { allowedRegions, requiredRegion, crossBorderAllowed, retention } = policy;
   if (homeRegion === '') return 'a pod must have a home region';
@@ -84,13 +83,13 @@ export function findPolicyFault(homeRegion: string, policy: DataLocationPolicy):
   return null;
 }
 
-/** When data are due for deletion, by the wall clock; null: never, or not while a legal hold holds. */
+/** Returns the wall-clock time at which the data expires; null without a retention limit or under a legal hold. */
 export function expiryOf({ retention }: DataLocationPolicy, sinceWallUs: number): number | null {
   const { maxDays, legalHold } = retention;
   return maxDays === null || legalHold ? null : sinceWallUs + maxDays * DAY_US;
 }
 
-/** Whether one of the regions lies inside the other. */
+/** Returns true if `region` contains, or lies within, one of `regions`. */
 function isNear(regions: readonly string[], region: string): boolean {
   return regions.some((one) => coversRegion(one, region) || coversRegion(region, one));
 }

@@ -1,6 +1,6 @@
 import { hasType, type Manifest } from './manifest.ts';
 
-/** What is wrong with a manifest by R4-2, or null. Sizes below zero cannot be written, so they need no check. */
+/** Returns the reason why a manifest is invalid, or null (R4-2). Negative sizes cannot be encoded, so they need no check. */
 export function findFault(manifest: Manifest): string | null {
   if (hasType(manifest, 'pod-host') && manifest.podStorage === null)
     return 'a pod host must declare capabilities.podStorage';

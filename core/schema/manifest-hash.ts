@@ -5,7 +5,7 @@ import { manifestShape, manifestVersionShape, type Manifest, type ManifestVersio
 
 const signedShape = record({ manifest: manifestShape, version: manifestVersionShape });
 
-/** What a node signs, and an index node verifies, of a manifest (R4-3). */
+/** Returns the manifest hash that a node signs and an index node verifies (R4-3). */
 export function hashManifest(
   { pure }: { readonly pure: Pure },
   manifest: Manifest,

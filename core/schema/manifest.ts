@@ -1,13 +1,13 @@
 import { flag, integer, list, optional, peer, record, text, upTo, type Of } from '../kernel/shape.ts';
 
-/** What a node declares of itself (§4.2): signed, slowly changing. What others observe of it is its health. */
+/** A node's signed description of itself, which rarely changes. Its health is observed by others and is not included. */
 export type Manifest = Readonly<Of<typeof manifestShape>>;
 
-/** The five types of §4.1. A manifest may name others: they are kept, passed on, and not routed to (R4-2). */
+/** The known node types. Other types in a manifest are kept and forwarded, but ignored for routing (R4-2). */
 export const NODE_TYPES = ['pod-host', 'compute', 'gateway', 'index', 'bridge'] as const;
 export type NodeType = (typeof NODE_TYPES)[number];
 
-/** Names of models, clusters, regions and node types are at most this long. */
+/** The maximum length of the name of a model, cluster, region or node type. */
 export const MAX_NAME_BYTES = 128;
 export const MAX_MODELS = 64;
 export const name = text(MAX_NAME_BYTES);
@@ -16,63 +16,62 @@ export const manifestShape = record({
   id: peer,
   types: list(name, 16),
   cluster: name,
-  /** A path, `eu/fr`. */
+  /** A path such as `eu/fr`. */
   region: name,
   podStorage: optional(
     record({
       availableBytes: integer,
       maxPodBytes: integer,
-      /** That it keeps data keys, and holds pods whose policies ask for it sealed (R6.1-4). */
+      /** True if the host stores data keys, and so can hold pods that require encryption (R6.1-4). */
       encryption: flag,
     }),
   ),
   compute: optional(
     record({
       gpuMemoryBytes: integer,
-      /** Models that would fit, R4-5. */
+      /** The models that the node could run, whether or not they are installed (R4-5). */
       supportedModels: list(name, MAX_MODELS),
     }),
   ),
-  /** What the node claims, 1 experimental … 4 verified; not what it is worth (R4-4). */
+  /** The trust level that the node claims, from 1 (experimental) to 4 (verified). Its effective level may be lower (R4-4). */
   claimedTrust: upTo(4),
-  /** Fields that this version does not know, as JSON texts: kept and passed on (R4-2). */
+  /** The fields that this version does not know, as JSON strings. They are kept and forwarded (R4-2). */
   unknown: list(record({ field: name, json: text(4_096) }), 16),
 });
 
-/** (epoch, version) orders the manifests of one node: the higher one holds (R3-2). */
+/** Orders the manifests of one node. The higher (epoch, version) wins (R3-2). */
 export const manifestVersionShape = record({ epoch: integer, version: integer });
 export type ManifestVersion = Readonly<Of<typeof manifestVersionShape>>;
 
 export const attestationShape = record({
   subject: peer,
-  /** The trust that the issuer vouches for, 1 … 4. */
+  /** The attested trust level, from 1 to 4. */
   level: upTo(4),
   issuer: peer,
   fromWallUs: integer,
   untilWallUs: integer,
-  /** The organisation that runs the node, as its issuer calls it; '' not told, and not told apart (R8.1-3). */
+  /** The organisation that runs the node, as named by the issuer. All nodes with '' count as one organisation (R8.1-3). */
   runBy: name,
   signature: text(256),
 });
-/** Attestations that come with one node at most. */
 export const MAX_ATTESTATIONS = 8;
-/** A statement by an attestor on what level a node has earned (R4-4). */
+/** An attestor's signed statement of a node's trust level (R4-4). */
 export type Attestation = Readonly<Of<typeof attestationShape>>;
 
-/** The load and the models of a node, which change quickly and travel with its heartbeats (R4-5). */
+/** A node's load and models, which change often and are sent with its heartbeats (R4-5). */
 export const loadShape = record({
-  /** Jobs at work and waiting, and how many can be at work at once. */
+  /** The numbers of running jobs, queued jobs and job slots. */
   running: integer,
   queued: integer,
   slots: integer,
-  /** Waiting jobs that it would still take. */
+  /** The number of further jobs that the node would accept. */
   room: integer,
-  /** Smoothed time that one job takes, µs. */
+  /** The smoothed duration of one job. */
   serviceUs: integer,
   freeMemoryBytes: integer,
   installedModels: list(name, MAX_MODELS),
   loadedModels: list(name, MAX_MODELS),
-  /** A node that drains takes nothing new. */
+  /** A draining node accepts no new work. */
   draining: flag,
 });
 export type Load = Readonly<Of<typeof loadShape>>;

@@ -1,4 +1,4 @@
-/** In which order a busy node serves what waits for it, and what is dropped first when too much waits. */
+/** The priority classes of a node's inbox, from highest to lowest. */
 export const CLASSES = ['devices', 'membership', 'control', 'requests', 'replication', 'telemetry'] as const;
 
 export type MessageClass = 0 | 1 | 2 | 3 | 4 | 5;

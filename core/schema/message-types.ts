@@ -2,7 +2,7 @@ import { assert } from '../kernel/assert.ts';
 import type { Shape } from '../kernel/shape.ts';
 import type { MessageClass } from './message-classes.ts';
 
-/** The six message types of §5.2, and the devices of a node. kind = type × 32 + operation. */
+/** The six network message types, and DEVICE for local messages. kind = type × 32 + operation. */
 export const TYPES = [
   'DISCOVER',
   'ANNOUNCE',
@@ -20,7 +20,7 @@ export const REPLICATE = 4;
 export const HEARTBEAT = 5;
 export const DEVICE = 6;
 
-/** A kind of message, for the protocol table. */
+/** A row of the protocol table. */
 export type KindRow = readonly [
   kind: number,
   operation: string,
@@ -31,18 +31,18 @@ export type KindRow = readonly [
   section: string,
 ];
 
-/** The number of an operation, 0 … 31, of a type. `npm run kinds` lists those that are free. */
+/** Returns the kind for a type and an operation from 0 to 31. `npm run kinds` lists the unused operations. */
 export function kindOf(type: (typeof TYPES)[number], operation: number): number {
   assert(operation >= 0 && operation < 32, `${type} ${operation}: operations are 0 … 31`);
   return TYPES.indexOf(type) * 32 + operation;
 }
 
 export function typeOfKind(kind: number): number {
-  // Not a shift: kinds read from the wire may be beyond 32 bits.
+  // Divide instead of shifting, because a kind read from the wire may exceed 32 bits.
   return Math.floor(kind / 32);
 }
 
-/** Types 0 … 6. A message of another type is refused; an unknown operation of a known type is ignored and counted. */
+/** A message of an unknown type is rejected. An unknown operation of a known type is ignored and counted. */
 export function isKnownType(type: number): boolean {
   return type >= 0 && type < TYPES.length;
 }

@@ -11,10 +11,10 @@ import {
   withdrawalShape,
 } from './model-documents.ts';
 
-/** Documents of one sort that a message brings. */
+/** The maximum number of documents of one type in a message. */
 export const MAX_TOLD = 64;
 
-/** Whoever knows something else than the sender says so. */
+/** Opens anti-entropy with a registry checksum. The receiver replies only if its own differs. */
 export const roundBody = record({ sum: text(128) });
 export type ModelRound = Readonly<Of<typeof roundBody>>;
 
@@ -23,16 +23,16 @@ export const modelNewsBody = record({
   channels: list(channelShape, MAX_TOLD),
   withdrawals: list(withdrawalShape, MAX_TOLD),
   verdicts: list(verdictShape, MAX_TOLD),
-  /** Whether the sender wants to be told what the receiver knows besides. */
+  /** True if the receiver should reply with the documents that this message lacks. */
   asks: flag,
 });
 export type ModelNews = Readonly<Of<typeof modelNewsBody>>;
 
 export const findHoldersBody = record({
   id: versionId,
-  /** Whether the holder is to keep its copy for a while, since the asker wants to remove its own. */
+  /** Asks the holder to keep its copy for a while, because the sender wants to remove its own. */
   isToKeep: flag,
-  /** Whether a bridge that has no copy is to fetch one, from its own cluster or over a border, to hand it on. */
+  /** Asks a bridge without a copy to fetch and relay one. */
   isToPass: flag,
 });
 export type FindHolders = Readonly<Of<typeof findHoldersBody>>;
@@ -41,21 +41,21 @@ export const holderBody = record({
   id: versionId,
   region: name,
   isWhole: flag,
-  /** Whether it keeps its copy for a while, as it was asked to. */
+  /** True if the holder promises to keep its copy as requested. */
   keeps: flag,
-  /** Chunks that it has handed out in the last second. */
+  /** The number of chunks that the holder has served recently. */
   busy: integer,
 });
 export type Holder = Readonly<Of<typeof holderBody>>;
 
-/** Before a node tries a version it asks who else would. */
+/** The canary poll, which a node sends before it tries a new version. */
 export const findCanaryBody = record({ model: name, id: versionId });
 export type FindCanary = Readonly<Of<typeof findCanaryBody>>;
 
 export const canaryBody = record({
   model: name,
   id: versionId,
-  /** Whether the sender runs the model, and is to be waited for if it has the lower rank. */
+  /** True if the sender is a canary candidate. The poller waits for it if the sender has a lower rank. */
   isWilling: flag,
 });
 export type Canary = Readonly<Of<typeof canaryBody>>;
@@ -73,29 +73,26 @@ export const chunkBody = record({
   id: versionId,
   page: upTo(MAX_PAGES - 1),
   place: upTo(MAX_PAGE - 1),
-  /** Delivered only when these very bytes lie with the receiver. */
+  /** The driver delivers the message only once the receiver has exactly these bytes. */
   chunk: ref,
 });
 export type ChunkBrought = Readonly<Of<typeof chunkBody>>;
 
-/** A part of a version that its publisher puts on a node's disk: all chunks of one of its lists. */
+/** A publisher's upload of one page of a version, with all its chunks. */
 export const stockBody = record({
   entry: entryShape,
   page: upTo(MAX_PAGES - 1),
   hashes: pageShape,
-  /** Delivered only when all of them lie with the receiver. */
+  /** The driver delivers the message only once the receiver has all of these chunks. */
   chunks: list(ref, MAX_PAGE),
 });
 export type Stock = Readonly<Of<typeof stockBody>>;
 
-/**
- * An envelope was dropped, since the bytes that its sender handed out are not those of the contents that it names. The envelope that
- * says so has the number of that one.
- */
+/** Reports that an envelope from `peer` was dropped because its content did not match its hash. It reuses that request id. */
 export const contentFalseBody = record({ peer });
 export type ContentFalse = Readonly<Of<typeof contentFalseBody>>;
 
-/** What whoever runs a node tells it to do with a model: the four verbs of §7.2. */
+/** The operator's model commands. */
 export const MODEL_ORDERS = ['pull', 'remove', 'check', 'update'] as const;
 export const ORDER_PULL = 0;
 export const ORDER_REMOVE = 1;
@@ -106,14 +103,14 @@ export type ModelOrder = Readonly<Of<typeof modelOrderBody>>;
 
 export const modelStateBody = record({
   model: name,
-  /** What runs here, and what the channel points at; null: nothing. */
+  /** The version that runs here and the channel's current version; null if there is none. */
   installed: optional(record({ id: versionId, version: integer })),
   latest: optional(record({ id: versionId, version: integer })),
   isLoaded: flag,
 });
 export type ModelState = Readonly<Of<typeof modelStateBody>>;
 
-/** Every chunk of a version, in order, for the accelerator that loads it. */
+/** Asks the accelerator to load a version from its chunks, which are listed in order. */
 export const loadModelBody = record({
   id: versionId,
   model: name,
@@ -124,9 +121,9 @@ export type LoadModel = Readonly<Of<typeof loadModelBody>>;
 export const unloadModelBody = record({ id: versionId });
 export const modelLoadedBody = record({
   id: versionId,
-  /** Why it has not been loaded; '' it has. */
+  /** The reason for a failed load; '' on success. */
   error: text(256),
-  /** Whether the reason is that chunks could not be read: that says nothing of the version. */
+  /** True if chunks could not be read from disk, which is not a fault of the version. */
   isUnread: flag,
 });
 export type ModelLoaded = Readonly<Of<typeof modelLoadedBody>>;

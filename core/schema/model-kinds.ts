@@ -2,7 +2,7 @@ import { CONTROL, DEVICES, REPLICATION } from './message-classes.ts';
 import { ANNOUNCE, DEVICE, DISCOVER, REPLICATE, REQUEST, RESPONSE, type KindRow } from './message-types.ts';
 import * as bodies from './model-bodies.ts';
 
-/** What is said of models: operations 24 to 31 of each type. */
+/** Model messages use operations 24 to 31 of each type. */
 
 export const MODEL_ROUND = DISCOVER * 32 + 24;
 export const FIND_HOLDERS = DISCOVER * 32 + 25;
@@ -23,17 +23,17 @@ export const UNLOAD_MODEL = DEVICE * 32 + 26;
 export const MODEL_UNLOADED = DEVICE * 32 + 27;
 export const CONTENT_FALSE = DEVICE * 32 + 31;
 
-/** Asked by members of a cluster of one another, and over a border by bridges, whose peerings say what of (R5.2-4). */
+/** The download requests. Peered bridges may also send them, subject to the peering's exports (R5.2-4). */
 export const COPIES_ASKED = [FIND_HOLDERS, PAGE_WANTED, CHUNK_WANTED];
-/** Only members of a cluster, and bridges of its peerings, ask one another for copies (R5.1-2). */
+/** The model messages that only members and peered bridges may send (R5.1-2). */
 export const MODELS_FOR_MEMBERS = [MODEL_ROUND, FIND_CANARY, CANARY, ...COPIES_ASKED];
 
-/** Whether an operation may be one of models: those of devices are shared out with the keys of pods, which are looked at first. */
+/** Returns true for the operation range of model messages. It overlaps with KEYS messages, so test `isOfKeys` first. */
 export function isOfModels(kind: number): boolean {
   return kind <= CONTENT_FALSE && kind % 32 >= 24;
 }
 
-/** A message that came over the network has a signature to be checked; of documents each has one more. */
+/** The cost of one signature check. Each network message needs one, and each document in it needs another. */
 const CHECK_US = 75;
 const ASK_US = CHECK_US + 10;
 

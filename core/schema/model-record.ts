@@ -10,7 +10,7 @@ import {
   withdrawalShape,
 } from './model-documents.ts';
 
-/** A list of chunks, and those of them that lie on this disk: the chunks are there because the record names them. */
+/** A page of chunk hashes, and the chunks stored locally. The disk retains a chunk only while a record refers to it. */
 export const heldRecordShape = record({
   id: versionId,
   page: integer,
@@ -19,7 +19,7 @@ export const heldRecordShape = record({
 });
 export type HeldRecord = Readonly<Of<typeof heldRecordShape>>;
 
-/** Which version of a model runs here, which one ran before, and whether the node is to have the model at all. */
+/** A model's running and previous version, and whether the node should have the model at all. */
 export const currentRecordShape = record({
   name,
   id: versionId,
@@ -29,7 +29,7 @@ export const currentRecordShape = record({
 });
 export type CurrentRecord = Readonly<Of<typeof currentRecordShape>>;
 
-/** What a disk keeps of models; all but one are null. */
+/** A union of the model record types: exactly one field is not null. */
 export const modelRecordShape = record({
   entry: optional(entryShape),
   channel: optional(channelShape),

@@ -1,6 +1,6 @@
 import type { Noted } from './device-bodies.ts';
 import { ERROR_CODES, OK } from './outcomes.ts';
-/** What a node tells its observer. It never answers, and nothing in the core depends on it. */
+/** The events that a node reports to its observer in NOTED messages. The core never depends on them. */
 export const NOTES = [
   'opened',
   'asked',
@@ -55,91 +55,91 @@ export const NOTE_OUTCOME = 3;
 export const NOTE_JOINED = 4;
 export const NOTE_REMOVED = 5;
 export const NOTE_READY = 6;
-/** What its disk kept of the node is damaged: it starts as one without a past. */
+/** The node found corrupt records on its disk, and starts without them. */
 export const NOTE_CORRUPT = 7;
-/** Its disk does not read or write: it is not ready, and tries again. */
+/** A disk operation failed, and the node will retry it. */
 export const NOTE_UNSTORED = 8;
-/** A session with a bridge of another cluster is heard, or no longer; NOTED.chosen is that bridge. */
+/** The session with the foreign bridge `chosen` came up or went down. */
 export const NOTE_SESSION_UP = 9;
 export const NOTE_SESSION_DOWN = 10;
-/** A single point of failure (R3-1): NOTED.chosen is the only one of its kind, NOTED.model says of what kind. */
+/** A single point of failure (R3-1): `chosen` is the only node of the type named in `model`. */
 export const NOTE_ALONE = 11;
 
-/** A member of the cluster is suspected, given up, or has left; and this node has denied that it is. */
+/** A member was suspected, was declared dead or has left; or this node refuted a suspicion. */
 export const NOTE_SUSPECTED = 12;
 export const NOTE_DEAD = 13;
 export const NOTE_LEFT = 14;
 export const NOTE_REFUTED = 15;
 
-/** NOTED.chosen has failed so often that it is passed over for a while. */
+/** The circuit breaker has ejected the peer `chosen`. */
 export const NOTE_EJECTED = 16;
-/** An index node holds proof that NOTED.chosen said two things under one version. */
+/** An index node has proof that `chosen` signed two manifests with the same version. */
 export const NOTE_QUARANTINED = 17;
-/** A bridge has heard of a cluster, whose name NOTED.model is, from NOTED.chosen. */
+/** A bridge learned from `chosen` of the cluster named in `model`. */
 export const NOTE_DISCOVERED = 18;
-/** Somebody has handed out what is not what a publisher has signed; NOTED.chosen is who. */
+/** The peer `chosen` served data that does not match the publisher's signed hashes. */
 export const NOTE_LIED = 19;
-/** What a node has earned has changed: NOTED.chosen is the node, NOTED.code the level, NOTED.model says why. */
+/** The trust level of `chosen` changed to `code`, for the reason in `model`. */
 export const NOTE_LEVEL = 20;
-/** The admission of NOTED.chosen has run out: it is no member any more; of the node itself: it says and does nothing as a member. */
+/** The certificate of `chosen` has expired, so it is no longer a member. This may be the reporting node itself. */
 export const NOTE_EXPIRED = 21;
 
 /**
- * Of pods, NOTED.model is the pod. Who holds it says where it is to be when that changes: NOTED.struck are all pod hosts, their regions
- * in `cluster`, each with its PLACEMENTS in `reason`; NOTED.why is the rule.
+ * A pod's placement changed. In all pod notes, `model` is the pod id. Here `why` is the placement rule, and `struck`
+ * lists all pod hosts, each with its region in `cluster` and its PLACEMENTS index in `reason`.
  */
 export const NOTE_POD_PLACED = 22;
-/** A copy is on this node's disk: NOTED.chosen has brought it, which is the node itself where an owner wrote here. */
+/** The node stored a replica from `chosen`, which is the node itself if the owner wrote here. */
 export const NOTE_POD_KEPT = 23;
-/** A copy is no more on this node's disk, and NOTED.why. */
+/** The node deleted a replica, for the reason in `why`. */
 export const NOTE_POD_GONE = 24;
-/** A copy that NOTED.chosen brought is not taken, and NOTED.why. */
+/** The node declined a replica from `chosen`, for the reason in `why`. */
 export const NOTE_POD_DECLINED = 25;
-/** A deletion is not certified yet: NOTED.struck are the pod hosts that are missing, each with its ABSENCES in `reason`. */
+/** A deletion is not certified yet. `struck` lists the missing pod hosts, each with its ABSENCES index in `reason`. */
 export const NOTE_POD_PENDING = 26;
-/** A deletion is certified. */
+/** A deletion was certified. */
 export const NOTE_POD_DELETED = 27;
 
-/** Of models, NOTED.model is the name. Another version runs here from now on, and NOTED.why; NOTED.chosen says who found it good. */
+/** The node switched versions, on the verdict of `chosen`. In all model notes, `model` is the name and `why` the reason. */
 export const NOTE_MODEL_RUNS = 28;
-/** This node is back at the version that ran before, or at none, and NOTED.why. */
+/** The node rolled back to the previous version, or to none. */
 export const NOTE_MODEL_BACK = 29;
-/** The version that this node has tried is as good as the one before, and by which figures. */
+/** A version passed its canary trial on this node. */
 export const NOTE_MODEL_PROVEN = 30;
-/** All of a version is on this node's disk; NOTED.struck are those that it was pulled from. */
+/** The node finished downloading a version from the holders in `struck`. */
 export const NOTE_MODEL_PULLED = 31;
-/** A version is no more on this node's disk, and NOTED.why. */
+/** The node deleted a version from its disk. */
 export const NOTE_MODEL_GONE = 32;
-/** An order of its operator is not carried out, and NOTED.why. */
+/** The node refused an operator command or could not follow a release. */
 export const NOTE_MODEL_REFUSED = 33;
 
-/** A copy of a pod lies here for longer than it may (R6.1-6), or stays here when its host leaves the cluster (R5.1-3), and NOTED.why. */
+/** A replica has stayed here longer than allowed (R6.1-6), or stays while its host leaves the cluster (R5.1-3). */
 export const NOTE_POD_ASTRAY = 34;
 
-/** The operators of the cluster have decided on a proposal: NOTED.model is its title, NOTED.code its outcome (OUTCOMES), NOTED.chosen its author. */
+/** The operators decided a proposal: `model` is its title, `code` its OUTCOMES index, and `chosen` its author. */
 export const NOTE_DECIDED = 35;
-/** Two entries come after one: neither holds until operators have chosen. */
+/** The decision log has forked. Neither entry applies until the operators choose one. */
 export const NOTE_CONTESTED = 36;
-/** The node goes by another value than before: NOTED.model is what of, and NOTED.why says by which decision, and what it was before. */
+/** The setting named in `model` changed. `why` gives the decision and the previous value. */
 export const NOTE_SETTING = 37;
-/** Its cluster has decided otherwise than the council that it follows, and the node goes by that: NOTED.model is what about, NOTED.why says both. */
+/** The cluster overrode its council on the subject in `model`. `why` gives both decisions. */
 export const NOTE_DIVERGED = 38;
 
 /**
- * Of money between clusters, NOTED.model is the other one and NOTED.why how much it is. Both have signed a statement; the other says that this one
- * should have paid; the other should have, and is served lifelines only from now on; money has come in for a statement.
+ * Settlement with the cluster in `model`, with the amount in `why`. In order: both sides signed a statement; the other
+ * side sent a payment reminder; the other side is overdue and limited to lifelines; a payment arrived.
  */
 export const NOTE_SETTLED = 39;
 export const NOTE_REMINDED = 40;
 export const NOTE_LIMITED = 41;
 export const NOTE_PAID = 42;
 
-/** A pod host's quarantine began or ended, or its clock jumped or was confirmed (R6.2-2). NOTED.why says which. */
+/** A pod host's quarantine began or ended, or its clock jumped or was confirmed (R6.2-2). `why` says which. */
 export const NOTE_POD_ABSENCE = 43;
-/** The operator NOTED.chosen released a pod host's quarantine or confirmed its clock. NOTED.why says which. */
+/** The operator `chosen` released a pod host's quarantine or confirmed its clock. `why` says which. */
 export const NOTE_POD_OVERRIDE = 44;
 
-/** How a pod host stands to a pod, for the one that looks after it. */
+/** The reasons why a pod host does or does not hold a replica of a pod. */
 export const PLACEMENTS = [
   'is to have a copy',
   'its region is not allowed',
@@ -157,7 +157,7 @@ export const PLACED_LATER = 4;
 export const PLACED_UNFIT = 5;
 export const PLACED_IDLE = 6;
 
-/** Why a pod host has not confirmed a deletion, as far as the one knows that waits for it. */
+/** The reasons why a pod host has not confirmed a deletion, as seen by the waiting host. */
 export const ABSENCES = [
   'has not answered yet',
   'is suspected',
@@ -171,7 +171,7 @@ export const ABSENT_DEAD = 2;
 export const ABSENT_LEFT = 3;
 export const ABSENT_OWN = 4;
 
-/** The error with which whoever was asked refused, if that is what was noted. */
+/** Returns the error name if the note reports a peer's refusal, or null. */
 export function refusalOf({ note, code }: Noted): string | null {
   return note === NOTE_REJECTED && code !== OK ? ERROR_CODES[code] : null;
 }

@@ -1,6 +1,6 @@
 /**
- * How a request can end other than well (R5.3-1). `definite`: the effect surely did not and will not happen.
- * `retry`: whether asking again may help. The numbers are on the wire: never reused.
+ * The result codes of a request (R5.3-1). A definite error guarantees that the request had no effect and never will.
+ * The numbers appear on the wire, so they must never be reused.
  */
 export const ERROR_CODES = [
   'OK',
@@ -60,7 +60,7 @@ export function isRetryable(code: ErrorCode): boolean {
   return RETRYABLE.includes(code);
 }
 
-/** Why a candidate was rejected. The numbers are on the wire: never reused. */
+/** The reasons for rejecting a candidate. The numbers appear on the wire, so they must never be reused. */
 export const REJECTION_REASONS = [
   'no strike',
   'does not offer the model',
@@ -115,7 +115,7 @@ export const REJECTED_PODS = 21;
 export const REJECTED_RATE_LIMIT = 22;
 export const REJECTED_AGENT_LIMIT = 23;
 
-/** Where a request was answered, in the order in which it is tried (§5.3). */
+/** The routing stages, in the order in which they are tried. */
 export const STAGES = ['local', 'cluster', 'federation'] as const;
 export const STAGE_LOCAL = 0;
 export const STAGE_CLUSTER = 1;

@@ -21,10 +21,7 @@ function ppm(value: number, source: string, about: string): ParameterEntry {
   return { default: value, unit: 'ppm', least: 0, most: 1_000_000, source, about };
 }
 
-/**
- * Every number of the protocol that a scenario may change, in one place. Sources: rule ids of the
- * specification's semantics, or `own` where the rules leave the figure to us.
- */
+/** All tunable protocol parameters. `source` is the rule that sets the default, or `own` if no rule does. */
 export const PARAMETERS = {
   heartbeatUs: us(SECOND_US, MINUTE_US, 'R5.2-2', 'between two heartbeats of a node to its index nodes'),
   silentAfterUs: us(5 * SECOND_US, 10 * MINUTE_US, 'own', 'an index node removes a node silent for so long'),

@@ -15,17 +15,17 @@ export function podIdOf(pure: Pure, owner: Peer, number: number): string {
   return hashOf(pure, 'pod', owner, number);
 }
 
-/** What an owner signs to have a pod deleted. */
+/** Returns the hash that an owner signs to delete a pod. */
 export function deletionHash(pure: Pure, owner: Peer, number: number): string {
   return hashOf(pure, 'deletion of pod', owner, number);
 }
 
-/** What an owner signs of a policy. */
+/** Returns the hash that an owner signs for a policy. */
 export function policyHash(pure: Pure, terms: PolicyTerms): string {
   return hashDocument(pure, signedTermsShape, { what: 'policy of pod', terms });
 }
 
-/** Why a policy of a pod does not hold, or null. */
+/** Returns the reason why a pod's policy is invalid, or null. */
 export function findPodPolicyFault(pure: Pure, { terms, signature }: PodPolicy): string | null {
   if (terms.version < 1) return 'versions of a policy begin with 1';
   const fault = findPolicyFault(terms.homeRegion, terms.policy);
@@ -41,7 +41,7 @@ export function isDeletionSigned(pure: Pure, { owner, number, signature }: PodDe
 
 const certificateShape = record({ what: text(32), pod: podId, atWallUs: integer });
 
-/** What whoever has heard every pod host signs: no copy that can be read is left. */
+/** Returns the hash of a deletion certificate, which a host signs once all pod hosts have confirmed the deletion. */
 export function certificateHash(pure: Pure, pod: string, atWallUs: number): string {
   const document = { what: 'pod is deleted', pod, atWallUs };
   return hashDocument(pure, certificateShape, document);
@@ -49,14 +49,14 @@ export function certificateHash(pure: Pure, pod: string, atWallUs: number): stri
 
 const openingShape = record({ what: text(32), pod: podId, gateway: peer });
 
-/** What an owner consents to who has contents of a pod sealed, and opened again, by a gateway (R6.1-4). */
+/** Returns the hash to which an owner consents so that a gateway may encrypt and decrypt a pod's contents (R6.1-4). */
 export function openingHash(pure: Pure, pod: string, gateway: Peer): string {
   return hashDocument(pure, openingShape, { what: 'opening of pod', pod, gateway });
 }
 
 const boundShape = record({ what: text(32), pod: podId, writer: peer, writerBoot: integer, n: integer });
 
-/** What a sealed content is bound to: the write that brought it. In the place of another version it does not open. */
+/** Returns the hash that binds a ciphertext to its write, so that it cannot be decrypted as another version. */
 export function sealingHash(pure: Pure, pod: string, writer: Peer, writerBoot: number, n: number): string {
   const document = { what: 'sealing of pod', pod, writer, writerBoot, n };
   return hashDocument(pure, boundShape, document);

@@ -4,7 +4,7 @@ import { CONTROL, REPLICATION, REQUESTS } from './message-classes.ts';
 import { ANNOUNCE, DISCOVER, REPLICATE, REQUEST, RESPONSE, type KindRow } from './message-types.ts';
 import * as pods from './pod-records.ts';
 
-/** Operations 16 … 23 of each type are about pods. */
+/** Pod messages use operations 16 to 23 of each type. */
 export const LEASE = DISCOVER * 32 + 16;
 /** A compute node asks whether the consent for a running job still holds. */
 export const POD_CHECK = DISCOVER * 32 + 17;
@@ -17,7 +17,7 @@ export const POD_RULE = REQUEST * 32 + 19;
 export const POD_OVERRIDE = REQUEST * 32 + 20;
 export const POD_OVERRIDDEN = ANNOUNCE * 32 + 18;
 export const POD_CONSENT = REQUEST * 32 + 22;
-/** The last of each type are of the keys of pods. */
+/** Operation 23 of each type concerns pod keys. */
 export const POD_KEY = REQUEST * 32 + 23;
 export const LEASED = RESPONSE * 32 + 16;
 export const POD_WRITTEN = RESPONSE * 32 + 17;
@@ -33,7 +33,7 @@ export const POD_LAW = REPLICATE * 32 + 19;
 export const POD_LAW_KEPT = REPLICATE * 32 + 20;
 export const POD_KEY_COPY = REPLICATE * 32 + 23;
 
-/** What owners say to a gateway, and it to a host; and what pod hosts and gateways of a cluster say to one another. */
+/** The requests that users send through a gateway (POD_REQUESTS), and the messages among members (AMONG_HOSTS). */
 export const POD_REQUESTS: readonly number[] = [POD_WRITE, POD_READ, POD_DELETE, POD_RULE, POD_CONSENT];
 export const AMONG_HOSTS: readonly number[] = [
   ...[
@@ -52,10 +52,7 @@ export const AMONG_HOSTS: readonly number[] = [
   ],
 ];
 
-/**
- * Whether a compute node reads a pod to give it to a model. It says itself where it lies and how keys are wrapped for it; for people,
- * their gateway says so.
- */
+/** Returns true for a compute node's read for a model. That node states its own region and agreement key, not a gateway. */
 export function isReadForModel({ kind, body }: Pick<Envelope, 'kind' | 'body'>): boolean {
   if (kind !== POD_READ) return false;
   const { use } = body as pods.PodRead;
@@ -67,7 +64,7 @@ export function isOfPods(kind: number): boolean {
   return kind <= POD_KEY_COPY && kind % 32 >= 16 && kind % 32 <= 23 && kind !== RESPONSE * 32 + 21;
 }
 
-/** What is said of pods, for the protocol table. */
+/** Returns the protocol table rows for pod messages. */
 export function podRows(checkUs: number): readonly KindRow[] {
   const policyUs = checkUs + 100;
   return [

@@ -23,73 +23,72 @@ import { podDeletionShape, podId, podPolicyShape } from './pod-terms.ts';
 import { MAX_DEADLINE_US } from './request-spec.ts';
 import { dotShape, MAX_SIBLINGS, MAX_VERSIONS, vectorShape, versionShape } from './pod-version.ts';
 
-/** Receipts of uses that a pod holds until its owner takes them over: one reader can leave half of them, see `hasRoom`. */
+/** The maximum number of receipts that a pod holds until its owner collects them. One reader may use half. */
 export const MAX_OPEN_RECEIPTS = 256;
 const MAX_RECEIPTS = 1_024;
-/** Authorisations for a number of uses under which there were some. */
+/** The maximum number of use counters for limited authorisations. */
 export const MAX_SPENT = 64;
-/** Pod hosts that a cluster can have. */
+/** The maximum number of pod hosts in a cluster. */
 export const MAX_KNOWN_HOSTS = 256;
-/** Of its last writes a pod remembers who asked for them. */
+/** The number of recent write ids that a replica keeps, to detect duplicates. */
 export const MAX_RECENT = 16;
 
-/** That somebody else was given the data of a pod, and on what ground (R6.2-1): the owner's receipt. */
+/** A receipt for the owner, which records that another party received the pod's data and under which consent (R6.2-1). */
 export const receiptShape = record({
-  /** The n-th that a host has written. */
+  /** The receipt's id: the issuing host and its counter. */
   dot: dotShape,
-  /** Who uses it, and who has asked for it on its behalf, by which request. */
+  /** The user of the data, and the id of the request that fetched it on that user's behalf. */
   reader: peer,
   asker: peer,
   askerBoot: integer,
   n: integer,
   use: upTo(USES.length - 1),
   purpose: text(128),
-  /** Under which authorisation: the hash of the proposal, and of the pattern if there was one. */
+  /** The kind of authorisation, and the hashes of the proposal and of the pattern, if any. */
   authorisation: upTo(AUTHORISATIONS.length - 1),
   proposal: text(128),
   pattern: text(128),
-  /** Which writes were given out. */
+  /** The versions that were disclosed. */
   versions: list(dotShape, MAX_SIBLINGS),
   wallUs: integer,
-  /** Of an emergency, both locks in full. */
+  /** The complete permission, for emergency access only. */
   permission: optional(permissionShape),
 });
 export type Receipt = Readonly<Of<typeof receiptShape>>;
 
-/** How often a host has given out the data under an authorisation that is for a number of uses. */
+/** The number of times that a host has disclosed the data under an authorisation with a use limit. */
 export const spentShape = record({ under: text(128), host: peer, epoch: integer, uses: integer });
 export type SpentAtHost = Readonly<Of<typeof spentShape>>;
 
 const writeIdShape = record({ writer: peer, writerBoot: integer, n: integer });
 export type WriteId = Readonly<Of<typeof writeIdShape>>;
 
-/** What a holder has of a pod. */
+/** A replica of a pod. */
 export const podCopyShape = record({
-  /** What it holds now; under a legal hold also what was written over. */
+  /** The current versions, and under a legal hold also the overwritten ones. */
   versions: list(versionShape, MAX_VERSIONS),
   recent: list(writeIdShape, MAX_RECENT),
   receipts: list(receiptShape, MAX_RECEIPTS),
-  /** Up to where its owner has taken receipts over: they are no longer kept. */
+  /** The receipts up to this vector have been collected by the owner and dropped. */
   taken: vectorShape,
   spent: list(spentShape, MAX_SPENT),
 });
 export type PodCopy = Readonly<Of<typeof podCopyShape>>;
 
-/** Of a pod that nobody has used or written to. */
 export const EMPTY_COPY: PodCopy = { versions: [], recent: [], receipts: [], taken: [], spent: [] };
 
-/** What its owner has said of a pod: every pod host of the cluster keeps it, with a copy or without. */
+/** A pod's metadata ("law"). Every pod host of the cluster stores it, even without a replica. */
 export const podLawShape = record({
   pod: podId,
-  /** Null once it is deleted. */
+  /** Null once the pod is deleted. */
   policy: optional(podPolicyShape),
   deletion: optional(podDeletionShape),
-  /** What was said of consent to uses by others; nothing once it is deleted. */
+  /** The consent log; empty once the pod is deleted. */
   book: consentLogShape,
 });
 export type PodMetadata = Readonly<Of<typeof podLawShape>>;
 
-/** On disk: which pod hosts this node has ever known, and when it was last there. */
+/** The disk record of all pod hosts that this node has ever known, and of the time at which the node was last running. */
 export const knownHostsRecordShape = record({ hosts: list(peer, MAX_KNOWN_HOSTS), seenWallUs: integer });
 /** On disk while a host is in quarantine or has an unconfirmed clock jump, whose length is `unconfirmedUs` (R6.2-2). */
 export const absenceRecordShape = record({ isQuarantined: flag, unconfirmedUs: integer });
@@ -99,25 +98,25 @@ export const KNOWN_HOSTS_KEY = 'pods';
 export const ABSENCE_KEY = 'pods-absence';
 export const podKey = (pod: string): string => `pod/${pod}`;
 export const metadataKey = (pod: string): string => `pod-law/${pod}`;
-/** What a host has counted of a pod that it holds no more (see pod-past): a copy with nothing else in it. */
+/** The key of the counters that a host keeps for a pod after dropping its replica. They are stored as an empty replica. */
 export const pastKey = (pod: string): string => `pod-past/${pod}`;
 
-/** Bodies of what is said of pods. */
+/** The deadline fields that pod requests share. */
 const time = { timeLeftUs: upTo(MAX_DEADLINE_US), notAfterWallUs: integer };
 export const leaseBody = record({
-  /** Up to where the asker has the metadata of this boot of whom it asks. */
+  /** The sender's position in the receiver's metadata log, and the receiver's boot to which it refers. */
   boot: integer,
   seen: integer,
-  /** Whether it wants them: gateways do not. */
+  /** True if the sender wants the metadata. Gateways do not. */
   wantsLaws: flag,
   region: name,
-  /** True if the asker's clock has jumped, and it wants to compare clocks. */
+  /** True if the sender's clock has jumped, and it wants to compare clocks. */
   wantsClock: late(flag),
 });
 /** A pod host's wall clock, and whether that clock has an unconfirmed jump of its own. */
 const clockReadingShape = record({ wallUs: integer, isUnconfirmed: flag });
 export type ClockReading = Readonly<Of<typeof clockReadingShape>>;
-/** An operator's order to a pod host. The reply has the same fields, and says which parts changed anything. */
+/** An operator's command to a pod host. The reply has the same fields, and says which parts had an effect. */
 export const podOverrideBody = record({ release: flag, confirmClock: flag });
 export type PodOverride = Readonly<Of<typeof podOverrideBody>>;
 export const MAX_METADATA_TOLD = 8;
@@ -127,39 +126,39 @@ export const leasedBody = record({
   isComplete: flag,
   laws: list(podLawShape, MAX_METADATA_TOLD),
   region: name,
-  /** What the host holds itself to be worth (R8.1-2), and what shows it to who has not heard this boot yet. */
+  /** The host's own view of its trust level (R8.1-2), and its attestations for nodes that have not seen this boot yet. */
   trust: upTo(4),
   attestations: list(attestationShape, MAX_ATTESTATIONS),
-  /** What keys of pods are wrapped with for this host; '': it declares no encryption. */
+  /** The host's agreement key for wrapping pod keys; '' if it declares no encryption. */
   agreement: agreementKey,
-  /** It is to have no more copies, and gives away what it has (R5.1-3). */
+  /** True if the host accepts no more replicas and is handing over its own (R5.1-3). */
   isLeaving: flag,
   /** True while the host is in quarantine (R6.2-2), so that other hosts take over its pods. */
   isQuarantined: late(flag),
-  /** Present if the asker wanted it. */
+  /** Present if the request set `wantsClock`. */
   clock: late(clockReadingShape),
 });
 export const podWriteBody = record({
   policy: podPolicyShape,
   content: ref,
-  /** What the writer has seen: the write comes after it. */
+  /** The versions that the writer has seen, which this write supersedes. */
   context: vectorShape,
-  /** Where contents are to be sealed: that the owner lets the gateway do it. For the gateway; hosts are not shown it. */
+  /** For an encrypted pod, the owner's consent that the gateway encrypts the content. It is not forwarded to hosts. */
   opening: optional(consentShape),
   ...time,
 });
-/** The plan of an owner who wants to see also what was written over, and is kept by a legal hold. */
+/** The `plan` value with which an owner also reads the overwritten versions that a legal hold keeps. */
 export const ALL_VERSIONS = 'all versions';
 const podReadTerms = {
   owner: peer,
   number: integer,
-  /** Of the owner, where somebody else reads, and what for. */
+  /** The owner's permission if the reader is not the owner, followed by the intended use. */
   permission: optional(permissionShape),
   use: upTo(USES.length - 1),
   plan: text(128),
-  /** Where the gateway lies through which it is read, or the node that is given it; said by that one. */
+  /** The region of the gateway or compute node that receives the data, as stated by that node. */
   region: name,
-  /** Where contents are sealed: that the owner lets the gateway open them; and what keys are wrapped with for whoever opens them. */
+  /** For an encrypted pod: the owner's consent that the gateway decrypts it, and the decrypting node's agreement key. */
   opening: optional(consentShape),
   agreement: agreementKey,
   ...time,
@@ -184,50 +183,50 @@ export const podCheckedBody = record({
   refusal: optional(record({ code: upTo(ERROR_CODES.length - 1), detail: text(256) })),
 });
 export type PodChecked = Readonly<Of<typeof podCheckedBody>>;
-/** Somebody says something of consent to uses of a pod, or, saying nothing, asks how it stands (R6.2-4). */
+/** Submits consent documents for a pod, or queries its consent state if `told` is empty (R6.2-4). */
 export const podConsentBody = record({
   owner: peer,
   number: integer,
   told: consentLogShape,
-  /** The owner has taken over the receipts up to here. */
+  /** The owner has collected the receipts up to this vector. */
   taken: vectorShape,
   ...time,
 });
-/** What the asker may see of it, and the receipts for the owner. */
+/** The part of the consent log that the caller may see, and the receipts if the caller is the owner. */
 export const podConsentedBody = record({
   pod: podId,
   book: consentLogShape,
   receipts: list(receiptShape, MAX_RECEIPTS),
   taken: vectorShape,
-  /** For the owner: something in it is sealed, so that no agent is given it (R6.1-4). */
+  /** For the owner: true if the pod has encrypted content, which restricts its use by agents (R6.1-4). */
   hasSealed: flag,
 });
 export const podDeleteBody = record({
   deletion: podDeletionShape,
-  /** Every pod host that the gateway has ever known; said by that one. */
+  /** All pod hosts that the gateway has ever known. The gateway sets this field. */
   circle: list(peer, MAX_KNOWN_HOSTS),
   ...time,
 });
 export const podPolicyBody = record({ policy: podPolicyShape, ...time });
 export const podWrittenBody = record({
-  /** What its writer has seen now: the context of what is written next. */
+  /** The context for the writer's next write. */
   vector: vectorShape,
-  /** Only one holder has it: the policy permits no second, or there is none. */
+  /** True if only one host stores the write, because no second host is allowed or available. */
   isFragile: flag,
   primary: peer,
 });
-/** A key of a pod, wrapped for one KEYS. */
+/** A pod key, wrapped for one KEYS device. */
 export const wrappedKeyShape = record({ keyId: integer, wrapped: ref });
 export type WrappedKey = Readonly<Of<typeof wrappedKeyShape>>;
 export const podFoundBody = record({
   policy: podPolicyShape,
   copy: podCopyShape,
-  /** For whoever opens them: the keys that the contents are sealed with. */
+  /** The wrapped keys that the reader needs to decrypt the contents. */
   keys: list(wrappedKeyShape, MAX_POD_KEYS),
-  /** Who was given it for a use has to begin within so long after asking, or ask again; 0: its owner has all time. */
+  /** The use must start within this time of the request, or the pod must be read again. 0 for the owner, who has no limit. */
   leftUs: integer,
 });
-/** A gateway asks for a key of the pod, to seal what its owner writes: what it asks is what a write asks, and the owner's word for it. */
+/** A gateway's request for a pod key to encrypt a write. It is checked like a write, and needs the owner's consent. */
 export const podKeyBody = record({
   policy: podPolicyShape,
   opening: optional(consentShape),
@@ -239,7 +238,7 @@ export const podKeyGivenBody = record({ pod: podId, key: wrappedKeyShape });
 export const podKeyCopyBody = record({ policy: podPolicyShape, key: wrappedKeyShape, byWallUs: integer });
 export const podDeletedBody = record({
   pod: podId,
-  /** Whether every pod host has confirmed; otherwise who is missing. */
+  /** True if every pod host has confirmed the deletion. Otherwise `missing` lists those that have not. */
   isCertified: flag,
   missing: list(peer, MAX_KNOWN_HOSTS),
   by: peer,
@@ -249,56 +248,56 @@ export const podDeletedBody = record({
 export const podRuledBody = record({
   pod: podId,
   version: integer,
-  /** Pod hosts that have not confirmed it: they can act on no other any more, and may still have a copy. Null: there are none. */
+  /** The hosts that have not confirmed the policy, or null. They cannot act on an older one, but may still hold a replica. */
   missing: late(list(peer, MAX_KNOWN_HOSTS)),
 });
 export const podCopyBody = record({
   policy: podPolicyShape,
   copy: podCopyShape,
-  /** The sender's own count of what it holds: comes back. */
+  /** The sender's revision of its replica, which the reply echoes. */
   revision: integer,
-  /** A write that its owner waits for, until then: it needs no lease. 0: none does. */
+  /** The deadline of a write that the owner is waiting for, which needs no lease; 0 if there is none. */
   byWallUs: integer,
 });
 export const podOfferBody = record({
   pod: podId,
   revision: integer,
   print: text(128),
-  /** Of the versions alone. */
+  /** A checksum of the versions only. */
   contents: text(128),
-  /** Of contents that may not go as they are: which writes they are. Who has them, or what came after them, has it all. */
+  /** The writes whose contents cannot be sent as they are. A host that has them, or their successors, is up to date. */
   writes: late(list(dotShape, MAX_VERSIONS)),
 });
-/** What comes of a copy or an offer. The numbers are on the wire: never reused. */
+/** The possible replies to a replica or an offer. The numbers appear on the wire, so they must never be reused. */
 export const KEEPINGS = ['kept', 'refused', 'wanted', 'records-wanted'] as const;
 export const KEPT = 0;
 export const NOT_KEPT = 1;
 export const WANTED = 2;
-/** It has the same versions: what is new is who has used them. */
+/** The receiver has the same versions, and needs only the records of their use. */
 export const RECORDS_WANTED = 3;
 export const podKeptBody = record({
   pod: podId,
   revision: integer,
   keeping: upTo(KEEPINGS.length - 1),
-  /** Names of the keys of the pod that are on disk there. */
+  /** The ids of the pod's keys that the replying host has stored. */
   keys: list(integer, MAX_POD_KEYS),
-  /** What the sender should know. */
+  /** Metadata that the replica's sender lacks. */
   law: optional(podLawShape),
 });
 export const podLawBody = record({
   law: podLawShape,
-  /** The sender's own count of what it has said of metadata: comes back. */
+  /** The sender's sequence number for metadata, which the reply echoes. */
   seq: integer,
 });
 export const podLawKeptBody = record({
   pod: podId,
   version: integer,
   isDeleted: flag,
-  /** What its sender has said up to there is on disk. */
+  /** Confirms that the metadata up to this sequence number is on disk. */
   seq: integer,
-  /** How long nodes that were given the data before may still begin to use them. */
+  /** The time for which nodes that received the data earlier may still start to use it. */
   inUseUs: integer,
-  /** Whom the confirmer knows as pod hosts: they must confirm, too. */
+  /** The pod hosts that the confirming host knows. They must confirm too. */
   circle: list(peer, MAX_KNOWN_HOSTS),
 });
 export type Lease = Readonly<Of<typeof leaseBody>>;

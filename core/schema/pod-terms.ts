@@ -2,26 +2,26 @@ import { name } from './manifest.ts';
 import { integer, peer, record, text, type Of } from '../kernel/shape.ts';
 import { locationPolicyShape } from './location-policy.ts';
 
-/** A pod is named by a hash of who owns it and which of theirs it is: nobody else can say anything of it, and it tells nothing. */
+/** A pod's id is a hash of its owner and number. It ties the pod to the owner's key without revealing the owner. */
 export const podId = text(128);
 
 export const termsShape = record({
   owner: peer,
-  /** Which of the owner's pods. */
+  /** The pod's number among the owner's pods. */
   number: integer,
-  /** From 1; the highest holds. */
+  /** Starts at 1. The highest version applies. */
   version: integer,
   homeRegion: name,
   policy: locationPolicyShape,
-  /** When the pod began, which its retention counts from. */
+  /** The pod's creation time, from which its retention is counted. */
   sinceWallUs: integer,
 });
 export type PolicyTerms = Readonly<Of<typeof termsShape>>;
 
-/** Where the data of a pod may be, signed by its owner. */
+/** A pod's policy, signed by its owner. */
 export const podPolicyShape = record({ terms: termsShape, signature: text(256) });
 export type PodPolicy = Readonly<Of<typeof podPolicyShape>>;
 
-/** That a pod is to be no more, signed by its owner: it cannot be taken back. */
+/** The owner's signed, irrevocable order to delete a pod. */
 export const podDeletionShape = record({ owner: peer, number: integer, signature: text(256) });
 export type PodDeletion = Readonly<Of<typeof podDeletionShape>>;

@@ -1,28 +1,29 @@
+/** Dotted version vectors, which order the writes to a pod and keep concurrent ones as siblings. */
 import type { Peer, Pure } from '../kernel/peers.ts';
 import { integer, list, peer, record, ref, type Of } from '../kernel/shape.ts';
 
-/** Hosts, in their epochs, that have taken writes of one pod. A pod with more takes no writes. */
+/** The maximum number of (host, epoch) entries in a version vector. A pod with more accepts no writes. */
 export const MAX_VECTOR = 64;
-/** Concurrent versions that a pod can have; above the first number it takes no writes until its owner has merged them. */
+/** The limits on concurrent versions. Above MAX_OPEN_SIBLINGS, a pod accepts no writes until its owner merges them. */
 export const MAX_OPEN_SIBLINGS = 8;
 export const MAX_SIBLINGS = 64;
-/** Versions that a pod can have with those that a legal hold keeps. */
+/** The maximum number of versions, including those that a legal hold keeps. */
 export const MAX_VERSIONS = 256;
 
-/** The n-th write that a host has taken. A host whose disk was wiped has another epoch, and so counts anew. */
+/** Identifies the n-th write that a host accepted. A host gets a new epoch, and counts again, after its disk is wiped. */
 export const dotShape = record({ host: peer, epoch: integer, n: integer });
 export type Dot = Readonly<Of<typeof dotShape>>;
-/** The last write of each host that is known of. Sorted by rank and epoch. */
+/** A version vector: the latest known write of each host, sorted by rank and epoch. */
 export const vectorShape = list(dotShape, MAX_VECTOR);
 export type Vector = readonly Dot[];
 
-/** What a pod holds after a write: its content as a whole, which write made it, and what that write came after. */
+/** A version of a pod: its complete content, the write that created it, and that write's causal context. */
 export const versionShape = record({
   content: ref,
   dot: dotShape,
-  /** All writes that the writer had seen: this one comes after them, and after no others. */
+  /** The writes that the writer had seen. This version supersedes exactly those. */
   context: vectorShape,
-  /** The request that wrote it: the same request writes once (R5.3-2). */
+  /** The id of the write request, for deduplication (R5.3-2). */
   writer: peer,
   writerBoot: integer,
   n: integer,
@@ -37,38 +38,38 @@ export function compareDots(pure: Order, left: Dot, right: Dot): number {
   return left.epoch !== right.epoch ? left.epoch - right.epoch : left.n - right.n;
 }
 
-/** Up to which of its writes a vector knows of a host. */
+/** Returns the vector's counter for a host and epoch, or 0. */
 export function countOf(vector: Vector, { host, epoch }: Dot): number {
   for (const dot of vector) if (dot.host === host && dot.epoch === epoch) return dot.n;
   return 0;
 }
 
-/** Whether somebody who has seen these writes has seen that one. */
+/** Returns true if the vector includes the write. */
 export function isSeen(vector: Vector, dot: Dot): boolean {
   return countOf(vector, dot) >= dot.n;
 }
 
-/** The least vector that knows of every write that one of both knows of. */
+/** Returns the element-wise maximum of two vectors. */
 export function joinVectors(pure: Order, left: Vector, right: Vector): Dot[] {
   const joined = left.map((dot) => ({ ...dot, n: Math.max(dot.n, countOf(right, dot)) }));
   for (const dot of right) if (countOf(left, dot) === 0) joined.push({ ...dot });
   return joined.sort((one, other) => compareDots(pure, one, other));
 }
 
-/** All writes that some versions know of: what somebody has seen who has read them. */
+/** Returns the vector of a reader who has seen these versions. */
 export function vectorOf(pure: Order, versions: readonly Version[]): Dot[] {
   let all: Dot[] = [];
   for (const { context, dot } of versions) all = joinVectors(pure, joinVectors(pure, all, context), [dot]);
   return all;
 }
 
-/** The next write of a host: unlike every one that it has taken. */
+/** Returns a new dot for a host's next write. */
 export function nextDot(context: Vector, versions: readonly Version[], host: Peer, epoch: number): Dot {
   const known = versions.flatMap(({ context: seen, dot }) => [...seen, dot]);
   return nextDotOf(context, known, host, epoch);
 }
 
-/** The next number of a host above all that are known of it. */
+/** Returns a dot above all of the host's dots in `vector` and `dots`. */
 export function nextDotOf(vector: Vector, dots: readonly Dot[], host: Peer, epoch: number): Dot {
   const own = { host, epoch, n: 0 };
   let n = countOf(vector, own);
@@ -77,8 +78,8 @@ export function nextDotOf(vector: Vector, dots: readonly Dot[], host: Peer, epoc
 }
 
 /**
- * What a writer has seen after a write: itself too, unless its host has taken other writes meanwhile that the writer has not
- * seen. A vector has no gaps, and who said to have seen those would have them dropped unread.
+ * Returns a writer's vector after its write. The write itself is omitted if the host accepted other writes that the
+ * writer has not seen: a vector has no gaps, so including it would let the next write discard those unread.
  */
 export function seenAfter(pure: Order, { context, dot }: Version): Dot[] {
   const isNext = countOf(context, dot) >= dot.n - 1;
@@ -86,8 +87,8 @@ export function seenAfter(pure: Order, { context, dot }: Version): Dot[] {
 }
 
 /**
- * What is left of two sets of versions: those that no other comes after (R6.1-6), and under a legal hold all (R6.1-5). A join: the order
- * in which sets meet, and how often, does not matter. A host whose disk has lost a write may give its number to another: both stand.
+ * CRDT merge of two version sets. It keeps the versions that are not superseded (R6.1-6), or all of them under a legal
+ * hold (R6.1-5). A host that lost a write may reuse its dot for other content, and then both versions are kept.
  */
 export function joinVersions(
   pure: Order,
@@ -99,7 +100,7 @@ export function joinVersions(
   const ordered = (isHeld ? all : lastOf(all)).sort((one, other) => {
     const difference = compareDots(pure, one.dot, other.dot);
     if (difference !== 0) return difference;
-    // A host whose disk has lost a write may take it again under the same number: the earlier one wins.
+    // A host that lost a write may accept the same write again under the same dot. The earlier one wins.
     if (one.content.hash === other.content.hash) return one.wallUs - other.wallUs;
     return one.content.hash < other.content.hash ? -1 : 1;
   });
@@ -111,7 +112,7 @@ export function joinVersions(
     .slice(0, isHeld ? MAX_VERSIONS : MAX_SIBLINGS);
 }
 
-/** The versions that no other comes after: what the pod holds now. */
+/** Returns the current versions, which are those that no other version supersedes. */
 export function lastOf<V extends Version>(versions: readonly V[]): V[] {
   return versions.filter(
     (version) => !versions.some(({ context }) => countOf(context, version.dot) >= version.dot.n),
@@ -119,11 +120,11 @@ export function lastOf<V extends Version>(versions: readonly V[]): V[] {
 }
 
 /**
- * One version for each write (R5.3-2). Two hosts that do not hear each other may both take a write that is asked for again. Copies keep both,
- * since the numbers of a host must have no gaps; whoever uses the contents takes one, and the vector of all.
+ * Returns one version per write request (R5.3-2). During a network partition, two hosts may both accept a retried
+ * write. Replicas keep both, because a host's counter must have no gaps. Readers use one content and the vector of all.
  */
 export function onePerWrite<V extends Version>(versions: readonly V[]): V[] {
-  // Under a legal hold one of the two may have been written over.
+  // Prefer a current version, because under a legal hold one of the two may have been overwritten.
   const preferred = [...lastOf(versions), ...versions];
   return versions.filter((version) => preferred.find((one) => isSameWrite(one, version)) === version);
 }

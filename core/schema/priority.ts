@@ -1,9 +1,6 @@
 import { upTo } from '../kernel/shape.ts';
 
-/**
- * R2-5: how well a request is protected where people pay for what they use. When there is too much to do the last of these is refused first.
- * The numbers are on the wire: never reused.
- */
+/** Request priorities in clusters with billing, from highest to lowest (R2-5). The numbers are on the wire; never reuse them. */
 export const PRIORITIES = ['lifeline', 'paid', 'arrears', 'no account'] as const;
 export type Priority = number;
 export const LIFELINE = 0;
@@ -12,17 +9,17 @@ export const ARREARS = 2;
 export const NO_ACCOUNT = 3;
 export const priorityShape = upTo(PRIORITIES.length - 1);
 
-/** Where nobody pays requests have none, and count as those do that are paid for. */
+/** Returns the sort order of a priority. A request without one counts as paid. */
 export function orderOf(priority: Priority | null): number {
   return priority ?? PAID;
 }
 
-/** Of the places of a node that holds requests for others, each but the most protected leaves some to those before it. */
+/** Returns how many of a node's request slots a priority may use. Each step down reserves another eighth for higher ones. */
 export function roomFor(priority: Priority | null, places: number): number {
   return priority === null ? places : places - Math.floor((places * priority) / 8);
 }
 
-/** Whether a request may take the place of one that waits where the queue is full: as far as one can tell from afar. */
+/** Returns true if a request might evict a queued job, as far as the caller can tell from the reported load. */
 export function mayDisplace(priority: Priority | null, queued: number): boolean {
   return priority !== null && priority < NO_ACCOUNT && queued > 0;
 }

@@ -7,7 +7,7 @@ import {
   manifestVersionShape,
 } from './manifest.ts';
 
-/** What nodes say of themselves, and index nodes to each other of them. */
+/** A node's signed manifest with its attestations. */
 
 export const announcementShape = record({
   manifest: manifestShape,
@@ -17,16 +17,16 @@ export const announcementShape = record({
 });
 export type Announcement = Readonly<Of<typeof announcementShape>>;
 
-/** Two bodies that one node has signed under one version: whoever sees them can judge for itself (R4-3). */
+/** Two manifests that one node signed with the same version. Any node can verify this proof of equivocation (R4-3). */
 export const evidenceShape = record({ first: announcementShape, second: announcementShape });
 export type Evidence = Readonly<Of<typeof evidenceShape>>;
 
-/** How often a rumour may be passed on, at most: its parameter is lower. */
+/** The bound on hop counts. The `maxHops` parameter cannot exceed it. */
 export const MAX_PASSES = 8;
 export const evidenceBody = record({ evidence: evidenceShape, hopsLeft: upTo(MAX_PASSES) });
 export type EvidenceFound = Readonly<Of<typeof evidenceBody>>;
 
-/** A node as an index node holds it, in so few words that two can tell who holds the newer. */
+/** A summary of a directory entry, sufficient for two index nodes to determine which has the newer one. */
 const heldShape = record({
   peer,
   version: manifestVersionShape,
@@ -38,9 +38,9 @@ export type Held = Readonly<Of<typeof heldShape>>;
 export const MAX_HELD = 128;
 
 export const directoryBody = record({
-  /** Opening: what each part of the sender's directory sums up to, two words a part. Empty in an answer. */
+  /** In the opening message, the two-word checksum of each rank range. It is empty in replies. */
   sums: list(word, 64),
-  /** Answer: all whom the sender holds with a rank from … until before …; and whose rows it wants. */
+  /** In a reply, the sender's entries with ranks in [fromRank, untilRank), and the entries that it requests. */
   fromRank: integer,
   untilRank: integer,
   held: list(heldShape, MAX_HELD),
@@ -51,7 +51,7 @@ export type DirectoryPart = Readonly<Of<typeof directoryBody>>;
 const rowShape = record({
   announced: announcementShape,
   load: optional(loadShape),
-  /** How long ago the sender heard the node itself. */
+  /** The time since the sender last heard from the node directly. */
   ageUs: integer,
   hopsLeft: upTo(MAX_PASSES),
 });

@@ -23,7 +23,7 @@ export const rejectedCandidateShape = record({
   cluster: name,
   reason: upTo(REJECTION_REASONS.length - 1),
 });
-/** One candidate that was passed over, and why. NOBODY's place is taken by the one who says so. */
+/** A rejected candidate and the reason. If there is no specific peer, the reporting node names itself. */
 export type RejectedCandidate = Readonly<Of<typeof rejectedCandidateShape>>;
 export const MAX_REJECTED = 64;
 export const rejectedCandidates = list(rejectedCandidateShape, MAX_REJECTED);
@@ -31,7 +31,7 @@ export const rejectedCandidates = list(rejectedCandidateShape, MAX_REJECTED);
 export const findBody = record({
   model: name,
   withBridges: flag,
-  /** What the asker will reject anyway: who passes is named first (R3-4). */
+  /** The caller's filters. Candidates that pass them are listed first (R3-4). */
   minTrust: upTo(4),
   allowedRegions: list(name, 32),
 });
@@ -40,7 +40,7 @@ export type Find = Readonly<Of<typeof findBody>>;
 export const crossBody = record({
   want: requestSpecShape,
   path: list(name, 8),
-  /** How long it would wait where it comes from: only who has it sooner takes it. Null: whoever can. */
+  /** For spillover, the expected wait in the origin cluster, which the receiver must beat. Null means no such condition. */
   waitUs: late(integer),
   priority: late(priorityShape),
 });
@@ -50,10 +50,10 @@ export type Cross = Omit<CrossTerms, 'priority'> & Partial<Pick<CrossTerms, 'pri
 export const candidateShape = record({
   peer,
   region: name,
-  /** Effective trust, R4-4. */
+  /** The node's effective trust level (R4-4). */
   trust: upTo(4),
   gpuMemoryBytes: integer,
-  /** Supported, installed and loaded are three things (R4-5): who only supports it is not offered. */
+  /** True if the model is installed, and not merely supported (R4-5). */
   isOffered: flag,
   isLoaded: flag,
   load: loadShape,
@@ -82,7 +82,7 @@ export const workingBody = record({ by: peer, ahead: integer });
 const pieceFields = record({
   index: integer,
   content: ref,
-  /** Who computes the stream, for response headers that precede the answer. The accelerator leaves it out; the compute node sets it on piece 0. */
+  /** The serving node, for response headers that precede the answer. The compute node sets it on piece 0. */
   source: late(record({ servedBy: peer, cluster: name, region: name })),
   /** The execution provider. The accelerator may set it on piece 0, and it is relayed unchanged. */
   provider: late(text(64)),
@@ -112,14 +112,14 @@ export const cancelBody = record({
 export type Cancel = WithOptional<Of<typeof cancelBody>, 'isAbandoned'>;
 const answerTerms = {
   answer: ref,
-  /** The prompt's tokens as the model counted them, or the asker's estimate if it did not. */
+  /** The prompt's tokens as the model counted them, or the caller's estimate if it did not. */
   contextTokens: integer,
   generatedTokens: integer,
   servedBy: peer,
   cluster: name,
   region: name,
   stage: upTo(STAGES.length - 1),
-  /** What ran it: the execution provider's name as the accelerator reports it. */
+  /** The name of the execution provider, as the accelerator reports it. */
   provider: text(64),
   queuedUs: integer,
   computedUs: integer,
@@ -129,7 +129,7 @@ const answerFields = record({ ...answerTerms, run: late(integer) });
 export const answerBody: Shape<Answer> = answerFields;
 /** An answer in a node's state, where only an `added` field leaves digests unchanged. */
 export const answerShape: Shape<Answer> = record({ ...answerTerms, run: added(integer) });
-/** A sentence that may name three regions, models or the like, each as long as a name can be. */
+/** Long enough for a sentence with three names of the maximum length. */
 export const MAX_DETAIL = 512;
 export const refusedShape = record({
   code: upTo(ERROR_CODES.length - 1),

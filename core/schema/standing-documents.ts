@@ -1,14 +1,14 @@
 import { attestationShape, MAX_ATTESTATIONS } from './manifest.ts';
 import { integer, list, peer, record, text, upTo, type Of } from '../kernel/shape.ts';
 
-/** The documents by which trust is earned (R8.1-3): each says who signed it, of whom, and for how long. */
+/** The terms of a vouch. Vouches and audits are the signed documents by which nodes earn trust (R8.1-3). */
 
 const vouchTerms = {
   voucher: peer,
   subject: peer,
-  /** Of what one voucher says of one node the highest version holds. */
+  /** Of one voucher's vouches for one node, the highest version applies. */
   version: integer,
-  /** For how much, 2 peer or 3 community; 0: for nothing any more. */
+  /** The level vouched for: 2 (peer) or 3 (community). 0 withdraws the vouch. */
   level: upTo(3),
   fromWallUs: integer,
   untilWallUs: integer,
@@ -19,23 +19,23 @@ export type Vouch = Readonly<Of<typeof vouchShape>>;
 const auditTerms = {
   auditor: peer,
   subject: peer,
-  /** The hash of what the audited organisation has disclosed of its finances: never empty. */
+  /** The hash of the audited organisation's financial disclosure. It must not be empty. */
   disclosure: text(128),
-  /** The availability that it promises. */
+  /** The availability that the organisation promises. */
   promisedPpm: integer,
   fromWallUs: integer,
   untilWallUs: integer,
 };
 export const auditTermsShape = record(auditTerms);
 export const auditShape = record({ ...auditTerms, signature: text(256) });
-/** A third party has looked into a node and whoever runs it. */
+/** A third party's signed audit of a node and its operator. */
 export type Audit = Readonly<Of<typeof auditShape>>;
-/** What one voucher can say of different nodes in all, and audits that can be brought for one node. */
+/** The limits on vouches by one node and on audits of one node. */
 export const MAX_SUBJECTS = 32;
 export const MAX_AUDITS = 4;
 const MAX_PASSES = 8;
 
-/** All that one node says in matters of trust: what it is itself worth, for whom it vouches, and how it was audited. */
+/** All the trust documents of one node: its attestations, its vouches for others, and its audits. */
 export const testimonyShape = record({
   speaker: peer,
   attestations: list(attestationShape, MAX_ATTESTATIONS),
@@ -47,10 +47,10 @@ export type Testimony = Readonly<Of<typeof testimonyShape>>;
 export const testimonyBody = record({ testimony: testimonyShape, hopsLeft: upTo(MAX_PASSES) });
 export type TestimonyHeard = Readonly<Of<typeof testimonyBody>>;
 
-/** What an index node holds of testimonies, summed up: equal sums, equal documents. */
+/** A checksum of an index node's testimonies, for anti-entropy. */
 export const testimonySumBody = record({ sum: text(128), asks: upTo(1) });
 export type TestimonySum = Readonly<Of<typeof testimonySumBody>>;
 
-/** What an index node tells a node that it is worth; 0: whatever is attested, it has lost it. */
+/** An index node's report of a node's trust level. 0 means that the node has lost all trust, despite its attestations. */
 export const levelBody = record({ level: upTo(4), holdsUs: integer });
 export type LevelTold = Readonly<Of<typeof levelBody>>;

@@ -2,12 +2,12 @@ import { CONTROL, REPLICATION } from './message-classes.ts';
 import { ANNOUNCE, type KindRow } from './message-types.ts';
 import { levelBody, testimonyBody, testimonySumBody } from './standing-documents.ts';
 
-/** Operations 6 … 8 of ANNOUNCE are about trust that is earned. */
+/** Trust messages use operations 6 to 8 of ANNOUNCE. */
 export const TESTIMONY = ANNOUNCE * 32 + 6;
 export const LEVEL = ANNOUNCE * 32 + 7;
 export const TESTIMONY_SUM = ANNOUNCE * 32 + 8;
 
-/** What is said of trust, for the protocol table. */
+/** Returns the protocol table rows for trust messages. */
 export function standingRows(checkUs: number): readonly KindRow[] {
   return [
     [TESTIMONY, 'testimony', 'node → index → index', testimonyBody, CONTROL, 5 * checkUs, 'R8.1-3'],
