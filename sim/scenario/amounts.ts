@@ -2,7 +2,7 @@
 import { isAmbiguous, numbersOf } from './numbers.ts';
 
 const SIGNS: Readonly<Record<string, string>> = { '€': 'EUR', '£': 'GBP' };
-/** Amounts are counted in millionths. */
+/** Amounts are stored in millionths of the currency unit. */
 export const DECIMALS = 6;
 export const CURRENCY_CODE = /^[A-Z]{3}$/;
 

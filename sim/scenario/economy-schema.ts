@@ -15,8 +15,6 @@ import {
 import { moneyField } from './money.ts';
 import { operatorsField } from './word-fields.ts';
 
-/** What people pay in a cluster, what they are like, and what their money is spent on, as it is written. */
-
 const MOST_TOKENS = 1_000_000_000;
 
 const tariffFields = {

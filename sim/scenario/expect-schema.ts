@@ -21,11 +21,9 @@ import {
   TRUTHS,
 } from './resolved-expectations.ts';
 
-/** What a scenario expects, as it is written. */
-
 const [, ...FAILURES] = ERROR_CODES;
 
-/** Of the consent flows between owners of pods and those who ask for their use: see `witnessesOfConsent`. */
+/** Witnesses of the consent flow between pod owners and requesters. See `witnessesOfConsent`. */
 const CONSENT_WITNESSES = [
   ...['given', 'clarified', 'modified', 'deferred', 'rejected', 'withdrawn', 'vetoed'].map(
     (what) => `consent-${what}`,
@@ -34,7 +32,7 @@ const CONSENT_WITNESSES = [
   ...['pod-used', 'pod-used-by-agent'],
 ];
 
-/** What can be seen to happen in a run. */
+/** Witnesses are the observable events that `expect.sometimes` can name. */
 export const WITNESSES: readonly string[] = [
   ...ERROR_CODES,
   ...STAGES.map((stage) => `served-${stage}`),

@@ -14,8 +14,8 @@ import {
 } from './units.ts';
 
 /**
- * The kinds of field that sections are made of. What each expects, in words, is its error message: it is told
- * after what was found. Fields with units take the text and give integers.
+ * Builders for schema fields. A field's error message describes the expected value and is printed after the value
+ * found. Fields with units parse text into integers.
  */
 
 export const ONE_NUMBER = 'a number that cannot be read in two ways';
@@ -41,21 +41,21 @@ function quantityField(quantity: Quantity, parse: (text: string) => number | nul
       .meta({ description: about });
 }
 
-/** µs. */
+/** Parses to µs. */
 export const durationField = quantityField(DURATION, (text) => parseQuantity(DURATION, text));
-/** ppm. */
+/** Parses to ppm. */
 export const shareField = quantityField(SHARE, (text) => parseQuantity(SHARE, text));
-/** Bytes. */
+/** Parses to bytes. */
 export const sizeField = quantityField(SIZE, (text) => parseQuantity(SIZE, text));
-/** Bytes a second. */
+/** Parses to bytes per second. */
 export const bandwidthField = quantityField(BANDWIDTH, (text) => {
   const bits = parseQuantity(BANDWIDTH, text);
   return bits === null || bits < 8 ? null : Math.floor(bits / 8);
 });
-/** The mean time between two, µs. */
+/** Parses a rate to the mean time between events, in µs. */
 export const gapField = quantityField(RATE, parseGap);
 
-/** A chance: 0% … 100%, ppm. */
+/** A probability from 0% to 100%, parsed to ppm. */
 export function chanceField(about: string) {
   return shareField(about, 0, 1_000_000, 'a share between 0% and 100%');
 }
@@ -86,7 +86,6 @@ export function flagField(about: string) {
   return z.boolean({ error: 'true or false' }).meta({ description: about });
 }
 
-/** A word of a pattern. */
 export function wordField(about: string, pattern: RegExp, expected: string) {
   return z
     .string({ error: expected })
@@ -101,7 +100,7 @@ export function choiceField<const T extends readonly [string, ...string[]]>(abou
   return z.enum(choices, { error: oneOf(choices) }).meta({ description: about });
 }
 
-/** What is expected of a quantile; with a comma in it, 1,000 is two. */
+/** Also mentions commas, because YAML reads 1,000 in a list as two values. */
 const RISING = 'at least the value before it, since quantiles never fall, and no comma within a number';
 
 export function listField<T extends z.ZodType>(about: string, item: T, least = 0, expected = 'a list') {
@@ -109,7 +108,7 @@ export function listField<T extends z.ZodType>(about: string, item: T, least = 0
   return z.array(item, { error: expected }).min(least, { error: atLeast }).meta({ description: about });
 }
 
-/** Values at evenly spaced quantiles, from 0 to 1: they never fall. */
+/** A non-decreasing list of values at evenly spaced quantiles from 0 to 1. */
 export function quantilesField<T extends z.ZodType<number, unknown>>(
   about: string,
   item: T,
@@ -121,7 +120,7 @@ export function quantilesField<T extends z.ZodType<number, unknown>>(
   });
 }
 
-/** A map of exactly these fields. */
+/** A map that rejects unknown keys. */
 export function mapField<T extends z.ZodRawShape>(about: string, shape: T) {
   return z
     .strictObject(shape, {

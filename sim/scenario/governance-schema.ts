@@ -24,8 +24,6 @@ import { nodesField } from './places/place-fields.ts';
 import { fractionToPercent, VOTE_SHARE_PATTERN } from './vote-shares.ts';
 import { operatorField } from './word-fields.ts';
 
-/** How clusters, regions and councils decide, and what their operators want, as it is written. */
-
 /** A share of votes, in ppm: a percentage, or a fraction such as `2/3` or `two thirds`. */
 function voteShareField(about: string) {
   return z
@@ -88,7 +86,6 @@ const electorsField = (about: string) =>
     .transform((found) => (Array.isArray(found) ? found : [found]))
     .meta({ description: about });
 
-/** What operators can be like. */
 export const BEHAVIOURS = [
   'honest',
   'absent',
@@ -148,7 +145,7 @@ export type WrittenPeople = z.output<typeof peopleSchema>;
 
 const switches = (about: string, name: RegExp) => namedField(about, name, flagField('true or false.'));
 
-/** `lifeos/summary-v1@2`. */
+/** Matches a model version such as `lifeos/summary-v1@2`. */
 const VERSION = new RegExp(`${MODEL.source.slice(0, -1)}@[1-9][0-9]*$`);
 
 const proposalSchema = mapField('What an operator proposes, and when.', {
@@ -245,7 +242,7 @@ const proposalSchema = mapField('What an operator proposes, and when.', {
 });
 export type WrittenProposal = z.output<typeof proposalSchema>;
 
-/** Ballots that one operator can have to think about in a run. */
+/** Limits the number of ballots that a simulated operator must consider in one run. */
 const MAX_PROPOSALS = 1_000;
 
 const scopeFields = {
@@ -281,7 +278,7 @@ const clusterFields = {
 export const governanceSchema = mapField('How operators decide together.', clusterFields);
 export type Governance = z.output<typeof governanceSchema>;
 
-/** One for regions and the council: editors have it once. */
+/** Regions and the council share this schema, so that the JSON Schema defines it only once. */
 const scopeSchema = mapField(
   'How operators of several clusters decide. What is said of ballots of clusters holds for theirs, too, where nothing else is said.',
   {

@@ -1,12 +1,12 @@
 import { createHash } from 'node:crypto';
 import type { ResolvedScenario } from './resolved.ts';
 
-/** The SHA-256 of a resolved scenario, in hex: equal for equal scenarios, however their files are written. */
+/** Returns the SHA-256 of a resolved scenario in hex. The formatting of the source files does not affect it. */
 export function hashScenario(scenario: ResolvedScenario): string {
   return createHash('sha256').update(canonicalJson(scenario)).digest('hex');
 }
 
-/** JSON without spaces and with the keys of each object in the order of their code units. */
+/** Serialises to JSON without whitespace, with object keys sorted by code unit. */
 export function canonicalJson(value: unknown): string {
   if (Array.isArray(value)) return `[${value.map(canonicalJson).join(',')}]`;
   if (typeof value !== 'object' || value === null) return JSON.stringify(value);

@@ -1,13 +1,13 @@
 import { z } from 'zod';
 import { librarySchema, scenarioSchema } from './schema.ts';
 
-/** The two kinds of file there are, as JSON Schemas for editors: they complete names and check while one writes. */
+/** The JSON Schemas that editors use to complete and validate scenarios and included files. */
 export const SCHEMA_FILES = {
   'scenario.schema.json': { title: 'Watershed scenario', schema: scenarioSchema },
   'library.schema.json': { title: 'Watershed: what scenarios include', schema: librarySchema },
 } as const;
 
-/** The JSON Schema (draft 7) of one of them, as the text of its file. What is used in several places is defined once. */
+/** Returns the text of a JSON Schema (draft 7) file. Repeated subschemas are defined once. */
 export function jsonSchemaText(file: keyof typeof SCHEMA_FILES): string {
   const { title, schema } = SCHEMA_FILES[file];
   const written = z.toJSONSchema(schema, { io: 'input', target: 'draft-7', reused: 'ref' });
@@ -30,7 +30,7 @@ export function jsonSchemaText(file: keyof typeof SCHEMA_FILES): string {
   return `${JSON.stringify({ $schema, title, ...body }, null, 2)}\n`;
 }
 
-/** zod defines whatever it meets twice on its way; what is short is easier read where it is used. */
+/** zod extracts every repeated subschema. Shorter ones than this are inlined again for readability. */
 const LEAST_CHARACTERS = 40;
 const REF = /#\/definitions\/\w+/g;
 

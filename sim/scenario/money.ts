@@ -3,7 +3,7 @@ import { parseAmount, suggestAmounts } from './amounts.ts';
 
 /** An amount in a scenario: a number and the currency, `4.50EUR`. */
 export interface Money {
-  /** Millionths. */
+  /** Millionths of the currency unit. */
   readonly micros: number;
   readonly currency: string;
 }

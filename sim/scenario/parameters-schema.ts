@@ -8,7 +8,7 @@ import {
 import { chanceField, countField, durationField, mapField } from './fields.ts';
 import { formatDuration } from './units.ts';
 
-/** `heartbeat` for the parameter heartbeatUs: its value carries the unit. */
+/** Returns the scenario key of a parameter, which has no unit suffix: `heartbeat` for `heartbeatUs`. */
 export function keyOfParameter(name: string): string {
   return name.replace(/(Us|Ppm)$/, '');
 }
@@ -32,7 +32,7 @@ export const parametersSchema = mapField(
   ),
 );
 
-/** Numbers of the protocol by their own names. */
+/** Maps scenario keys back to parameter names. */
 export function readParameters(written: z.output<typeof parametersSchema>): Partial<Parameters> {
   const given = written as Record<string, number | undefined>;
   return Object.fromEntries(

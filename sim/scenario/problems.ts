@@ -15,13 +15,13 @@ const STRANGE_SPACES = new RegExp(STRANGE_SPACE, 'g');
 
 type Issue = z.core.$ZodIssue;
 
-/** The problems of a scenario, as they are found. What is told twice of one place is kept once. */
+/** Collects the validation errors of a scenario, and drops duplicates. */
 export class Problems {
   readonly list: Problem[] = [];
-  /** False where an included file could not be read, or a name stands twice: what is unknown may have been there. */
+  /** False after an unreadable include or a duplicate key. Unknown names are then not reported, since they may exist. */
   areNamesKnown = true;
   private readonly seen = new Set<string>();
-  /** Keys that stand there under another spelling. */
+  /** Keys that are present but misspelt. */
   private readonly misspelt = new Set<string>();
 
   push(problem: Problem): void {
@@ -35,12 +35,12 @@ export class Problems {
     this.push({ ...place.locate(), found, expected, hint });
   }
 
-  /** The same, of a key rather than of what it holds. */
+  /** Like `add`, but points at the key instead of its value. */
   addOfKey(place: Place, found: string, expected: string, hint = ''): void {
     this.push({ ...place.locate(true), found, expected, hint });
   }
 
-  /** A name that stands for nothing; `isKey`: it is a key. */
+  /** Reports an undefined name and suggests the closest known one. `isKey` points the report at the key. */
   addUnknown(place: Place, what: string, name: string, known: Iterable<string>, isKey = false): void {
     if (!this.areNamesKnown) return;
     const names = [...known];
@@ -53,9 +53,9 @@ export class Problems {
     });
   }
 
-  /** What a schema says of a value: `place` is where the value stands. */
+  /** Converts zod issues to problems. `place` is the location of the value. */
   addIssues(place: Place, value: unknown, issues: readonly Issue[]): void {
-    // A misspelt key is one mistake: the right one is not missing besides.
+    // Handle unknown keys first, so that a misspelt key is not also reported as missing.
     for (const issue of issues) if (issue.code === 'unrecognized_keys') this.addUnknownKeys(place, issue);
     for (const issue of issues) if (issue.code !== 'unrecognized_keys') this.addIssue(place, value, issue);
   }
@@ -96,7 +96,7 @@ export class Problems {
   }
 }
 
-/** All names that would be right if they are few, or if none of them is near. */
+/** Lists the valid names if there are at most 8, or at most 32 when there is no suggestion. */
 function listed(names: readonly string[], hint: string): string {
   return names.length === 0 || (names.length > 8 && hint !== '') || names.length > 32 ? '' : oneOf(names);
 }
@@ -105,7 +105,7 @@ function keyOf({ source, path }: Place): string {
   return JSON.stringify([source.file, path]);
 }
 
-/** `region is `, or `models has ` for an entry of a list. */
+/** Returns the start of a message: `region is ` for a key, or `models has ` for a list entry. */
 function labelOf({ path }: Place): string {
   const key = path.at(-1);
   if (typeof key === 'string') return `${key} is `;
@@ -130,7 +130,7 @@ function wordsOf(message: string): string[] {
   return message.startsWith('one of ') ? message.slice(7).split(/, |\s/) : message.split(/[\s,"]+/);
 }
 
-/** A value that was found, in few words. */
+/** Describes a value briefly for an error message. */
 export function describe(value: unknown): string {
   if (value === null) return 'empty';
   if (Array.isArray(value)) return value.length === 0 ? 'an empty list' : `a list of ${value.length}`;
@@ -158,7 +158,7 @@ function suggest(expected: string, found: unknown): string {
     return didYouMean(...suggestQuantity(quantity, String(found)).filter((word) => word !== found));
   const numbers = suggestNumbers(expected, String(found)).filter((word) => word !== String(found));
   if (numbers.length > 0 || typeof found === 'number') return didYouMean(...numbers);
-  // Regions and models are written in small letters, and are too many to be listed here.
+  // There are too many regions and models to list, so only suggest the lower-case spelling.
   if (/^(a region|the name of a model), as /.test(expected))
     return found !== found.toLowerCase() && MODEL.test(found.toLowerCase())
       ? didYouMean(found.toLowerCase())

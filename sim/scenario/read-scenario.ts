@@ -1,3 +1,8 @@
+/**
+ * Loads scenarios in three stages. `source.ts` parses YAML and keeps source positions. The `*-schema.ts` files validate
+ * single fields. The `resolve-*.ts` files check references and apply defaults, producing the plain JSON types in
+ * `resolved*.ts`. The `write-*.ts` files convert those types back to scenario syntax.
+ */
 import { existsSync, readdirSync } from 'node:fs';
 import { basename, dirname, isAbsolute, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -14,9 +19,9 @@ import { parseSource, Place, problemOfFile, type Source } from './source.ts';
 import { applySettings, type Setting } from './settings.ts';
 
 export interface LoadOptions {
-  /** Instead of the seed that the scenario names. */
+  /** Overrides the scenario's seed. */
   readonly seed?: number;
-  /** Values instead of those that it has. */
+  /** Overrides individual values (`--set`). */
   readonly settings?: readonly Setting[];
 }
 
@@ -95,7 +100,7 @@ function inOrder({ list }: Problems, sources: readonly Source[]): Problems['list
   );
 }
 
-/** The files under `include`; one that cannot be read is a problem. */
+/** Parses the files listed in `include`, and records a problem for each unreadable one. */
 function readIncluded(main: Source, problems: Problems): Source[] {
   const files = main.data['include'];
   if (!Array.isArray(files)) return [];
@@ -131,12 +136,12 @@ function readIncluded(main: Source, problems: Problems): Source[] {
   return sources;
 }
 
-/** The scenarios that come with Watershed lie beside its sources, and beside what is built of them. */
+/** The folder of bundled scenarios. Its relative path differs between the sources and the build. */
 const SHIPPED = ['../../scenarios', '../../../scenarios']
   .map((folder) => fileURLToPath(new URL(folder, import.meta.url)))
   .find((folder) => existsSync(folder))!;
 
-/** Beside the scenario; if there is none, among those that come with Watershed. */
+/** Looks for an included file next to the scenario first, then among the bundled scenarios. */
 function findIncluded(main: string, name: string): string {
   if (isAbsolute(name)) return name;
   const beside = join(dirname(main), name);

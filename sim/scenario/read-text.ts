@@ -3,19 +3,18 @@ import type { Problem } from './scenario-error.ts';
 import { problemOfFile } from './source.ts';
 import { decodeText, SAVE_AS_UTF8 } from './text-encoding.ts';
 
-/** A scenario is a page or two; what is larger is something else, unless a program wrote it. */
+/** Size limit for YAML files. Resolved scenarios are generated and may be larger. */
 export const MAX_FILE_BYTES = 1 << 20;
 
 const EXPECTED = 'a scenario, YAML';
 
-/** The text of a file, or what is wrong with it. */
 export function readText(path: string): { text: string } | { problem: Problem } {
   const wrong = (found: string, expected = EXPECTED): { problem: Problem } => ({
     problem: problemOfFile(path, found, expected),
   });
   let file: number;
   try {
-    // Without waiting: a pipe that nobody writes to would hold up everything.
+    // Open without blocking, because a pipe that has no writer would hang the process.
     file = openSync(path, constants.O_RDONLY | constants.O_NONBLOCK);
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
@@ -38,12 +37,12 @@ export function readText(path: string): { text: string } | { problem: Problem } 
   }
 }
 
-/** Whether a text begins as what `resolve` prints, and runs and findings are kept as. */
+/** Returns true if the text starts like a resolved scenario file. */
 export function isResolved(text: string): boolean {
   return /^\s*\{\s*"hash":\s*"sha256:/.test(text);
 }
 
-/** The first letters, whether a character has one byte or two. */
+/** Returns the first characters of a file in either UTF-8 or UTF-16. */
 function beginningOf(file: number): string {
   const bytes = Buffer.alloc(128);
   readSync(file, bytes, 0, bytes.length, 0);

@@ -10,15 +10,15 @@ import type { ResolvedAssembly, ResolvedGovernance } from './resolved-governance
 import type { Place } from './source.ts';
 
 const COUNCIL = 'council';
-/** The council has as many regions at least. */
+/** Minimum number of regions in a council. */
 const LEAST_REGIONS = 3;
-/** Tellers have agreed by then on what has been voted, and all have heard of it. */
+/** Time allowed for validators (tellers) to agree on a result and for all nodes to learn it. */
 const AGREED_US = 10 * SECOND_US;
 
 type Clusters = ReadonlyMap<string, ResolvedGovernance>;
 type Common = Pick<Body, keyof Ground | 'scopes' | 'countVersions'>;
 
-/** Regions and the council in which operators decide together, by name. */
+/** Returns the scope of each configured region and of the council, by name. */
 export function findScopes(
   { regions = {}, council }: Partial<FederationGovernance>,
   { clusters }: Ground,
@@ -73,7 +73,7 @@ export function resolveAssemblies(forAll: Written, clusters: Clusters, common: C
   ];
 }
 
-/** What is said of ballots everywhere; who the operators are, and what they propose, is a cluster's own. */
+/** Returns the voting settings that regions and the council inherit from the top-level `governance` section. */
 function sharedOf(value: Written['value']): Written['value'] {
   const own = ['from', 'tellers', 'people', 'tracks', 'proposals', 'regions', 'council'];
   return Object.fromEntries(Object.entries(value).filter(([name]) => !own.includes(name)));
@@ -83,7 +83,7 @@ function regionOf(cluster: string, { clusters }: Common): string {
   return clusters.get(cluster)!.value!.region.split('/')[0];
 }
 
-/** Clusters whose operators decide, in these regions. */
+/** Returns the clusters with governance in the regions of a scope. */
 function clustersIn(scope: string, clusters: Clusters, common: Common): string[] {
   const regions = regionsOf(scope);
   return [...clusters.keys()].filter((name) => regions.includes(regionOf(name, common)));
@@ -93,14 +93,14 @@ function membersOf(own: readonly string[], clusters: Clusters): ResolvedAssembly
   return own.flatMap((cluster) => clusters.get(cluster)!.tellers.map((_, i) => ({ cluster, number: i + 1 })));
 }
 
-/** Three of each region, of as many clusters as can be, and then all others: they may be elected. */
+/** Returns three seat holders per region, spread across its clusters, followed by the other operators as candidates. */
 function findSeats(
   scope: string,
   own: readonly string[],
   clusters: Clusters,
   common: Common,
 ): ResolvedAssembly['members'] {
-  // The first of each cluster come before the second ones.
+  // Sort by operator number, so that every cluster gets one seat before any gets two.
   const all = membersOf(own, clusters).sort((left, right) => left.number - right.number);
   const seated = regionsOf(scope).flatMap((region) =>
     all.filter(({ cluster }) => regionOf(cluster, common) === region).slice(0, SEATS_OF_REGION),
@@ -108,7 +108,7 @@ function findSeats(
   return [...seated, ...all.filter((one) => !seated.includes(one))];
 }
 
-/** What is wrong with who would decide, and what is expected; or null. */
+/** Validates the membership of a region or council. Returns null if it is valid. */
 function findFault(
   scope: string,
   members: ResolvedAssembly['members'],

@@ -4,23 +4,22 @@ import { readParameters } from './parameters-schema.ts';
 import type { ResolvedChange } from './resolved-governance.ts';
 import { readTrackFields } from './track-fields.ts';
 
-/** What the names in a proposal stand for, where operators of one cluster, region or council decide. */
+/** The context for resolving the names in a proposal to a cluster, region or council. */
 export interface Meaning {
-  /** The number of the next operator who is admitted. */
+  /** The number that the next admitted operator will get. */
   readonly newcomer: number;
-  /** Of a region: its name. */
+  /** The region's name, if the proposal is made to a region. */
   readonly region: string;
-  /** What can be followed, by name: `council` is `council eu americas asia`. */
+  /** The scopes that can be followed, by name. For example, `council` maps to `council eu americas asia`. */
   readonly scopes: ReadonlyMap<string, string>;
-  /** Of a council: the node that speaks for each cluster. */
+  /** In a council, the node that represents each cluster. */
   readonly speakers: ReadonlyMap<string, string>;
-  /** Who stands for a seat, by number. */
+  /** The operator numbers of the candidates for a seat. */
   readonly candidates: readonly number[];
 }
 
 export const METHODS = ['transferable', 'plurality', 'lot'];
 
-/** All that a proposal would change. */
 export function changesOf(written: WrittenProposal, meaning: Meaning): ResolvedChange[] {
   const { tracks = {}, limits = {}, threshold, admit, remove, recall, elections, confirm } = written;
   const change = (

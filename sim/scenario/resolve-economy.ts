@@ -14,11 +14,11 @@ import type { Place } from './source.ts';
 import { formatDuration } from './units.ts';
 
 export const CURRENCY = 'EUR';
-/** Of the tariff that holds from the start. */
+/** The name of the initial tariff. */
 const FIRST_NAME = 'first';
 const ALL_PPM = 1_000_000;
 
-/** Where nothing else is said. The prices are in millionths of a euro, and apply to no other currency. */
+/** The default tariff. Its prices are in millionths of a euro and apply to no other currency. */
 export const FIRST: Omit<ResolvedTariff, 'name' | 'fromUs' | 'announcedUs'> = {
   fixedMicros: 3_000_000,
   lifelineRequests: 20,
@@ -36,34 +36,34 @@ const PEOPLE: ResolvedPayers = {
   ...{ worthMicros: 100_000, latePpm: 100_000, neverPpm: 0, closesPpm: 0 },
 };
 
-/** What an economy of which nothing is said comes to. */
+/** Returns the result of `economy: {}`. */
 export function usualEconomy(): ResolvedEconomy {
   const tariffs = [{ ...FIRST, name: 'first', fromUs: 0, announcedUs: 0 }];
   return { currency: CURRENCY, tariffs, prepaidTokens: PREPAID_TOKENS, people: PEOPLE, spending: [] };
 }
 
-/** Nodes hear of a tariff, by clocks that may be late, so long after it is announced at most. */
+/** Upper bound on the time for an announced tariff to reach all nodes, including clock skew. */
 const HEARD_US = 10 * SECOND_US;
 
-/** In a story that is shorter than a month a day lasts a minute and a month five, unless it says otherwise. */
+/** Default lengths of a billing day and month in scenarios that are shorter than a month. */
 const SHORT_DAY_US = MINUTE_US;
 const SHORT_MONTH_US = 5 * MINUTE_US;
 const MONTH_US = 720 * HOUR_US;
 
-/** How long days and months last where people pay, with a month of notice of tariffs and of arrears, as far as nothing else is said. */
+/** Returns the default billing periods for a short scenario. Tariffs and arrears get one billing month of notice. */
 export function usualBilling(durationUs: number, { billingMonthUs = SHORT_MONTH_US }: Partial<Parameters>) {
   if (durationUs >= MONTH_US) return {};
   const noticeUs = billingMonthUs;
   return { billingDayUs: SHORT_DAY_US, billingMonthUs, tariffNoticeUs: noticeUs, arrearsNoticeUs: noticeUs };
 }
 
-/** What is written for all clusters, or of one. */
+/** The top-level `economy` section, or that of one cluster. */
 interface Written {
   readonly place: Place;
   readonly value: Economy;
 }
 
-/** What people pay in each cluster that has an economy: what it says of itself goes before what is said for all, and is added to its lists. */
+/** Returns the economy of each cluster. Its own values override the top-level ones, and its lists extend them. */
 export function resolveEconomy(
   forAll: Item<Economy> | null,
   { tariffNoticeUs, lifelineRequests }: Parameters,
@@ -81,10 +81,10 @@ export function resolveEconomy(
   return found;
 }
 
-/** Where all that is read; a tariff is announced so long before it is in force, at least. */
+/** The context for resolving tariffs. `noticeUs` is the minimum time from announcement to effect. */
 interface Market extends Ground {
   readonly noticeUs: number;
-  /** Requests a day that any tariff leaves free. */
+  /** Minimum number of free requests per day in any tariff. */
   readonly leastLifeline: number;
 }
 
@@ -129,7 +129,7 @@ function resolveOne(all: readonly Written[], operators: number, ground: Market):
   };
 }
 
-/** All amounts of a cluster are in one currency: there is nobody who would change them. */
+/** Checks that all amounts in a cluster use one currency, because the simulator has no exchange rates. */
 function resolveCurrency(all: readonly Written[], { problems }: Ground): string {
   let currency: string | null = null;
   const look = (place: Place, value: unknown): void => {
@@ -161,7 +161,7 @@ function resolveTariffs(all: readonly Written[], merged: Economy, ground: Market
     .sort((left, right) => left.written.from - right.written.from);
   let last: ResolvedTariff = { ...FIRST, ...readTariff(merged), name: FIRST_NAME, fromUs: 0, announcedUs: 0 };
   checkTariff(last, merged, place, ground);
-  // Nodes would refuse it, and then nobody would pay for anything. That they refuse a later one may be the story.
+  // Nodes would reject such an initial tariff and bill nothing. A scenario may test the rejection of later tariffs.
   if (last.lifelineRequests < ground.leastLifeline)
     ground.problems.add(
       place,
@@ -182,7 +182,6 @@ function resolveTariffs(all: readonly Written[], merged: Economy, ground: Market
   return tariffs;
 }
 
-/** What is said of a tariff. */
 function readTariff({
   fixed,
   lifeline,

@@ -15,20 +15,20 @@ import type { Cluster } from './schema.ts';
 import type { Item, Items } from './sections.ts';
 import { formatDuration } from './units.ts';
 
-/** How long goals, and the core of a calm, have where nothing is said. */
+/** Default time limit for goals and for the recovery phase. */
 const WITHIN_US = 60 * SECOND_US;
 
-/** What there is to expect something of. */
+/** The parts of the scenario that expectations refer to. */
 interface Prospect {
   readonly durationUs: number;
   readonly clusters: Items<Cluster>;
   readonly faults: readonly ResolvedFault[];
-  /** Null: no harm is drawn besides. */
+  /** Null if the scenario generates no random faults. */
   readonly swarm: ResolvedSwarm | null;
   readonly problems: Problems;
 }
 
-/** What is absent is left out, so that a scenario that does not know of it stays what it was. */
+/** Omits absent optional fields, so that adding a field to the language does not change existing scenario hashes. */
 export function resolveExpect(item: Item<Expect> | null, prospect: Prospect): ResolvedExpectations {
   const expect = item?.value ?? null;
   const plain = {

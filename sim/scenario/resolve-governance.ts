@@ -12,7 +12,7 @@ import type { ResolvedNode } from './resolved.ts';
 import type { Model } from './schema.ts';
 import type { Item, Items } from './sections.ts';
 
-/** Nodes have found one another by then. */
+/** Default time for founding the decision log. Nodes have discovered each other by then. */
 export const FROM_US = 5 * SECOND_US;
 
 export interface Governing {
@@ -20,7 +20,7 @@ export interface Governing {
   readonly assemblies: readonly ResolvedAssembly[];
 }
 
-/** How each cluster decides that does: what it says of itself goes before what is said for all, and is added to its lists. */
+/** Returns the governance of each cluster. Its own values override the top-level ones, and its lists extend them. */
 export function resolveGovernance(
   forAll: Item<FederationGovernance> | null,
   economies: ReadonlyMap<string, ResolvedEconomy>,
@@ -60,7 +60,7 @@ export function resolveGovernance(
   return { clusters: found, assemblies };
 }
 
-/** Each operator has a node of its own that counts for it. */
+/** Assigns a distinct validator (teller) node to each operator. */
 function resolveTellers(
   all: readonly Written[],
   operators: number,

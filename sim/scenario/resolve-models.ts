@@ -10,7 +10,7 @@ import { formatDuration } from './units.ts';
 
 type Written = z.output<typeof rolloutSchema>;
 
-/** How a model moves; null: it has no size, and lies where it is installed. */
+/** Returns the distribution settings of a model, or null if it has no size and stays where it is installed. */
 export function movesOf(model: Model, everywhere: readonly string[]): MovingModel | null {
   const { size, chunk, licence, about, regions, keptIn, versions } = model;
   if (size === undefined) return null;

@@ -5,28 +5,28 @@ import type { ResolvedTariff } from './resolved-economy.ts';
 import type { ResolvedNode } from './resolved.ts';
 import type { Place } from './source.ts';
 
-/** Those who decide together, and what there is for them to decide on. */
+/** A voting body (cluster, region or council) and the things that its proposals can refer to. */
 export interface Body extends Ground {
-  /** Where each of them comes from, in their order: those who are to be admitted have the next numbers. */
+  /** The home cluster of each operator, in order. Operators admitted later get the following numbers. */
   readonly homes: readonly string[];
-  /** The node that counts for each of those who found it. */
+  /** The validator (teller) node of each founding operator. */
   readonly tellers: readonly string[];
-  /** The nodes of their cluster, or of all their clusters. */
+  /** All nodes of the body's clusters. */
   readonly own: readonly ResolvedNode[];
   readonly isCouncil: boolean;
-  /** Of a region: its name. */
+  /** The region's name, if the body is a region. */
   readonly region: string;
-  /** Of a council: the node that speaks for each cluster, by name. */
+  /** In a council, the node that represents each cluster. */
   readonly speakers: ReadonlyMap<string, string>;
-  /** What can be followed, by name. */
+  /** The scopes that can be followed, by name. */
   readonly scopes: ReadonlyMap<string, string>;
-  /** Later tariffs of their cluster: each takes a decision. */
+  /** The cluster's later tariffs, each of which needs a decision. */
   readonly tariffs: readonly ResolvedTariff[];
-  /** How many versions a model has that moves; 0: it does not. */
+  /** Returns the number of versions of a distributed model, or 0 if the model is not distributed. */
   countVersions(model: string): number;
 }
 
-/** Numbers of operators, for numbers and for the clusters or regions that they come from. */
+/** Expands operator numbers, cluster names and region names to operator numbers. */
 export function resolveOperators(
   words: readonly (number | string)[],
   place: Place,

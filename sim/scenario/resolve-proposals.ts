@@ -8,13 +8,13 @@ import { resolveOperators, type Body } from './resolve-operators.ts';
 import type { Place } from './source.ts';
 import { formatDuration } from './units.ts';
 
-/** Whom all seem to want, if nothing else is said: nobody differs from others by so much. */
+/** The default appeal, which is high enough for every operator to support the proposal. */
 export const APPEAL = 10;
 
 interface Stage extends Body {
   readonly fromUs: number;
   readonly tracks: readonly Track[];
-  /** How many operators there are with those who are to be admitted. */
+  /** Number of operators, including those that proposals will admit. */
   readonly operators: number;
 }
 
@@ -23,7 +23,7 @@ interface Item {
   readonly place: Place;
 }
 
-/** What operators of a cluster, a region or a council propose, in order of time. */
+/** Returns the proposals of a cluster, region or council, sorted by time. */
 export function resolveProposals(items: readonly Item[], stage: Stage): ResolvedProposal[] {
   const names = items.map(({ proposal }, i) => proposal.name ?? `proposal-${i + 1}`);
   let newcomers = 0;
@@ -135,14 +135,14 @@ function checkChanges(
     problems.add(place.at('admit'), `${admit} counts for another operator`, 'a node that counts for nobody');
 }
 
-/** The track that is named, or the first that decides all of it. */
+/** Returns the named track, or else the first track that can decide all the changes. */
 function findTrack(
   { track: named }: WrittenProposal,
   changes: readonly ResolvedChange[],
   place: Place,
   { tracks, problems, isCouncil }: Stage,
 ): string {
-  // A track is changed by itself, or by that of the members.
+  // A track's rules can be changed only on that track or on the membership track.
   const mayChange = ({ name }: Track, changed: string): boolean =>
     name === MEMBERSHIP_TRACK || changed.startsWith(`${name}.`);
   const decides = (track: Track): boolean =>
@@ -150,7 +150,7 @@ function findTrack(
       ({ what, name }) =>
         doesDecide(track, numberOfChange(what)) && (what !== 'track' || mayChange(track, name)),
     );
-  // Nobody votes on what regions have decided: whoever was elected brings it.
+  // The council does not vote on its seats track, which only records the results of regional elections.
   const able = tracks
     .filter((track) => decides(track) && !(isCouncil && track.name === SEATS_TRACK))
     .map(({ name }) => name);

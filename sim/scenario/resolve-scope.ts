@@ -23,9 +23,9 @@ const LOOKS_A_BALLOT = 12;
 const SPAM_EVERY_US = 10 * SECOND_US;
 const ALL_PPM = 1_000_000;
 const PLAIN = CLUSTER_TRACKS[1];
-/** How the proposal is called by which others are followed that decide for more than one cluster. */
+/** The name of the automatic proposal by which a cluster follows its region and the council. */
 export const FOLLOWING = 'decide-together';
-/** And those by which clusters are asked whether they are ready for changes of the protocol. */
+/** The name prefix of the automatic proposals that list the clusters that must be ready for protocol changes. */
 const ASKING = 'ask-clusters';
 
 /** Whether this is one of the proposals that are added automatically to set up regions and councils. */
@@ -34,15 +34,15 @@ export function isSetupProposal({ name, changes }: ResolvedProposal): boolean {
   return changes.every(({ what }) => what === kind);
 }
 
-/** What is written for all clusters, or of one; or of a region or a council. */
+/** The `governance` settings of the federation, a cluster, a region or the council. */
 export interface Written {
   readonly place: Place;
   readonly value: Partial<FederationGovernance>;
 }
 
 /**
- * How those decide who decide on one chain.
- * @param followed regions and councils that they propose to follow as soon as they can decide
+ * Resolves the governance of one decision log.
+ * @param followed the regions and councils that its operators propose to follow as soon as they can vote
  */
 export function resolveScope(
   all: readonly Written[],
@@ -85,7 +85,7 @@ export function resolveScope(
   };
 }
 
-/** Whoever changes the protocol asks all clusters whether they are ready, if nothing else is said. */
+/** If a proposal changes the protocol and none sets `clusters`, adds proposals that require readiness of all clusters. */
 function askClusters(
   written: readonly { readonly proposal: WrittenProposal }[],
   at: number,
@@ -103,14 +103,14 @@ function askClusters(
   }));
 }
 
-/** When a proposal of clusters has been decided on, if nothing is in the way. */
+/** Returns the time at which a cluster's first policy proposal takes effect if nothing delays it. */
 export function decidedUs({ fromUs, tracks }: ResolvedGovernance): number {
   const { discussionUs, ballotUs, timelockUs } =
     tracks.find(({ name }) => name === POLICY_TRACK) ?? tracks[0];
   return fromUs + discussionUs + ballotUs + timelockUs;
 }
 
-/** The usual ones, and their own. */
+/** Returns the default tracks and the scenario's custom tracks. */
 function resolveTracks(
   all: readonly Written[],
   usualTracks: readonly Track[],
@@ -123,7 +123,7 @@ function resolveTracks(
     problems.add(place.at('tracks'), `${names.size} tracks`, `at most ${MAX_TRACKS}`);
   return [...names].map((name) => {
     const usual = usualTracks.find((track) => track.name === name) ?? { ...PLAIN, name, decides: [] };
-    // What is said of a track goes before what is said of all, whoever says it.
+    // Settings for one track override settings for all tracks, even those of a more specific section.
     const said = [...all.map(({ value }) => value), ...all.map(({ value }) => value.tracks?.[name])];
     const written = Object.assign({}, ...said) as WrittenTrack;
     const own = all.findLast(({ value }) => value.tracks?.[name] !== undefined)?.place.at('tracks', name);

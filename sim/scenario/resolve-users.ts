@@ -10,7 +10,7 @@ import { formatDuration } from './units.ts';
 
 const FROM_US = 10_000_000;
 const DEADLINE_US = 30_000_000;
-/** Between the last deadline and the end, by default: time for the last answers to be given up. */
+/** Default margin between the last deadline and the end of the run, so that the last requests can time out. */
 const REST_US = 10_000_000;
 const BYTES_PER_TOKEN = 4;
 const CANCEL_WITHIN_US = 5_000_000;
@@ -25,12 +25,12 @@ export interface Town {
   readonly problems: Problems;
 }
 
-/** When users stop who are not told to: early enough for all to be answered. */
+/** Returns the default time at which users stop, which is early enough for all requests to finish. */
 export function usersStopUs(durationUs: number, deadlineUs = DEADLINE_US): number {
   return Math.max(0, durationUs - deadlineUs - REST_US);
 }
 
-/** One workload for each cluster that the users ask. */
+/** Returns one workload for each named cluster. */
 export function resolveUsers({ place, value }: Item<Users>, town: Town): ResolvedWorkload[] {
   if (value === null) return [];
   const { problems, clusters, demands, durationUs } = town;
@@ -50,7 +50,7 @@ export function resolveUsers({ place, value }: Item<Users>, town: Town): Resolve
     problems.add(demand.place.at('gaps'), 'no time is ever between two requests', 'some gap above 0%');
     return [];
   }
-  // Where the duration is not known, it is taken to be endless.
+  // An invalid duration is treated as infinite, so skip the check in that case.
   if (untilUs <= MAX_DURATION_US)
     checkAmount(place, (names.length * (untilUs - fromUs)) / value.rate, problems);
   return names.map((cluster) => ({
@@ -115,7 +115,7 @@ function checkTimes(
   );
 }
 
-/** Every request is kept to the end of the run: so many fit into memory. */
+/** The simulator keeps every request until the run ends, so memory limits their number. */
 const MOST_REQUESTS = 20_000_000;
 
 function checkAmount(place: Place, requests: number, problems: Problems): void {
@@ -142,7 +142,7 @@ function resolveAsk(
   };
 }
 
-/** Where something may be computed for people of a cluster; without a word: in the region of the cluster. */
+/** Returns the regions in which a cluster's requests may be computed. The default is the cluster's own region. */
 export function resolveRegions(
   regions: readonly string[] | 'home' | 'anywhere' | undefined,
   place: Place,
@@ -155,7 +155,7 @@ export function resolveRegions(
   return [...regions];
 }
 
-/** Scales a table so that its mean is 1,000,000 ppm: then the rate is kept, whatever its shape. Null if it is all zero. */
+/** Scales a table to a mean of 1,000,000 ppm, so that its shape does not affect the rate. Returns null if all zero. */
 function scaleToMean(table: QuantileTable): QuantileTable | null {
   let sum = 0;
   for (let i = 1; i < table.length; i++) sum += (table[i - 1] + table[i]) / 2;

@@ -62,7 +62,7 @@ import { Place, problemOfFile, type Source } from './source.ts';
 
 type Operators = NonNullable<Cluster['operators']>;
 
-/** Resolves what was read; null if something is wrong, which is then among the problems. */
+/** Resolves all sections. Returns null if any problem was recorded. */
 export function resolveSections(
   reader: SectionReader,
   included: readonly Source[],
@@ -103,7 +103,7 @@ export function resolveSections(
     problems,
   });
   checkClusters(reader.main, clusters, nodes, peerings, models, problems);
-  // Where the duration is wrong, nothing is said of what lies beyond it.
+  // Treat an invalid duration as infinite, to avoid follow-on errors about times after the end.
   const durationUs = duration ?? Number.MAX_SAFE_INTEGER;
   const town = { durationUs, regions, models, demands, clusters, nodes, problems };
   const changed = readParameters(reader.single('parameters', parametersSchema)?.value ?? {});
@@ -177,7 +177,7 @@ function checkKeys(source: Source, known: readonly string[], problems: Problems)
   ]);
 }
 
-/** The sections that an included file may have. */
+/** Reads the sections that are allowed in an included file. */
 function readLibrary(reader: SectionReader) {
   const inside = reader.single('insideRegion', librarySchema.shape.insideRegion);
   return {
@@ -190,13 +190,13 @@ function readLibrary(reader: SectionReader) {
   };
 }
 
-/** Checks a file that scenarios include by itself: each entry, not what the entries name. */
+/** Validates an included file on its own. References between entries are not checked. */
 export function checkLibrary(source: Source, problems: Problems): void {
   checkKeys(source, Object.keys(librarySchema.shape), problems);
   readLibrary(new SectionReader(source, [], problems));
 }
 
-/** What each cluster must have to work, and how much of it all the protocol can carry. */
+/** Checks that each cluster has the node types that it needs, and that the protocol's limits are respected. */
 function checkClusters(
   main: Source,
   clusters: Items<Cluster>,
@@ -230,7 +230,7 @@ function checkClusters(
   }
 }
 
-/** As many as must sign there must be, and what runs out is renewed before it does. */
+/** Checks that the admission threshold can be met and that renewal comes before expiry. */
 function checkOperators(
   place: Place,
   { operators = {} }: Cluster,
@@ -247,7 +247,7 @@ function checkOperators(
     problems.addOfKey(place.at('nodes'), 'admissions here do not run out', 'a term under operators');
 }
 
-/** Who renews does so, unless told otherwise, when a quarter of the term is left. */
+/** By default, operators renew an admission when a quarter of its term remains. */
 function resolveOperators({ count = 1, threshold = 1, term, renewBefore }: Operators): ResolvedOperators {
   if (term === undefined) return { count, threshold };
   return { count, threshold, termUs: term, renewBeforeUs: renewBefore ?? Math.ceil(term / 4) };

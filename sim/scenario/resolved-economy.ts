@@ -1,13 +1,13 @@
 import type { Purpose, Tariff } from '../../core/economy/ledger/documents.ts';
 
-/** What people pay in a cluster, what they are like, and what their money is spent on. Plain JSON. Money is in millionths. */
+/** The tariffs, customers and spending of a cluster. Amounts are in millionths of the currency unit. */
 export interface ResolvedEconomy {
   readonly currency: string;
-  /** In order of the time from which they hold: the first from the start. */
+  /** Sorted by start time. The first tariff applies from time 0. */
   readonly tariffs: readonly ResolvedTariff[];
-  /** Tokens a month that the fixed charge pays for. */
+  /** Tokens per month that are included in the fixed charge. */
   readonly prepaidTokens: number;
-  /** The share of payments that are also entered wrongly and then reversed; absent: none. */
+  /** Share of payments that are also entered wrongly and then reversed. Defaults to 0. */
   readonly mistakesPpm?: number;
   readonly people: ResolvedPayers;
   readonly spending: readonly ResolvedSpending[];
@@ -17,46 +17,46 @@ export interface ResolvedTariff extends Pick<
   Tariff,
   'fixedMicros' | 'lifelineRequests' | 'blocks' | 'renewalPpm' | 'jobsPpm' | 'levyPpm'
 > {
-  /** The first is called `first`. */
+  /** The initial tariff is named `first`. */
   readonly name: string;
   readonly fromUs: number;
-  /** Of a thousand MiB-hours of pods; absent: they cost nothing. */
+  /** Price per thousand MiB-hours of pod storage. If absent, storage is free. */
   readonly storageMicros?: number;
-  /** When operators sign it and bring it to their cluster. */
+  /** The time at which operators sign and publish the tariff. */
   readonly announcedUs: number;
 }
 
 export interface ResolvedPayers {
-  /** How many have an account. */
+  /** Share of users who have an account. */
   readonly accountsPpm: number;
-  /** A month, on average, and how unequal: a Gini coefficient. */
+  /** Mean monthly income. `inequalityPpm` is its Gini coefficient. */
   readonly incomeMicros: number;
   readonly inequalityPpm: number;
-  /** What they spend on this at most, of their income. */
+  /** Maximum share of their income that users spend on the service. */
   readonly spendsPpm: number;
-  /** What an answer is worth to somebody with an average income, on average. */
+  /** Mean value of an answer to a user with an average income. */
   readonly worthMicros: number;
   readonly latePpm: number;
   readonly neverPpm: number;
-  /** How many close their account before the end. */
+  /** Share of users who close their account during the run. */
   readonly closesPpm: number;
 }
 
 export interface ResolvedSpending {
   readonly atUs: number;
-  /** Null: once. */
+  /** Null for a one-off payment. */
   readonly everyUs: number | null;
   readonly purpose: Purpose;
-  /** How much; null: a share of what people have paid since the last time, or what answers since then have cost. */
+  /** A fixed amount, or null if the amount follows from `sharePpm` or `microsPerThousand`. */
   readonly micros: number | null;
-  /** Null: as much as the tariff in force has for it. */
+  /** Share of the revenue since the previous payment, or null for the share that the current tariff allocates. */
   readonly sharePpm: number | null;
-  /** Of a thousand tokens that people of the cluster were answered with by its own nodes; absent: it is not for these. */
+  /** Cost per thousand tokens that the cluster's own nodes computed for its own users. */
   readonly microsPerThousand?: number;
   readonly payee: string;
   readonly isImport: boolean;
-  /** What it would cost elsewhere; null: as much. */
+  /** The market price, or null if it equals the amount paid. */
   readonly fairMicros: number | null;
-  /** Who signs it, by number; null: all operators. */
+  /** The numbers of the signing operators, or null for all operators. */
   readonly signers: readonly number[] | null;
 }

@@ -1,8 +1,8 @@
 import { OUTCOMES } from '../../core/governance/documents/documents.ts';
 
-/** What a scenario says of how it is to come out. Plain JSON; lists of names are what may be written. */
+/** The expected results of a scenario, and the names that `expect` accepts. */
 
-/** Promises that every run is judged by: see sim/invariants. */
+/** The invariants that are checked in every run. See sim/invariants. */
 export const INVARIANTS = [
   'one-outcome',
   'refused-for-cause',
@@ -131,7 +131,7 @@ export const INVARIANTS = [
 ] as const;
 export type InvariantName = (typeof INVARIANTS)[number];
 
-/** What is to be reached when nothing is harmed any more: see sim/checks/unmet.ts. */
+/** Liveness goals that must be reached after the last fault. See sim/checks/unmet.ts. */
 export const GOALS = {
   'nodes-ready': 'every node that is up and not frozen is ready',
   'live-nodes-listed': 'every index node lists all members of its cluster that are up',
@@ -154,17 +154,17 @@ export const GOAL_NAMES = Object.keys(GOALS) as GoalName[];
 export const LEVEL_PHASES = ['before', 'during', 'after', 'always'] as const;
 export type LevelPhase = (typeof LEVEL_PHASES)[number];
 
-/** What was true of a member when another gave it up: see sim/checks/detector-accuracy.ts. */
+/** The actual state of a member when another node declared it dead. See sim/checks/detector-accuracy.ts. */
 export const TRUTHS = ['rightly', 'cut-off', 'falsely'] as const;
 export type Truth = (typeof TRUTHS)[number];
 
-/** What operators have decided, by outcome; and that two entries came after one. */
+/** One witness per ballot outcome, and `decision-contested` for a fork in the decision log. */
 export const DECISION_WITNESSES = [
   ...OUTCOMES.map((outcome) => `decision-${outcome.replace(' ', '-')}`),
   'decision-contested',
 ];
 
-/** Where people pay: see `witnessesOfMoney`. */
+/** Billing witnesses. See `witnessesOfMoney`. */
 export const MONEY_WITNESSES = [
   ...['money-tariff', 'money-refused', 'money-arrears', 'money-too-dear', 'money-short'],
   ...['money-overpaid', 'money-retried', 'money-billed-twice', 'money-lifeline-refused'],
@@ -172,51 +172,51 @@ export const MONEY_WITNESSES = [
 export type MoneyWitness = (typeof MONEY_WITNESSES)[number];
 
 export interface ResolvedExpectations {
-  /** Least share of requests that end well, ppm. Fewer: violated. */
+  /** Minimum success rate. A lower rate makes the verdict `violated`. */
   readonly okAtLeastPpm: number;
-  /** Witnesses: error codes, stages that served, notes, truths of deaths. One that is not seen: the story did not happen, vacuous. */
+  /** Witnesses that must each occur at least once. Otherwise the verdict is `vacuous`. */
   readonly sometimes: readonly string[];
-  /** Witnesses that must not be seen at all: violated. */
+  /** Witnesses that must not occur. Otherwise the verdict is `violated`. */
   readonly never: readonly string[];
-  /** Invariants that must have been put to the test: otherwise vacuous. */
+  /** Invariants that the run must exercise. Otherwise the verdict is `vacuous`. */
   readonly always?: readonly InvariantName[];
-  /** Invariants that the scenario goes beyond the assumptions of: they are not judged. */
+  /** Invariants that are not checked, because the scenario breaks their assumptions. */
   readonly suspends?: readonly InvariantName[];
   readonly eventually?: readonly ResolvedGoal[];
   readonly levels?: readonly ResolvedLevel[];
 }
 
-/** Reached within so long after the last change of harm; otherwise stalled. */
+/** A goal that must be reached within `withinUs` of the last fault change. Otherwise the verdict is `stalled`. */
 export interface ResolvedGoal {
   readonly goal: GoalName;
   readonly withinUs: number;
 }
 
-/** What the users of a region, or all, get at least; otherwise violated. Null: not asked for. */
+/** A service level objective for one region or for all users. Null fields are not checked. */
 export interface ResolvedLevel {
-  /** By when they asked: before the first fault, until the end of the last one, after it. */
+  /** Selects requests sent before the first fault, between then and the end of the last fault, or afterwards. */
   readonly phase: LevelPhase;
-  /** Or by the clock: asked from then on, and before then. Absent: without that bound. */
+  /** Selects requests by send time instead: `fromUs` is inclusive and `untilUs` is exclusive. Both are optional. */
   readonly fromUs?: number;
   readonly untilUs?: number;
   readonly region: string | null;
   readonly okAtLeastPpm: number | null;
-  /** 95th percentile of the time to an answer. */
+  /** Limit on the 95th percentile of latency. */
   readonly p95Us: number | null;
 }
 
 /**
- * The storm ends with calm: at `fromUs` a core of the federation is healed, all other harm of that time is there for
- * good, and within `withinUs` the core must do what it is there for; otherwise stalled.
+ * The recovery phase. At `fromUs`, a core of the federation is healed and all other active faults become permanent. The
+ * core must work again within `withinUs`, or the verdict is `stalled`.
  */
 export interface ResolvedCalm {
-  /** Null: drawn. */
+  /** Null means a random time. */
   readonly fromUs: number | null;
   readonly withinUs: number;
-  /** The clusters of the core; null: a majority of them, drawn. */
+  /** The clusters of the core, or null for a random majority. */
   readonly clusters: readonly string[] | null;
-  /** Everybody who is honest is of the core; absent: see `clusters`. */
+  /** If set, the core consists of all honest nodes and `clusters` is ignored. */
   readonly isWhole?: true;
-  /** Once the draw is made: the nodes of the core, and which workloads are nothing but probes of it. */
+  /** Set once the core is chosen: its nodes, and the indices of the workloads that only probe it. */
   readonly settled: { readonly core: readonly string[]; readonly probes: readonly number[] } | null;
 }

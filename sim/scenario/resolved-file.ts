@@ -5,7 +5,7 @@ import type { ResolvedScenario } from './resolved.ts';
 import { ScenarioError, type Problem } from './scenario-error.ts';
 import { problemOfFile } from './source.ts';
 
-/** What `watershed resolve` prints, and what findings and the scenarios of runs are kept as: a resolved scenario, and the hash that it must have. */
+/** A resolved scenario with its hash. `watershed resolve` prints this format, and saved runs and failures use it. */
 export interface ResolvedFile {
   readonly hash: string;
   readonly scenario: ResolvedScenario;
@@ -15,7 +15,7 @@ export function wrapResolved(scenario: ResolvedScenario): ResolvedFile {
   return { hash: `sha256:${hashScenario(scenario)}`, scenario };
 }
 
-/** The fields of a text in JSON, or null: it is none, or there are no fields. */
+/** Parses a JSON object. Returns null for any other text. */
 export function jsonFieldsOf(text: string): Readonly<Record<string, unknown>> | null {
   if (!/^\s*\{/.test(text)) return null;
   try {
@@ -26,8 +26,8 @@ export function jsonFieldsOf(text: string): Readonly<Record<string, unknown>> | 
 }
 
 /**
- * Reads a resolved scenario back; null: the text is something else. It is not checked field by field: the hash says that it is what was written.
- * Throws ScenarioError if it was cut short, or changed since.
+ * Reads a resolved scenario, or returns null if the text is not one. The hash check replaces field validation. Throws
+ * ScenarioError if the file was truncated or edited.
  */
 export function readResolved(text: string, path: string): ResolvedScenario | null {
   const fields = jsonFieldsOf(text);
@@ -42,7 +42,7 @@ export function readResolved(text: string, path: string): ResolvedScenario | nul
       'it was changed since it was written: its hash is another. Edit the YAML that it came from';
     throw new ScenarioError([problemOf(path, changed)]);
   }
-  // What an earlier version wrote lacks the parameters that came later.
+  // Files from earlier releases lack the parameters that were added since.
   return { ...scenario, parameters: { ...DEFAULT_PARAMETERS, ...scenario.parameters } };
 }
 

@@ -3,34 +3,34 @@ import type { Track } from '../../core/governance/rules/tracks.ts';
 import type { BEHAVIOURS, EXTRA_HABITS } from './governance-schema.ts';
 
 /**
- * How the operators of a cluster decide together, and what they want. Plain JSON. Operators are called by their number, from 1; those who
- * are admitted in the course of the story have the next ones.
+ * The voting rules, operator behaviour and proposals of a cluster. Operators are numbered from 1, and those admitted
+ * during the run get the following numbers.
  */
 export interface ResolvedGovernance {
-  /** When they bring their charter. */
+  /** The time at which the operators submit their charter. */
   readonly fromUs: number;
-  /** How often each looks what there is to decide. */
+  /** Interval at which each operator polls for open proposals. */
   readonly lookUs: number;
-  /** Who has a node that is down for so long has another count for it. */
+  /** An operator appoints a new validator after its current one has been down for this duration. */
   readonly replaceUs: number;
-  /** How many of those who would vote do not, for each other ballot that they were asked to cast lately. */
+  /** Voter fatigue: the share by which turnout drops for each other recent ballot. */
   readonly tiresPpm: number;
-  /** The node that counts for each of them, by name. */
+  /** The name of each operator's validator (teller) node. */
   readonly tellers: readonly string[];
-  /** Who is not honest, or does not always vote. */
+  /** Operators whose behaviour differs from always voting honestly. */
   readonly people: readonly ResolvedPeople[];
   readonly tracks: readonly Track[];
-  /** In order of time. */
+  /** Sorted by time. */
   readonly proposals: readonly ResolvedProposal[];
 }
 
-/** Operators of several clusters who decide together. They are numbered anew. */
+/** A region or council, in which operators of several clusters vote. It numbers its operators separately. */
 export interface ResolvedAssembly extends ResolvedGovernance {
   /** `region eu`, or `council`. */
   readonly name: string;
   /** `region eu`, or `council eu americas asia`: see core/governance/rules/scopes.ts. */
   readonly scope: string;
-  /** Where each comes from, and its number there. Those without a teller have no seat at first: they may be elected. */
+  /** Each member's cluster and operator number there. Members without a validator start as candidates without a seat. */
   readonly members: readonly { readonly cluster: string; readonly number: number }[];
 }
 
@@ -39,46 +39,46 @@ export type Behaviour = (typeof BEHAVIOURS)[number];
 export interface ResolvedPeople {
   readonly operators: readonly number[];
   readonly are: Behaviour;
-  /** Further habits that they combine with `are`. */
+  /** Additional behaviours that are combined with `are`. */
   readonly also?: readonly (typeof EXTRA_HABITS)[number][];
   readonly votesPpm: number;
-  /** Of delegating ones: to whom; of bribed ones: who pays; of sybils: who they are. */
+  /** The delegate (for `delegating`), the briber (for `bribed`) or the controlling operator (for `sybils`). */
   readonly whom?: number;
-  /** Of bribed ones: how much, where they ask for 1 on average. */
+  /** The size of the bribe. Operators demand 1 on average. */
   readonly pays?: number;
-  /** Of spamming ones: how often; of delegating ones: how often they change their minds. */
+  /** Interval between spam proposals, or between granting and withdrawing a delegation. */
   readonly everyUs?: number;
-  /** On how many proposals they comment; absent: on none. */
+  /** Share of proposals that the operators comment on. Defaults to 0. */
   readonly commentsPpm?: number;
-  /** How often they have another node count for them; absent: only where they have to. */
+  /** Interval between voluntary changes of validator. If absent, operators replace only failed validators. */
   readonly movesUs?: number;
 }
 
 export interface ResolvedProposal {
   readonly atUs: number;
   readonly by: number;
-  /** It is the title of the document. */
+  /** The name is also the title of the proposal document. */
   readonly name: string;
   readonly track: string;
   readonly changes: readonly ResolvedChange[];
-  /** How much better than what there is it seems to everybody, and where it would take the cluster, which is at 0, 0. */
+  /** The proposal's benefit to all operators. `position` is its point in opinion space, where the status quo is (0, 0). */
   readonly appeal: number;
   readonly position: readonly [number, number];
-  /** Who wants it, and who does not, whatever it is. */
+  /** Operators who support or oppose the proposal regardless of its appeal. */
   readonly wantedBy: readonly number[];
   readonly unwantedBy: readonly number[];
 }
 
-/** See `changes.ts`: what a change is about, and the value that it gives it. */
+/** One setting that a proposal changes, and its new value. See `changes.ts`. */
 export interface ResolvedChange {
   readonly what: ChangeName;
-  /** Of a confirmation, the name of the earlier proposal; of a model, its version as `lifeos/summary-v1@2`; of what is followed, its scope. */
+  /** Depends on `what`: e.g. the confirmed proposal, a model version (`lifeos/summary-v1@2`) or a followed scope. */
   readonly name: string;
   readonly value: number | null;
-  /** Who is admitted or removed, or stands for a seat. */
+  /** The operator who is admitted, removed or nominated. */
   readonly operator?: number;
-  /** The node that counts for whoever is admitted, or speaks for a cluster, by name. */
+  /** The name of the admitted operator's validator, or of the node that represents a cluster. */
   readonly teller?: string;
-  /** A node that is removed, or may come back, by name. */
+  /** The name of the node that is removed or allowed back. */
   readonly node?: string;
 }

@@ -27,72 +27,57 @@ export const START_KINDS = ['cold', 'settled'] as const;
 export type StartKind = (typeof START_KINDS)[number];
 
 /**
- * A scenario with nothing left to guess: every name resolved, every count unfolded, every unit an integer
- * (µs, bytes, parts per million). A run is (version, resolved scenario, seed).
+ * A fully explicit scenario as plain JSON: names are resolved, groups are expanded and quantities are integers (µs,
+ * bytes, ppm). The Watershed version, the resolved scenario and the seed together determine a run. An absent optional
+ * list is empty.
  */
 export interface ResolvedScenario {
-  /** Of resolved scenarios. */
   readonly format: 1;
-  /** What it is called. */
   readonly name: string;
-  /** What it says of itself. */
+  /** A description for readers. It does not affect the simulation. */
   readonly about: string;
-  /** Of all chance in the run. */
+  /** Seeds all randomness in the run. */
   readonly seed: number;
-  /** How long the run is to last. */
   readonly durationUs: number;
-  /** How nodes begin: `settled` ones have been up for a while, and know one another. Absent: cold, at time 0. */
+  /** `settled` nodes have already discovered each other at time 0. The default, `cold`, boots them at time 0. */
   readonly start?: StartKind;
-  /** Numbers of the protocol: limits, times, counts. */
   readonly parameters: Parameters;
-  /** Where clusters and nodes may be. */
   readonly regions: readonly ResolvedRegion[];
-  /** Delays and losses between regions. */
   readonly network: ResolvedNetwork;
-  /** What can be asked for. */
   readonly models: readonly ResolvedModel[];
-  /** Who runs nodes. */
   readonly clusters: readonly ResolvedCluster[];
-  /** Regions, and then the council, in which operators of several clusters decide; absent: there are none. */
+  /** The regional voting bodies, followed by the council. */
   readonly assemblies?: readonly ResolvedAssembly[];
-  /** In the order of clusters, then as listed: the order in which the world numbers them. */
+  /** Ordered by cluster and then by group. The simulator numbers nodes in this order. */
   readonly nodes: readonly ResolvedNode[];
-  /** Nodes that share a computer; absent: each has its own. */
+  /** Computers that several nodes share. Every other node has its own computer. */
   readonly computers?: readonly ResolvedComputer[];
-  /** Nodes start one after another within so long; absent: all at once. */
+  /** Node starts are spread over this duration. If absent, all nodes start at once. */
   readonly startsWithinUs?: number;
-  /** What clusters have agreed on with one another. */
   readonly peerings: readonly ResolvedPeering[];
-  /** In order of time; absent: none. */
+  /** Sorted by time. */
   readonly rollouts?: readonly ResolvedRollout[];
-  /** Publishers whose word on models counts besides that of the scenario's own models; absent: none. */
+  /** Trusted model publishers in addition to the publisher of the scenario's own models. */
   readonly publishers?: readonly string[];
-  /** Who asks for answers, how often and how long. */
   readonly workloads: readonly ResolvedWorkload[];
-  /** Who vouches for whom; absent: nobody. */
   readonly vouches?: readonly ResolvedVouch[];
-  /** Who has been audited; absent: nobody. */
   readonly audits?: readonly ResolvedAudit[];
-  /** Who has agents act for them; absent: nobody. */
   readonly agents?: readonly ResolvedAgents[];
-  /** Who entrusts pods to a cluster; absent: nobody. */
   readonly pods?: readonly ResolvedPods[];
-  /** What people order besides, in order of time; absent: nothing. */
+  /** Sorted by time. */
   readonly orders?: readonly ResolvedOrder[];
-  /** What harms it, in order of time. */
+  /** Sorted by start time. */
   readonly faults: readonly ResolvedFault[];
-  /** Nodes that are malicious; absent: none. */
   readonly malice?: readonly ResolvedMalice[];
-  /** Within which bounds some of the faults and malice were drawn by the seed; absent: none were. Nothing is drawn of it again. */
+  /** The bounds within which faults and adversaries were generated. Loading does not generate them again. */
   readonly swarm?: ResolvedSwarm;
-  /** What is to come of it. */
   readonly expectations: ResolvedExpectations;
-  /** Absent: the run ends as it goes on. */
+  /** The recovery phase, if the run has one. */
   readonly calm?: ResolvedCalm;
 }
 
 export interface ResolvedRegion {
-  /** `eu/fr`. */
+  /** For example, `eu/fr`. */
   readonly path: string;
   readonly label: string;
   readonly latitude: number;
@@ -100,11 +85,11 @@ export interface ResolvedRegion {
 }
 
 export interface ResolvedNetwork {
-  /** [from][to] in the order of `regions`: the 95th percentile of the one-way delay, µs. The diagonal is inside a region. */
+  /** The 95th percentile of one-way delay, indexed [from][to] in the order of `regions`. The diagonal is intra-region. */
   readonly oneWayP95Us: readonly (readonly number[])[];
-  /** How much of that figure is fixed (propagation); the rest follows an exponential whose 95th percentile reaches the figure. */
+  /** The constant share of that delay. The rest is exponential, scaled so that the total has the given percentile. */
   readonly fixedPpm: number;
-  /** Chance that an envelope between two nodes is lost, or delivered twice, when no fault acts. */
+  /** Background probabilities that an envelope between two nodes is lost or duplicated. */
   readonly lossPpm: number;
   readonly duplicatePpm: number;
 }
@@ -112,12 +97,12 @@ export interface ResolvedNetwork {
 export interface ResolvedModel {
   readonly name: string;
   readonly requiredMemoryBytes: number;
-  /** Tokens a second that an accelerator of speed 1 reads and writes for one request. */
+  /** Tokens per second that an accelerator at 100% speed reads and writes for one request. */
   readonly readTokensPerSecond: number;
   readonly writeTokensPerSecond: number;
-  /** What any request takes besides, µs; absent: nothing. */
+  /** Fixed overhead per request. Defaults to 0. */
   readonly requestUs?: number;
-  /** How it moves between nodes; absent: it lies where it is installed, for good. */
+  /** Distribution settings. If absent, the model stays on the nodes where it is installed. */
   readonly moves?: MovingModel;
   /** The `hf:` source that live mode downloads, and the graph to use from it. */
   readonly source?: string;
@@ -128,28 +113,28 @@ export interface MovingModel {
   readonly chunkBytes: number;
   readonly licence: string;
   readonly purpose: string;
-  /** Where copies may be, and who is promised to keep one. */
+  /** The regions that may hold copies. Each region in `keptIn` must keep at least one. */
   readonly regions: readonly string[];
   readonly keptIn: readonly string[];
-  /** From version 1 on; each is so many times slower than the rates say, and fails so often, ppm. */
+  /** Starts at version 1. `slowPpm` multiplies the compute time, and `failsPpm` is the failure rate. */
   readonly versions: readonly {
     readonly sizeBytes: number;
     readonly slowPpm: number;
     readonly failsPpm: number;
   }[];
-  /** It stands in an included file, so no story that includes the same can say otherwise of it. */
+  /** Set if an included file defines the model, in which case a derived scenario cannot redefine it. */
   readonly isIncluded?: true;
 }
 
-/** What a publisher or an operator does with a model. */
+/** A publisher's release or withdrawal of a model version, or an operator's order to a node. */
 export interface ResolvedRollout {
   readonly atUs: number;
   readonly model: string;
-  /** What the stable channel is to point at, or what is withdrawn; 0 of orders. */
+  /** The version that is released or withdrawn, or 0 for an order. */
   readonly version: number;
-  /** Withdrawn: nobody serves it from so long after; null: released. */
+  /** For a withdrawal, the delay after which nodes must stop serving the version. Null otherwise. */
   readonly withdrawUs: number | null;
-  /** An order to one node, see MODEL_ORDERS; null: the publisher speaks. */
+  /** The target of an order. `order` indexes MODEL_ORDERS, and is null for a release or withdrawal. */
   readonly node: string;
   readonly order: number | null;
 }
@@ -157,7 +142,7 @@ export interface ResolvedRollout {
 export interface ResolvedOperators {
   readonly count: number;
   readonly threshold: number;
-  /** What they sign holds so long, and is renewed so long before it ends; absent: a year, and nobody need renew it. */
+  /** The lifetime of an admission, and how early it is renewed. If absent, it lasts a year and is not renewed. */
   readonly termUs?: number;
   readonly renewBeforeUs?: number;
 }
@@ -166,63 +151,63 @@ export interface ResolvedCluster {
   readonly name: string;
   readonly label: string;
   readonly region: string;
-  /** Models offered to peered clusters, `*` for all, where a peering says nothing else. */
+  /** Models offered to peered clusters unless a peering overrides the list. `*` means all models. */
   readonly exports: readonly string[];
-  /** Clusters whose bridges it begins with, besides those that it has a peering with; absent: none. */
+  /** Clusters whose bridges are known at start-up, in addition to those of peered clusters. */
   readonly seedClusters?: readonly string[];
-  /** Who admits nodes, and how many of them it takes; absent: one. */
+  /** The number of operators and the signatures needed to admit a node. Defaults to one operator. */
   readonly operators?: ResolvedOperators;
-  /** How they decide together; absent: they do not. */
+  /** If absent, the operators do not vote. */
   readonly governance?: ResolvedGovernance;
-  /** What people pay there; absent: nothing, and nobody counts what they use. */
+  /** If absent, usage is free and is not metered. */
   readonly economy?: ResolvedEconomy;
-  /** Whose audits count in it; absent: nobody’s. */
+  /** The auditors that the cluster accepts. */
   readonly auditors?: readonly string[];
-  /** How it finds out who is there; absent: `swim`. */
+  /** The failure detector. Defaults to `swim`. */
   readonly detector?: DetectorName;
 }
 
-/** What two clusters have agreed on, and both have signed. Nothing else is exported (R5.2-4). */
+/** An agreement signed by two clusters. Models are exported only under a peering (R5.2-4). */
 export interface ResolvedPeering {
   readonly between: readonly [string, string];
-  /** What each of them exports to the other, in the order of `between`; `*` for all. */
+  /** The models that each side exports, in the order of `between`. `*` means all models. */
   readonly exports: readonly [readonly string[], readonly string[]];
-  /** In force from then until then; null: to the end. */
+  /** The validity period. A null `untilUs` means the end of the run. */
   readonly fromUs: number;
   readonly untilUs: number | null;
-  /** Requests of the one that the other works on at once; null: as many as come. */
+  /** Maximum number of concurrent requests that one side serves for the other, or null for no limit. */
   readonly maxInFlight: number | null;
-  /** Absent: they serve one another free of charge. */
+  /** If absent, the clusters serve each other free of charge. */
   readonly price?: ResolvedPrice;
-  /** How each of them pays what it owes, in the order of `between`; absent: all at once. */
+  /** Each side's payment behaviour, in the order of `between`. If absent, both pay in full immediately. */
   readonly pays?: readonly [ResolvedPaying, ResolvedPaying];
 }
 
-/** What a thousand tokens cost that each side computes for the other, in the order of `between`, in millionths of a currency. */
+/** The price per thousand tokens that each side charges, in the order of `between`, in millionths of the currency. */
 export interface ResolvedPrice {
   readonly currency: string;
   readonly micros: readonly [number, number];
 }
 
-/** How a cluster pays for a period: so long after its end, nothing before a time of the story, and a share of what it owes. */
+/** A cluster pays `sharePpm` of its debt `afterUs` after each period ends, but not before `fromUs`. */
 export interface ResolvedPaying {
   readonly afterUs: number;
   readonly fromUs: number;
   readonly sharePpm: number;
-  /** The other side pays it out of its levy; absent: it does not. */
+  /** If set, the creditor pays the debt from its own solidarity levy. */
   readonly isByLevy?: true;
 }
 
 export interface ResolvedNode {
-  /** `france/compute-1`: unique in the scenario. */
+  /** Unique in the scenario, e.g. `france/compute-1`. */
   readonly name: string;
   readonly cluster: string;
   readonly region: string;
   readonly types: readonly string[];
-  /** 1 experimental … 4 verified: what its manifest claims, and what the cluster's attestor has attested. */
+  /** The trust levels that the manifest claims and the attestor grants, from 1 (experimental) to 4 (verified). */
   readonly claimedTrust: number;
   readonly attestedTrust: number;
-  /** The organisation that runs it, as its attestor says; absent: not told. */
+  /** The organisation that runs the node, if its attestation names one. */
   readonly runBy?: string;
   readonly podStorage: {
     readonly availableBytes: number;
@@ -232,63 +217,61 @@ export interface ResolvedNode {
   } | null;
   readonly compute: { readonly gpuMemoryBytes: number; readonly supportedModels: readonly string[] } | null;
   readonly installedModels: readonly string[];
-  /** Models that move: those of which the first version lies on its disk from the start, and those that it is to have; absent: none. */
+  /** Distributed models whose first version is on disk at the start (stocked), and those that the node follows (wanted). */
   readonly stockedModels?: readonly string[];
   readonly wantedModels?: readonly string[];
-  /** Models of which a publisher has put every version on its disk before the start, released or not; absent: none. */
+  /** Models whose versions, including unreleased ones, are all on the node's disk at the start. */
   readonly publishedModels?: readonly string[];
-  /** Room for them on its disk; absent: enough. */
+  /** Disk space for distributed models. Unlimited if absent. */
   readonly modelDiskBytes?: number;
   readonly slots: number;
   readonly queueLimit: number;
   readonly bandwidthBytesPerSecond: number;
-  /** 1,000,000: as fast as the costs in the protocol table and the models' token rates say. */
+  /** Speed relative to the protocol's cost table and the models' token rates. */
   readonly speedPpm: number;
-  /** Absent: nothing but its steps. */
+  /** Overheads in addition to the cost of protocol steps. */
   readonly costs?: ResolvedCosts;
-  /** Its operator tells it to join then, and to leave; absent: it is there from the start, and stays. */
+  /** The times at which the node is ordered to join and to leave. By default it is a member for the whole run. */
   readonly joinsUs?: number;
   readonly leavesUs?: number;
-  /** It joins without a certificate, and its operators sign its ticket so long after; absent: they have signed before. */
+  /** If set, the node applies without a certificate, and operators approve its ticket after this delay. */
   readonly approvedAfterUs?: number;
-  /** Its operators let its admission run out; absent: they renew it. */
+  /** If false, operators let the node's admission expire. */
   readonly isRenewed?: false;
-  /** Nobody can dial it: it stands behind a wall. */
+  /** If set, the node cannot accept connections, as if it were behind a firewall. */
   readonly isUnreachable?: true;
-  /** False: its cluster's operators have not admitted it, and it has no certificate. Absent: they have. */
+  /** If false, the node has no admission certificate. */
   readonly isAdmitted?: false;
 }
 
-/** What messages and requests cost a node of speed 1 besides its steps. */
+/** Overheads of a node at 100% speed, in addition to the cost of protocol steps. */
 export interface ResolvedCosts {
-  /** To send one to another node, or to take one in. */
+  /** CPU time to send or receive one message between nodes. */
   readonly messageUs: number;
-  /** To take in what somebody says who is no node, and to answer. */
+  /** CPU time to receive a client request and send the response. */
   readonly requestUs: number;
-  /** What each message to another node has besides its own bytes. */
+  /** Bytes added to each message between nodes. */
   readonly framingBytes: number;
 }
 
-/** A computer on which several nodes run. */
 export interface ResolvedComputer {
   readonly nodes: readonly string[];
   readonly cores: number;
-  /** Where models run: on its processor, or on accelerators of the nodes' own. */
+  /** Whether models run on the shared CPU or on each node's own accelerator. */
   readonly models: 'cpu' | 'gpu';
 }
 
-/** Users of one cluster who ask for answers. */
+/** A group of users who send inference requests to one cluster. */
 export interface ResolvedWorkload {
   readonly cluster: string;
   readonly users: number;
   readonly fromUs: number;
   readonly untilUs: number;
-  /** Between two requests of the whole group: mean, and the distribution around it. */
+  /** Mean time between requests for the whole group. `gapQuantiles` gives the distribution. */
   readonly meanGapUs: number;
   readonly gapQuantiles: QuantileTable;
   readonly contextTokens: QuantileTable;
   readonly generatedTokens: QuantileTable;
-  /** Bytes of a prompt or an answer per token. */
   readonly bytesPerToken: number;
   readonly deadlineUs: number;
   readonly asks: readonly ResolvedAsk[];
@@ -304,15 +287,15 @@ export interface ResolvedStreaming {
   readonly invalidPpm: number;
 }
 
-/** Values at evenly spaced quantiles, the first at 0 and the last at 1; between them it is linear. For gaps: ppm of the mean. */
+/** Evenly spaced quantiles from 0 to 1, linearly interpolated. Gaps are given in ppm of the mean. */
 export type QuantileTable = readonly number[];
 
 export interface ResolvedAsk {
   readonly model: string;
-  /** Share among the asks of the workload. */
+  /** Relative frequency within the workload. */
   readonly weight: number;
   readonly minTrust: number;
   readonly allowedRegions: readonly string[];
-  /** Pods of others that the model is given, as far as their owners have consented; absent: none. */
+  /** Number of other users' pods that the model reads, subject to consent. Defaults to 0. */
   readonly pods?: number;
 }

@@ -2,7 +2,6 @@ import { MODEL_ORDERS } from '../../core/schema/model-bodies.ts';
 import { choiceField, countField, durationField, mapField, REGION, wordField } from './fields.ts';
 import { modelName } from './word-fields.ts';
 
-/** Versions of one model in a scenario. */
 const MAX_VERSIONS = 16;
 
 export const rolloutSchema = mapField('What a publisher or an operator does with a model that moves.', {

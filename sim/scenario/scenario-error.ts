@@ -1,22 +1,22 @@
-/** One mistake in a scenario: where it is, what was found there, and what would be right. */
+/** One validation error, with its location, the value found and the value expected. */
 export interface Problem {
   readonly file: string;
-  /** From 1; 0 where the mistake is the file itself. */
+  /** Counted from 1, or 0 if the problem concerns the whole file. */
   readonly line: number;
   readonly column: number;
   readonly found: string;
   readonly expected: string;
-  /** What was perhaps meant, as a sentence; empty if nothing comes to mind. */
+  /** A suggested correction as a sentence, or ''. */
   readonly hint: string;
-  /** The line, and how many characters of it are meant. */
+  /** The source line. `length` is the number of characters to underline. */
   readonly excerpt: string;
   readonly length: number;
 }
 
-/** How many problems are told. */
+/** Maximum number of problems printed. */
 export const MAX_TOLD = 20;
 
-/** A scenario that cannot be run. The message tells all its problems. */
+/** Thrown for an invalid scenario. The message lists its problems. */
 export class ScenarioError extends Error {
   override readonly name = 'ScenarioError';
   readonly problems: readonly Problem[];
@@ -27,7 +27,7 @@ export class ScenarioError extends Error {
   }
 }
 
-/** `file:line:column: what is wrong`, with the line, a caret under the place, and the nearest right spelling. */
+/** Formats each problem as `file:line:column: message`, followed by the source line, a caret and a hint. */
 export function formatProblems(problems: readonly Problem[]): string {
   const told = problems.slice(0, MAX_TOLD).map(formatProblem);
   const rest = problems.length - told.length;
@@ -48,7 +48,7 @@ function formatProblem(problem: Problem): string {
 const EXCERPT_WIDTH = 80;
 const LEAD = 32;
 
-/** The line, cut around the place if it is long, and a caret below. */
+/** Returns the source line, shortened around the error if necessary, and a line of carets. */
 function excerptOf({ line, column, excerpt, length }: Problem): string[] {
   const start = excerpt.length <= EXCERPT_WIDTH ? 0 : Math.max(0, column - 1 - LEAD);
   const shown = excerpt.slice(start, start + EXCERPT_WIDTH).replace(/\p{Cc}/gu, ' ');

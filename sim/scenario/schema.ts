@@ -45,7 +45,7 @@ import { swarmSchema } from './malice/swarm-schema.ts';
 import { modelName, regionPath, regionsField, TRUST_LEVELS, trustLevel } from './word-fields.ts';
 import { parametersSchema } from './parameters-schema.ts';
 
-/** The scenario language, section by section: what is written, checked one field at a time. */
+/** The zod schemas of the scenario language. They validate single fields, and `resolve.ts` checks the rest. */
 
 const text = (about: string) => textField(about);
 
@@ -257,7 +257,7 @@ const askSchema = mapField('What is asked for.', {
   ).optional(),
 });
 
-/** The mean time between two requests of one cluster: a rate above is a slip of the pen. */
+/** Minimum mean time between requests to one cluster. A higher rate is probably a typo. */
 const LEAST_GAP_US = 10;
 
 export const usersSchema = mapField('People who ask.', {
@@ -297,10 +297,9 @@ export const usersSchema = mapField('People who ask.', {
 /** A year. */
 export const MAX_DURATION_US = 31_536_000_000_000;
 
-/** How many files a scenario may include. */
 export const MAX_INCLUDED = 32;
 
-/** Sections that may stand in an included file. */
+/** The sections that are allowed in an included file. */
 const shared = {
   regions: namedField('Regions, by path.', REGION, regionSchema).optional(),
   roundTrips: namedField('Round trips from each region.', REGION, roundTripsSchema).optional(),

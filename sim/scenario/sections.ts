@@ -4,18 +4,18 @@ import { Place, type Source } from './source.ts';
 
 /** One entry of a section. */
 export interface Item<T> {
-  /** Its key, or its number in a list. */
+  /** The entry's key, or its index in a list. */
   readonly name: string;
   readonly place: Place;
-  /** Null: there is something wrong with it, which has been told. */
+  /** Null if the entry has an error that was already reported. */
   readonly value: T | null;
 }
 
 export type Items<T> = ReadonlyMap<string, Item<T>>;
 
 /**
- * Reads sections entry by entry, so that a mistake in one leaves the others to be checked. Sections of names are
- * gathered over the scenario and the files that it includes.
+ * Validates sections entry by entry, so that one invalid entry does not hide errors in the others. Sections that map
+ * names to entries are merged across the scenario and its included files.
  */
 export class SectionReader {
   readonly main: Source;
@@ -32,7 +32,7 @@ export class SectionReader {
     return this.namedIn(this.sources, section, schema, name, expected);
   }
 
-  /** The same of a section in which several files may add to one name. */
+  /** Like `named`, but several files may contribute entries under the same name. */
   gathered<T extends z.ZodType>(
     section: string,
     schema: T,
@@ -80,7 +80,7 @@ export class SectionReader {
     return items;
   }
 
-  /** Of the scenario only. */
+  /** Reads a list section from the main file only. */
   listed<T extends z.ZodType>(section: string, schema: T): Item<z.output<T>>[] {
     const data = this.main.data[section];
     const whole = new Place(this.main, [section]);
@@ -95,7 +95,7 @@ export class SectionReader {
     });
   }
 
-  /** One value; that of the scenario goes before that of an included file. */
+  /** Reads a single value. The scenario takes precedence over included files. */
   single<T extends z.ZodType>(section: string, schema: T): Item<z.output<T>> | null {
     const source = this.sources.findLast(({ data }) => data[section] !== undefined);
     if (source === undefined) return null;
@@ -103,7 +103,7 @@ export class SectionReader {
     return { name: section, place, value: this.parse(place, source.data[section], schema) };
   }
 
-  /** A section without which there is no scenario. */
+  /** Validates a value of the main file even if it is absent, so that a missing required section is reported. */
   required<T extends z.ZodType>(section: string, schema: T): z.output<T> | null {
     const place = new Place(this.main, [section]);
     return this.parse(place, this.main.data[section], schema);

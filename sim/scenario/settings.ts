@@ -5,19 +5,19 @@ import { ScenarioError } from './scenario-error.ts';
 import { didYouMean, nearestSpelling } from '../../core/kernel/did-you-mean.ts';
 import { problemOfFile, type Source } from './source.ts';
 
-/** A value in place of the one that a scenario has, by the path of keys that leads there: `clusters.leeds.nodes.gateway`. */
+/** An override for one scenario value, addressed by a key path such as `clusters.leeds.nodes.gateway`. */
 export interface Setting {
   readonly path: string;
   readonly value: unknown;
 }
 
-/** Values for one place, as somebody types them: each with its text. */
+/** Alternative values for one path, each with its original text. */
 export interface Choice {
   readonly path: string;
   readonly values: readonly { readonly text: string; readonly value: unknown }[];
 }
 
-/** Reads `PATH=VALUE` or `PATH=VALUE,VALUE`. A value is written as in a scenario; commas in brackets and quotes belong to it. */
+/** Parses `PATH=VALUE` or `PATH=VALUE,VALUE`. Values use scenario syntax. */
 export function parseChoice(text: string): Choice {
   const at = text.indexOf('=');
   const path = text.slice(0, at).trim();
@@ -40,7 +40,7 @@ function parseValue(text: string): unknown {
   return keepAmbiguousNumbers(document).toJS();
 }
 
-/** At the commas that stand in no brackets and no quotes. */
+/** Splits at commas that are outside brackets and quotes. */
 function splitValues(text: string): string[] {
   const parts = [''];
   let depth = 0;
@@ -112,14 +112,14 @@ export function applySettings(
   return changed;
 }
 
-/** Whether what is missing of a path may begin there: a key of a map, or of a section that is not there yet. */
+/** Returns true if the rest of a path can be created here: one key of a map, or a new section with one key. */
 function canHold(end: unknown, { length }: readonly string[], isTop: boolean): boolean {
   if (length === 0) return true;
   const isMap = end === null || (typeof end === 'object' && !Array.isArray(end));
   return isMap && (length === 1 || (length === 2 && isTop));
 }
 
-/** As far as a path leads. Keys may have dots in them: the longest that is there is taken. */
+/** Follows a path as far as it exists. Keys may contain dots, so the longest matching key wins. */
 function follow(data: unknown, path: readonly string[]) {
   const steps: (string | number)[] = [];
   let end = data;
@@ -150,7 +150,7 @@ function keysTold(value: unknown): string {
   return `one of ${keys.slice(0, MOST_KEYS).join(', ')}${more}`;
 }
 
-/** A copy along the path; all else is shared. */
+/** Returns a copy with one value replaced. Only the objects along the path are cloned. */
 function withValue(data: unknown, [step, ...rest]: readonly (string | number)[], value: unknown): unknown {
   if (step === undefined) return value;
   const copy = Array.isArray(data) ? [...(data as unknown[])] : { ...(data as object | null) };

@@ -17,7 +17,7 @@ import { didYouMean } from '../../core/kernel/did-you-mean.ts';
 
 export type Path = readonly (string | number)[];
 
-/** A YAML file that was read, and where in it things stand. */
+/** A parsed YAML file with source positions. */
 export interface Source {
   readonly file: string;
   readonly text: string;
@@ -25,11 +25,11 @@ export interface Source {
   readonly lines: LineCounter;
   /** The file as plain values. */
   readonly data: Readonly<Record<string, unknown>>;
-  /** What somebody has set instead of, or besides, what is written: by its place, and as it was typed. */
+  /** The `--set` overrides applied to this file, each with its resolved path and its original text. */
   readonly settings?: readonly { readonly at: Path; readonly typed: string }[];
 }
 
-/** Something in a file, by its path from the top: `['clusters', 'france', 'region']`. */
+/** A location in a file, given as a key path such as `['clusters', 'france', 'region']`. */
 export class Place {
   readonly source: Source;
   readonly path: Path;
@@ -43,7 +43,7 @@ export class Place {
     return new Place(this.source, [...this.path, ...steps]);
   }
 
-  /** Where this key is, or the key that leads here if `onKey`, or what is nearest if there is no such thing. */
+  /** Returns the position of the value, or of its key if `onKey` is set. A missing value gives its nearest ancestor. */
   locate(onKey = false): Pick<Problem, 'file' | 'line' | 'column' | 'excerpt' | 'length'> {
     const set = this.source.settings?.findLast(({ at }) => at.every((step, i) => this.path[i] === step));
     if (set !== undefined) return { file: `--set ${set.typed}`, line: 0, column: 0, excerpt: '', length: 0 };
@@ -51,7 +51,7 @@ export class Place {
     return locateOffset(this.source, start, end);
   }
 
-  /** `file:line`, for a reference from another place. */
+  /** Formats the location as `file:line`. */
   toString(): string {
     const { file, line } = this.locate(true);
     return `${file}:${line}`;
@@ -85,7 +85,7 @@ function findRange(source: Source, path: Path, onKey: boolean): [number, number]
     else break;
     const isLast = i === path.length - 1;
     const target = isLast && !onKey ? (rangeOf(next) ?? rangeOf(key)) : (rangeOf(key) ?? rangeOf(next));
-    // What is written nowhere, as the nothing after a colon, is shown by its key.
+    // An empty value has no range to underline, so point at its key.
     const isEmpty = target !== null && target[0] === target[1];
     range = (isEmpty ? rangeOf(key) : target) ?? range;
     node = followAlias(source, next);
@@ -95,11 +95,11 @@ function findRange(source: Source, path: Path, onKey: boolean): [number, number]
 
 const PAIRS = new WeakMap<YAMLMap, ReadonlyMap<string, Pair>>();
 
-/** By key. Kept, since whoever takes another file for a scenario asks for thousands of keys. */
+/** Indexes a map by key. The index is cached, because an unrelated YAML file can cause thousands of lookups. */
 function pairsOf(map: YAMLMap): ReadonlyMap<string, Pair> {
   let pairs = PAIRS.get(map);
   if (pairs === undefined) {
-    // Set last, the first of two equal names is found.
+    // The list is reversed below, so that the first of two duplicate keys wins.
     const named = map.items.map(
       (pair) => [String(isScalar(pair.key) ? pair.key.value : pair.key), pair] as const,
     );
@@ -122,25 +122,25 @@ export function problemOfFile(file: string, found: string, expected: string, hin
 }
 
 /**
- * Reads YAML that is to be a map of sections. Without a source: it is no such thing, for the reasons given. With
- * one: some names are there twice, if there are problems.
+ * Parses YAML that must be a map of sections. On failure, the result has problems and no source. Problems that
+ * accompany a source are duplicate keys.
  */
 export function parseSource(file: string, written: string): { source?: Source; problems: Problem[] } {
-  // YAML ends lines by a carriage return, too (5.4); the parser does not.
+  // YAML (section 5.4) treats a lone carriage return as a line break, but the parser does not.
   const text = written.replace(/\r(?!\n)/g, '\n');
   const lines = new LineCounter();
   const document = parseDocument(text, {
     lineCounter: lines,
     prettyErrors: false,
     merge: true,
-    // The parser compares each key with all others; `findMisreadings` does without.
+    // The parser's duplicate check is quadratic. `findMisreadings` does it in linear time.
     uniqueKeys: false,
   });
   const at = { file, text, lines };
   const wrong = (node: unknown, found: string, expected: string): { problems: Problem[] } => ({
     problems: [{ ...locateOffset(at, ...(rangeOf(node) ?? [0, 1])), found, expected, hint: '' }],
   });
-  // Past the first mistake of syntax the parser mostly stumbles over its consequences.
+  // Report only the first syntax error, because later ones usually follow from it.
   const [syntax] = document.errors;
   if (syntax !== undefined) return { problems: [problemOfSyntax(at, syntax)] };
   const { contents } = document;
@@ -175,7 +175,7 @@ export function parseSource(file: string, written: string): { source?: Source; p
   }
 }
 
-/** What the parser says, in words for those who do not know its own. */
+/** Plain-language replacements for the parser's error messages. */
 const SYNTAX: Partial<Record<ErrorCode, [found: string, expected: string]>> = {
   TAB_AS_INDENT: ['a tab', 'spaces: YAML does not indent by tabs'],
   MULTIPLE_DOCS: ['a second document begins here', 'one scenario a file'],

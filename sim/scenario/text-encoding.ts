@@ -1,6 +1,6 @@
-/** The one place in which bytes of files become text: whoever misreads a letter would go on with another text, and nobody would know. */
+/** Decodes the bytes of all text files. It rejects doubtful input, because a wrong guess would silently corrupt text. */
 
-/** Why bytes are no text that can be read, and the line where that shows, from 1; 0: it is so of all of it. */
+/** The reason why bytes cannot be decoded. `line` counts from 1, and is 0 if the reason applies to the whole file. */
 export interface EncodingFault {
   readonly fault: string;
   readonly line: number;
@@ -8,13 +8,13 @@ export interface EncodingFault {
 
 export const SAVE_AS_UTF8 = 'save it as UTF-8';
 
-/** UTF-8 with or without a byte-order mark, and UTF-16 by its mark. Nothing else is guessed. */
+/** Accepts UTF-8 with or without a byte-order mark, and UTF-16 with one. */
 export function decodeText(bytes: Uint8Array): { readonly text: string } | EncodingFault {
   const marked = encodingByMark(bytes);
   if (marked === 'utf-32') return { fault: 'this is UTF-32', line: 0 };
   try {
     const text = new TextDecoder(marked, { fatal: true }).decode(bytes);
-    // RDF, JSON and YAML have no such character: either these are no letters, or each has two bytes.
+    // RDF, JSON and YAML never contain NUL, so a NUL indicates binary data or UTF-16.
     if (!text.includes('\0')) return { text };
   } catch {
     if (marked !== 'utf-8')
@@ -34,20 +34,20 @@ function encodingByMark(bytes: Uint8Array): 'utf-8' | 'utf-16le' | 'utf-16be' | 
   return first === 0 && second === 0 && third === 0xfe && fourth === 0xff ? 'utf-32' : 'utf-8';
 }
 
-/** Of western text in UTF-16 every other byte is 0. */
+/** Detects Latin text in UTF-16, in which every second byte is 0. */
 function isTwoByteText(bytes: Uint8Array): boolean {
   const sample = bytes.subarray(0, 64);
   const zeros = [0, 1].map((odd) => sample.filter((byte, i) => i % 2 === odd && byte === 0).length);
   return Math.min(...zeros) === 0 && Math.max(...zeros) * 4 > sample.length;
 }
 
-/** What Windows-1252 has from 80 to 9F; from there on it is Unicode. */
+/** Windows-1252 characters from 0x80 to 0x9F. Higher bytes equal their Unicode code points. */
 const ANSI = '€\u0081‚ƒ„…†‡ˆ‰Š‹Œ\u008dŽ\u008f\u0090‘’“”•–—˜™š›œ\u009džŸ';
 
-/** Names the first byte that is not UTF-8, and the letter that it is in the encoding that western Windows calls ANSI. */
+/** Reports the first invalid UTF-8 byte, and the character that it represents in Windows-1252. */
 function faultOfBytes(bytes: Uint8Array): EncodingFault {
   let [whole, broken] = [0, bytes.length];
-  // Of so many bytes it is known that they are well-formed, or that they are not.
+  // Binary search between the longest prefix known to be valid and the shortest known to be invalid.
   while (broken - whole > 1) {
     const middle = (whole + broken) >> 1;
     if (isUtf8SoFar(bytes.subarray(0, middle))) whole = middle;
@@ -65,7 +65,7 @@ function faultOfBytes(bytes: Uint8Array): EncodingFault {
 
 function isUtf8SoFar(bytes: Uint8Array): boolean {
   try {
-    // As a stream: the last character may go on.
+    // Streaming mode tolerates an incomplete last character.
     new TextDecoder('utf-8', { fatal: true }).decode(bytes, { stream: true });
     return true;
   } catch {

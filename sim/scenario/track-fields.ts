@@ -6,7 +6,7 @@ import type { WrittenTrack } from './governance-schema.ts';
 type WrittenField = Exclude<keyof WrittenTrack, 'decides'>;
 type TrackField = Exclude<keyof Track, 'name' | 'decides'>;
 
-/** What the numbers of a track are called in a scenario, where their unit is written with them. */
+/** Maps the scenario keys of a track to the fields of `Track`. */
 export const TRACK_FIELDS: Readonly<Record<WrittenField, TrackField>> = {
   discussion: 'discussionUs',
   ballot: 'ballotUs',
@@ -22,7 +22,6 @@ export const TRACK_FIELDS: Readonly<Record<WrittenField, TrackField>> = {
   probation: 'probationUs',
 };
 
-/** Those that are written, as a track has them. */
 export function readTrackFields(written: WrittenTrack): Partial<Track> {
   return Object.fromEntries(
     (Object.keys(TRACK_FIELDS) as WrittenField[]).flatMap((key) => {
@@ -33,7 +32,7 @@ export function readTrackFields(written: WrittenTrack): Partial<Track> {
   );
 }
 
-/** Times that are not given are as long in proportion to the ballot as usual. */
+/** Applies settings to a default track. Durations that are not given scale with the ballot duration. */
 export function trackFrom(usual: Track, written: WrittenTrack): Track {
   const given = readTrackFields(written);
   const { ballotUs = usual.ballotUs } = given;

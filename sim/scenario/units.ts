@@ -2,21 +2,21 @@ import { MINUTE_US, MS_US, SECOND_US } from '../../core/kernel/time.ts';
 import { isAmbiguous, numbersOf } from './numbers.ts';
 
 /**
- * Quantities as people write them: a number and its unit. `400ms`, `1.5%`, `24GB`, `40/min`, `1Gb/s`. A unit is
- * never guessed and nothing is rounded: a text that does not come to a whole number of the smallest unit is none.
+ * A kind of quantity with a unit, such as `400ms`, `1.5%`, `24GB`, `40/min` or `1Gb/s`. Parsing never guesses a unit,
+ * and it rejects values that are not a whole number of the smallest unit.
  */
 export interface Quantity {
-  /** What is expected, with examples, for people. */
+  /** The expected format, with examples, for error messages. */
   readonly expected: string;
-  /** The same of one that is written well, and yet too fine or 0. */
+  /** The error text for a well-formed value that is too precise or is 0. */
   readonly exact: string;
   readonly pattern: RegExp;
   readonly units: Readonly<Record<string, bigint>>;
-  /** The unit that most people mean who forget it. */
+  /** The units to suggest when the unit is missing. */
   readonly usual: readonly string[];
-  /** The units in which programs count, in the smallest one. */
+  /** Units that programs commonly output, as multiples of the smallest unit. */
   readonly programs: readonly bigint[];
-  /** The most that can be counted, for people. */
+  /** The largest representable value, for error messages. */
   readonly most: string;
 }
 
@@ -53,7 +53,7 @@ export const SIZE = quantity(
   [1],
 );
 
-/** Bits a second. */
+/** Bits per second. */
 export const BANDWIDTH = quantity(
   'a bandwidth with its unit, as 100Mb/s or 1Gb/s (b is a bit, B a byte)',
   'whole bits, and at least a byte, a second',
@@ -69,7 +69,7 @@ export const BANDWIDTH = quantity(
   ['Mb/s', 'Gb/s'],
 );
 
-/** How often. Parsed with `parseGap`, since what the simulator needs is the time between two. */
+/** A frequency. `parseGap` converts it to the time between events, which the simulator needs. */
 export const RATE = quantity(
   'a rate with its unit, as 2/s, 40/min or 600/h',
   'a rate above 0',
@@ -97,12 +97,12 @@ function quantity(
   };
 }
 
-/** µs, or null where the text is no duration or finer than a µs. */
+/** Returns µs, or null if the text is not a duration or is finer than 1 µs. */
 export function parseDuration(text: string): number | null {
   return parseQuantity(DURATION, text);
 }
 
-/** `30s`, `1.5min`: the largest unit in which it is short. */
+/** Formats a duration in the largest unit that needs at most two decimals, e.g. `30s` or `1.5min`. */
 export function formatDuration(us: number): string {
   for (const [unit, factor] of [
     ['h', HOUR_US],
@@ -115,7 +115,7 @@ export function formatDuration(us: number): string {
   return us === 0 ? '0s' : `${us}us`;
 }
 
-/** In the smallest unit, or null where the text is no such quantity, does not come out whole, or is out of all range. */
+/** Returns the value in the smallest unit, or null if it is malformed, fractional or too large. */
 export function parseQuantity(quantity: Quantity, text: string): number | null {
   const parts = splitQuantity(quantity, text);
   if (parts === null) return null;
@@ -124,13 +124,13 @@ export function parseQuantity(quantity: Quantity, text: string): number | null {
   return within(product / parts.divisor);
 }
 
-/** Whether a text is such a quantity, and more than can be counted. */
+/** Returns true if the text is well-formed but exceeds the safe integer range. */
 export function isBeyondCounting(quantity: Quantity, text: string): boolean {
   const parts = splitQuantity(quantity, text);
   return parts !== null && within((parts.digits * parts.factor) / parts.divisor) === null;
 }
 
-/** The mean time between two at a rate, µs, rounded; null where the text is no rate, or the rate is 0. */
+/** Converts a rate to the mean time between events, rounded to µs. Returns null for an invalid or zero rate. */
 export function parseGap(text: string): number | null {
   const parts = splitQuantity(RATE, text);
   if (parts === null || parts.digits === 0n) return null;
@@ -166,7 +166,7 @@ function within(value: bigint): number | null {
   return value <= BigInt(Number.MAX_SAFE_INTEGER) ? Number(value) : null;
 }
 
-/** Other ways in which units are written, by unit. */
+/** Alternative spellings of each unit, used for suggestions. */
 const SPELLINGS: Readonly<Record<string, readonly string[]>> = {
   us: ['µs', 'μs', 'usec', 'microsecond', 'microseconds'],
   ms: ['msec', 'msecs', 'millis', 'millisecond', 'milliseconds'],
@@ -189,7 +189,7 @@ const SPELLINGS: Readonly<Record<string, readonly string[]>> = {
   TB: ['tb', 'Tb', 'T'],
 };
 
-/** What the writer of a wrong quantity may have meant; none where nothing is near. */
+/** Suggests corrections for an invalid quantity. The list may be empty. */
 export function suggestQuantity(quantity: Quantity, found: string): string[] {
   const { units } = quantity;
   const [, written, rest] = /^-?(\d+(?:[.,'’_\s]\d+)*)\s*(.*)$/.exec(found.trim()) ?? [];
@@ -205,7 +205,7 @@ export function suggestQuantity(quantity: Quantity, found: string): string[] {
   return meant === undefined ? [] : numbers.map((number) => number + meant);
 }
 
-/** A number of seven digits and more is a program's, in a small unit. */
+/** Adds likely units to a bare number. Seven or more digits suggest a small unit such as µs or bytes. */
 function withUnits({ units, usual, programs }: Quantity, number: string): string[] {
   if (programs.length === 0 || !/^\d{7,15}$/.test(number)) return usual.map((unit) => number + unit);
   return programs.map((factor) => {
@@ -216,7 +216,7 @@ function withUnits({ units, usual, programs }: Quantity, number: string): string
   });
 }
 
-/** A fraction of one in percent: `0.99` as 99%. Who writes 1 may mean either. */
+/** Converts a fraction to percent, e.g. `0.99` to 99%. The value 1 could mean 100% or 1%. */
 function shareOf(fraction: string): string[] {
   const percent = Number((Number(fraction) * 100).toFixed(7));
   return Number(fraction) === 1 ? ['100%', '1%'] : [`${percent}%`];

@@ -63,7 +63,7 @@ export function findShareWarnings({ name, quorumPpm, yesPpm, passPpm }: Track): 
   return warnings;
 }
 
-/** The same for all tracks of a scenario, each warning once. */
+/** Returns the distinct warnings for all tracks of a scenario. */
 export function findScenarioShareWarnings({ clusters, assemblies = [] }: ResolvedScenario): string[] {
   const chains = [...clusters.flatMap(({ governance }) => governance ?? []), ...assemblies];
   return [...new Set(chains.flatMap(({ tracks }) => tracks.flatMap(findShareWarnings)))];

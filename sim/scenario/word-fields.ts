@@ -2,7 +2,7 @@ import { z } from 'zod';
 import { MAX_OPERATORS } from '../../core/schema/admission-documents.ts';
 import { choiceField, countField, listField, MODEL, REGION, wordField } from './fields.ts';
 
-/** Fields whose words mean the same wherever they stand. */
+/** Schema fields for trust levels, regions, models and operators, which several sections share. */
 
 export const TRUST_LEVELS = ['experimental', 'peer', 'community', 'verified'] as const;
 export type TrustLevel = (typeof TRUST_LEVELS)[number];
@@ -14,7 +14,7 @@ export const trustLevel = (about: string) => choiceField(about, TRUST_LEVELS);
 export const regionPath = (about: string) => wordField(about, REGION, EXACT_REGION);
 export const modelName = (about: string) => wordField(about, MODEL, EXACT_MODEL);
 
-/** Where something may be computed. */
+/** The regions in which a request may be computed. */
 export const regionsField = (about: string) =>
   z
     .union(
@@ -26,7 +26,6 @@ export const regionsField = (about: string) =>
     )
     .meta({ description: about });
 
-/** An operator of a cluster, by number. */
 export const operatorField = (about: string) => countField(about, 1, MAX_OPERATORS);
 export const operatorsField = (about: string) =>
   z

@@ -2,11 +2,11 @@ import { NEVER_US } from '../../core/kernel/time.ts';
 import type { ResolvedEconomy, ResolvedSpending, ResolvedTariff } from './resolved-economy.ts';
 import { writeAmount, writeDuration, writeShare } from './write-quantities.ts';
 
-/** What people pay as a person writes it in a scenario, in full: the other way round than `resolve-economy.ts`. */
+/** Converts economies back to scenario syntax. This is the inverse of `resolve-economy.ts`. */
 
 type Written = Readonly<Record<string, unknown>>;
 
-/** The sections of a story that say what people pay in each cluster, with this instead. */
+/** Returns the `clusters` section with the given economies substituted. */
 export function withEconomies(
   { clusters }: Written,
   economies: Readonly<Record<string, ResolvedEconomy>>,

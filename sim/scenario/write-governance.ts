@@ -14,11 +14,11 @@ import { TRACK_FIELDS } from './track-fields.ts';
 import { writeParameters } from './orders/write-orders.ts';
 import { writeDuration, writeShare } from './write-quantities.ts';
 
-/** How operators decide as a person writes it in a scenario, in full: the other way round than `resolve-scope.ts`. */
+/** Converts governance settings back to scenario syntax. This is the inverse of `resolve-scope.ts`. */
 
 type Written = Record<string, unknown>;
 
-/** The sections of a story that say how operators decide, with this instead. Who counts for them stays as it is. */
+/** Returns the sections that configure governance, with the given settings substituted. Validators are unchanged. */
 export function withGovernance(
   { clusters, governance }: Readonly<Record<string, unknown>>,
   deciding: Readonly<Record<string, ResolvedGovernance>>,
@@ -58,7 +58,7 @@ function mapEntries(
 
 function writeGovernance(governance: ResolvedGovernance): Written {
   const { fromUs, lookUs, replaceUs, tiresPpm, people, tracks, proposals } = governance;
-  // Who is admitted gets the next number, in the order in which it is written.
+  // Admitted operators are numbered in file order, so sort the admissions by operator number.
   const newcomerOf = ({ changes }: ResolvedProposal): number =>
     changes.find(({ what }) => what === 'admit-operator')?.operator ?? Infinity;
   const written = proposals
@@ -83,7 +83,7 @@ function writeTrack(track: Track): Written {
   return { decides: track.decides.map((what) => CHANGES[what]), ...Object.fromEntries(fields) } as Written;
 }
 
-/** By the end of its name one sees what a number of a track counts. */
+/** The suffix of a field's name determines its unit. */
 function writeField(field: string, value: number | boolean): unknown {
   if (field.endsWith('Us')) return writeDuration(value === NEVER_US ? 0 : Number(value));
   return field.endsWith('Ppm') ? writeShare(Number(value)) : Boolean(value);
@@ -137,7 +137,7 @@ const onOff =
 
 const KEYS = Object.fromEntries(Object.entries(TRACK_FIELDS).map(([key, field]) => [field, key]));
 
-/** In which field of a proposal a change stands; what is not here nobody proposes in a scenario. */
+/** Maps each kind of change to its proposal field. Scenarios cannot propose the kinds that are missing here. */
 const CHANGED: { readonly [K in ChangeName]?: Write } = {
   'admit-operator': ({ teller }) => ['admit', teller],
   'remove-operator': ({ operator }) => ['remove', operator],

@@ -1,13 +1,13 @@
 import { MINUTE_US, MS_US, SECOND_US } from '../../core/kernel/time.ts';
 import { isAmbiguous } from './numbers.ts';
 
-/** Quantities as people write them in a scenario: the other way round than `units.ts`, and nothing is rounded. */
+/** Formats quantities in scenario syntax without rounding. This is the inverse of `units.ts`. */
 
 /** `2min`, `37.25s`, `250ms`. */
 export function writeDuration(us: number): string {
   if (us < 0) return `-${writeDuration(-us)}`;
   if (us === 0) return '0s';
-  // Above two minutes nobody counts seconds, if there are none to count.
+  // Use minutes for whole minutes from two upwards.
   if (us >= 2 * MINUTE_US && us % MINUTE_US === 0) return `${us / MINUTE_US}min`;
   if (us >= SECOND_US && us % MS_US === 0) return `${decimal(us, 6)}s`;
   if (us % 10 === 0) return `${decimal(us, 3)}ms`;
@@ -36,13 +36,13 @@ export function writeSize(bytes: number): string {
   return `${bytes}B`;
 }
 
-/** Bytes a second as `500kB/s`. */
+/** Formats bytes per second, e.g. `500kB/s`. */
 export function writeBandwidth(bytesPerSecond: number): string {
   if (bytesPerSecond >= 1e6 && bytesPerSecond % 1e5 === 0) return `${decimal(bytesPerSecond, 6)}MB/s`;
   return `${decimal(bytesPerSecond, 3)}kB/s`;
 }
 
-/** A whole number divided by a power of ten, exactly, without zeros at the end. */
+/** Divides an integer by a power of ten exactly, and omits trailing zeros. */
 function decimal(value: number, digits: number): string {
   const text = String(value).padStart(digits + 1, '0');
   const fraction = text.slice(-digits).replace(/0+$/, '');

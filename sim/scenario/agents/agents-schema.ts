@@ -5,7 +5,7 @@ import { MAX_PODS_OF_REQUEST } from '../../../core/schema/request-spec.ts';
 import { placesField } from '../places/place-fields.ts';
 import { modelName, regionsField, trustLevel } from '../word-fields.ts';
 
-/** People who have agents act for them (R4-6). */
+/** Schema of the `agents` section (R4-6). */
 export const agentsSchema = mapField('People who have agents act for them.', {
   in: placesField('Their clusters: this many people in each.'),
   people: countField('How many, in each cluster.', 1, 1_000_000),

@@ -10,15 +10,15 @@ const FROM_US = 10_000_000;
 const TIME_US = 60_000_000;
 const CONTEXT_TOKENS = 500;
 const GENERATED_TOKENS = 200;
-/** What an agent may need beyond its budget: to be begun, and to be fetched. */
+/** Time allowed beyond an agent's budget, for starting it and fetching its result. */
 const REST_US = 60_000_000;
 
-/** When owners begin no more agents who are not told to stop. */
+/** Returns the default time after which owners start no more agents. */
 export function agentsStopUs(durationUs: number, budgetUs = TIME_US): number {
   return Math.max(0, durationUs - budgetUs - REST_US);
 }
 
-/** One group of owners for each cluster that is named. */
+/** Returns one group of agent owners for each named cluster. */
 export function resolveAgents({ place, value }: Item<Agents>, town: Town): ResolvedAgents[] {
   if (value === null) return [];
   const { problems, clusters, durationUs, models } = town;

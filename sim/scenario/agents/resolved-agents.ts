@@ -1,12 +1,12 @@
-/** People of one cluster who have agents act for them. Plain JSON, like all that is resolved. */
+/** A group of users in one cluster who run agents. */
 export interface ResolvedAgents {
   readonly cluster: string;
   readonly people: number;
   readonly fromUs: number;
   readonly untilUs: number;
-  /** Between two agents of them all, in the mean; the gaps are exponential. */
+  /** Mean time between agent starts for the whole group. The gaps are exponentially distributed. */
   readonly meanGapUs: number;
-  /** The model of each step; the first is given a prompt, each later one what the step before it has made. */
+  /** The model of each step. The first step reads a prompt, and each later step reads the previous output. */
   readonly steps: readonly string[];
   readonly contextTokens: number;
   readonly maxTokens: number;
@@ -14,18 +14,18 @@ export interface ResolvedAgents {
   readonly budgetUs: number;
   readonly minTrust: number;
   readonly allowedRegions: readonly string[];
-  /** How many of them their owners stop in mid-work, and of how many they withdraw the consent, ppm. */
+  /** Shares of agents whose owner stops them, or revokes consent, while they run. */
   readonly stoppedPpm: number;
   readonly revokedPpm: number;
-  /** To how many nobody has consented: they must not begin, ppm. */
+  /** Share of agents submitted without consent, which must not start. */
   readonly unaskedPpm: number;
-  /** Pods of others that each step is given; absent: none. */
+  /** Number of other users' pods that each step reads. Defaults to 0. */
   readonly pods?: number;
   /** Whether plans name a key for which their results are encrypted. */
   readonly encryptResults?: true;
 }
 
-/** What may be drawn of it under a storm. */
+/** The agent settings that the fuzzer may randomise. */
 export type AgentHabits = Partial<
   Pick<
     ResolvedAgents,

@@ -4,7 +4,6 @@ import { mapField } from '../fields.ts';
 import { linkFaultFields } from './link-fault-schema.ts';
 import { nodeFaultFields } from './node-fault-schema.ts';
 
-/** Every kind of fault, as it is written. */
 const faultFields = { ...linkFaultFields, ...nodeFaultFields };
 type Kind = keyof typeof faultFields;
 export const FAULT_KINDS = Object.keys(faultFields) as [Kind, ...Kind[]];

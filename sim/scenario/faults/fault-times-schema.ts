@@ -2,9 +2,7 @@ import { z } from 'zod';
 import { WORLD_EVENTS } from '../../base/world-events.ts';
 import { countField, durationField, mapField, NAME, quantilesField, wordField } from '../fields.ts';
 
-/** What is written of when a fault comes, whatever it does. */
-
-/** A fault that comes again and again comes this often at most, and flaps this often at most. */
+/** Maximum number of repetitions of a fault. `MOST_TURNS` limits the state changes of a flapping fault. */
 export const MOST_TIMES = 1_000;
 export const MOST_TURNS = 100_000;
 const LEAST_TURN_US = 100_000;

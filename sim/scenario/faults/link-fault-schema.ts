@@ -13,8 +13,6 @@ import {
 import { HARMED_MESSAGES } from './faultable-messages.ts';
 import { placesField } from '../places/place-fields.ts';
 
-/** What is written of harm to the network, by kind of fault. */
-
 const harmedMessage = z
   .enum(HARMED_MESSAGES, {
     error: ({ input }) =>

@@ -1,19 +1,19 @@
 import type { Sides } from './resolved-link-faults.ts';
 
-/** Shapes that cuts and other harm to links take, over names of clusters or nodes, whether planned or drawn. */
+/** The topology of a link fault, in terms of cluster or node names. */
 export interface Shape extends Sides {
   readonly bothWays: boolean;
   readonly more?: readonly Sides[];
 }
 
-/** The first half of them against the second; null if there are not two. */
+/** Separates the first half of the names from the second. Returns null for fewer than two names. */
 export function halvesOf(names: readonly string[]): Shape | null {
   if (names.length < 2) return null;
   const middle = Math.ceil(names.length / 2);
   return { from: names.slice(0, middle), to: names.slice(middle), bothWays: true };
 }
 
-/** Each of several sides against each other one; null if there are not two. */
+/** Separates every side from every other side. Returns null for fewer than two sides. */
 export function apartOf(sides: readonly (readonly string[])[]): Shape | null {
   return together(
     sides.flatMap((from, i) => sides.slice(i + 1).map((to) => ({ from, to }))),
@@ -22,8 +22,8 @@ export function apartOf(sides: readonly (readonly string[])[]): Shape | null {
 }
 
 /**
- * Majorities of a ring (as in Jepsen): each cluster hears as many neighbours, itself among them, as make a majority, half of
- * them to its left and half to its right, and is deaf to the others. No two hear the same ones. Null if there are not three.
+ * Builds Jepsen's "majorities ring". Each cluster receives only from a majority that consists of itself and its nearest
+ * neighbours, so every cluster sees a different majority. Returns null for fewer than three names.
  */
 export function ringOf(names: readonly string[]): Shape | null {
   if (names.length < 3) return null;

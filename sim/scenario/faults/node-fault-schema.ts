@@ -5,11 +5,9 @@ import { EXACT_NODES, nodesField } from '../places/place-fields.ts';
 import { CRASH_POINTS } from './resolved-node-faults.ts';
 import { parseDuration } from '../units.ts';
 
-/** What is written of harm to nodes, by kind of fault. Some kinds are nodes alone, some a map of nodes and how. */
-
 const which = nodesField('Which.');
 
-/** Nodes alone, or a map of them and of what else there is to say. */
+/** A field that accepts either node names or a map with `nodes` and further options. */
 const nodesOrMap = <T extends z.ZodRawShape>(about: string, how: T) =>
   z
     .union([which, mapField(about, { nodes: which, ...how })], {

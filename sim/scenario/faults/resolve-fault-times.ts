@@ -9,7 +9,7 @@ import type { Lasting, Momentary, ResolvedAnchor, ResolvedFlap } from './resolve
 import type { Place } from '../source.ts';
 import { formatDuration } from '../units.ts';
 
-/** When a fault comes: once, or, with `every`, each time. Faults that do not last have no end. */
+/** Returns the timing of each occurrence of a fault. Instantaneous faults have no end time. */
 export function resolveTimes(
   fault: Fault,
   place: Place,
@@ -50,7 +50,7 @@ function checkedStart(atUs: number, place: Place, { durationUs, problems }: Stag
   return atUs;
 }
 
-/** When it begins, each time. */
+/** Returns the start time of each occurrence. */
 function startsOf(fault: Fault, place: Place, stage: Stage): number[] {
   const { every, times, until } = fault;
   const { problems, durationUs } = stage;
@@ -109,7 +109,7 @@ function resolveAnchor(fault: Fault, place: Place, stage: Stage): ResolvedAnchor
   return { event, of, nth: nth ?? 1, delayUs: delay ?? 0, forUs: fault.for ?? null };
 }
 
-/** To whom the event is to happen. */
+/** Resolves the subjects in an event filter such as `node.down(france/helper-1)`. */
 function resolveSubjects(
   subject: SubjectKind,
   words: readonly string[],

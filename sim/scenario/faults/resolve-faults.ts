@@ -9,10 +9,10 @@ import type { Place } from '../source.ts';
 
 const EFFECTS: ResolveEffects<ResolvedFault> = { ...LINK_EFFECTS, ...NODE_EFFECTS };
 
-/** Kinds that do not last. */
+/** Fault kinds that are instantaneous. */
 const MOMENTS: readonly FaultKind[] = ['heal', 'restart', 'bitRot'];
 
-/** All that is to go wrong, in order of time. */
+/** Returns all faults, sorted by start time. */
 export function resolveFaults(items: readonly Item<Fault>[], ground: Ground): ResolvedFault[] {
   const names = new Set<string>();
   for (const { place, value } of items) {
@@ -26,7 +26,7 @@ export function resolveFaults(items: readonly Item<Fault>[], ground: Ground): Re
   return items.flatMap((item) => resolveFault(item, stage)).sort((left, right) => left.atUs - right.atUs);
 }
 
-/** What one entry comes to: a fault for each time that it comes, and for each cluster that it is `within`. */
+/** Expands one entry into a fault for each occurrence and for each cluster in `within`. */
 function resolveFault({ place, value }: Item<Fault>, stage: Stage): ResolvedFault[] {
   if (value === null) return [];
   const kinds = FAULT_KINDS.filter((kind) => value[kind] !== undefined);
@@ -37,7 +37,7 @@ function resolveFault({ place, value }: Item<Fault>, stage: Stage): ResolvedFaul
   }
   const [kind] = kinds;
   const times = resolveTimes(value, place, kind, MOMENTS.includes(kind), stage);
-  // A kind and what is written of it go together, which a type cannot tell here.
+  // TypeScript cannot correlate the kind with the type of its value.
   const resolve = EFFECTS[kind] as (
     written: unknown,
     place: Place,

@@ -7,7 +7,7 @@ import type { Place } from '../source.ts';
 const QUEUE_BYTES = 1_000_000;
 const ALWAYS_PPM = 1_000_000;
 
-/** The same harm on each of the links. */
+/** Builds a resolver that applies the same effect to each selected set of links. */
 function on<W extends OnLinksWritten, F extends LinkFault>(
   harm: (written: W) => Omit<EffectOf<F>, keyof Links>,
 ) {

@@ -10,14 +10,13 @@ type NodesKind = {
   [K in ResolvedNodeFault['kind']]: Written<K> extends readonly string[] ? K : never;
 }[ResolvedNodeFault['kind']];
 
-/** A kind that is nodes and nothing else. */
+/** Builds a resolver for a fault kind whose only argument is a list of nodes. */
 const onNodes =
   <K extends NodesKind>(kind: K) =>
   (words: readonly string[], place: Place, stage: Stage): { kind: K; nodes: string[] }[] => [
     { kind, nodes: resolveNodeWords(words, place, stage) },
   ];
 
-/** The nodes of a kind that says more than which. */
 function nodesOf({ nodes }: { readonly nodes: readonly string[] }, place: Place, stage: Stage): string[] {
   return resolveNodeWords(nodes, place.at('nodes'), stage);
 }
@@ -70,7 +69,7 @@ export const NODE_EFFECTS: ResolveEffects<ResolvedNodeFault> = {
   ],
 };
 
-/** Names of nodes, for words that are nodes, groups or clusters. */
+/** Expands names of nodes, groups and clusters into node names. */
 export function resolveNodeWords(
   words: readonly string[],
   place: Place,

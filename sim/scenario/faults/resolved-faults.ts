@@ -1,42 +1,42 @@
 import type { ResolvedLinkFault } from './resolved-link-faults.ts';
 import type { ResolvedNodeFault } from './resolved-node-faults.ts';
 
-/** Harm as data: whether a person planned it or chance drew it, it comes to these. Plain JSON. */
+/** A fault as plain JSON. Scripted and randomly generated faults have the same form. */
 export type ResolvedFault = ResolvedLinkFault | ResolvedNodeFault;
 
 export type FaultKind = ResolvedFault['kind'];
 
-/** When a fault comes. What is absent does not apply. */
+/** The timing of a fault. */
 export interface Momentary {
-  /** When it begins; of a fault that waits for an event: from when on it waits. */
+  /** Start time. A fault with `after` starts waiting for its event at this time. */
   readonly atUs: number;
-  /** What anchors of other faults call it. */
+  /** The name that other faults use in `after`. */
   readonly name?: string;
-  /** If it did not fire, or touched nothing, the run has shown nothing: vacuous. */
+  /** If set, the run is vacuous unless the fault fires and affects something. */
   readonly mustFire?: true;
   readonly after?: ResolvedAnchor;
 }
 
 export interface Lasting extends Momentary {
-  /** Until when it acts; null: to the end of the run, or as long as `after` says. */
+  /** End time. Null means the end of the run, or the duration given in `after`. */
   readonly untilUs: number | null;
   readonly flap?: ResolvedFlap;
 }
 
-/** The event of the world that a fault waits for. If it never comes the fault stays armed and does not fire. */
+/** The simulator event that triggers a fault. If the event never occurs, the fault never fires. */
 export interface ResolvedAnchor {
-  /** A kind of event, as `node.down`. */
+  /** The event kind, e.g. `node.down`. */
   readonly event: string;
-  /** To whom: any one of these; to anybody, if there are none. */
+  /** The event must concern one of these subjects. An empty list matches any subject. */
   readonly of: readonly string[];
-  /** Which one, from 1. */
+  /** The occurrence that triggers the fault, counted from 1. */
   readonly nth: number;
-  /** How long after it the fault begins, and how long it then lasts; null: to the end of the run. */
+  /** Delay from the event to the fault. `forUs` is the fault's duration, or null for the rest of the run. */
   readonly delayUs: number;
   readonly forUs: number | null;
 }
 
-/** On and off by turns, on first. Lengths are drawn anew for each turn from quantiles, µs; two equal ones: always that long. */
+/** Quantiles of the on and off periods of a flapping fault. It starts on, and each period is sampled separately. */
 export interface ResolvedFlap {
   readonly onUs: readonly number[];
   readonly offUs: readonly number[];

@@ -1,49 +1,48 @@
 import type { Lasting, Momentary } from './resolved-faults.ts';
 
 interface OnNodes extends Lasting {
-  /** By name. */
   readonly nodes: readonly string[];
 }
 
-/** Where in a write a node loses its power: before the record is on disk, or when it is and nobody has been told. */
+/** Points in a write at which a node can crash: before the sync, or after it but before the acknowledgement. */
 export const CRASH_POINTS = ['before-sync', 'before-ack'] as const;
 export type CrashPoint = (typeof CRASH_POINTS)[number];
 
-/** Harm to nodes. What lasts is undone at its end; nodes that are off are then booted, unless another fault keeps them off. */
+/** A fault on nodes. When it ends, its effect is undone and stopped nodes boot, unless another fault keeps them down. */
 export type ResolvedNodeFault =
-  /** Volatile state and what was not synced are lost. With a point: at the next write that comes there, once. */
+  /** Loses memory and unsynced writes. With `point`, the node crashes once, at the next write that reaches that point. */
   | ({ readonly kind: 'crash'; readonly point?: CrashPoint } & OnNodes)
-  /** A crash that takes the disk, too: whoever boots afterwards has the name and the keys, and no past. */
+  /** A crash that also erases the disk. The node keeps only its name and keys. */
   | ({ readonly kind: 'wipe' } & OnNodes)
-  /** A crash at its end, after which the disk is as it was when it began: a backup was put back. Keys are in no backup. */
+  /** Snapshots the disk when the fault starts, then crashes and restores it at the end. The snapshot excludes keys. */
   | ({ readonly kind: 'restore' } & OnNodes)
   | ({ readonly kind: 'restart'; readonly nodes: readonly string[] } & Momentary)
-  /** Frozen: nothing is handled; what arrives waits. */
+  /** Freezes the node. Incoming messages are queued. */
   | ({ readonly kind: 'pause' } & OnNodes)
-  /** Steps and accelerator run at this share of their speed, ppm. */
+  /** Runs the CPU and the accelerator at this share of their normal speed. */
   | ({ readonly kind: 'slowNode'; readonly toPpm: number } & OnNodes)
-  /** Restarts under another version of the wire format, and under its own at the end. */
+  /** Restarts the node with another wire format version, and with its own version when the fault ends. */
   | ({ readonly kind: 'otherVersion'; readonly version: number } & OnNodes)
   | ({
       readonly kind: 'clock';
-      /** Of the steady clock, −200 … 200 ppm. */
+      /** Drift of the monotonic clock, from −200 to 200 ppm. */
       readonly driftPpm: number;
-      /** The wall clock is off by so much while the fault acts. */
+      /** Offset of the wall clock while the fault is active. */
       readonly offsetUs: number;
-      /** The wall clock jumps by so much when it begins, and nobody puts it right. */
+      /** Permanent jump of the wall clock when the fault starts. */
       readonly stepUs: number;
     } & OnNodes)
-  /** A write that a loss of power interrupts leaves a record that fails its checksum. */
+  /** A write that is interrupted by a crash leaves a record with a bad checksum. */
   | ({ readonly kind: 'tornWrite' } & OnNodes)
-  /** The disk says that it has synced what it has not: a loss of power meanwhile takes those writes back. */
+  /** The disk acknowledges syncs without performing them, so a crash loses those writes. */
   | ({ readonly kind: 'lostWrite' } & OnNodes)
-  /** What is on the disk fails its checksum, until it is written again. */
+  /** Stored records fail their checksums until they are rewritten. */
   | ({ readonly kind: 'bitRot'; readonly nodes: readonly string[] } & Momentary)
   | ({ readonly kind: 'fullDisk' } & OnNodes)
-  /** The disk answers so much later; null: when the fault has ended. */
+  /** Delays disk operations by `byUs`, or until the fault ends if `byUs` is null. */
   | ({ readonly kind: 'stalledDisk'; readonly byUs: number | null } & OnNodes)
   | ({ readonly kind: 'outOfMemory' } & OnNodes)
   | ({ readonly kind: 'slowAccelerator'; readonly toPpm: number } & OnNodes)
   | ({ readonly kind: 'failingAccelerator'; readonly ppm: number } & OnNodes)
-  /** It answers with what it has not made from the prompt. */
+  /** The accelerator returns output that is not derived from the prompt. */
   | ({ readonly kind: 'wrongAccelerator'; readonly ppm: number } & OnNodes);

@@ -5,9 +5,8 @@ import type { ResolvedScenario } from '../resolved.ts';
 import { writeNodes, writeWords } from '../places/write-places.ts';
 import { writeBandwidth, writeDuration, writeShare, writeSize } from '../write-quantities.ts';
 
-/** Harm as a person writes it in a scenario: the other way round than `resolve-faults.ts`. */
+/** Converts resolved faults back to scenario syntax. This is the inverse of `resolve-faults.ts`. */
 
-/** Who there is to be harmed. */
 export type Harmed = Pick<ResolvedScenario, 'nodes'>;
 
 type Written = Record<string, unknown>;
@@ -17,9 +16,9 @@ type Effects = { readonly [K in ResolvedFault['kind']]: (fault: OfKind<K>, harme
 const DEFAULT_SHARE_PPM = 500_000;
 const DEFAULT_QUEUE_BYTES = 1_000_000;
 
-/** One entry of `faults`; several where it is on more than one pair of sides. */
+/** Returns one entry of `faults` for each pair of sides, or a single entry for other faults. */
 export function writeFault(fault: ResolvedFault, harmed: Harmed): Written[] {
-  // A kind and its fault go together, which a type cannot tell here.
+  // TypeScript cannot correlate the kind with the type of the fault.
   const write = EFFECTS[fault.kind] as (fault: ResolvedFault, harmed: Harmed) => unknown[];
   return write(fault, harmed).map((effect) => ({ ...writeTimes(fault), [fault.kind]: effect }));
 }

@@ -6,7 +6,7 @@ import { LIARS_ABOUT_REGIONS, TYPE_OF_ROLE, type ResolvedMalice } from './resolv
 import type { Item } from '../sections.ts';
 import { formatDuration } from '../units.ts';
 
-/** Malicious nodes of a scenario at most: with more, hardly anything is promised. */
+/** Maximum number of adversaries in a scenario. Few guarantees would hold with more. */
 const MOST_MALICIOUS = 32;
 
 type Written = z.output<typeof maliceSchema>;

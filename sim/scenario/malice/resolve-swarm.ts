@@ -21,7 +21,7 @@ export function usualSwarm(durationUs: number, start: StartKind = 'cold'): Resol
   };
 }
 
-/** Bounds of what is drawn; null: nothing is. */
+/** Returns the bounds for random fault generation, or null if the scenario has no `swarm`. */
 export function resolveSwarm(
   item: Item<Swarm> | null,
   {

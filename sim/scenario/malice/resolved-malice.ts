@@ -1,4 +1,4 @@
-/** Ways in which a node may be malicious. What each does stands in sim/malice. */
+/** The adversary roles, which are implemented in sim/malice. */
 export const MALICIOUS_ROLES = [
   'equivocating-index',
   'equivocator',
@@ -24,7 +24,7 @@ export const MALICIOUS_ROLES = [
 ] as const;
 export type MaliciousRole = (typeof MALICIOUS_ROLES)[number];
 
-/** What a node must be for a role to have anything to be malicious with; a forger may be anything. */
+/** The node type that each role requires, or null if any node can play it. */
 export const TYPE_OF_ROLE: Readonly<Record<MaliciousRole, string | null>> = {
   'equivocating-index': 'index',
   'capability-liar': 'compute',
@@ -49,18 +49,18 @@ export const TYPE_OF_ROLE: Readonly<Record<MaliciousRole, string | null>> = {
   'key-thief': null,
 };
 
-/** They say that they are elsewhere; of a host its manifest says so, from the start. */
+/** Roles that claim a false region. A pod host makes the claim in its manifest, from the start of the run. */
 export const LIARS_ABOUT_REGIONS: readonly MaliciousRole[] = ['region-liar', 'region-lying-host'];
 
-/** One malicious node. Plain JSON, like a fault: it may have been planned by a person or drawn. */
+/** One Byzantine node, either scripted or randomly generated. */
 export interface ResolvedMalice {
   readonly node: string;
   readonly as: MaliciousRole;
   readonly fromUs: number;
-  /** null: to the end of the run. */
+  /** Null means the end of the run. */
   readonly untilUs: number | null;
-  /** How much it harms of what it could, ppm. */
+  /** Share of its opportunities on which the node misbehaves. */
   readonly sharePpm: number;
-  /** Of a liar about regions: where it says it is; '' of others. */
+  /** The falsely claimed region, or '' for roles that claim none. */
   readonly region: string;
 }

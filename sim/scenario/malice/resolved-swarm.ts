@@ -1,16 +1,16 @@
 import type { FaultKind } from '../faults/resolved-faults.ts';
 
-/** Bounds within which chance draws harm. What is drawn is explicit: faults and malice as a person would plan them. */
+/** Bounds for random fault generation. The output is a list of ordinary faults, adversaries and orders. */
 export interface ResolvedSwarm {
-  /** Each seed leaves about half of them out. */
+  /** Each seed disables about half of these kinds. */
   readonly kinds: readonly FaultKind[];
-  /** Faults at most. */
+  /** Maximum number of faults. */
   readonly most: number;
-  /** All of them begin and end in between. */
+  /** All faults start and end within this interval. */
   readonly fromUs: number;
   readonly untilUs: number;
-  /** Malicious nodes at most. */
+  /** Maximum number of adversaries. */
   readonly malice: number;
-  /** Orders at most; absent: none. */
+  /** Maximum number of orders. Defaults to 0. */
   readonly orders?: number;
 }

@@ -2,7 +2,7 @@ import { z } from 'zod';
 import { FAULT_KINDS } from '../faults/fault-schema.ts';
 import { choiceField, countField, durationField, listField, mapField } from '../fields.ts';
 
-/** With more, hardly anything is left to be harmed, or to be trusted. */
+/** Beyond these limits, too little of the federation would still work to test anything. */
 const MOST_FAULTS = 100;
 const MOST_ADVERSARIES = 32;
 const MOST_ORDERS = 100;

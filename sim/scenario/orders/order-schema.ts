@@ -6,8 +6,6 @@ import { parametersSchema } from '../parameters-schema.ts';
 import { policyFields } from '../pods/pods-schema.ts';
 import { modelName } from '../word-fields.ts';
 
-/** Every kind of order, as it is written. */
-
 const EXACT_PODS = 'a pod as france/pod-3, the third of the scenario, or p3 for short, or a list of them';
 const podsField = (about: string) =>
   placesField(about, wordField('A pod.', /^([a-z0-9-]+\/pod-|p)[1-9]\d{0,6}$/, EXACT_PODS), EXACT_PODS);

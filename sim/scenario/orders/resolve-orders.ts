@@ -15,7 +15,7 @@ import type { Item, Items } from '../sections.ts';
 import type { Place } from '../source.ts';
 import { formatDuration } from '../units.ts';
 
-/** Whom orders can be given to, and what they can be about. */
+/** The nodes, models and pods that orders can refer to. */
 interface Stage extends Ground {
   readonly models: Items<Model>;
   readonly pods: readonly ResolvedPods[];
@@ -35,7 +35,7 @@ type Resolve = {
   ) => readonly Effect[];
 };
 
-/** All that is ordered, in order of time. */
+/** Returns all orders, sorted by time. */
 export function resolveOrders(items: readonly Item<WrittenOrder>[], stage: Stage): ResolvedOrder[] {
   return items.flatMap((item) => resolveOrder(item, stage)).sort((left, right) => left.atUs - right.atUs);
 }
@@ -52,7 +52,7 @@ function resolveOrder({ place, value }: Item<WrittenOrder>, stage: Stage): Resol
     return [];
   }
   const [kind] = kinds;
-  // A kind and what is written of it go together, which a type cannot tell here.
+  // TypeScript cannot correlate the kind with the type of its value.
   const resolve = RESOLVE[kind] as (
     written: unknown,
     place: Place,
@@ -158,7 +158,7 @@ const RESOLVE: Resolve = {
   listClusters: inClusters,
 };
 
-/** Each cluster of the first side with each of the second, both with a bridge. */
+/** Pairs each cluster of the first side with each of the second, and checks that all have a bridge. */
 function pairsOf(sides: readonly (readonly string[])[], place: Place, stage: Stage): [string, string][] {
   const { clusters, nodes, problems } = stage;
   const [lefts, rights] = resolveSides(sides, [place.at(0), place.at(1)], clusters, problems);
@@ -185,7 +185,7 @@ function checkModel(model: string, version: number, place: Place, { models, prob
     problems.add(place.at('version'), `${model} has no version ${version}`, `one of its ${count} versions`);
 }
 
-/** The pods that are named, by `france/pod-3` or `p3`: which of the scenario each is, and where it is at home. */
+/** Resolves pod names (`france/pod-3` or `p3`) to their number in the scenario and their home region. */
 function findPods(
   words: readonly string[],
   place: Place,

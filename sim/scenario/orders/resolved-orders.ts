@@ -2,34 +2,28 @@ import type { Parameters } from '../../../core/schema/parameters.ts';
 import type { ResolvedPrice } from '../resolved.ts';
 import type { DataLocationPolicy } from '../../../core/schema/location-policy.ts';
 
-/**
- * What operators, publishers and owners order at some time, as data: whether a person planned it or chance drew it. Plain JSON.
- * Pods are called by their number, `p1` for the first.
- */
+/** A timed command from an operator, publisher or pod owner. Pods are named by number, starting at `p1`. */
 export type ResolvedOrder =
-  /** Operators tell nodes to join their cluster, or to leave it. */
   | ({ readonly kind: 'join' | 'leave'; readonly nodes: readonly string[] } & Timed)
-  /** Operators release the quarantine of pod hosts, and confirm their clocks. */
+  /** Operators release pod hosts from quarantine and confirm their clocks. */
   | ({ readonly kind: 'releasePods'; readonly nodes: readonly string[] } & Timed)
-  /** Operators tell nodes other numbers of the protocol. */
+  /** Operators override protocol parameters on these nodes. */
   | ({
       readonly kind: 'set';
       readonly nodes: readonly string[];
       readonly parameters: Partial<Parameters>;
     } & Timed)
-  /** Operators of two clusters sign the next terms of their peering. */
   | ({ readonly kind: 'peer' } & PeeringTerms & Timed)
-  /** Those of the first withdraw it. */
+  /** The first cluster withdraws from the peering. */
   | ({ readonly kind: 'unpeer'; readonly between: readonly [string, string] } & Timed)
-  /** Operators tell nodes what to do with a model that moves. */
   | ({
       readonly kind: 'pull' | 'remove' | 'check' | 'update';
       readonly nodes: readonly string[];
       readonly model: string;
     } & Timed)
-  /** A publisher points the stable channel at a version, whichever it pointed at before. */
+  /** A publisher points the stable channel at a version, which may be an older one. */
   | ({ readonly kind: 'release'; readonly model: string; readonly version: number } & Timed)
-  /** A publisher withdraws a version: nobody serves it from so long after. */
+  /** A publisher withdraws a version. Nodes must stop serving it within `afterUs`. */
   | ({
       readonly kind: 'recall';
       readonly model: string;
@@ -41,17 +35,17 @@ export type ResolvedOrder =
       readonly pods: readonly string[];
       readonly policy: DataLocationPolicy;
     } & Timed)
-  /** Owners delete pods; take back at once whatever they have authorised of them; or take over the receipts of their uses. */
+  /** Owners delete the pods, withdraw all consents for them, or collect their access receipts. */
   | ({
       readonly kind: 'deletePods' | 'withdrawConsents' | 'takeReceipts';
       readonly pods: readonly string[];
     } & Timed)
-  /** All owners of agents in these clusters stop them, withdraw their consent, or ask how they are doing. */
+  /** All agent owners in these clusters stop their agents, revoke consent, or query their status. */
   | ({
       readonly kind: 'stopAgents' | 'revokeAgents' | 'askAgents';
       readonly clusters: readonly string[];
     } & Timed)
-  /** Somebody asks which clusters are known in these. */
+  /** A client asks each of these clusters for the clusters that it has discovered. */
   | ({ readonly kind: 'listClusters'; readonly clusters: readonly string[] } & Timed);
 
 interface Timed {
@@ -60,13 +54,13 @@ interface Timed {
 
 export interface PeeringTerms {
   readonly between: readonly [string, string];
-  /** What each of them exports to the other, in the order of `between`; `*` for all. */
+  /** The models that each side exports, in the order of `between`. `*` means all models. */
   readonly exports: readonly [readonly string[], readonly string[]];
-  /** null: to the end. */
+  /** Null means that the peering does not expire. */
   readonly untilUs: number | null;
-  /** null: as many as come. */
+  /** Null means unlimited. */
   readonly maxInFlight: number | null;
-  /** Absent: as before. */
+  /** If absent, the price is unchanged. */
   readonly price?: ResolvedPrice;
 }
 

@@ -8,7 +8,7 @@ import { writeExports, writePrice } from '../places/write-peerings.ts';
 import { writeNodes, writeWords } from '../places/write-places.ts';
 import { writeDuration, writeShare } from '../write-quantities.ts';
 
-/** Orders and numbers of the protocol as a person writes them in a scenario: the other way round than `resolve-orders.ts`. */
+/** Converts orders and protocol parameters back to scenario syntax. This is the inverse of `resolve-orders.ts`. */
 
 type Told = Pick<ResolvedScenario, 'nodes' | 'pods'>;
 type OfKind<K extends OrderKind> = ResolvedOrder extends infer Order
@@ -20,9 +20,8 @@ type OfKind<K extends OrderKind> = ResolvedOrder extends infer Order
   : never;
 type Write<K extends OrderKind> = (order: OfKind<K>, told: Told) => unknown;
 
-/** One entry of `orders`. */
 export function writeOrder(order: ResolvedOrder, told: Told): Record<string, unknown> {
-  // A kind and its order go together, which a type cannot tell here.
+  // TypeScript cannot correlate the kind with the type of the order.
   const write = ORDERS[order.kind] as (order: ResolvedOrder, told: Told) => unknown;
   return { at: writeDuration(order.atUs), [order.kind]: write(order, told) };
 }
@@ -67,7 +66,7 @@ const ORDERS: { readonly [K in OrderKind]: Write<K> } = {
   listClusters: inClusters,
 };
 
-/** Pods by the names that they have everywhere else. */
+/** Converts pod numbers such as `p3` to full names such as `france/pod-3`. */
 function writePods(numbers: readonly string[], { pods }: Told): string | string[] {
   const names = podNamesOf(pods ?? []);
   return writeWords(numbers.map((number) => names[Number(number.slice(1)) - 1]?.name ?? number));
@@ -85,7 +84,6 @@ export function writePolicy(policy: DataLocationPolicy): Record<string, unknown>
   };
 }
 
-/** The section `parameters`, of those that are given. */
 export function writeParameters(parameters: Partial<Parameters>): Record<string, unknown> {
   return Object.fromEntries(
     (Object.entries(parameters) as [ParameterName, number][]).map(([name, value]) => {

@@ -5,7 +5,6 @@ import { nodesField } from './place-fields.ts';
 const MOST_COST_US = 1_000_000;
 const BOUNDS = 'a time of at most 1s';
 
-/** What its messages and requests cost a node besides its steps. */
 export const costsField = mapField(
   'What messages and requests cost it besides its steps, at a speed of 100%. Default nothing.',
   {

@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { listField, REGION, wordField } from '../fields.ts';
 
-/** Fields that name clusters, regions or nodes: one word, or a list of words. They give a list. */
+/** Fields that name clusters, regions or nodes. They accept one name or a list, and always parse to a list. */
 
 const EXACT_PLACES = 'a cluster, a region as eu, or a list of them';
 const place = wordField('A cluster, or a region for all clusters in it.', REGION, EXACT_PLACES);

@@ -4,7 +4,7 @@ import { resolveNodeWords } from '../faults/resolve-node-faults.ts';
 import type { ResolvedComputer } from '../resolved.ts';
 import type { Item } from '../sections.ts';
 
-/** Each node runs on one computer. */
+/** Resolves `computers` and checks that no node is placed on two of them. */
 export function resolveComputers(
   items: readonly Item<Computer>[],
   ground: Pick<Ground, 'nodes' | 'problems'>,

@@ -5,7 +5,7 @@ import { resolveNodeWords } from '../faults/resolve-node-faults.ts';
 import { OTHERS, placeOfWord, resolvePlaces } from './resolve-places.ts';
 import type { Place } from '../source.ts';
 
-/** Which links a fault is on. */
+/** The links that a fault affects. */
 export interface Links extends Shape {
   readonly only?: readonly string[];
 }
@@ -13,16 +13,16 @@ export interface Links extends Shape {
 const WAYS = ['between', 'within', 'isolate', 'apart', 'halves', 'ring'] as const;
 type Way = (typeof WAYS)[number] | 'from';
 
-/** As it is written, with what there is to be harmed. */
+/** A link selector from the scenario, with the context needed to resolve it. */
 interface Written {
   readonly on: OnLinksWritten;
   readonly place: Place;
   readonly stage: Stage;
-  /** Clusters that are on no side. */
+  /** Clusters that are excluded from all sides. */
   readonly bridge: readonly string[];
 }
 
-/** The links of one entry: all in one, but for `within`, which is one for each cluster. */
+/** Resolves the link selector of one fault. `within` gives one result per cluster, and other selectors give one in all. */
 export function resolveLinks(on: OnLinksWritten, place: Place, stage: Stage): Links[] {
   const ways: Way[] = WAYS.filter((way) => on[way] !== undefined);
   if (on.from !== undefined || on.to !== undefined) ways.push('from');
@@ -71,7 +71,7 @@ function linksOf(way: Way, written: Written): Links[] {
   }
 }
 
-/** Two sides, of which one may be `others`: all clusters that are not on the other side. */
+/** Resolves two sides. One may be `others`, which means all clusters that are not on the opposite side. */
 function pairOf(
   sides: readonly (readonly string[])[],
   places: readonly Place[],
@@ -95,7 +95,6 @@ function pairOf(
   return [{ from: named[0], to: named[1], bothWays }];
 }
 
-/** Each of several sides against each other one. */
 function apart(written: Written): Links[] {
   const { on, place, stage, bridge } = written;
   const at = place.at('apart');
@@ -123,7 +122,7 @@ function some(shape: Shape | null): Links[] {
   return shape === null ? [] : [shape];
 }
 
-/** Nobody on two sides, somebody on each. */
+/** Checks that the sides are disjoint and that excluding the bridge leaves none empty. */
 function checkApart(
   sides: readonly (readonly string[])[],
   places: readonly Place[],
@@ -139,7 +138,7 @@ function checkApart(
   });
 }
 
-/** At least so many clusters, for words or for `all`. */
+/** Resolves a list of places, or `all`, and checks that it contains at least `least` clusters. */
 function several(
   words: 'all' | readonly string[],
   least: number,
@@ -160,7 +159,7 @@ function several(
   return names;
 }
 
-/** Clusters, regions for all clusters in them, and nodes or groups of nodes. */
+/** Expands regions to clusters, and groups to nodes. */
 function resolveSide(words: readonly string[], place: Place, { stage, bridge }: Written): string[] {
   const { clusters, problems } = stage;
   const isNode = (word: string): boolean => word.includes('/') && clusters.has(word.split('/')[0]);

@@ -10,7 +10,7 @@ import type { Place } from '../source.ts';
 const FIXED_PPM = 900_000;
 const INSIDE_US = 2_000;
 
-/** The regions that clusters and their nodes lie in, in the order in which the files have them. */
+/** Returns the regions that contain a cluster or node, in definition order. */
 export function resolveRegions(
   regions: Items<Region>,
   clusters: Items<Cluster>,
@@ -33,7 +33,7 @@ export function resolveRegions(
   );
 }
 
-/** Says so where a selector covers no region that there is. */
+/** Records a problem if the selector matches no region. */
 export function checkSelector(
   place: Place,
   selector: string,
@@ -47,7 +47,7 @@ export function checkSelector(
   problems.add(place, `there is no region "${selector}"`, 'a region, or the beginning of its path', hint);
 }
 
-/** `americas/us-east` and `americas`. */
+/** Returns all prefixes of a region path, e.g. `americas` and `americas/us-east`. */
 export function prefixesOf(path: string): string[] {
   const steps = path.split('/');
   return steps.map((_, i) => steps.slice(0, i + 1).join('/'));

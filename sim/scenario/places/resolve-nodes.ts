@@ -6,7 +6,6 @@ import { TRUST_LEVELS, type TrustLevel } from '../word-fields.ts';
 import type { Item, Items } from '../sections.ts';
 import type { Place } from '../source.ts';
 
-/** Of a node of which nothing else is said. */
 export const NODE_DEFAULTS = {
   slots: 1,
   queue: 16,
@@ -15,7 +14,7 @@ export const NODE_DEFAULTS = {
 };
 const MAX_NODES = 1_000_000;
 
-/** 1 experimental … 4 verified. */
+/** Returns the numeric trust level, from 1 (experimental) to 4 (verified). */
 export function trustOf(level: TrustLevel): number {
   return TRUST_LEVELS.indexOf(level) + 1;
 }
@@ -26,7 +25,7 @@ interface Definitions {
   readonly problems: Problems;
 }
 
-/** The fields of a group of nodes, from itself and its template, and where each was written. */
+/** The fields of a node group merged with those of its template, with their source locations. */
 class Fields {
   readonly all: Template;
   private readonly group: Place;
@@ -40,14 +39,14 @@ class Fields {
     this.all = { ...template?.value, ...own };
   }
 
-  /** Where the field stands; the group, if it stands nowhere. */
+  /** Returns the location of the field, or of the group if the field is not set. */
   placeOf(field: keyof Template): Place {
     if (this.own[field] !== undefined) return this.group.at(field);
     return this.template?.value?.[field] === undefined ? this.group : this.template.place.at(field);
   }
 }
 
-/** The nodes of all clusters, numbered within their groups; of a cluster with mistakes, null in their place. */
+/** Returns the nodes of each cluster, numbered within their groups, or null for a cluster with errors. */
 export function resolveNodes(
   clusters: Items<Cluster>,
   definitions: Definitions,
@@ -191,7 +190,7 @@ function costsOf({ message = 0, request = 0, framing = 0 }: NonNullable<Template
   return { messageUs: message, requestUs: request, framingBytes: framing };
 }
 
-/** R4-2: a compute node says how much memory it has, a pod host how much room; and nobody else does. */
+/** Checks that exactly the compute nodes declare GPU memory, and exactly the pod hosts declare storage (R4-2). */
 function checkTypes(fields: Fields, types: readonly string[], problems: Problems): void {
   const { all } = fields;
   const place = fields.placeOf('types');

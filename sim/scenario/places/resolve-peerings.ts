@@ -9,7 +9,6 @@ import type { Item, Items } from '../sections.ts';
 import type { Place } from '../source.ts';
 import { formatDuration } from '../units.ts';
 
-/** What peerings are read by. */
 interface Ground {
   readonly clusters: Items<Cluster>;
   readonly models: Items<Model>;
@@ -20,12 +19,12 @@ interface Ground {
 type Written = string[][] | WrittenPeering;
 type Paying = NonNullable<WrittenPeering['pays']>[string];
 
-/** `all` or a list of models, as written; nothing if nothing is written. */
+/** Normalises an `exports` value to a list, in which `*` means all models. */
 export function exportsOf(written: 'all' | readonly string[] | undefined): readonly string[] {
   return written === 'all' ? ['*'] : (written ?? []);
 }
 
-/** Each pair of clusters once, the one that is listed first in front. */
+/** Returns one peering per pair of clusters. Each pair is ordered as in the `clusters` section. */
 export function resolvePeerings(
   peerings: Item<z.output<typeof peeringsSchema>> | null,
   ground: Ground,
@@ -58,7 +57,6 @@ export function resolvePeerings(
   return [...found.values()].map(({ peering }) => peering);
 }
 
-/** The pairs of clusters that an entry stands for. */
 function pairsOf(entry: Written, place: Place, names: readonly string[], ground: Ground): [string, string][] {
   const { clusters, problems } = ground;
   const [sides, where] = Array.isArray(entry) ? [entry, place] : [entry.between, place.at('between')];
@@ -75,7 +73,7 @@ function pairsOf(entry: Written, place: Place, names: readonly string[], ground:
   return [...pairs].map((pair) => pair.split(' ') as [string, string]);
 }
 
-/** For good, without a limit, and with what both export to all. */
+/** Returns the default peering, which is permanent and unlimited and uses each cluster's own `exports`. */
 function usualPeering(left: string, right: string, { clusters }: Ground): ResolvedPeering {
   const exportsTo = (name: string): readonly string[] => exportsOf(clusters.get(name)?.value?.exports);
   const exports = [exportsTo(left), exportsTo(right)] as const;
@@ -106,7 +104,7 @@ function payingOf({ after = 0, from = 0, share = 1_000_000, levy }: Paying = {})
   return { afterUs: after, fromUs: from, sharePpm: share, ...(levy === true ? { isByLevy: true } : {}) };
 }
 
-/** A side of which nothing is said computes for the other free of charge. */
+/** A side without a price serves the other side free of charge. */
 export function priceOf(
   price: NonNullable<WrittenPeering['price']>,
   between: readonly string[],

@@ -5,10 +5,10 @@ import type { Items } from '../sections.ts';
 import type { Place } from '../source.ts';
 import { prefixesOf } from './resolve-network.ts';
 
-/** Every cluster that is not on the other side. */
+/** The keyword for all clusters that are not on the opposite side. */
 export const OTHERS = 'others';
 
-/** Where the i-th of some words stands: they are a list, or a single one without brackets. */
+/** Returns the location of the i-th name in a field that holds either a list or a single name. */
 export function placeOfWord(place: Place, words: readonly string[], i: number): Place {
   const { source, path } = place;
   let written: unknown = source.data;
@@ -16,7 +16,7 @@ export function placeOfWord(place: Place, words: readonly string[], i: number): 
   return Array.isArray(written) && words.length > i ? place.at(i) : place;
 }
 
-/** Names of clusters for words that are clusters, or regions for all clusters in them; each once, in their order. */
+/** Expands cluster and region names to distinct cluster names, in definition order. */
 export function resolvePlaces(
   words: readonly string[],
   place: Place,
@@ -30,7 +30,7 @@ export function resolvePlaces(
       ? [word]
       : all.filter(({ value }) => value !== null && coversRegion(word, value.region)).map(({ name }) => name);
     for (const name of inside) found.add(name);
-    // Where a cluster is wrong and has been told of, its region is not known.
+    // The name may refer to the region of an invalid cluster, whose error was already reported.
     if (inside.length > 0 || all.some(({ value }) => value === null)) return;
     const regions = all.flatMap(({ value }) => (value === null ? [] : prefixesOf(value.region)));
     const known = [...clusters.keys(), ...new Set(regions.filter((path) => !path.includes('/')))];
@@ -39,7 +39,7 @@ export function resolvePlaces(
   return all.map(({ name }) => name).filter((name) => found.has(name));
 }
 
-/** Two sides between which something is, as clusters. One of them may be `others`. */
+/** Resolves two sides to cluster names. One side may be `others`. */
 export function resolveSides(
   sides: readonly (readonly string[])[],
   places: readonly Place[],

@@ -4,12 +4,10 @@ import { writeDuration, writeSize } from '../write-quantities.ts';
 
 type Groups = Readonly<Record<string, number | object>>;
 
-/** An entry of `computers`. */
 export function writeComputer({ nodes, cores, models }: ResolvedComputer): object {
   return { nodes: writeWords(nodes), cores, ...(models === 'cpu' ? {} : { models }) };
 }
 
-/** The field `costs` of a node. */
 export function writeCosts({ messageUs, requestUs, framingBytes }: ResolvedCosts): object {
   return {
     message: writeDuration(messageUs),
@@ -18,13 +16,13 @@ export function writeCosts({ messageUs, requestUs, framingBytes }: ResolvedCosts
   };
 }
 
-/** What every node is to have, whatever its group says. */
+/** Overrides that apply to every node group. */
 interface OfAll {
   readonly costs?: ResolvedCosts | undefined;
   readonly room?: Pick<ResolvedNode, 'slots' | 'queueLimit'> | undefined;
 }
 
-/** Clusters as they are written, with these costs and this room for each of their nodes. */
+/** Returns the `clusters` section with the given costs, slots and queue limit set on every node group. */
 export function withOfAll(clusters: unknown, { costs, room }: OfAll): object {
   const ofAll = {
     ...(costs === undefined ? {} : { costs: writeCosts(costs) }),
@@ -40,7 +38,7 @@ export function withOfAll(clusters: unknown, { costs, room }: OfAll): object {
   }));
 }
 
-/** Clusters as they are written, with some fields of their groups replaced: `fieldsOf` is asked with the first node of each. */
+/** Returns the `clusters` section with group fields overridden. `fieldsOf` receives the first node of each group. */
 export function withOfGroups(
   clusters: unknown,
   nodes: readonly ResolvedNode[],

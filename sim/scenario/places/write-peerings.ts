@@ -1,7 +1,7 @@
 import type { ResolvedPeering, ResolvedPrice } from '../resolved.ts';
 import { writeAmount, writeDuration, writeShare } from '../write-quantities.ts';
 
-/** An entry of `peerings` that says all of its terms: the other way round than `resolve-peerings.ts`. */
+/** Converts a peering back to an entry of `peerings`. This is the inverse of `resolve-peerings.ts`. */
 export function writePeering(peering: ResolvedPeering): Record<string, unknown> {
   const { between, exports, fromUs, untilUs, maxInFlight, price, pays } = peering;
   const bySide = (write: (i: number) => unknown): unknown =>
@@ -26,7 +26,6 @@ export function writePeering(peering: ResolvedPeering): Record<string, unknown> 
   };
 }
 
-/** What each side computes for the other at. */
 export function writePrice(
   between: readonly [string, string],
   { micros, currency }: ResolvedPrice,
@@ -34,7 +33,6 @@ export function writePrice(
   return Object.fromEntries(between.map((name, i) => [name, writeAmount(micros[i], currency)]));
 }
 
-/** What each side exports to the other. */
 export function writeExports(
   between: readonly [string, string],
   exports: readonly [readonly string[], readonly string[]],

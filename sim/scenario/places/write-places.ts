@@ -1,11 +1,11 @@
 import type { ResolvedScenario } from '../resolved.ts';
 
-/** One word, or a list of several: as fields that name places are written. */
+/** Returns a single name without a list around it, and several names as a list. */
 export function writeWords(words: readonly string[]): string | string[] {
   return words.length === 1 ? words[0] : [...words];
 }
 
-/** Names nodes as shortly as a person would: a cluster for all of its nodes, a group for all of that group. */
+/** Shortens a list of nodes by replacing complete clusters and groups with their names. */
 export function writeNodes(
   names: readonly string[],
   { nodes }: Pick<ResolvedScenario, 'nodes'>,

@@ -12,7 +12,7 @@ import {
 import { placesField } from '../places/place-fields.ts';
 import { regionPath } from '../word-fields.ts';
 
-/** What there is to say of where data may be (§6.1). */
+/** The fields of a data location policy (R6.1-1). */
 export const policyFields = {
   allowed: listField(
     'Regions in which they may be, where they may cross borders.',
@@ -49,7 +49,6 @@ const consentSchema = mapField('How owners take it when others ask for the use o
   ).optional(),
 });
 
-/** People who entrust pods to their cluster (§6). */
 export const podsSchema = mapField('People who entrust pods to their cluster.', {
   in: placesField('Their clusters: this many people in each.'),
   people: countField('How many, in each cluster.', 1, 100_000),

@@ -12,12 +12,12 @@ const SIZE_BYTES = 1_000_000;
 const WITHIN_US = 20_000_000;
 const READS_PPM = 400_000;
 
-/** When owners stop who are not told to. */
+/** Returns the default time at which owners stop using their pods. */
 export function podsStopUs(durationUs: number): number {
   return Math.max(0, durationUs - REST_US);
 }
 
-/** One group of owners for each cluster that is named. */
+/** Returns one group of pod owners for each named cluster. */
 export function resolvePods({ place, value }: Item<Pods>, town: Town): ResolvedPods[] {
   if (value === null) return [];
   const { problems, clusters, nodes, durationUs } = town;
@@ -72,7 +72,7 @@ export function resolvePods({ place, value }: Item<Pods>, town: Town): ResolvedP
   });
 }
 
-/** What is left to somebody else takes a third person, besides the owner and whoever asks. */
+/** Delegated consent needs three people: the owner, the requester and the delegate. */
 export const LEAST_PEOPLE = 3;
 
 function checkConsent(

@@ -1,49 +1,49 @@
 import type { DataLocationPolicy } from '../../../core/schema/location-policy.ts';
 
-/** People of one cluster who entrust pods to it. Plain JSON, like all that is resolved. */
+/** A group of users who store pods in one cluster. */
 export interface ResolvedPods {
   readonly cluster: string;
   readonly people: number;
-  /** Pods of each of them. */
+  /** Number of pods per person. */
   readonly each: number;
   readonly sizeBytes: number;
   readonly fromUs: number;
   readonly untilUs: number;
-  /** Between two things that they all do, in the mean; the gaps are exponential. */
+  /** Mean time between operations for the whole group. The gaps are exponentially distributed. */
   readonly meanGapUs: number;
   readonly homeRegion: string;
-  /** The first is that under which a pod begins; who changes a policy goes on to the next, and from the last to the first. */
+  /** A pod starts with the first policy. Each policy change moves to the next one, wrapping around. */
   readonly policies: readonly DataLocationPolicy[];
-  /** Of what they do, ppm; the rest is writing. */
+  /** Shares of all operations. The remaining operations are writes. */
   readonly readsPpm: number;
   readonly deletesPpm: number;
   readonly rulesPpm: number;
-  /** Others read: with the owner's consent, and without. */
+  /** Shares of operations that are reads by another user, with consent (visits) and without (intrusions). */
   readonly visitsPpm: number;
   readonly intrusionsPpm: number;
-  /** How owners take it when others ask for the use of a pod; absent: they have consented to visits beforehand. */
+  /** Models the owners' responses to access requests. If absent, all visits have consent in advance. */
   readonly consent?: ResolvedConsent;
-  /** By how much the clock of one of the two devices is ahead at which owners sign; absent: both are right. */
+  /** Clock skew of one of the owner's two signing devices. Defaults to 0. */
   readonly clockAheadUs?: number;
-  /** Of what owners read and write, ppm, by a second device: it has seen only what it has itself read or written. Absent: nothing. */
+  /** Share of the owners' reads and writes from a second device, which knows only the versions that it read or wrote. */
   readonly secondDevicePpm?: number;
-  /** Of what owners write, ppm, so much is followed at once by another write. Absent: nothing. */
+  /** Share of writes that are immediately followed by another write. */
   readonly againPpm?: number;
-  /** Of what others read with consent, ppm, so much meets a write of the owner at the same moment. Absent: nothing. */
+  /** Share of visits that coincide with a write by the owner. */
   readonly meanwhilePpm?: number;
-  /** So long before the run begins their retention counts; absent: from its beginning. */
+  /** Age of the pods at the start of the run, which counts towards their retention limit. */
   readonly ageUs?: number;
 }
 
-/** What may be drawn of it under a storm. */
+/** The pod settings that the fuzzer may randomise. */
 export type PodHabits = Pick<
   ResolvedPods,
   'visitsPpm' | 'intrusionsPpm' | 'secondDevicePpm' | 'againPpm' | 'meanwhilePpm' | 'consent'
 >;
 
 /**
- * What owners say to a proposal at first, ppm; or have allowed beforehand, by themselves, or as far as somebody else authorises it, always
- * or in an emergency. The rest is authorised. What was authorised may be withdrawn.
+ * The distribution of owners' first responses to an access proposal, and of consent given in advance (standing,
+ * delegated or for emergencies). The remaining proposals are authorised. Any authorisation may later be withdrawn.
  */
 export interface ResolvedConsent {
   readonly clarifiedPpm: number;
@@ -54,11 +54,11 @@ export interface ResolvedConsent {
   readonly delegatedPpm: number;
   readonly emergencyPpm: number;
   readonly withdrawnPpm: number;
-  /** Who withdraws, or refuses later, does so within so long. */
+  /** Maximum delay before a withdrawal or veto. */
   readonly withinUs: number;
-  /** Of what was authorised or allowed beforehand the owner refuses a single proposal later; absent: none. */
+  /** Share of authorised proposals that the owner later vetoes individually. */
   readonly vetoedPpm?: number;
-  /** What is authorised may be used so often, and holds for so long; absent: as often, and as long, as was asked for. */
+  /** Limits on the number of uses and the lifetime of an authorisation. If absent, the requested values apply. */
   readonly uses?: number;
   readonly lastsUs?: number;
 }

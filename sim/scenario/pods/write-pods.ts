@@ -7,7 +7,7 @@ import { TRUST_LEVELS } from '../word-fields.ts';
 
 const HOUR_US = 3_600_000_000;
 
-/** What people do with pods, as an entry of `pods` says it: the other way round than `resolve-pods.ts`. */
+/** Converts pod usage settings back to fields of a `pods` entry. This is the inverse of `resolve-pods.ts`. */
 export function writePodHabits({
   visitsPpm,
   intrusionsPpm,
@@ -47,7 +47,6 @@ function writeConsent(consent: ResolvedConsent): object {
   };
 }
 
-/** How often people ask, and how long they wait. */
 export function writeAskHabits({
   meanGapUs,
   deadlineUs,
@@ -55,7 +54,6 @@ export function writeAskHabits({
   return { rate: `${HOUR_US / meanGapUs}/h`, deadline: writeDuration(deadlineUs) };
 }
 
-/** The same of agents. */
 export function writeAgentHabits({
   meanGapUs,
   stoppedPpm,
@@ -74,7 +72,7 @@ export function writeAgentHabits({
   };
 }
 
-/** An entry of `pods`, but for habits other than visits and intrusions. */
+/** Converts a group of owners to a `pods` entry. `writePodHabits` supplies the remaining optional fields. */
 export function writeOwners(owners: ResolvedPods): object {
   const [policy, ...policies] = owners.policies.map(writePolicy);
   return {
@@ -97,7 +95,6 @@ export function writeOwners(owners: ResolvedPods): object {
   };
 }
 
-/** A node that is a pod host and nothing else, as an entry of `nodes`. */
 export function writePodHost({ types, region, attestedTrust, podStorage, joinsUs }: ResolvedNode): object {
   const { availableBytes, maxPodBytes, encryption } = podStorage!;
   return {

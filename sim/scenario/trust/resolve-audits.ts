@@ -7,10 +7,10 @@ import type { Item } from '../sections.ts';
 import { formatDuration } from '../units.ts';
 
 const PROMISED_PPM = 999_000;
-/** An audit that holds for longer than a year does not count. */
+/** Audits that are valid for longer than a year are ignored. */
 const YEAR_US = 366 * 86_400_000_000;
 
-/** One audit for each node that is named. */
+/** Returns one audit for each named node. */
 export function resolveAudits(items: readonly Item<Audits>[], stage: Ground): ResolvedAudit[] {
   const counts = new Map<string, number>();
   return items.flatMap(({ place, value }) => {

@@ -7,7 +7,7 @@ import type { Item } from '../sections.ts';
 import { formatDuration } from '../units.ts';
 import type { Vouches } from './vouch-schema.ts';
 
-/** Each voucher with each of those for whom it vouches, each pair once. */
+/** Returns one vouch for each pair of voucher and subject. */
 export function resolveVouches(items: readonly Item<Vouches>[], stage: Ground): ResolvedVouch[] {
   const found = new Map<string, ResolvedVouch>();
   const counts = new Map<string, number>();

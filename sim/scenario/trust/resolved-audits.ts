@@ -1,10 +1,10 @@
-/** A third party has looked into a node (R8.1-3). Plain JSON, like all that is resolved. */
+/** A third-party audit of a node (R8.1-3). */
 export interface ResolvedAudit {
-  /** Who audits. */
+  /** The auditor's name. */
   readonly by: string;
   readonly subject: string;
   readonly promisedPpm: number;
-  /** '': nothing. */
+  /** The financial disclosure, or '' if there is none. */
   readonly disclosure: string;
   readonly fromUs: number;
   readonly untilUs: number;

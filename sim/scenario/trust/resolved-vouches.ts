@@ -1,12 +1,12 @@
-/** One node vouches for another (R8.1-3). Plain JSON, like all that is resolved. */
+/** One node's vouch for another (R8.1-3). */
 export interface ResolvedVouch {
   readonly by: string;
   readonly subject: string;
-  /** 2 peer, 3 community. */
+  /** The trust level: 2 (peer) or 3 (community). */
   readonly level: number;
   readonly fromUs: number;
-  /** null: beyond the run. */
+  /** Null if the vouch does not expire during the run. */
   readonly untilUs: number | null;
-  /** When the voucher takes it back; null: never. */
+  /** The time of withdrawal, or null if the vouch is never withdrawn. */
   readonly withdrawnUs: number | null;
 }
