@@ -6,7 +6,7 @@ import type { Written } from './raw-scenario.ts';
 
 const COLUMNS = 100;
 
-/** The text of a scenario as people write it: what fits into a line stands in one. */
+/** Formats a scenario as YAML, using flow style for collections that fit on one line. */
 export function formatWritten(written: Written, comment: string): string {
   const order = Object.keys(scenarioSchema.shape);
   const sections = Object.entries(written).sort(
@@ -17,18 +17,18 @@ export function formatWritten(written: Written, comment: string): string {
   if (isMap(document.contents))
     for (const { value } of document.contents.items) if (isCollection(value)) layOut(value, 2, true);
   const text = document.toString({ lineWidth: COLUMNS, flowCollectionPadding: true });
-  // Lists are written without blanks at their ends; a text that has such brackets in it stays what it is.
+  // Remove the padding inside list brackets, unless that would change a string value.
   const tidy = text.replace(/\[ (?=\S)/g, '[').replace(/(?<=\S) \]/g, ']');
   return JSON.stringify(parse(tidy)) === JSON.stringify(parse(text)) ? tidy : text;
 }
 
-/** The same scenario as a file that lies elsewhere: what it includes is found from there. */
+/** Rewrites the `include` paths of a scenario that is moved from one file to another. */
 export function moveWritten(written: Written, from: string, to: string): Written {
   const { include } = written;
   if (!Array.isArray(include)) return written;
   const moved = include.map((file: string) => {
     const path = resolve(dirname(from), file);
-    // What comes with Watershed is found from everywhere by its name.
+    // Bundled files are found by name from any directory.
     return existsSync(path) ? relative(dirname(resolve(to)), path).replaceAll('\\', '/') : file;
   });
   return { ...written, include: moved };
@@ -45,7 +45,7 @@ function layOut(node: unknown, column: number, isSection: boolean): void {
   for (const value of values) layOut(value, column + (isSeq(node) ? 2 : 4), false);
 }
 
-/** About as wide as it is in one line: names and values without quotes, and a blank after each colon and comma. */
+/** Estimates the width of a collection in flow style. */
 function widthOf(node: { toJSON: () => unknown }): number {
   const text = JSON.stringify(node.toJSON()).replaceAll('"', '');
   return text.length + (text.match(/[:,{}]/g) ?? []).length;

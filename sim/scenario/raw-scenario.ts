@@ -3,10 +3,10 @@ import { parseSource } from './source.ts';
 import { readResolved } from './resolved-file.ts';
 import { ScenarioError } from './scenario-error.ts';
 
-/** A scenario as its own file says it, by section. What the file includes is not in it. */
+/** The unresolved sections of a scenario file, without its included files. */
 export type Written = Readonly<Record<string, unknown>>;
 
-/** Null: the file holds a resolved scenario. Throws ScenarioError if it cannot be read or is not YAML. */
+/** Returns null if the file holds a resolved scenario. Throws ScenarioError if it is unreadable or not YAML. */
 export function readWritten(path: string): Written | null {
   const read = readText(path);
   if ('problem' in read) throw new ScenarioError([read.problem]);

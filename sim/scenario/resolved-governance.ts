@@ -28,7 +28,7 @@ export interface ResolvedGovernance {
 export interface ResolvedAssembly extends ResolvedGovernance {
   /** `region eu`, or `council`. */
   readonly name: string;
-  /** `region eu`, or `council eu americas asia`: see core/governance/rules/scopes.ts. */
+  /** The scope, e.g. `region eu` or `council eu americas asia`. See core/governance/scopes.ts. */
   readonly scope: string;
   /** Each member's cluster and operator number there. Members without a validator start as candidates without a seat. */
   readonly members: readonly { readonly cluster: string; readonly number: number }[];

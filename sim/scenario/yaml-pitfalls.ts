@@ -1,4 +1,4 @@
-/** What people type that YAML takes for something else, or for nothing: the cause is told, not what it leads to. */
+/** Input that YAML parses differently from what the author meant. The report names the cause instead of the symptom. */
 import {
   isAlias,
   isMap,
@@ -18,16 +18,16 @@ export interface Misreading {
   readonly end: number;
   readonly found: string;
   readonly expected: string;
-  /** What was perhaps meant. */
+  /** Suggested corrections. */
   readonly meant?: readonly string[];
 }
 
-/** Of one anchor: each puts what is there in its place once more. */
+/** Maximum number of aliases per anchor, because each alias expands to a copy. */
 const MAX_ALIASES = 1_000;
-/** Spaces that look like one, and are letters to YAML. */
+/** Unicode spaces that YAML treats as ordinary characters. */
 export const STRANGE_SPACE = /[\u00a0\u1680\u2000-\u200b\u202f\u205f\u3000\ufeff]/;
 
-/** What was mistyped on the line where YAML cannot go on, as what was found and what is right; null: nothing that is known. */
+/** Diagnoses a common typo on the line of a syntax error. Returns null if none is recognised. */
 export function findTypo(text: string, at: number): [found: string, expected: string] | null {
   const start = text.lastIndexOf('\n', at - 1) + 1;
   const line = text.slice(start, (text.indexOf('\n', at) + 1 || text.length + 1) - 1).trimEnd();
@@ -58,7 +58,7 @@ export function keepAmbiguousNumbers(document: Document): Document {
   return document;
 }
 
-/** What YAML reads, and nobody has meant: the first such thing, and all names that stand twice in a map. One walk, however long the file. */
+/** Finds the first misparsed value and all duplicate keys, in a single pass over the document. */
 export function findMisreadings(
   document: Document,
   text: string,
@@ -108,13 +108,13 @@ function findAliasFault(anchors: Map<string, number>, name: string, node: Node):
 }
 
 /**
- * A comma within a number ends the number where braces or brackets are: `{ count: 2,000 }` would be a count of 2 and a key "000",
- * `[10, 1,500]` three values.
+ * Finds a number that is split by a comma in flow style. YAML reads `{ count: 2,000 }` as a count of 2 and a key "000",
+ * and `[10, 1,500]` as three values.
  */
 function findSplitNumber(node: Node, text: string): Misreading | null {
   if (!('items' in node) || node.flow !== true) return null;
   const items = node.items as unknown[];
-  // Who puts a space after some commas means something else by those without.
+  // If some commas are followed by a space, the others are probably thousands separators.
   const isSpaced = isSeq(node) && /,\s/.test(text.slice(node.range![0], node.range![1]));
   for (let i = 1; i < items.length; i++) {
     const before = valueOf(items[i - 1]);

@@ -6,24 +6,24 @@ import type { Cluster } from '../schema.ts';
 import type { Items } from '../sections.ts';
 import type { Place } from '../source.ts';
 
-/** What there is to be harmed. */
+/** The clusters and nodes that faults can target. */
 export interface Ground {
   readonly durationUs: number;
   readonly clusters: Items<Cluster>;
-  /** By cluster; null where something is wrong with it, which has been told. */
+  /** Nodes by cluster. The value is null if the cluster has an error that was already reported. */
   readonly nodes: ReadonlyMap<string, readonly ResolvedNode[] | null>;
   readonly problems: Problems;
 }
 
 export interface Stage extends Ground {
-  /** The names that faults have; null where some are not known. */
+  /** The names of all faults, or null if an invalid fault makes the list incomplete. */
   readonly faultNames: readonly string[] | null;
 }
 
-/** What a fault does, whenever it does it. */
+/** A fault without its timing fields. */
 export type EffectOf<F extends ResolvedFault> = F extends unknown ? Omit<F, keyof Lasting> : never;
 
-/** For each kind what is written of it, resolved; none where something is wrong, which is then among the problems. */
+/** One resolver for each fault kind. For invalid input, a resolver records a problem and may return no effects. */
 export type ResolveEffects<F extends ResolvedFault> = {
   readonly [K in F['kind'] & keyof Fault]: (
     written: NonNullable<Fault[K]>,

@@ -1,10 +1,10 @@
 import { TYPES } from '../../../core/schema/kinds.ts';
 import { KINDS } from '../../../core/node/protocol.ts';
 
-/** Types of message that never go missing by themselves: silence by type would fake a death. Devices are no peers. */
+/** Types that `only` cannot name: dropping only heartbeats would fake a crash, and devices are not peers. */
 const UNHARMED: readonly string[] = ['HEARTBEAT', 'DEVICE'];
 
-/** What `only` may name: types, and their operations. */
+/** The message types and operations that `only` can name. */
 export const HARMED_MESSAGES = [
   ...TYPES.filter((type) => !UNHARMED.includes(type)),
   ...KINDS.flatMap((entry) =>
