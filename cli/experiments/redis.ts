@@ -1,6 +1,6 @@
 import { EXIT_CODES } from '../../sim/checks/checker.ts';
-import type { Exchange } from '../../sim/queue/ask.ts';
-import { QueueFault, RunsDiffer } from '../../sim/queue/fault.ts';
+import type { Exchange } from '../../sim/queue/submit.ts';
+import { QueueFault, RunsDiffer } from '../../sim/queue/errors.ts';
 import { parseRedisUrl } from '../../sim/queue/redis.ts';
 import { complain } from '../terminal/lines.ts';
 import { USAGE } from '../terminal/usage.ts';

@@ -2,7 +2,7 @@
 import type { Archive } from '../../core/governance/documents/archive.ts';
 import { CLUSTER } from '../../core/governance/documents/documents.ts';
 import type { Scopes } from '../../core/governance/state.ts';
-import { DecisionStories } from '../../sim/record/decision-stories.ts';
+import { DecisionStories } from '../../sim/record/proposal-histories.ts';
 import type { Decisions } from '../../sim/record/decisions.ts';
 import { callOperator } from '../client/decision-log.ts';
 import { nameOf } from '../http/http-replies.ts';

@@ -16,7 +16,7 @@ import {
   PING,
   type Noted,
 } from '../../core/schema/kinds.ts';
-import { CUTS } from '../base/link-harm.ts';
+import { CUTS } from '../base/link-fault-state.ts';
 import type { Machine } from '../world/machine.ts';
 import type { WorldEvent } from '../base/world-events.ts';
 import type { Truth } from '../scenario/resolved-expectations.ts';

@@ -9,7 +9,7 @@ import type { Peer } from '../../core/kernel/peers.ts';
 import { ERROR_CODES, OK, OVERLOADED } from '../../core/schema/outcomes.ts';
 import { WALL_EPOCH_US } from '../base/clocks.ts';
 import { readAccount, type Account } from '../people/billing.ts';
-import type { Spent } from '../people/outlays.ts';
+import type { Spent } from '../people/spending.ts';
 import type { Forgone } from '../people/payers.ts';
 import type { Treasurer } from '../people/treasurer.ts';
 import type { MoneyWitness } from '../scenario/resolved-expectations.ts';

@@ -1,6 +1,6 @@
 import { VERSION } from '../../core/node/version.ts';
 import { DISCOVERY } from './discovery-suite.ts';
-import { Exam, runChecks, type Suite } from './exam.ts';
+import { Exam, runChecks, type Suite } from './test-session.ts';
 import { HEALTH } from './health-suite.ts';
 import { MODELS } from './models-suite.ts';
 import { REGION } from './region-suite.ts';

@@ -27,8 +27,8 @@ import {
   type Exam,
   type Finding,
   type Suite,
-} from './exam.ts';
-import { codeOf, describeAnswer, until } from './speaker.ts';
+} from './test-session.ts';
+import { codeOf, describeAnswer, until } from './test-client.ts';
 
 /** A dial takes three seconds where nobody answers. */
 const JOIN_US = 15 * SECOND_US;

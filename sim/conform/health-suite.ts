@@ -2,8 +2,8 @@ import { ALIVE } from '../../core/membership/member.ts';
 import { SECOND_US } from '../../core/kernel/time.ts';
 import { hashManifest } from '../../core/schema/manifest-hash.ts';
 import { ACK, NACK, PING, PING_REQ } from '../../core/schema/kinds.ts';
-import { failed, passed, untested, type Check, type Suite } from './exam.ts';
-import { until } from './speaker.ts';
+import { failed, passed, untested, type Check, type Suite } from './test-session.ts';
+import { until } from './test-client.ts';
 
 const PROBES = 5;
 const BEATS = 3;

@@ -37,8 +37,8 @@ import {
   type Exam,
   type Finding,
   type Suite,
-} from './exam.ts';
-import { codeOf, describeAnswer, until } from './speaker.ts';
+} from './test-session.ts';
+import { codeOf, describeAnswer, until } from './test-client.ts';
 import { pointTo, publish, TEST_MODEL, withdraw, type TestVersion } from './test-model.ts';
 import type { Heard } from './wire.ts';
 

@@ -26,8 +26,8 @@ import {
   type Check,
   type Exam,
   type Finding,
-} from './exam.ts';
-import { codeOf, describeAnswer, type Speaker } from './speaker.ts';
+} from './test-session.ts';
+import { codeOf, describeAnswer, type Speaker } from './test-client.ts';
 import type { Heard } from './wire.ts';
 
 /** A test pod, of a person whom nobody has heard of before, is written, read and deleted: what else may be done with it is refused. */

@@ -10,9 +10,9 @@ import {
   type Exam,
   type Finding,
   type Suite,
-} from './exam.ts';
+} from './test-session.ts';
 import { POD_CHECKS, POD_CLOSING, POD_CORE } from './pod-checks.ts';
-import { describeAnswer } from './speaker.ts';
+import { describeAnswer } from './test-client.ts';
 
 const SERVED_US = 25 * SECOND_US;
 

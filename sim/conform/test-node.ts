@@ -8,7 +8,7 @@ import * as kinds from '../../core/schema/kinds.ts';
 import type { ChunkWanted, FindHolders, Holder } from '../../core/schema/model-bodies.ts';
 import { NO_CAPABLE_NODE, NOT_READY } from '../../core/schema/outcomes.ts';
 import type { Certificate } from '../../core/schema/admission-documents.ts';
-import { Speaker } from './speaker.ts';
+import { Speaker } from './test-client.ts';
 import type { TestVersion } from './test-model.ts';
 import type { Heard, Wire } from './wire.ts';
 

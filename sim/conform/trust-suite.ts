@@ -19,8 +19,8 @@ import {
 } from '../../core/schema/kinds.ts';
 import { TRUST_TOO_LOW } from '../../core/schema/outcomes.ts';
 import { attestationBytes } from '../../core/trust/attestation.ts';
-import { failed, passed, untested, type Check, type Exam, type Finding, type Suite } from './exam.ts';
-import { codeOf, describeAnswer } from './speaker.ts';
+import { failed, passed, untested, type Check, type Exam, type Finding, type Suite } from './test-session.ts';
+import { codeOf, describeAnswer } from './test-client.ts';
 
 const ANSWER_US = 5 * SECOND_US;
 const SERVED_US = 25 * SECOND_US;

@@ -11,8 +11,8 @@ import {
 import type { LoadModel, ModelLoaded } from '../../core/schema/model-bodies.ts';
 import { FAILURE_INVALID } from '../../core/schema/infer-failures.ts';
 import type { Ref } from '../../core/kernel/shape.ts';
-import { actingOn } from '../base/acting.ts';
-import type { ArmedFault } from '../faults/harm.ts';
+import { actingOn } from '../base/active-faults.ts';
+import type { ArmedFault } from '../faults/fault-handler.ts';
 import type { Machine } from '../world/machine.ts';
 import { drawKeyed, keyOfName } from '../engine/seeds.ts';
 import type { World } from '../world/world.ts';

@@ -20,7 +20,7 @@ import {
   type Wrap,
 } from '../../core/schema/key-kinds.ts';
 import { SIGNED, type Sign } from '../../core/schema/kinds.ts';
-import { actingOn } from '../base/acting.ts';
+import { actingOn } from '../base/active-faults.ts';
 import type { Machine } from '../world/machine.ts';
 import { drawKeyed } from '../engine/seeds.ts';
 import type { World } from '../world/world.ts';

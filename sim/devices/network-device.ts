@@ -2,7 +2,7 @@ import { assert } from '../../core/kernel/assert.ts';
 import { NOBODY } from '../../core/kernel/peers.ts';
 import { DIALLED, type Dial, type Dialled } from '../../core/schema/kinds.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
-import { CUTS } from '../base/link-harm.ts';
+import { CUTS } from '../base/link-fault-state.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
 import type { DeviceAnswer } from './device-answer.ts';

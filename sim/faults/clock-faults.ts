@@ -2,8 +2,8 @@ import { setDrift } from '../base/clocks.ts';
 import type { Machine } from '../world/machine.ts';
 import type { ResolvedNodeFault } from '../scenario/faults/resolved-node-faults.ts';
 import type { World } from '../world/world.ts';
-import { actingOn } from '../base/acting.ts';
-import type { Harm } from './harm.ts';
+import { actingOn } from '../base/active-faults.ts';
+import type { Harm } from './fault-handler.ts';
 import { labelOfNodes, layOn, liftFrom } from './on-nodes.ts';
 
 type ClockFault = Extract<ResolvedNodeFault, { kind: 'clock' }>;

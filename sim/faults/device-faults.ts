@@ -1,6 +1,6 @@
 import type { ResolvedNodeFault } from '../scenario/faults/resolved-node-faults.ts';
-import { actingOn } from '../base/acting.ts';
-import { endNothing, type Harm, type Harms } from './harm.ts';
+import { actingOn } from '../base/active-faults.ts';
+import { endNothing, type Harm, type Harms } from './fault-handler.ts';
 import { labelOfNodes, layOn, liftFrom, machinesOf } from './on-nodes.ts';
 
 type DeviceFault = Extract<

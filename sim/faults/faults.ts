@@ -1,5 +1,5 @@
 import { READY } from '../../core/node/node-state.ts';
-import { endNothing, type ArmedFault, type Harm, type Harms } from './harm.ts';
+import { endNothing, type ArmedFault, type Harm, type Harms } from './fault-handler.ts';
 import { LINK_HARMS } from './link-faults.ts';
 import { NODE_HARMS } from './node-faults.ts';
 import type { ResolvedFault, ResolvedFlap } from '../scenario/faults/resolved-faults.ts';

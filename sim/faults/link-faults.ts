@@ -3,8 +3,8 @@ import { KINDS } from '../../core/node/protocol.ts';
 import type { Laid, Link } from '../world/network.ts';
 import type { LinkFault, ResolvedLinkFault } from '../scenario/faults/resolved-link-faults.ts';
 import type { World } from '../world/world.ts';
-import { endNothing, type ArmedFault, type Harm, type Harms } from './harm.ts';
-import { LinkHarm, type Ends } from '../base/link-harm.ts';
+import { endNothing, type ArmedFault, type Harm, type Harms } from './fault-handler.ts';
+import { LinkHarm, type Ends } from '../base/link-fault-state.ts';
 
 const onLinks: Harm<LinkFault> = {
   label: labelOf,

@@ -3,10 +3,10 @@ import { backUp, restoreBackup, wipeDisk } from '../devices/disk.ts';
 import type { Machine } from '../world/machine.ts';
 import type { ResolvedNodeFault } from '../scenario/faults/resolved-node-faults.ts';
 import type { World } from '../world/world.ts';
-import { actingOn } from '../base/acting.ts';
+import { actingOn } from '../base/active-faults.ts';
 import { CLOCK_HARM } from './clock-faults.ts';
 import { DEVICE_HARMS } from './device-faults.ts';
-import { endNothing, type ArmedFault, type Harm, type Harms } from './harm.ts';
+import { endNothing, type ArmedFault, type Harm, type Harms } from './fault-handler.ts';
 import { labelOfNodes, layOn, liftFrom, machinesOf } from './on-nodes.ts';
 
 export const NODE_HARMS: Harms<ResolvedNodeFault> = {

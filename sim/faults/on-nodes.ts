@@ -1,7 +1,7 @@
 import type { Machine } from '../world/machine.ts';
 import type { ResolvedNodeFault } from '../scenario/faults/resolved-node-faults.ts';
 import type { World } from '../world/world.ts';
-import type { ArmedFault } from './harm.ts';
+import type { ArmedFault } from './fault-handler.ts';
 
 export function labelOfNodes({ kind, nodes }: ResolvedNodeFault): string {
   return `${kind} ${nodes.join(', ')}`;

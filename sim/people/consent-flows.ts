@@ -26,7 +26,7 @@ import {
   permissionUnder,
   wordUnder,
 } from './consent-patterns.ts';
-import { drawIntentions } from './consent-fates.ts';
+import { drawIntentions } from './consent-intentions.ts';
 import { ConsentRequests, type ConsentAct } from './consent-requests.ts';
 import type { ConsentFlow, Fate, SaidOfRound } from './consent-flow.ts';
 import type { OwnedPod } from './owned-pod.ts';
@@ -34,7 +34,7 @@ import type { ResolvedConsent } from '../scenario/pods/resolved-pods.ts';
 import { drawKeyed } from '../engine/seeds.ts';
 import type { Actor } from './population.ts';
 import type { World } from '../world/world.ts';
-import { isGone } from './pod-acts.ts';
+import { isGone } from './pod-actions.ts';
 
 /** Both sides look again after so long how it stands. */
 const LOOK_US = 2_000_000;

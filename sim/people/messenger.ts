@@ -9,7 +9,7 @@ import {
 } from '../../core/governance/governance.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import { SECOND_US } from '../../core/kernel/time.ts';
-import type { DecisionsRead } from './decisions-read.ts';
+import type { DecisionsRead } from './decision-reader.ts';
 import type { SignedDocument } from './signed-governance.ts';
 
 /** Who has heard nothing for so long turns to another node. */

@@ -48,8 +48,8 @@ import {
   TIME_US,
   withOpening,
   firstGatewayOf,
-} from './pod-acts.ts';
-import { isWrittenAgain, isWrittenMeanwhile, usesSecondDevice } from './pod-chances.ts';
+} from './pod-actions.ts';
+import { isWrittenAgain, isWrittenMeanwhile, usesSecondDevice } from './pod-sampling.ts';
 import { namePod } from './pod-names.ts';
 import type { ResolvedConsent, ResolvedPods } from '../scenario/pods/resolved-pods.ts';
 import { drawKeyed, keyOfName, valueAtQuantile } from '../engine/seeds.ts';

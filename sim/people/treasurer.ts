@@ -29,7 +29,7 @@ import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
 import { Billing } from './billing.ts';
 import { MoneyCourier } from './money-courier.ts';
-import { Outlays } from './outlays.ts';
+import { Outlays } from './spending.ts';
 import { signMoney } from './signed-money.ts';
 
 /** What is planned: to bring documents, then bills, then what is spent. */

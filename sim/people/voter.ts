@@ -8,7 +8,7 @@ import { SECOND_US } from '../../core/kernel/time.ts';
 import { WALL_EPOCH_US } from '../base/clocks.ts';
 import { drawKeyed, keyOfName } from '../engine/seeds.ts';
 import type { ResolvedProposal } from '../scenario/resolved-governance.ts';
-import { DecisionsRead } from './decisions-read.ts';
+import { DecisionsRead } from './decision-reader.ts';
 import {
   signAppointment,
   signBallot,
@@ -18,7 +18,7 @@ import {
 } from './signed-governance.ts';
 import { Messenger, type Said } from './messenger.ts';
 import type { Opinions } from './opinions.ts';
-import { findSeatings } from './seatings.ts';
+import { findSeatings } from './council-seats.ts';
 import type { Deciding, Voters } from './voters.ts';
 
 /** What draws are for. */

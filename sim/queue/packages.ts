@@ -8,7 +8,7 @@ import type * as BullMQ from 'bullmq';
 // @ts-ignore
 import type * as IORedis from 'ioredis';
 /* eslint-enable @typescript-eslint/ban-ts-comment */
-import { QueueFault } from './fault.ts';
+import { QueueFault } from './errors.ts';
 
 export type Job = BullMQ.Job<JobData>;
 export type Queue = BullMQ.Queue<JobData>;

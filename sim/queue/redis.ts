@@ -1,5 +1,5 @@
 import { isIP } from 'node:net';
-import { QueueFault } from './fault.ts';
+import { QueueFault } from './errors.ts';
 import { PREFIX } from './keys.ts';
 import { loadPackages, type Redis } from './packages.ts';
 

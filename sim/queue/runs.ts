@@ -2,7 +2,7 @@ import type { SeedResult } from '../explore/fuzz.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 import type { Part } from '../study/part.ts';
 import type { MakeParts, Seeds } from '../study/study.ts';
-import { askWorkers, type Exchange } from './ask.ts';
+import { askWorkers, type Exchange } from './submit.ts';
 import { pack } from './keys.ts';
 
 /** Makes parts of a study on workers, wherever they are. */

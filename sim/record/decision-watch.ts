@@ -2,7 +2,7 @@ import { WALL_EPOCH_US } from '../base/clocks.ts';
 import { decisionsOf } from '../invariants/governance/decision-logs.ts';
 import type { Scope } from '../people/scopes.ts';
 import type { World } from '../world/world.ts';
-import { DecisionStories } from './decision-stories.ts';
+import { DecisionStories } from './proposal-histories.ts';
 import type { Decisions } from './decisions.ts';
 import type { Frame } from './frame.ts';
 

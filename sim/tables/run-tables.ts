@@ -1,5 +1,5 @@
 import { TRUST_LEVELS } from '../../core/trust/attestation.ts';
-import type { ArmedFault } from '../faults/harm.ts';
+import type { ArmedFault } from '../faults/fault-handler.ts';
 import type { ResolvedCluster, ResolvedNode, ResolvedPeering } from '../scenario/resolved.ts';
 import { count, flag, text, type Table } from './table.ts';
 

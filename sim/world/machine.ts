@@ -7,7 +7,7 @@ import type { Peer } from '../../core/kernel/peers.ts';
 import type { Clock } from '../base/clocks.ts';
 import type { Computer } from './computer.ts';
 import { Platter, type Backup } from '../devices/disk.ts';
-import type { ArmedFault } from '../faults/harm.ts';
+import type { ArmedFault } from '../faults/fault-handler.ts';
 import type { Guise } from '../malice/malice.ts';
 import type { ResolvedNodeFault } from '../scenario/faults/resolved-node-faults.ts';
 import type { Wire } from '../base/wire.ts';

@@ -12,8 +12,8 @@ import {
   REORDERS,
   SLOWS,
   type LinkHarm,
-} from '../base/link-harm.ts';
-import type { ArmedFault } from '../faults/harm.ts';
+} from '../base/link-fault-state.ts';
+import type { ArmedFault } from '../faults/fault-handler.ts';
 import type { ResolvedNetwork } from '../scenario/resolved.ts';
 import { valueAtQuantile } from '../engine/seeds.ts';
 

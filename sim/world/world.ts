@@ -33,7 +33,7 @@ import { Client } from '../people/client.ts';
 import { POPULATIONS, type Actor, type Population } from '../people/population.ts';
 import { PodOwners } from '../people/pod-owners.ts';
 import { createScopes, type Scope } from '../people/scopes.ts';
-import { Settlements } from '../people/settled.ts';
+import { Settlements } from '../people/expected-settings.ts';
 import { Rollouts } from '../people/rollouts.ts';
 import { Treasurers } from '../people/treasurers.ts';
 import { Users } from '../people/users.ts';

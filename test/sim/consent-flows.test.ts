@@ -6,7 +6,7 @@ import type { Receipt } from '../../core/schema/pod-records.ts';
 import { CONSENT_REQUIRED, OK } from '../../core/schema/outcomes.ts';
 import type { ResolvedConsent } from '../../sim/scenario/pods/resolved-pods.ts';
 import { simulate, type Simulation } from '../../sim/explore/simulate.ts';
-import { witnessesOfConsent } from '../../sim/people/consent-fates.ts';
+import { witnessesOfConsent } from '../../sim/people/consent-intentions.ts';
 import type { Watcher } from '../../sim/world/watcher.ts';
 import { podScenario, withPodUsers } from './pod-scenario.ts';
 

@@ -6,7 +6,7 @@ import { WALL_EPOCH_US } from '../../sim/base/clocks.ts';
 import { simulate } from '../../sim/explore/simulate.ts';
 import { decisionsOf } from '../../sim/invariants/governance/decision-logs.ts';
 import { signResolution } from '../../sim/people/signed-governance.ts';
-import { DecisionStories } from '../../sim/record/decision-stories.ts';
+import { DecisionStories } from '../../sim/record/proposal-histories.ts';
 import type { Decisions } from '../../sim/record/decisions.ts';
 import type { Frame } from '../../sim/record/frame.ts';
 import type { World } from '../../sim/world/world.ts';

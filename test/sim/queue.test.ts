@@ -7,7 +7,7 @@ import { inspect } from 'node:util';
 import { gzipSync } from 'node:zlib';
 import { expect } from 'chai';
 import type { SeedResult } from '../../sim/explore/fuzz.ts';
-import type { Exchange } from '../../sim/queue/ask.ts';
+import type { Exchange } from '../../sim/queue/submit.ts';
 import { parseRedisUrl } from '../../sim/queue/redis.ts';
 import { Study, type MakeParts, type Progress, type Variant } from '../../sim/study/study.ts';
 import { HOUR_US } from '../../core/kernel/time.ts';

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { GONE } from '../../core/membership/affiliation.ts';
-import { RestartsAlike } from '../../sim/checks/restarts-alike.ts';
+import { RestartsAlike } from '../../sim/checks/restart-determinism.ts';
 import { FRANCE_COMPUTE, setStage } from './invariants/stage.ts';
 
 describe('restarts-alike', () => {

@@ -33,7 +33,7 @@ import type {
   ToldPoll,
   ToldTally,
 } from './decisions.ts';
-import { shortNameOf, tellChange, tellRules, type Decided, type Naming } from './rules-stories.ts';
+import { shortNameOf, tellChange, tellRules, type Decided, type Naming } from './rule-histories.ts';
 
 type Draft<T> = { -readonly [K in keyof T]: T[K] };
 

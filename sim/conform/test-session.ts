@@ -6,7 +6,7 @@ import type { RequestSpec } from '../../core/schema/request-spec.ts';
 import { effectiveTrust } from '../../core/trust/attestation.ts';
 import { mayDo, type Operation } from '../../core/trust/permissions.ts';
 import type { CheckReport, Outcome } from './report.ts';
-import { Speaker } from './speaker.ts';
+import { Speaker } from './test-client.ts';
 import { TestNode } from './test-node.ts';
 import type { Wire } from './wire.ts';
 

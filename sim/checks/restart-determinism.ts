@@ -11,7 +11,7 @@ import { CLOCKS_APART_US, easeUs } from '../invariants/support/node-conditions.t
 import { hadFullDisk, Invariant, mayForget } from '../invariants/invariant.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
-import { lastingFacts, PARTLY } from './lasting-facts.ts';
+import { lastingFacts, PARTLY } from './persistent-facts.ts';
 
 /** A node is looked at once in so many seconds, one after the other. */
 const EVERY = 10;

@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
 import { nameBuild } from '../study/build.ts';
-import { QueueFault, RunsDiffer } from './fault.ts';
+import { QueueFault, RunsDiffer } from './errors.ts';
 import { answersKey, ASKER_MS, askerKey, finish, keepForNow, nameQueue, PREFIX, readAnswer } from './keys.ts';
 import { loadPackages, type JobData, type Queue, type Redis } from './packages.ts';
 import { connect, explain, isOutage, type RedisPlace } from './redis.ts';

@@ -1,5 +1,5 @@
 import type { LinkFault } from '../scenario/faults/resolved-link-faults.ts';
-import type { ArmedFault } from '../faults/harm.ts';
+import type { ArmedFault } from '../faults/fault-handler.ts';
 
 /**
  * What faults do to an envelope, in the order in which they do it whatever the order in which they came: what is cut

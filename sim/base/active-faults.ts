@@ -1,6 +1,6 @@
 import type { Machine } from '../world/machine.ts';
 import type { ResolvedNodeFault } from '../scenario/faults/resolved-node-faults.ts';
-import type { ArmedFault } from '../faults/harm.ts';
+import type { ArmedFault } from '../faults/fault-handler.ts';
 
 type Of<K> = ArmedFault<Extract<ResolvedNodeFault, { readonly kind: K }>>;
 

@@ -1,5 +1,5 @@
 import { DEADLINE_EXCEEDED, OK, OVERLOADED } from '../../core/schema/outcomes.ts';
-import { conditionsOf, type Condition } from './calm-conditions.ts';
+import { conditionsOf, type Condition } from './recovery-conditions.ts';
 import { isCovered } from '../invariants/invariant.ts';
 import type { Machine } from '../world/machine.ts';
 import { debtorsOf } from './unmet-money.ts';
