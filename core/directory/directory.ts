@@ -89,7 +89,7 @@ export class Directory implements Own {
 
   at(slot: number): Announcement {
     const announced = this.announced[slot];
-    assert(announced !== null && announced !== undefined, 'only slots in use are asked about');
+    assert(announced !== null && announced !== undefined, 'the directory slot is empty');
     return announced;
   }
 

@@ -25,7 +25,7 @@ export class Deadlines {
 
   /** The key with the earliest deadline. The heap must not be empty. */
   get firstKey(): number {
-    assert(this.keys.length > 0, 'the first of no deadlines is not asked for');
+    assert(this.keys.length > 0, 'firstKey requires a non-empty deadline heap');
     return this.keys[0];
   }
 
@@ -71,7 +71,7 @@ export class Deadlines {
 
   private removeAt(places: Map<number, number>, place: number): void {
     const last = this.keys.length - 1;
-    assert(place <= last, 'a deadline lies inside its heap');
+    assert(place <= last, 'deadline index is outside the heap');
     places.delete(this.keys[place]);
     const key = this.keys.pop()!;
     const dueUs = this.dues.pop()!;

@@ -46,7 +46,7 @@ export class DocumentEncoder {
 
   protected peer(peer: Peer): void {
     if (peer < 0) {
-      assert(DEVICES.includes(peer), 'an envelope names peers and devices, never nobody');
+      assert(DEVICES.includes(peer), 'cannot encode NOBODY or an unknown device as a peer');
       this.writer.varint(-peer);
       return;
     }
@@ -106,7 +106,7 @@ export class DocumentEncoder {
         this.value(shape.shape, value);
         return;
       default:
-        throw new TypeError(`a ${shape.tag} is state, and has no bytes`);
+        throw new TypeError(`a ${shape.tag} shape is for node state only and cannot be encoded`);
     }
   }
 }
@@ -258,7 +258,7 @@ export class Decoder {
       case 'shared':
         return this.value(shape.shape);
       default:
-        throw new TypeError(`a ${shape.tag} is state, and has no bytes`);
+        throw new TypeError(`a ${shape.tag} shape is for node state only and cannot be encoded`);
     }
   }
 }

@@ -61,7 +61,7 @@ export class Outbox {
     attempt: number,
     body: unknown,
   ): void {
-    assert(this.count < MAX_OUTBOX, 'a step leaves a bounded number of envelopes');
+    assert(this.count < MAX_OUTBOX, 'one step sent more than MAX_OUTBOX envelopes');
     if (this.count === this.envelopes.length) this.envelopes.push(new Envelope());
     const envelope = this.envelopes[this.count++];
     envelope.kind = kind;

@@ -52,7 +52,7 @@ export class RequestTable<E extends RequestEntry> implements Own {
   }
 
   add(entry: E, dueUs: number): void {
-    assert(!this.holds(entry.origin, entry.originBoot, entry.n), 'a request is opened once');
+    assert(!this.holds(entry.origin, entry.originBoot, entry.n), 'the request is already in the table');
     this.place(entry);
     this.deadlines.set(entry.key, dueUs);
   }
@@ -60,7 +60,7 @@ export class RequestTable<E extends RequestEntry> implements Own {
   delete(entry: E): void {
     const ofOrigin = this.byOrigin?.get(entry.origin);
     const ofBoot = ofOrigin?.get(entry.originBoot);
-    assert(ofBoot?.get(entry.n) === entry, 'only an open request is closed');
+    assert(ofBoot?.get(entry.n) === entry, 'the request to delete is not in the table');
     if (ofBoot.size > 1) ofBoot.delete(entry.n);
     else if (ofOrigin!.size > 1) ofOrigin!.delete(entry.originBoot);
     else this.byOrigin!.delete(entry.origin);

@@ -233,7 +233,10 @@ function diff(shape: Shape, left: unknown, right: unknown, path: string, say: Sa
     }
     case 'ref': {
       const [leftRef, rightRef] = [left as Ref, right as Ref];
-      assert(leftRef !== undefined && rightRef !== undefined, 'a reference is there on both sides');
+      assert(
+        leftRef !== undefined && rightRef !== undefined,
+        'a content reference is missing from one of the compared values',
+      );
       for (const field of ['hash', 'sizeBytes', 'keyId'] as const) {
         if (leftRef[field] !== rightRef[field])
           sayDifference(`${path}.${field}`, leftRef[field], rightRef[field], say);

@@ -228,7 +228,7 @@ export class MemberTable implements Own {
 
   /** Removes a row and moves the last row into its place. Returns the removed member's position in the probe order. */
   remove(row: number, rank: number): number {
-    assert(row > 0, 'a node does not forget itself');
+    assert(row > 0, 'a node cannot remove itself from its member table');
     this.exclude(row, rank);
     const last = --this.count;
     const turn = this.leaveOrder(row, last);
@@ -375,7 +375,7 @@ export class MemberTable implements Own {
     const peer = this.peerAt(row);
     let i = hashOf(peer) >>> this.shift;
     for (; slots[i] !== 0; i = (i + 1) & mask)
-      assert(narrow[(slots[i] - 1) * NARROW + PEER] !== peer, 'a member has one row');
+      assert(narrow[(slots[i] - 1) * NARROW + PEER] !== peer, 'the member is already in the table');
     slots[i] = row + 1;
   }
 }

@@ -212,7 +212,7 @@ export function addKind(
   const other = entries[kind];
   assert(
     other === undefined,
-    `${other?.name} and ${name} have one number, ${kind}: of ${TYPES[typeOfKind(kind)]} these are free: ${freeOf(entries, typeOfKind(kind)).join(', ')}`,
+    `${other?.name} and ${name} both have number ${kind}; unused ${TYPES[typeOfKind(kind)]} operations: ${freeOf(entries, typeOfKind(kind)).join(', ')}`,
   );
   entries[kind] = {
     kind,
@@ -233,41 +233,41 @@ export function addKind(
 export const KINDS: readonly (KindEntry | undefined)[] = (() => {
   const entries: (KindEntry | undefined)[] = new Array<undefined>(KIND_COUNT).fill(undefined);
   const add = (...row: KindRow): void => addKind(entries, row);
-  add(FIND, 'find', 'gateway or bridge → index', findBody, REQUESTS, CHECK_US + 15, '§5.2, R3-3');
-  add(FIND_OFFERS, 'offers', 'bridge → index', record({}), CONTROL, CHECK_US + 10, '§5.2');
+  add(FIND, 'find', 'gateway or bridge → index', findBody, REQUESTS, CHECK_US + 15, 'R3-3');
+  add(FIND_OFFERS, 'offers', 'bridge → index', record({}), CONTROL, CHECK_US + 10, 'R5.2-4');
   add(DIRECTORY, 'directory', 'index → index', directoryBody, REPLICATION, CHECK_US + 60, 'R3-2');
-  add(MANIFEST, 'manifest', 'node → index', announcementShape, CONTROL, CHECK_US + 200, '§4.2, R4-3');
-  add(MANIFEST_WANTED, 'wanted', 'index → node', record({}), CONTROL, CHECK_US + 5, '§5.2');
+  add(MANIFEST, 'manifest', 'node → index', announcementShape, CONTROL, CHECK_US + 200, 'R4-3');
+  add(MANIFEST_WANTED, 'wanted', 'index → node', record({}), CONTROL, CHECK_US + 5, 'R5.2-3');
   add(EXPORTS, 'exports', 'bridge → peered bridge', exportsBody, CONTROL, CHECK_US + 20, 'R5.2-4');
   add(EVIDENCE, 'evidence', 'index → index', evidenceBody, CONTROL, CHECK_US + 400, 'R4-3');
-  add(ASK, 'ask', 'user → gateway', requestSpecShape, REQUESTS, 15, '§5.3');
-  add(RUN, 'run', 'gateway or bridge → compute', runShape, REQUESTS, CHECK_US + 15, '§5.3');
+  add(ASK, 'ask', 'user → gateway', requestSpecShape, REQUESTS, 15, 'R5.3-1');
+  add(RUN, 'run', 'gateway or bridge → compute', runShape, REQUESTS, CHECK_US + 15, 'R5.3-1');
   add(CROSS, 'cross', 'gateway → bridge → bridge', crossBody, REQUESTS, CHECK_US + 20, 'R5.2-4');
   add(FOUND, 'found', 'index → gateway or bridge', foundShape, REQUESTS, CHECK_US + 40, 'R3-3');
   add(OFFERED, 'offered', 'index → bridge', offeredBody, CONTROL, CHECK_US + 10, 'R5.2-4');
   add(
     WORKING,
     'working',
-    'compute → asker, and back along the path',
+    'compute → caller, and back along the path',
     workingBody,
     REQUESTS,
     CHECK_US + 10,
-    '§5.3',
+    'R5.3-1',
   );
   add(
     ANSWER,
     'answer',
-    'compute → asker, and back along the path',
+    'compute → caller, and back along the path',
     answerBody,
     REQUESTS,
     CHECK_US + 15,
-    '§5.3',
+    'R5.3-1',
   );
-  add(REFUSED, 'refused', 'asked → asker', refusedShape, REQUESTS, CHECK_US + 20, 'R5.3-1');
+  add(REFUSED, 'refused', 'callee → caller', refusedShape, REQUESTS, CHECK_US + 20, 'R5.3-1');
   add(
     PIECE,
     'piece',
-    'ACCELERATOR → compute → asker, and back along the path',
+    'ACCELERATOR → compute → caller, and back along the path',
     pieceBody,
     REQUESTS,
     CHECK_US + 10,
@@ -292,7 +292,7 @@ export const KINDS: readonly (KindEntry | undefined)[] = (() => {
   add(STEP_RESULT, 'step', 'compute → gateway → user', stepResultShape, REQUESTS, CHECK_US + 15, 'R4-6');
   // Each row costs as much to verify as a manifest, and an envelope is half full on average.
   add(ROWS, 'directory', 'index → index', rowsBody, REPLICATION, CHECK_US + (MAX_ROWS / 2) * 200, 'R3-2');
-  add(BEAT, 'beat', 'node → index', beatBody, MEMBERSHIP, CHECK_US + 10, '§5.2');
+  add(BEAT, 'beat', 'node → index', beatBody, MEMBERSHIP, CHECK_US + 10, 'R5.2-2');
   add(SESSION, 'session', 'bridge → peered bridge', sessionBody, MEMBERSHIP, CHECK_US + 5, 'R5.2-4');
   add(CLUSTER_NEWS, 'cluster', 'bridge → bridge', clusterNewsBody, CONTROL, CHECK_US + 100, 'R5.1-5');
   add(PEERING, 'peering', 'bridge → bridge', peeringBody, CONTROL, CHECK_US + 170, 'R5.2-4');
@@ -312,24 +312,24 @@ export const KINDS: readonly (KindEntry | undefined)[] = (() => {
   add(PING, 'ping', 'member → member', gossipUpdatesShape, MEMBERSHIP, CHECK_US + 10, 'R5.2-2');
   add(PING_REQ, 'ping-req', 'member → member', pingReqShape, MEMBERSHIP, CHECK_US + 10, 'R5.2-2');
   add(ACK, 'ack', 'probed → prober', gossipUpdatesShape, MEMBERSHIP, CHECK_US + 10, 'R5.2-2');
-  add(NACK, 'nack', 'asked to probe → prober', record({}), MEMBERSHIP, CHECK_US + 5, 'R5.2-2');
+  add(NACK, 'nack', 'relay → prober', record({}), MEMBERSHIP, CHECK_US + 5, 'R5.2-2');
   add(GOSSIP, 'gossip', 'member → member', gossipUpdatesShape, MEMBERSHIP, CHECK_US + 25, 'R5.2-2');
   add(STORED, 'stored', 'DISK → node', storedBody, DEVICES, 20, 'R4-3');
   add(LOAD, 'load', 'node → DISK', loadBody, CONTROL, 0, 'R4-3');
   add(LOADED, 'loaded', 'DISK → node', loadedBody, DEVICES, 20, 'R4-3');
-  add(INFER, 'infer', 'node → ACCELERATOR', inferBody, REQUESTS, 0, '§5.3');
-  add(INFERRED, 'inferred', 'ACCELERATOR → node', inferredBody, DEVICES, 10, '§5.3');
+  add(INFER, 'infer', 'node → ACCELERATOR', inferBody, REQUESTS, 0, 'R5.3-1');
+  add(INFERRED, 'inferred', 'ACCELERATOR → node', inferredBody, DEVICES, 10, 'R5.3-1');
   add(NOTED, 'noted', 'node → OBSERVER', notedBody, TELEMETRY, 0, 'R5.3-1');
   add(SIGN, 'sign', 'node → KEYS', signBody, CONTROL, 0, 'R4-3');
   add(SIGNED, 'signed', 'KEYS → node', signedBody, DEVICES, 20, 'R4-3');
-  add(JOIN, 'join', 'newcomer → member; operator → own node', joinShape, CONTROL, 4 * CHECK_US, 'R5.1-2');
+  add(JOIN, 'join', 'applicant → member; operator → own node', joinShape, CONTROL, 4 * CHECK_US, 'R5.1-2');
   add(LEAVE, 'leave', 'operator → own node', record({}), CONTROL, CHECK_US + 5, 'R5.1-3');
   add(APPROVE, 'approve', 'operator → sponsor', approveShape, CONTROL, 2 * CHECK_US, 'R5.1-2');
-  add(JOINED, 'joined', 'sponsor → newcomer; node → operator', joinedShape, CONTROL, 2 * CHECK_US, 'R5.1-2');
+  add(JOINED, 'joined', 'sponsor → applicant; node → operator', joinedShape, CONTROL, 2 * CHECK_US, 'R5.1-2');
   add(
     PENDING,
     'pending',
-    'sponsor → newcomer; node → operator',
+    'sponsor → applicant; node → operator',
     pendingShape,
     CONTROL,
     CHECK_US + 5,
@@ -348,7 +348,7 @@ export const KINDS: readonly (KindEntry | undefined)[] = (() => {
     add(kind, operation, direction, body, messageClass, costUs, section);
     assert(
       (message.saidBy === undefined) === (message.on === undefined),
-      `${entries[kind]!.name}: \`saidBy\` and \`on\` go together`,
+      `${entries[kind]!.name}: \`saidBy\` and \`on\` must both be set or both be omitted`,
     );
   }
   return entries;

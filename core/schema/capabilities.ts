@@ -12,9 +12,9 @@ interface Capability {
  * them (R8.2-1). A name must never be reused.
  */
 export const CAPABILITIES: Readonly<Record<string, Capability>> = {
-  /** Bridges of early releases cannot read how long a request would wait. `docs/studies/overflow-threshold.md` compares other values. */
+  /** Bridges of early releases cannot decode a request's expected wait. `docs/studies/overflow-threshold.md` compares other values. */
   overflow: {
-    about: 'a request that would wait at home is offered to clusters that have room',
+    about: 'a request that would queue locally is offered to peered clusters with free capacity',
     usual: { leaveAfterUs: 500 * MS_US },
   },
 };

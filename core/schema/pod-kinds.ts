@@ -69,7 +69,7 @@ export function podRows(checkUs: number): readonly KindRow[] {
   const policyUs = checkUs + 100;
   return [
     [LEASE, 'lease', 'pod host or gateway → pod host', pods.leaseBody, CONTROL, checkUs + 15, 'R6.1-3'],
-    [LEASED, 'lease', 'pod host → asker', pods.leasedBody, CONTROL, checkUs + 4 * policyUs, 'R6.1-3'],
+    [LEASED, 'lease', 'pod host → caller', pods.leasedBody, CONTROL, checkUs + 4 * policyUs, 'R6.1-3'],
     [POD_CHECK, 'pod-check', 'compute → pod host', pods.podCheckBody, CONTROL, checkUs + 30, 'R6.2-4'],
     [POD_CHECKED, 'pod-check', 'pod host → compute', pods.podCheckedBody, CONTROL, checkUs + 5, 'R6.2-4'],
     [

@@ -82,7 +82,7 @@ describe('the codec', () => {
   it('writes nobody nowhere: that is a fault of ours', () => {
     expect(() => encoder.envelope(envelopeOf(kinds.LOAD, NOBODY, DISK, {}))).to.throw(
       AssertionFailure,
-      'never nobody',
+      'cannot encode NOBODY',
     );
   });
 });

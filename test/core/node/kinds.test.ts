@@ -76,7 +76,7 @@ describe('the protocol table', () => {
     addKind(entries, row(kinds.BEAT, 'beat'));
     addKind(entries, row(kinds.SESSION, 'session'));
     expect(() => addKind(entries, row(kinds.BEAT, 'pulse'))).to.throw(
-      `HEARTBEAT/beat and HEARTBEAT/pulse have one number, ${kinds.BEAT}: of HEARTBEAT these are free: 2, 3, 4`,
+      `HEARTBEAT/beat and HEARTBEAT/pulse both have number ${kinds.BEAT}; unused HEARTBEAT operations: 2, 3, 4`,
     );
     expect(entries[kinds.BEAT]!.name).to.equal('HEARTBEAT/beat');
   });
