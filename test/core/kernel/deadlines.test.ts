@@ -92,7 +92,7 @@ describe('deadlines', () => {
   it('have no first one when there are none', () => {
     const deadlines = new Deadlines();
     expect(deadlines.nextUs).to.equal(NEVER_US);
-    expect(() => deadlines.firstKey).to.throw(AssertionFailure, 'the first of no deadlines');
+    expect(() => deadlines.firstKey).to.throw(AssertionFailure, 'non-empty deadline heap');
     deadlines.delete(1);
     expect(deadlines.size).to.equal(0);
   });

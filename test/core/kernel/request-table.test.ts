@@ -51,7 +51,7 @@ describe('a table of requests', () => {
     const entry = open(table, 1, 1, 1, 10);
     expect(() => open(table, 1, 1, 1, 20)).to.throw(AssertionFailure, 'already in the table');
     table.delete(entry);
-    expect(() => table.delete(entry)).to.throw(AssertionFailure, 'only an open request');
+    expect(() => table.delete(entry)).to.throw(AssertionFailure, 'is not in the table');
     expect([table.size, table.deadlines.size, table.first()]).to.deep.equal([0, 0, undefined]);
   });
 
