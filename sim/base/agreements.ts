@@ -12,31 +12,30 @@ import type {
   ResolvedScenario,
 } from '../scenario/resolved.ts';
 
-/** What the nodes of a cluster are told of other clusters. */
+/** The part of a node's configuration that concerns other clusters. */
 export type Agreed = Pick<NodeConfig, 'record' | 'peerings' | 'seedBridges'>;
 
-/** Who can be asked to sign, and what clusters are founded on. */
+/** The signing function and genesis documents needed to create peerings. */
 export interface Registrar {
   readonly pure: Pure;
   readonly geneses: ReadonlyMap<string, Genesis>;
   sign(operator: Peer, hash: string): string;
-  /** What the calendar shows when the scenario begins. */
+  /** Wall-clock time at the start of the scenario. */
   readonly startWallUs: number;
 }
 
-/** What operators need to know besides, to say where their bridges are. */
+/** A `Registrar` that can also look up bridges, for cluster records. */
 export interface Surveyor extends Registrar {
-  /** By the name of the node. */
   peerOf(node: ResolvedNode): Peer;
   addressOf(node: ResolvedNode): string;
 }
 
-/** Ten years: for good, in a scenario. */
+/** Ten years, which is longer than any scenario. */
 const FOR_GOOD_US = 10 * 365 * 24 * 3_600 * 1_000_000;
-/** Bridges of another cluster that one begins with: with one of them down the other answers. */
+/** Number of seed bridges per remote cluster. With two, one may be down. */
 const SEEDS = 2;
 
-/** What operators sign at configuration time: a record for each cluster, and its peerings. By the name of the cluster. */
+/** Creates the signed cluster record and peerings of each cluster, keyed by cluster name. */
 export function agree(scenario: ResolvedScenario, registrar: Surveyor): Map<string, Agreed> {
   const peerings = scenario.peerings.map((peering) => mintPeering(peering, registrar));
   const bridges = bridgesByCluster(scenario);
@@ -86,7 +85,7 @@ export function mintPeering(
     left: { cluster: between[0], genesis: genesisHash(pure, left), exports: [...exports[0]] },
     right: { cluster: between[1], genesis: genesisHash(pure, right), exports: [...exports[1]] },
     version,
-    // From the start is from before it: no clock need be right for that.
+    // An initial peering starts at wall time 0, so that it is valid even on nodes with slow clocks.
     fromWallUs: fromUs === 0 ? 0 : startWallUs + fromUs,
     untilWallUs: startWallUs + (untilUs ?? FOR_GOOD_US),
     maxInFlight: maxInFlight ?? 0,
@@ -103,7 +102,7 @@ export function mintPeering(
   };
 }
 
-/** As many operators as it takes. */
+/** Signs a hash with the first `threshold` operators of a cluster. */
 export function signWith(
   { operators, threshold }: Genesis,
   hash: string,

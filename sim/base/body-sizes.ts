@@ -7,10 +7,10 @@ import { KINDS } from '../../core/node/protocol.ts';
 import { measureOf, type Measure } from './measures.ts';
 
 const PLACES = 1 << 10;
-/** At most. */
+/** Maximum size of the member cache. */
 const MEMBER_PLACES = 1 << 14;
 
-/** By kind, where its body lists members: in which field, and what the other fields take. */
+/** For each message kind with a member list: the name of that field, and a size function for the other fields. */
 const WITH_MEMBERS = Array.from(KINDS, (entry) => (entry === undefined ? null : splitMembers(entry.body)));
 
 function splitMembers(body: Shape): { readonly field: string; readonly measureRest: Measure } | null {
@@ -23,29 +23,29 @@ function splitMembers(body: Shape): { readonly field: string; readonly measureRe
 
 const measureMember = measureOf(memberShape);
 
-/** By kind, once one of it has been sent. */
+/** Size function per message kind, compiled on first use. */
 const MEASURES = KINDS.map((): Measure | null => null);
 
 function sizeOfBody(kind: number, body: unknown): number {
   return (MEASURES[kind] ??= measureOf(KINDS[kind]!.body))(body);
 }
 
-/** What `sizeOfEnvelope` says, sooner. */
+/** A faster equivalent of `sizeOfEnvelope`. */
 export function measureEnvelope(envelope: Envelope): number {
   return sizeOfHead(envelope) + sizeOfBody(envelope.kind, envelope.body);
 }
 
-/** The bytes of bodies. Those that were sent last are known: most nodes say the same over and over, and many say what others say. */
+/** Computes encoded body sizes. Caches recent results, because most nodes send the same body repeatedly. */
 export class BodySizes {
-  /** By place, which machines share: the body that one of them sent last, under what kind, and its bytes. */
+  /** Direct-mapped cache by sender: the last body, its kind and its size. */
   private readonly bodies = new Array<unknown>(PLACES).fill(null);
   private readonly kinds = new Int32Array(PLACES);
   private readonly bytes = new Int32Array(PLACES);
-  /** By place, which peers share: what was last said of one of them with its admission, and its bytes. */
+  /** Direct-mapped cache by peer: the last member entry that had a certificate, and its size. */
   private members: (Member | null)[] = [null];
   private memberBytes = new Int32Array(1);
 
-  /** @param sender its number, any way of telling machines apart */
+  /** Returns the body's size in bytes. `sender` is only a cache key. */
   of(sender: number, { kind, body }: Envelope): number {
     const place = sender & (PLACES - 1);
     if (this.bodies[place] === body && this.kinds[place] === kind) return this.bytes[place];
@@ -54,7 +54,7 @@ export class BodySizes {
     return (this.bytes[place] = this.measure(kind, body));
   }
 
-  /** What a checkpoint has of it: what is not known is worked out again. */
+  /** Checkpoints start with an empty cache. */
   clone(): BodySizes {
     return new BodySizes();
   }
@@ -74,11 +74,11 @@ export class BodySizes {
     return sizeBytes;
   }
 
-  /** Of a newcomer all say the same, in one value: that is kept. */
+  /** Caches entries with a certificate, because all nodes gossip the same object about a new member. */
   private sizeOfMember(member: Member, place: number): number {
     const sizeBytes = measureMember(member);
     if (member.certificate === null) return sizeBytes;
-    // Small worlds need few places, and there are thousands of such worlds.
+    // The cache grows on demand, because fuzzing creates thousands of small worlds.
     if (member.peer >= this.members.length && this.members.length < MEMBER_PLACES) this.makePlaces();
     else {
       this.members[place] = member;
@@ -87,7 +87,7 @@ export class BodySizes {
     return sizeBytes;
   }
 
-  /** What was known is worked out again. */
+  /** Enlarges the member cache and discards its contents. */
   private makePlaces(): void {
     const places = 4 * this.members.length;
     this.members = new Array<Member | null>(places).fill(null);

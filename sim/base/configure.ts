@@ -20,23 +20,23 @@ import type {
   ResolvedScenario,
 } from '../scenario/resolved.ts';
 import { SharedConfig, type ClusterConfig, type CertificateAuthority } from './shared-config.ts';
-/** What nodes have nothing of is one thing for all of them. */
+/** One shared empty list, to save memory. */
 const NONE: never[] = [];
 
-/** Who stands where: the numbers of nodes, in the order of the scenario, and of attestor and operators of each cluster. */
+/** The peer numbers of the nodes (in scenario order) and of each cluster's attestor and operators. */
 export interface Cast {
-  /** See `NodeConfig.hasAtomicJobs`. Live nodes never have it. */
+  /** See `NodeConfig.hasAtomicJobs`. Never set for live nodes. */
   readonly hasAtomicJobs?: boolean;
   readonly nodes: readonly Peer[];
   readonly attestors: ReadonlyMap<string, Peer>;
   readonly operators: ReadonlyMap<string, readonly Peer[]>;
-  /** By name, whose audits there are; absent: none. */
+  /** Auditors by name. */
   readonly auditors?: ReadonlyMap<string, Peer>;
-  /** Whose word on models counts; absent: nobody's. */
+  /** Trusted model publishers. */
   readonly publishers?: readonly Peer[];
 }
 
-/** What each node is told at boot, in the order of the scenario. `sign` is asked for attestations and certificates. */
+/** Returns each node's boot configuration, in scenario order. `sign` signs attestations and certificates. */
 export function configureNodes(
   scenario: ResolvedScenario,
   cast: Cast,
@@ -89,7 +89,7 @@ export function configureNodes(
   return scenario.nodes.map((node, i) => new SharedConfig(node, cast.nodes[i], clusters.get(node.cluster)!));
 }
 
-/** What an applicant gets holds as long as what all others have. */
+/** Gives nodes that join later the same admission term as the initial nodes. */
 function parametersFor(
   { parameters }: ResolvedScenario,
   operators: ResolvedOperators | undefined,
@@ -127,7 +127,7 @@ function createAuthority(
       if (node.isAdmitted === false || node.joinsUs !== undefined) return null;
       const termUs = terms.get(node.cluster);
       const untilWallUs = termUs === undefined ? ATTESTED_UNTIL_US : startWallUs + termUs;
-      // A node asks for its own a few times when it starts, and hardly ever again.
+      // Cache only the latest certificate: a node reads its own several times at boot and rarely afterwards.
       if (certified?.subject !== peer)
         certified = certify(
           pure,
@@ -177,13 +177,13 @@ function createAuthority(
   }
 }
 
-/** Everybody who audits, or whose audits would count. */
+/** Returns the names of all auditors that issue an audit or that a cluster trusts. */
 export function auditorNames({ audits = NONE, clusters }: ResolvedScenario): string[] {
   const names = [...audits.map(({ by }) => by), ...clusters.flatMap(({ auditors = NONE }) => auditors)];
   return [...new Set(names)];
 }
 
-/** A vouch, and what takes it back once its time has come: under a higher version, for nothing, as long as the first would hold. */
+/** Returns a vouch and, if it is withdrawn later, a version 2 with level 0 and the same expiry. */
 function termsOf(
   { level, fromUs, untilUs, withdrawnUs }: ResolvedVouch,
   voucher: Peer,
@@ -196,7 +196,7 @@ function termsOf(
   return [terms, { ...terms, version: 2, level: 0, fromWallUs: startWallUs + withdrawnUs }];
 }
 
-/** By cluster: its index nodes, and whom its nodes ask first: those, and its first gateway. */
+/** Returns each cluster's index nodes and seed nodes. The seeds are the index nodes and the first gateway. */
 function listSeeds(
   { nodes, clusters }: ResolvedScenario,
   cast: Cast,
@@ -213,7 +213,7 @@ function listSeeds(
     if (isIndex) indexNodes.push(cast.nodes[i]);
     if (isIndex || isFirstGateway) seeds.push({ peer: cast.nodes[i], address: name });
   });
-  // A pod host that has lost its disk, and knows of nobody else, would take itself for the first of a new cluster.
+  // If the only seed is a pod host, add a second. Otherwise that host would found a new cluster after losing its disk.
   for (const [name, { seeds }] of lists) {
     const hosts = nodes.filter(({ cluster, podStorage }) => cluster === name && podStorage !== null);
     if (seeds.length !== 1 || !hosts.some((host) => host.name === seeds[0].address)) continue;
@@ -236,7 +236,6 @@ function manifestOf(node: ResolvedNode, id: Peer): Manifest {
   };
 }
 
-/** The operators of a cluster, by name. */
 export function operatorNames({ name, operators }: ResolvedCluster): string[] {
   return Array.from({ length: operators?.count ?? 1 }, (_, i) => `operator ${i + 1} of ${name}`);
 }
@@ -245,7 +244,7 @@ function genesisOf({ name, region, operators }: ResolvedCluster, keys: readonly 
   return { cluster: name, region, operators: [...keys], threshold: operators?.threshold ?? 1 };
 }
 
-/** A certificate signed by as many operators of a cluster as it takes. */
+/** Creates an admission certificate, signed by default by a threshold of the cluster's operators. */
 export function certify(
   pure: Pure,
   genesis: Genesis,
@@ -259,7 +258,7 @@ export function certify(
   return Object.assign({}, terms, { signatures });
 }
 
-/** A year from the start of the world: how long what is attested and certified in a scenario holds. */
+/** Default expiry of attestations and certificates: one year after the start. */
 const ATTESTED_UNTIL_US = WALL_EPOCH_US + 365 * 24 * 3_600 * 1_000_000;
 
 function attestationsOf(
@@ -273,6 +272,6 @@ function attestationsOf(
   const runBy = node.runBy ?? '';
   const terms = { subject, level, issuer, fromWallUs: 0, untilWallUs: ATTESTED_UNTIL_US, runBy };
   const signature = sign(terms);
-  // Field by field: an object that begins as a copy of another has a layout of its own in memory.
+  // The fields are listed because an object built by spreading gets its own hidden class in V8.
   return [{ subject, level, issuer, fromWallUs: 0, untilWallUs: ATTESTED_UNTIL_US, runBy, signature }];
 }

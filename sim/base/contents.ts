@@ -1,10 +1,10 @@
 import { KINDS } from '../../core/node/protocol.ts';
 import type { Ref, Shape } from '../../core/kernel/shape.ts';
 
-/** Adds the contents that a value names to a list. */
+/** Appends the content references in a value to `found`. */
 export type RefReader = (value: unknown, found: Ref[]) => void;
 
-/** What reads the contents out of values of a shape; null if they can name none. */
+/** Returns a `RefReader` for a shape, or null if the shape cannot contain references. */
 export function readerOf(shape: Shape): RefReader | null {
   switch (shape.tag) {
     case 'ref':
@@ -40,19 +40,19 @@ export function readerOf(shape: Shape): RefReader | null {
   }
 }
 
-/** By kind. */
+/** Indexed by message kind. */
 const READERS = KINDS.map((entry) => (entry === undefined ? null : readerOf(entry.body)));
 
 const NONE: readonly Ref[] = [];
 
-/** The world and several judges ask about the same envelope, one after the other. Bodies never change. */
+/** Caches the last result, because the world and several invariants query the same immutable body in turn. */
 let last: { readonly kind: number; readonly body: unknown; readonly found: readonly Ref[] } = {
   kind: -1,
   body: null,
   found: NONE,
 };
 
-/** The contents that the body of an envelope names, in order; the same content as often as it is named. */
+/** Returns the content references in an envelope's body, in order and including duplicates. */
 export function refsIn(kind: number, body: unknown): readonly Ref[] {
   const read = READERS[kind];
   if (read === null || read === undefined) return NONE;

@@ -10,20 +10,22 @@ import { keyOfName } from '../engine/seeds.ts';
 const RECENT = 1 << 14;
 
 /**
- * Who is who in the simulated world. An id is derived from a name, so it does not depend on how many others
- * there are. A signature is a value that only the world can mint: it knows the root word, the nodes do not.
+ * Simulated identities and signatures.
+ *
+ * An id is derived from a name, so it does not depend on the number of peers. Signatures are derived from a root secret
+ * that only the simulator knows, so nodes cannot forge them.
  */
 export class Identities implements Pure {
   readonly names: string[] = [];
-  /** An id is made anew in half a µs. */
+  /** Recomputing an id takes about 0.5 µs, so only recent ones are cached. */
   private readonly makeId = rememberRecent((peer) => idOfName(this.names[peer]));
   private readonly keyOfSigner = rememberRecent((peer) => keyOfName(this.idOf(peer)));
   private readonly ranks: number[] = [];
-  /** Number + 1 by rank, 0 is free: open addressing, at most half full. A map would take ten times the room. */
+  /** Open-addressing table from rank to peer number + 1 (0 is empty), at most half full. A `Map` would be ten times larger. */
   private places = new Int32Array(64);
-  /** `rank` for folding the state of nodes that use the world's own numbers. */
+  /** The rank function for hashing the state of nodes that use the world's peer numbers. */
   readonly ranking = rememberFolds((peer) => this.rank(peer));
-  /** What nodes have said and kept alike. */
+  /** Deduplicates equal values across nodes. */
   readonly alike = new Interner(this.ranking);
   private readonly root: number;
 
@@ -31,7 +33,7 @@ export class Identities implements Pure {
     this.root = root;
   }
 
-  /** Gives the next number to a name. */
+  /** Registers a name and returns its peer number. */
   add(name: string): Peer {
     const number = this.names.length;
     const rank = rankOfName(name);
@@ -44,7 +46,6 @@ export class Identities implements Pure {
     return number;
   }
 
-  /** The number of a name, or undefined if nobody has it. */
   find(name: string): Peer | undefined {
     const number = this.numberOf(rankOfName(name));
     return this.names[number] === name ? number : undefined;
@@ -86,12 +87,12 @@ export class Identities implements Pure {
     return this.alike.once(shape, value);
   }
 
-  /** Who has a rank, or −1. */
+  /** Returns the peer with this rank, or −1. */
   private numberOf(rank: number): number {
     return this.places[this.placeOf(rank)] - 1;
   }
 
-  /** Where a rank is, or would be. */
+  /** Returns the table slot that holds this rank, or the empty slot where it belongs. */
   private placeOf(rank: number): number {
     const mask = this.places.length - 1;
     let place = mixInteger(0, rank) & mask;
@@ -107,7 +108,7 @@ export class Identities implements Pure {
   }
 }
 
-/** 64 hexadecimal digits from a name: two keys of it, and mixes of both. */
+/** Derives an id of 64 hexadecimal digits from two hashes of a name. */
 function idOfName(name: string): string {
   const first = keyOfName(name);
   const second = secondKeyOf(name);
@@ -121,23 +122,23 @@ function idOfName(name: string): string {
   return parts.join('');
 }
 
-/** What `rankOfId` says of the id of a name, which begins with two words of it. */
+/** Equals `rankOfId(idOfName(name))`, but computes only the first two words of the id. */
 function rankOfName(name: string): number {
   const word = mixWord(keyOfName(name), name.length);
   const next = mixWord(secondKeyOf(name), word);
   return (word >>> 0) * 2 ** 20 + (next >>> 12);
 }
 
-/** One key of 32 bits would be shared by two of a hundred thousand names. */
+/** A second hash, because a single 32-bit hash would collide among 100,000 names. */
 function secondKeyOf(name: string): number {
   let key = ~name.length;
   for (let i = 0; i < name.length; i++) key = mixWord(key, name.charCodeAt(i));
   return key;
 }
 
-/** What was made last for each of some places, which peers share. It is no state: who copies or compares a world does not see it. */
+/** Memoizes `make` in a direct-mapped cache. The closure hides the cache from code that copies or compares worlds. */
 function rememberRecent<T>(make: (peer: Peer) => T): (peer: Peer) => T {
-  // They grow with the world: most worlds are small, and `fuzz` makes thousands.
+  // The cache grows on demand, because fuzzing creates thousands of small worlds.
   const recent: ({ readonly peer: Peer; readonly made: T } | null)[] = [];
   return (peer) => {
     const place = peer & (RECENT - 1);

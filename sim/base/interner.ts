@@ -5,9 +5,10 @@ import type { Shape } from '../../core/kernel/shape.ts';
 const PLACES = 1 << 12;
 
 /**
- * Holds once what many hold alike: of a million nodes that begin together nearly all keep the same on their disks and say the same
- * of themselves. It remembers one value a place, and finds it by its hash; what it has forgotten is held twice, and nothing else
- * comes of it. So what it remembers is no state of the world, and whoever looks through the world does not see it.
+ * Deduplicates equal values to save memory. In a large world, most nodes store and send identical records.
+ *
+ * The cache is direct-mapped by hash. An eviction only costs memory, so the cache is not world state, and its `#`
+ * fields hide it from code that traverses the world.
  */
 export class Interner {
   readonly #values = new Array<object | null>(PLACES).fill(null);
@@ -19,7 +20,7 @@ export class Interner {
     this.rank = rank;
   }
 
-  /** An equal value that was handed in before, or this one, which must never change. */
+  /** Returns a cached equal value if there is one, and otherwise `value`, which must never be mutated. */
   once<T extends object>(shape: Shape<T>, value: T): T {
     foldValue(shape, value, this.#digest.clear(), this.rank);
     const place = this.#digest.low & (PLACES - 1);

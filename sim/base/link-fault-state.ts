@@ -1,10 +1,7 @@
 import type { LinkFault } from '../scenario/faults/resolved-link-faults.ts';
 import type { ArmedFault } from '../faults/fault-handler.ts';
 
-/**
- * What faults do to an envelope, in the order in which they do it whatever the order in which they came: what is cut
- * is not lost as well, what is lost is not held, what is held is not queued yet.
- */
+/** Link fault actions, in the order in which they apply. An envelope that one action drops or holds skips the later ones. */
 export const CUTS = 0;
 export const LOSES = 1;
 export const HOLDS = 2;
@@ -14,36 +11,36 @@ export const REORDERS = 5;
 export const SLOWS = 6;
 export const DOUBLES = 7;
 
-/** How many envelopes one fault holds on one link at most; what comes beyond is dropped. */
+/** Maximum number of envelopes that one fault holds on one link. Further envelopes are dropped. */
 export const MOST_HELD = 65_536;
 
-/** The nodes of two clusters that are meant, by index; null: all of the cluster. */
+/** The indexes of the affected senders and receivers. Null means the whole cluster. */
 export interface Ends {
   readonly from: ReadonlySet<number> | null;
   readonly to: ReadonlySet<number> | null;
 }
 
-/** An envelope that is held, and the word of chance that goes with it. */
+/** A held envelope and its random word. */
 export interface Held {
   readonly slot: number;
   readonly word: number;
 }
 
-/** One fault on one link. */
+/** The state of one fault on one link. */
 export class LinkHarm {
   readonly armed: ArmedFault<LinkFault>;
   readonly act: number;
-  /** 1 for each kind of message that is meant; null: all. */
+  /** 1 for each affected message kind. Null means all kinds. */
   private readonly kinds: Uint8Array | null;
-  /** Any one of these pairs of ends is meant; null: all. */
+  /** The affected sender and receiver sets. Null means all nodes. */
   private readonly ends: readonly Ends[] | null;
-  /** A chance, or a factor. */
+  /** A probability, or the slowdown factor. */
   readonly ppm: number = 1_000_000;
-  /** Quantiles of what is added, µs. */
+  /** Quantiles of the added delay. */
   readonly addUs: readonly number[] = [0, 0];
   readonly bytesPerSecond: number = 0;
   readonly queueBytes: number = 0;
-  /** When what was let on a limited link so far has left it. */
+  /** The time at which a bandwidth-limited link finishes sending its queue. */
   busyUntilUs = 0;
   readonly held: Held[] = [];
 
@@ -88,12 +85,12 @@ export class LinkHarm {
     }
   }
 
-  /** Whether nothing at all gets through. */
+  /** True if the fault blocks all traffic on the link. */
   get isFullCut(): boolean {
     return this.act === CUTS && this.kinds === null && this.ends === null;
   }
 
-  /** Whether it harms this kind of message between these two nodes. */
+  /** Returns true if the fault applies to this message kind between these nodes. */
   concerns(kind: number, from: number, to: number): boolean {
     if (this.kinds !== null && this.kinds[kind] !== 1) return false;
     if (this.ends === null) return true;

@@ -2,14 +2,14 @@ import { measureText, measureVarint } from '../../core/kernel/bytes.ts';
 import { sizeOfValue } from '../../core/kernel/document-codec.ts';
 import type { Shape } from '../../core/kernel/shape.ts';
 
-/** The bytes of a value on the wire. */
+/** Returns the encoded size of a value in bytes. */
 export type Measure = (value: unknown) => number;
 
 const measures = new WeakMap<Shape, Measure>();
 
 /**
- * `sizeOfValue` for one shape, as a function of its own: every envelope is measured, and the engine reads a field several times as fast
- * where its name stands in the code. The code is made of shapes alone, never of values.
+ * Compiles `sizeOfValue` for one shape. Every envelope is measured, and V8 reads a field several times faster when its
+ * name is a literal. The generated code depends only on shapes, never on values.
  */
 export function measureOf(shape: Shape): Measure {
   let measure = measures.get(shape);
@@ -32,7 +32,7 @@ function compile(shape: Shape): Measure {
 
 type Call = (measure: Measure, value: string) => string;
 
-/** An expression for the bytes of `value`. */
+/** Returns a JavaScript expression for the encoded size of `value`. */
 function termOf(shape: Shape, value: string, call: Call): string {
   const walk = (): string => call((one) => sizeOfValue(shape, one), value);
   switch (shape.tag) {
@@ -69,7 +69,7 @@ function termOfRecord(
       .slice(from)
       .map((field) => `${field} != null`)
       .join(' || ');
-  // Those after it leave no bytes unless they, or later ones, are there.
+  // Fields after `last` take no bytes unless they or a later field are present.
   const last = shapes.findLastIndex((one) => one.tag !== 'optional' || !(one.isLate || one.isAdded));
   const terms = shapes.map((one, i) => {
     const term = termOf(one, fields[i], call);
@@ -83,7 +83,7 @@ function sizeOfText(text: unknown): number {
   return measureVarint(sizeBytes) + sizeBytes;
 }
 
-/** Shared values never change, and many say the same document again and again. */
+/** Caches sizes by object identity. Shared values are immutable and are sent repeatedly. */
 function remembering(shape: Shape): Measure {
   const measure = measureOf(shape);
   const sizes = new WeakMap<object, number>();

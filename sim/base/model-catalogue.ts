@@ -24,17 +24,17 @@ import { recordOf, type DiskRecord } from '../../core/schema/disk-records.ts';
 import type { MovingModel, ResolvedModel, ResolvedScenario } from '../scenario/resolved.ts';
 import { keyOfName } from '../engine/seeds.ts';
 
-/** Who publishes the models of a scenario. */
+/** Name of the identity that publishes a scenario's models. */
 export const PUBLISHER = 'publisher of models';
 
-/** One version of a model, as it truly is. */
+/** The ground truth about one model version. */
 export interface PublishedVersion {
   readonly id: string;
   readonly model: string;
   readonly version: number;
   readonly entry: ModelEntry;
   readonly pages: readonly Page[];
-  /** How much slower than the model's rates it is, and how many of its jobs fail, ppm. */
+  /** The version's slowdown relative to the model's rates, and its job failure rate. */
   readonly slowPpm: number;
   readonly failsPpm: number;
 }
@@ -46,7 +46,7 @@ interface Stocked {
 
 type Sign = (hash: string) => string;
 
-/** The models of a scenario that move between nodes, and what their publisher signs of them. The world's own truth. */
+/** The ground truth about the models that nodes can transfer, and the publisher's signed documents for them. */
 export class ModelCatalogue {
   readonly publisher: Peer;
   private readonly pure: Pure;
@@ -73,17 +73,15 @@ export class ModelCatalogue {
     return this.byModel.get(model)![version - 1];
   }
 
-  /** What has that id, or undefined: nobody has published it. */
   find(id: string): PublishedVersion | undefined {
     return this.byId.get(id);
   }
 
-  /** Whether it is a chunk of some version. */
   hasChunk(hash: string): boolean {
     return this.chunks.has(hash);
   }
 
-  /** The pointer to a version, under a number of its own. */
+  /** Creates a signed channel pointer to a version. */
   pointTo(version: PublishedVersion, sequence: number, previous: string): Channel {
     const { model: name, id } = version;
     const terms = { name, channel: STABLE, publisher: this.publisher, sequence, id, previous };
@@ -95,7 +93,7 @@ export class ModelCatalogue {
     return { ...terms, signature: this.sign(withdrawalHash(this.pure, terms)) };
   }
 
-  /** What the disk of a node holds that has had the first version of a model from the start. */
+  /** Returns the disk records of a node that starts with version 1 of a model installed. */
   stockOf(model: string): Stocked[] {
     const version = this.versionOf(model, 1);
     const { id } = version;
@@ -108,7 +106,7 @@ export class ModelCatalogue {
     ];
   }
 
-  /** What a disk holds where a publisher has put every version of a model. */
+  /** Returns the disk records of a node that stores every version of a model. */
   archiveOf(model: string): Stocked[] {
     return this.byModel.get(model)!.flatMap((version) => this.copyOf(version));
   }
@@ -166,7 +164,7 @@ function write(key: string, sort: Partial<ModelRecord>): Stocked {
   return { key, record: recordOf({ model: modelRecordOf(sort) }) };
 }
 
-/** What a chunk is called: nobody but the world makes one. */
+/** Returns the simulated hash of a chunk. */
 function hashOfChunk(model: string, version: number, place: number): string {
   const word = mixWord(keyOfName(model), version);
   return `chunk-${hexWord(word)}${hexWord(mixWord(word, place))}`;

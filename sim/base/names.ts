@@ -3,18 +3,19 @@ import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
 
 /**
- * How things are called wherever people read of them: in verdicts, traces, files and by `why`, which takes the same names. Nodes are
- * `france/helper-1`, pods `france/pod-3`, requests `r108`, those about pods `p12`, agents `a5`; clusters, regions and models have the names of the scenario.
+ * Display names, as used in verdicts, traces, run files and the `why` command. Examples: node `france/helper-1`, pod
+ * `france/pod-3`, request `r108`, pod request `p12`, agent `a5`. Clusters, regions and models keep their scenario
+ * names.
  */
 
-/** What the core tells requests apart by. */
+/** The fields by which the core identifies a request. */
 export interface RequestId {
   readonly origin: Peer;
   readonly originBoot: number;
   readonly n: number;
 }
 
-/** On whose account something is done: `request r108`, `agent a5`, `pod france/pod-3`; null: on that of a node, or of nobody. */
+/** Names the origin of a message, e.g. `request r108` or `pod france/pod-3`. Returns null for a node or an unknown origin. */
 export function nameAccount(world: World, id: RequestId): string | null {
   const { machines, identities, users, owners, podOwners } = world;
   if (id.origin < machines.length || id.origin >= identities.names.length) return null;
@@ -30,12 +31,12 @@ export function nameRequest({ index }: { readonly index: number }): string {
   return `r${index + 1}`;
 }
 
-/** Requests about pods are counted by themselves. */
+/** Pod requests are numbered separately from inference requests. */
 export function namePodRequest({ index }: { readonly index: number }): string {
   return `p${index + 1}`;
 }
 
-/** Calls by the names of the world what a node has in its own tables: it may have numbers of its own for its peers. */
+/** Looks up display names for the entries in one node's state, which may use node-local peer numbers. */
 export class NamesOfNode {
   private readonly world: World;
   private readonly machine: Machine;
@@ -49,7 +50,7 @@ export class NamesOfNode {
     return this.world.identities.names[this.worldPeer(peer)];
   }
 
-  /** `request r108`, or whose it is and which one. */
+  /** Returns e.g. `request r108`, or else the request's number and origin. */
   account({ origin, originBoot, n }: RequestId): string {
     const id = { origin: this.worldPeer(origin), originBoot, n };
     return nameAccount(this.world, id) ?? `request ${n} of ${this.peer(origin)}`;

@@ -5,17 +5,17 @@ import type { PeeringNews } from '../../core/schema/kinds.ts';
 import { mintPeering, signWith, type Registrar } from './agreements.ts';
 import type { ResolvedPeering, ResolvedScenario } from '../scenario/resolved.ts';
 
-/** One version of what two clusters have agreed on, as it truly is. */
+/** The ground truth about one version of a peering. */
 export interface SignedPeering extends ResolvedPeering {
-  /** From 1 among those of the two. */
+  /** Starts at 1 for each pair of clusters. */
   readonly version: number;
-  /** Since when there is this version, and when one side has withdrawn it; Infinity: never. */
+  /** When this version was signed, and when it was withdrawn (Infinity if never). */
   readonly signedUs: number;
   readonly withdrawnUs: number;
   readonly withdrawnBy: string;
 }
 
-/** Every peering that operators of a scenario sign, in order of time: its own, and what is ordered later. */
+/** Returns the scenario's initial peerings and those that orders create later, in time order. */
 export function signedPeerings({ peerings, orders = [] }: ResolvedScenario): SignedPeering[] {
   const unbroken = { withdrawnUs: Infinity, withdrawnBy: '' };
   const signed = peerings.map((one): SignedPeering =>
@@ -35,11 +35,11 @@ export function signedPeerings({ peerings, orders = [] }: ResolvedScenario): Sig
     } else if (last >= 0 && signed[last].withdrawnUs === Infinity)
       signed[last] = { ...signed[last], withdrawnUs: atUs, withdrawnBy: left };
   }
-  // Copied so, they have one layout in memory: judges look through them at every tick.
+  // Copying gives all entries one hidden class in V8. Invariants scan them on every tick.
   return signed.map((one) => Object.assign({}, one));
 }
 
-/** Where who agrees anew says nothing of prices they stay. */
+/** A renewed peering that states no price keeps the previous one. */
 function priceOf(before: ResolvedPeering | undefined, left: string): Pick<ResolvedPeering, 'price'> {
   if (before?.price === undefined) return {};
   const { currency, micros } = before.price;
@@ -50,7 +50,7 @@ function isBetween({ between }: ResolvedPeering, left: string, right: string): b
   return left !== right && between.includes(left) && between.includes(right);
 }
 
-/** What clusters have agreed on, by the world's own record. */
+/** The ground truth about all peerings in a run. */
 export class Peerings {
   readonly signed: readonly SignedPeering[];
 
@@ -58,25 +58,23 @@ export class Peerings {
     this.signed = signedPeerings(scenario);
   }
 
-  /** The peering of two clusters that is in force; undefined: none is. */
   inForce(left: string, right: string, atUs: number): SignedPeering | undefined {
     const last = this.signed.findLast((one) => one.signedUs <= atUs && isBetween(one, left, right));
     if (last === undefined || atUs >= last.withdrawnUs || atUs < last.fromUs) return undefined;
     return last.untilUs === null || atUs < last.untilUs ? last : undefined;
   }
 
-  /** Those that are in force, each pair once. */
   allInForce(atUs: number): SignedPeering[] {
     return this.signed.filter((one) => this.inForce(one.between[0], one.between[1], atUs) === one);
   }
 
-  /** Whether the two have ever agreed on anything. */
+  /** Returns true if the two clusters had signed any peering by `atUs`. */
   haveAgreed(left: string, right: string, atUs: number): boolean {
     return this.signed.some((one) => one.signedUs <= atUs && isBetween(one, left, right));
   }
 }
 
-/** What the operators of a side hand to their bridges. */
+/** Returns the signed peering, and its revocation if any, that operators give to their bridges. */
 export function documentsOf(peering: SignedPeering, registrar: Registrar, atUs: number): PeeringNews {
   const signed = mintPeering(peering, registrar, peering.version);
   const { withdrawnUs, withdrawnBy } = peering;

@@ -1,12 +1,12 @@
 import type { Open, Seal, Wrap } from '../../core/schema/key-kinds.ts';
 import type { Ref } from '../../core/kernel/shape.ts';
 
-/** What sealing adds to a content: 96 bits of nonce and 128 of tag. */
+/** Encryption overhead: a 96-bit nonce and a 128-bit tag. */
 export const SEALING_BYTES = 28;
-/** A key of 32 bytes sealed for a key agreed on with a public key of 32 bytes, which goes along. */
+/** Size of a wrapped key: the encrypted 32-byte key plus a 32-byte public key. */
 const WRAPPED_BYTES = 32 + 32 + SEALING_BYTES;
 
-/** What a sealed content is made from, and with. */
+/** The plaintext and key behind a ciphertext. */
 interface SealedContent {
   readonly plain: Ref;
   readonly pod: string;
@@ -14,17 +14,14 @@ interface SealedContent {
   readonly bound: string;
 }
 
-/** Which key is wrapped in a content, and for whom. */
+/** Identifies a wrapped key and its recipient. */
 export interface WrappedKey {
   readonly pod: string;
   readonly keyId: number;
   readonly agreement: string;
 }
 
-/**
- * What every KEYS of a world has sealed and wrapped: the world's own account, which opens nothing without the key. Names of
- * contents are given by whoever asks, and are used once.
- */
+/** Simulated encryption: records what every KEYS device has encrypted or wrapped. Callers must pass unique content names. */
 export class SealedContents {
   readonly sealed = new Map<string, SealedContent>();
   readonly wrapped = new Map<string, WrappedKey>();
@@ -36,13 +33,13 @@ export class SealedContents {
     return { hash, sizeBytes: WRAPPED_BYTES, keyId: 0 };
   }
 
-  /** Whether a key was wrapped for this agreement key, and is that of the pod. */
+  /** Returns true if `wrapped` is this pod key, wrapped for this agreement key. */
   fits(wrapped: Ref, pod: string, keyId: number, agreement: string): boolean {
     const made = this.wrapped.get(wrapped.hash);
     return made?.pod === pod && made.keyId === keyId && made.agreement === agreement;
   }
 
-  /** Null: the key is none that was wrapped for this one. */
+  /** Encrypts a content. Returns null if the key was not wrapped for `agreement`. */
   seal({ pod, keyId, wrapped, content, bound }: Seal, agreement: string, name: string): Ref | null {
     if (!this.fits(wrapped, pod, keyId, agreement)) return null;
     const hash = `sealed-${name}`;
@@ -51,14 +48,14 @@ export class SealedContents {
     return { hash, sizeBytes: content.sizeBytes + SEALING_BYTES, keyId };
   }
 
-  /** Null: the key is none that was wrapped for this one, or the content was not sealed with it for this place. */
+  /** Decrypts a content. Returns null if the key or the associated data (`bound`) do not match. */
   open({ pod, keyId, wrapped, content, bound }: Open, agreement: string): Ref | null {
     const made = this.sealed.get(content.hash);
     if (made === undefined || !this.fits(wrapped, pod, keyId, agreement)) return null;
     return made.keyId === keyId && made.pod === pod && made.bound === bound ? made.plain : null;
   }
 
-  /** By hash: what a content has been sealed to. */
+  /** Returns the hashes of all ciphertexts of a plaintext. */
   sealsOf(plain: string): readonly string[] {
     return this.ofPlain.get(plain) ?? [];
   }

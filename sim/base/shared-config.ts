@@ -5,11 +5,11 @@ import type { Certificate } from '../../core/schema/admission-documents.ts';
 import type { Audit, Vouch } from '../../core/schema/standing-documents.ts';
 import type { ResolvedNode } from '../scenario/resolved.ts';
 
-/** Room enough on a disk for any models. */
+/** Default model disk size, in effect unlimited. */
 const ROOM_BYTES = 2 ** 50;
 const NONE: never[] = [];
 
-/** Who writes and signs what is said of one node alone. */
+/** Creates and signs the documents that are specific to one node. */
 export interface CertificateAuthority {
   manifestOf(node: ResolvedNode, peer: Peer): Manifest;
   attestationsOf(node: ResolvedNode, peer: Peer): readonly Attestation[];
@@ -36,15 +36,12 @@ type Alike = Pick<
   | 'hasAtomicJobs'
 >;
 
-/** What all nodes of a cluster are told alike, and who writes the rest. */
+/** The configuration that all nodes of a cluster share. */
 export interface ClusterConfig extends Alike {
   readonly office: CertificateAuthority;
 }
 
-/**
- * The configuration of a node of a scenario. What is the same in its cluster it has from there, and what is said of it alone is
- * written when first asked for: of a million nodes few ever show all their papers.
- */
+/** A memory-efficient `NodeConfig`. It shares cluster-wide values and creates per-node documents lazily. */
 export class SharedConfig implements NodeConfig {
   private readonly node: ResolvedNode;
   private readonly peer: Peer;

@@ -4,17 +4,17 @@ import { REFUSALS } from '../../core/base/refusals.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 import type { Fate } from '../world/world.ts';
 
-/** What the world counts of its envelopes, devices' apart. */
+/** Envelope counters for a run, excluding device traffic. */
 export interface Tally {
-  /** By kind. */
+  /** Indexed by message kind. */
   readonly sent: Float64Array;
   readonly handled: Float64Array;
   readonly dropped: Record<Fate, number>;
   duplicated: number;
-  /** What nodes have not taken in, in boots that are over, by reason: see REFUSALS. */
+  /** Envelopes that nodes rejected during earlier boots, indexed by reason (see `REFUSALS`). */
   readonly refused: Float64Array;
   readonly clusters: number;
-  /** [from × clusters + to]: sent between nodes, and those of them that did not pass. */
+  /** Envelopes sent between nodes, and those not transmitted. Both are indexed by `from * clusters + to`. */
   readonly traffic: Float64Array;
   readonly untransmitted: Float64Array;
 }
@@ -42,19 +42,19 @@ export function createTally(scenario: ResolvedScenario): Tally {
   };
 }
 
-/** Counts one envelope between two clusters, in `traffic` or in `untransmitted`. */
+/** Increments `traffic` or `untransmitted` for a pair of clusters. */
 export function countTraffic(counts: Float64Array, { clusters }: Tally, from: number, to: number): void {
   counts[from * clusters + to]++;
 }
 
-/** Adds what a node has refused in a boot that is over. */
+/** Adds a node's rejection counts from a boot that has ended. */
 export function countRefused({ refused }: Tally, refusals: readonly number[]): void {
   for (let i = 0; i < refusals.length; i++) refused[i] += refusals[i];
 }
 
-/** The envelopes between nodes and users that have not come to an end yet: counted where they are, not by the way. */
+/** Undelivered envelopes, counted by inspecting the queues and independently of `Tally`. */
 export interface Census {
-  /** On their way, or in the queue of a limited link. */
+  /** In transit, or queued on a bandwidth-limited link. */
   travelling: number;
   /** Held by a fault. */
   held: number;
@@ -62,12 +62,12 @@ export interface Census {
   waiting: number;
 }
 
-/** Kinds from here on are those of devices, which cross no network. */
+/** Message kinds from this number on belong to devices and never cross the network. */
 const DEVICE_KINDS = TYPES.indexOf('DEVICE') * 32;
 
 /**
- * How many envelopes there are more than the counts account for: sent or doubled, and neither handled, nor dropped, nor
- * anywhere to be found. 0 at any moment between two events; below 0, some came to their end more than once.
+ * Returns the number of envelopes that were sent or duplicated but are not handled, dropped or pending. It must be 0
+ * between events. A negative result means that an envelope was counted twice.
  */
 export function countMissing({ sent, handled, dropped, duplicated }: Tally, census: Census): number {
   const begun = sumOf(sent.subarray(0, DEVICE_KINDS)) + duplicated;

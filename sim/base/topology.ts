@@ -2,7 +2,7 @@ import graphology from 'graphology';
 import { NODE_TYPES } from '../../core/schema/manifest.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 
-/** Who can cross to whom: clusters, and the peerings between them. */
+/** Returns the graph of clusters and their peerings. */
 export function createPeeringGraph(
   scenario: ResolvedScenario,
 ): InstanceType<typeof graphology.UndirectedGraph> {
@@ -12,7 +12,7 @@ export function createPeeringGraph(
   return graph;
 }
 
-/** What would be gone with one node (R3-1): types that a cluster has only one of; peerings that hang on one session; and clusters without any. */
+/** Lists single points of failure (R3-1): roles with one node, peerings with one bridge session, and unpeered clusters. */
 export function findSinglePoints(scenario: ResolvedScenario): string[] {
   const graph = createPeeringGraph(scenario);
   const counts = countTypes(scenario);
@@ -32,7 +32,6 @@ export function findSinglePoints(scenario: ResolvedScenario): string[] {
   return findings;
 }
 
-/** More names than that nobody reads. */
 const MOST_NAMED = 12;
 
 function few(names: readonly string[]): string {
@@ -40,7 +39,7 @@ function few(names: readonly string[]): string {
   return rest <= 0 ? names.join(', ') : `${names.slice(0, MOST_NAMED).join(', ')} and ${rest} more`;
 }
 
-/** How many nodes of a type a cluster has, by `cluster type`. */
+/** Counts nodes, keyed by `"<cluster> <type>"`. */
 function countTypes({ nodes }: ResolvedScenario): Map<string, number> {
   const counts = new Map<string, number>();
   for (const { cluster, types } of nodes)

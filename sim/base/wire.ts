@@ -11,8 +11,8 @@ import type { Certificate } from '../../core/schema/admission-documents.ts';
 import type { Identities } from './identities.ts';
 
 /**
- * What a run that checks puts between a node and the world: the node knows its peers by numbers of its own, every
- * envelope crosses as bytes, and the bodies that arrive are frozen. The digest must be what it is without.
+ * A serialization boundary around a node, used in checking runs. The node gets its own peer numbers, every envelope is
+ * encoded and decoded, and received bodies are frozen. None of this may change the run's digest.
  */
 export class Wire {
   readonly view: Pure;
@@ -21,7 +21,7 @@ export class Wire {
   private readonly toNode: Encoder;
   private readonly crossed = new Envelope();
 
-  /** @param mask which numbers the node uses: those of the world with these bits turned over */
+  /** The node's peer numbers are the world's numbers XOR `mask`. */
   constructor(world: Identities, mask: number) {
     this.world = world;
     this.view = viewOf(world, mask);
@@ -29,12 +29,12 @@ export class Wire {
     this.toNode = new Encoder(world);
   }
 
-  /** From the node's numbers to the world's, in place. */
+  /** Translates an envelope in place from the node's peer numbers to the world's. */
   outward(envelope: Envelope): void {
     this.cross(this.toWorld, this.toNode, this.world, envelope);
   }
 
-  /** From the world's numbers to the node's, in place. */
+  /** Translates an envelope in place from the world's peer numbers to the node's. */
   inward(envelope: Envelope): void {
     this.cross(this.toNode, this.toWorld, this.view, envelope);
   }
@@ -67,7 +67,7 @@ function viewOf(world: Identities, mask: number): Pure {
   };
 }
 
-/** The configuration of a node in its own numbers. */
+/** Translates a configuration to the node's peer numbers. */
 export function renumberConfig(config: NodeConfig, mask: number): NodeConfig {
   if (mask === 0) return config;
   const own = (peer: Peer): Peer => peer ^ mask;
@@ -102,7 +102,6 @@ const agreedShape = list(
   Number.MAX_SAFE_INTEGER,
 );
 
-/** A document in a node's own numbers. */
 function renumber<V>(shape: Shape, value: V, own: (peer: Peer) => Peer): V {
   return renumberValue(shape, value, own) as V;
 }
@@ -145,7 +144,7 @@ function freeze(value: unknown): unknown {
   return value;
 }
 
-/** Turns the order of insertion of every map in a node's state around. Nothing may depend on it. */
+/** Reverses the insertion order of every map in a node's state, to expose code that depends on that order. */
 export function reverseMaps(value: unknown): void {
   if (typeof value !== 'object' || value === null || ArrayBuffer.isView(value)) return;
   if (Object.isFrozen(value)) return;

@@ -1,7 +1,4 @@
-/**
- * What the world announces as it happens. Faults can wait for these, and watchers are told. A new kind of event is a line
- * here, and a call of `World.announce` where it happens.
- */
+/** The events that watchers receive and that can trigger faults. To add one, list it here and call `World.announce`. */
 export const WORLD_EVENTS = {
   'node.ready': { subject: 'node', about: 'a node has started, and joins in' },
   'node.down': { subject: 'node', about: 'a node has stopped, and lost what it held in memory' },
@@ -13,5 +10,5 @@ export const WORLD_EVENTS = {
 
 export type WorldEvent = keyof typeof WORLD_EVENTS;
 
-/** What an event happens to: it says what names may stand for it. */
+/** The type of an event's subject, which determines the names that a scenario may use for it. */
 export type SubjectKind = (typeof WORLD_EVENTS)[WorldEvent]['subject'];

@@ -39,7 +39,7 @@ import type { Watcher, World } from '../world/world.ts';
 
 export type Verdict = 'pass' | 'violated' | 'stalled' | 'unknown' | 'vacuous' | 'nondeterministic';
 
-/** What the process exits with, by verdict. */
+/** The process exit code for each verdict. */
 export const EXIT_CODES: Readonly<Record<Verdict, number>> = {
   pass: 0,
   violated: 1,
@@ -49,31 +49,34 @@ export const EXIT_CODES: Readonly<Record<Verdict, number>> = {
   nondeterministic: 5,
 };
 
-/** How many reasons of one kind are told in full. */
+/** Maximum number of violations or stalls that a verdict lists. */
 const MAX_TOLD = 20;
 
-/** How often an invariant was put to the test, and how often it did not hold. */
+/** How often an invariant was checked and violated in a run. */
 export interface InvariantCount {
-  /** Occasions on which it could have been broken. */
+  /** Number of times that the invariant was checked. */
   readonly checked: number;
-  /** Occasions on which it was. */
+  /** Number of checks that failed. */
   readonly violated: number;
 }
 
-/** A promise that did not hold, and which. */
+/** A violation, with the name of its invariant. */
 export interface ToldBreach extends Breach {
-  /** Its name. */
+  /** Name of the violated invariant. */
   readonly invariant: string;
 }
 
-/** By kind: whether an account of contents is kept of it. */
+/** 1 for each message kind that `Lineage` must see. */
 const IS_CONTENT = Uint8Array.from(KINDS, (entry, kind) =>
   Number(entry?.hasRefs === true || [FOUND, AGENT, ASK, INFER, INFERRED, POD_WRITE].includes(kind)),
 );
 
 /**
- * Judges a run by what the world knows, never by asking the code it judges: invariants always, goals eventually, witnesses
- * sometimes, service levels by phase, and the calm after the storm.
+ * Watches a simulation and decides its verdict.
+ *
+ * The checker evaluates invariants (always true), goals (eventually true), witnesses (events that must occur at least
+ * once), service levels, and recovery after random faults. Attach it as the world's watcher and call `onTick` once per
+ * simulated second. `Simulation` does both for you.
  */
 export class Checker implements Watcher {
   readonly invariants: readonly Invariant[];
@@ -131,31 +134,31 @@ export class Checker implements Watcher {
     this.accuracy.onAnnounced(world, event, subject);
   }
 
-  /** To be called once a simulated second. */
+  /** Runs the periodic checks. Call it once per simulated second. */
   onTick(world: World): void {
     this.dispatch.tick(this.judges, world);
     this.goals.onTick(world);
     this.calm.onTick(world);
   }
 
-  /** Whether the core still has time for something that it owes after the storm. */
+  /** True if the run should continue because a recovery condition is unmet and not yet overdue. */
   get isWaiting(): boolean {
     return this.calm.isWaiting;
   }
 
-  /** Whether a promise was broken: the verdict is settled then, and what comes first of its reasons. */
+  /** True once any invariant is violated. The verdict and its first reason can no longer change. */
   get isBreached(): boolean {
     return this.invariants.some(({ violated }) => violated > 0);
   }
 
-  /** By name. */
+  /** Returns the check and violation counts, keyed by invariant name. */
   counts(): Record<string, InvariantCount> {
     return Object.fromEntries(
       this.invariants.map(({ name, checked, violated }) => [name, { checked, violated }]),
     );
   }
 
-  /** What was seen to happen, and how often: outcomes of requests, stages that served, notes, truths of deaths. */
+  /** Counts the witnesses seen so far, by name: request outcomes, serving stages, node events and failure detections. */
   witnesses(world: World): Record<string, number> {
     const seen: Record<string, number> = {};
     const count = (what: string, times: number): void => {
@@ -185,7 +188,7 @@ export class Checker implements Watcher {
     return seen;
   }
 
-  /** The verdict on a run that has come to its end, or was stopped before it. */
+  /** Returns the verdict and its reasons. Pass `isComplete = false` if the run stopped before the scenario's end. */
   verdict(world: World, isComplete: boolean): { verdict: Verdict; reasons: string[] } {
     const violations = this.violations(world, isComplete);
     if (violations.length > 0) return { verdict: 'violated', reasons: violations };
@@ -219,7 +222,7 @@ export class Checker implements Watcher {
     return reasons;
   }
 
-  /** The first broken promises, in order of time. The reasons of a verdict begin with them, in this order. */
+  /** Returns the first 20 violations in time order. A verdict's reasons start with these. */
   breaches(): ToldBreach[] {
     const breaches = this.invariants.flatMap(({ name, breaches }) =>
       breaches.map((breach) => ({ invariant: name, ...breach })),
@@ -242,12 +245,12 @@ export class Checker implements Watcher {
     );
     const isCalm = world.scenario.calm !== undefined;
     const late = this.calm.late().map((what) => `after the storm: ${what}`);
-    // In a calm, who is of the core has asked until the end; what counts is what is overdue.
+    // In a recovery phase, clients send requests until the end, so only overdue requests count.
     const waiting = isCalm ? [] : open.map((request) => describeWait(world, request));
     return [...late, ...waiting, ...this.goals.late(world)].slice(0, MAX_TOLD);
   }
 
-  /** What the run did not show. */
+  /** Lists the expectations that the run never exercised, which make its verdict `vacuous`. */
   private gaps(world: World): string[] {
     const { sometimes, always, okAtLeastPpm } = world.scenario.expectations;
     const seen = sometimes.length === 0 ? {} : this.witnesses(world);
@@ -281,7 +284,7 @@ export class Checker implements Watcher {
   }
 }
 
-/** Contents that lie sealed on a disk, each disk counted. */
+/** Counts the encrypted contents on all disks, including replicas. */
 function sealedCopies({ machines, sealedContents }: World): number {
   let copies = 0;
   if (sealedContents.sealed.size === 0) return copies;

@@ -19,9 +19,9 @@ import { ORDER_KINDS } from '../scenario/orders/order-schema.ts';
 import type { World } from '../world/world.ts';
 import { entriesOf } from './decisions.ts';
 
-/** What the core and the language know by their own tables: all of it can happen, but for what stands in UNREACHABLE. */
+/** The enumerations whose values are the coverage targets. */
 const TABLES = {
-  // Questions to devices are left out: their answers show them.
+  // Requests to devices are omitted, because the replies cover them.
   message: KINDS.map((entry) =>
     entry === undefined || /^node → [A-Z]/.test(entry.direction) ? '' : entry.name,
   ),
@@ -39,7 +39,7 @@ const TABLES = {
 } as const;
 type Table = keyof typeof TABLES;
 
-/** What no simulated run can show, and why. */
+/** Branches that no simulated run can reach, with the reason for each. */
 export const UNREACHABLE: Readonly<Record<string, string>> = {
   'refused: OK': 'it is no error',
   'passed over: no strike': 'it is the absence of one',
@@ -53,12 +53,12 @@ export const UNREACHABLE: Readonly<Record<string, string>> = {
   'not taken in: of no device': 'what bears the name of a device never leaves a malicious node',
 };
 
-/** Every branch that is known, by name, in the order of the tables; without holes. */
+/** The names of all branches, in table order. */
 export const BRANCHES: readonly string[] = Object.entries(TABLES).flatMap(([table, names]) =>
   names.filter((name) => name !== '').map((name) => `${table}: ${name}`),
 );
 const PLACE_OF = new Map(BRANCHES.map((name, i) => [name, i]));
-/** Places in BRANCHES, by table and then by number there. */
+/** Index into `BRANCHES` for each value of each table. */
 const PLACES = Object.fromEntries(
   Object.entries(TABLES).map(([table, names]) => [
     table,
@@ -66,12 +66,12 @@ const PLACES = Object.fromEntries(
   ]),
 ) as Record<Table, (number | undefined)[]>;
 
-/** Those that could be seen in some run, and are not among `seen`. */
+/** Returns the names of the reachable branches that are not in `seen`. */
 export function unseenBranches(seen: ReadonlySet<number>): string[] {
   return BRANCHES.filter((name, i) => !seen.has(i) && UNREACHABLE[name] === undefined);
 }
 
-/** Which branches of its decisions a core has come through in a run. */
+/** Records which protocol branches a run has covered. */
 export class Coverage {
   private readonly seen = new Set<number>();
 
@@ -93,7 +93,7 @@ export class Coverage {
     for (const { reason } of struck) this.add('passed over', reason);
   }
 
-  /** The places in BRANCHES of all that was seen. */
+  /** Returns the indexes in `BRANCHES` of all covered branches. */
   taken(world: World): number[] {
     const { tally, machines, users, owners, orders, scopes } = world;
     tally.handled.forEach((count, kind) => {

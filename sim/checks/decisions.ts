@@ -12,7 +12,7 @@ import type { ResolvedProposal } from '../scenario/resolved-governance.ts';
 import { DECISION_WITNESSES } from '../scenario/resolved-expectations.ts';
 import type { World } from '../world/world.ts';
 
-/** The longest archive that any node has of a chain; null if no node has its charter. */
+/** Returns the longest copy of a decision log on any node, or null if no node has the charter. */
 export function archiveOf({ machines }: World, scope: Scope): Archive | null {
   return machines
     .flatMap((machine) => decisionsOf(machine, scope)?.archive ?? [])
@@ -22,7 +22,7 @@ export function archiveOf({ machines }: World, scope: Scope): Archive | null {
     );
 }
 
-/** All that has been decided on one chain, as the node has it that knows most. */
+/** Returns the entries in the longest copy of a decision log. */
 export function entriesOf(world: World, scope: Scope): readonly Entry[] {
   return archiveOf(world, scope)?.decisions.map(({ entry }) => entry) ?? [];
 }
@@ -32,37 +32,37 @@ export function plannedProposals({ governance }: Scope): ResolvedProposal[] {
   return governance.proposals.filter((one) => !isSetupProposal(one));
 }
 
-/** A proposal that operators have counted, and what came of it. */
+/** The result of one vote count. */
 export interface DecisionTold {
-  /** Who has decided: a cluster, `region eu`, or `council`. */
+  /** The deciding body: a cluster name, a region such as `region eu`, or `council`. */
   readonly cluster: string;
-  /** Its place in the chain of what they have decided. */
+  /** Position in the decision log. */
   readonly height: number;
-  /** As its author calls it. */
+  /** The proposal's title. */
   readonly proposal: string;
-  /** By which kind of question. */
+  /** The voting track, which sets the rules for this type of proposal. */
   readonly track: string;
-  /** When its author made it. */
+  /** When the proposal was submitted. */
   readonly proposedUs: number;
-  /** When the ballots were over that count, as tellers say. */
+  /** When voting closed, according to the validators. */
   readonly closedUs: number;
-  /** `passed`, `rejected`, `no quorum`, or `extended`: it is counted again. */
+  /** `passed`, `rejected`, `no quorum`, or `extended` (another count follows). */
   readonly outcome: string;
-  /** Ballots for it, with those of whoever delegates. */
+  /** Votes in favour, including delegated votes. */
   readonly yes: number;
-  /** Ballots against it, with those of whoever delegates. */
+  /** Votes against, including delegated votes. */
   readonly no: number;
-  /** Ballots that say neither. */
+  /** Abstentions. */
   readonly abstained: number;
-  /** Operators that could vote. */
+  /** Number of eligible operators. */
   readonly electorate: number;
-  /** How many of the operators that could vote want it, whoever votes for them; null: it is not planned, or is no yes-or-no vote of all operators. */
+  /** Number of eligible operators who privately favour the proposal. Null unless it is a planned yes/no vote of all operators. */
   readonly wantedBy: number | null;
   /** Whether the scenario plans it and operators vote on it. False for spam, for declarations, and for proposals that set up or seat a council. */
   readonly isPlannedVote: boolean;
 }
 
-/** Cluster by cluster, then regions and the council, in the order in which they were decided. */
+/** Returns all vote counts in log order: first for clusters, then for regions and the council. */
 export function tellDecisions(world: World): DecisionTold[] {
   return world.scopes.flatMap((scope) => {
     const archive = archiveOf(world, scope);
@@ -111,7 +111,7 @@ function countSupporters(world: World, scope: Scope, chain: Chain, planned: Reso
   return numbers.filter((one) => seated.has(scope.nameOf(one)) && opinions.wants(one, planned)).length;
 }
 
-/** One for each time that operators have counted a proposal, by its outcome. */
+/** Returns one witness name per vote count, according to its outcome. */
 export function witnessesOfDecisions(world: World): string[] {
   return world.scopes.flatMap((scope) =>
     entriesOf(world, scope).flatMap(({ count }) =>

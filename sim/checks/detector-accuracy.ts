@@ -22,59 +22,60 @@ import type { WorldEvent } from '../base/world-events.ts';
 import type { Truth } from '../scenario/resolved-expectations.ts';
 import type { Watcher, World } from '../world/world.ts';
 
-/** News of a member that is back go round in so long. */
+/** Time allowed for news of a restarted member to spread. */
 const NEWS_US = 1_000_000;
 
-/** Milliseconds; null where there was nothing to measure. */
+/** Delay percentiles in ms. They are null if there are no samples. */
 export interface Delays {
-  /** How many were measured. */
+  /** Number of samples. */
   readonly count: number;
-  /** Half of them took at most so long, ms. */
+  /** Median, in ms. */
   readonly p50: number | null;
-  /** 99 in a hundred took at most so long, ms. */
+  /** 99th percentile, in ms. */
   readonly p99: number | null;
 }
 
 /**
- * The truth about a member that is declared dead. Rightly: it was down, frozen, or back for less than a second, which
- * not all can have heard yet. Cut off: it ran, and a cut lay between the two. Falsely: it ran, and nothing lay between
- * them.
+ * Counts of members declared dead, by their true state:
+ * - `rightly`: down, paused, or restarted less than a second ago.
+ * - `cut-off`: running, but behind a network partition.
+ * - `falsely`: running and reachable.
  */
 type Deaths = Record<Truth, number>;
 
-/** What members of clusters thought of one another, and how right they were. */
+/** Accuracy and speed of the failure detector. */
 export interface MembershipReport {
-  /** How often a member began to suspect another. */
+  /** Number of times that a member began to suspect another. */
   readonly suspected: number;
-  /** How often one denied that it was gone. */
+  /** Number of times that a member refuted a suspicion about itself. */
   readonly refuted: number;
-  /** How often a member gave another up, by what was true then. */
+  /** Number of times that a member declared another dead, by that node's true state. */
   readonly dead: Readonly<Deaths>;
-  /** How often a member saw another leave. */
+  /** Number of times that a member saw another leave. */
   readonly left: number;
-  /** Times that a node which was ready went down. */
+  /** Number of times that a ready node went down. */
   readonly crashes: number;
-  /** From a crash until the first of its cluster suspected the node, while it was down. */
+  /** Time from a crash until a member first suspected the node, if it was still down. */
   readonly suspicionMs: Delays;
-  /** From a crash until the first of its cluster gave the node up, while it was down. */
+  /** Time from a crash until a member first declared the node dead, if it was still down. */
   readonly deathMs: Delays;
 }
 
-/** What was found out about who is there, beyond membership. */
+/** Counts of discovery events at index nodes and bridges. */
 export interface DiscoveryReport {
-  /** Nodes that index nodes listed, each for itself. */
+  /** Directory entries added, summed over all index nodes. */
   readonly joined: number;
-  /** Nodes that they took off their lists. */
+  /** Directory entries removed. */
   readonly removed: number;
-  /** Nodes that they shunned for two manifests under one version. */
+  /** Nodes quarantined for publishing two different manifests with the same version. */
   readonly quarantined: number;
-  /** Sessions of bridges that came up during the run. */
+  /** Bridge sessions established. */
   readonly sessionsUp: number;
-  /** Sessions of bridges that went down. */
+  /** Bridge sessions lost. */
   readonly sessionsDown: number;
-  /** Clusters that bridges heard of, each bridge for itself. */
+  /** Clusters discovered, summed over all bridges. */
   readonly clusters: number;
-  /** Peers that were passed over for a while since they had failed too often. */
+  /** Number of times that a circuit breaker ejected a peer after repeated failures. */
   readonly ejected: number;
 }
 
@@ -84,14 +85,13 @@ interface Crash {
   isGivenUp: boolean;
 }
 
-/** Holds what nodes note of one another against what the world knows. */
+/** Compares the failure detector's reports with the true state of the nodes. */
 export class DetectorAccuracy implements Watcher {
   private readonly counts = new Float64Array(NOTES.length);
-  /** How often a member gave another up, by what was true then. */
+  /** Number of times that a member declared another dead, by that node's true state. */
   readonly dead: Deaths = { rightly: 0, 'cut-off': 0, falsely: 0 };
-  /** The last crash of each node, by name, once it has been ready. */
+  /** The latest crash of each node, by name. */
   private readonly crashed = new Map<string, Crash>();
-  /** Since when each node is ready, by name. */
   private readonly readySinceUs = new Map<string, number>();
   private readonly suspicionsUs: number[] = [];
   private readonly deathsUs: number[] = [];
@@ -99,7 +99,7 @@ export class DetectorAccuracy implements Watcher {
 
   onAnnounced(world: World, event: WorldEvent, subject: string): void {
     if (event === 'node.ready') this.readySinceUs.set(subject, world.nowUs);
-    // A node that never was there is missed by nobody.
+    // Ignore crashes of nodes that were not ready.
     if (event !== 'node.down' || !this.readySinceUs.delete(subject)) return;
     this.crashes++;
     this.crashed.set(subject, { atUs: world.nowUs, isSuspected: false, isGivenUp: false });
@@ -163,7 +163,7 @@ function isCutFrom({ network }: World, from: Machine, to: Machine, kind: number)
     .harms.some((harm) => harm.act === CUTS && harm.concerns(kind, from.peer, to.peer));
 }
 
-/** Nearest rank. */
+/** Computes percentiles by the nearest-rank method. */
 function delaysOf(us: readonly number[]): Delays {
   const sorted = [...us].sort((left, right) => left - right);
   const at = (share: number): number | null =>

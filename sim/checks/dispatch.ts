@@ -6,10 +6,10 @@ import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 
-/** The invariants of one run, each in its place in the list of all; null: it does not judge this run. */
+/** The list of all invariants, with null in place of those that are disabled for this run. */
 export type Judges = readonly (Invariant | null)[];
 
-/** Leaves out what is suspended, and what has nothing to judge. Runs that check do not rely on the latter. */
+/** Disables suspended invariants. Except in checking runs, also disables those for features that the scenario lacks. */
 export function chooseJudges(
   all: readonly Invariant[],
   scenario: ResolvedScenario,
@@ -32,7 +32,7 @@ export function chooseJudges(
 
 type Call<Arguments extends unknown[]> = (judges: Judges, world: World, ...rest: Arguments) => void;
 
-/** Calls the invariants that watch something, in their order. The lists are by kind or note. */
+/** Functions that call the subscribed invariants in order. The arrays are indexed by message kind or note type. */
 export interface Dispatch {
   readonly handled: readonly Call<[envelope: Envelope, cause: number]>[];
   readonly sent: readonly Call<[envelope: Envelope]>[];
@@ -49,7 +49,7 @@ const ARGUMENTS = {
   onTick: 'world',
 } as const;
 
-/** By the names in a list of invariants. Runs share them, so that what V8 has compiled stays in use. */
+/** Cache keyed by invariant names. Runs share the functions so that V8's optimized code is reused. */
 const dispatches = new Map<string, Dispatch>();
 
 export function dispatchOf(all: readonly Invariant[]): Dispatch {
@@ -59,8 +59,8 @@ export function dispatchOf(all: readonly Invariant[]): Dispatch {
 }
 
 /**
- * Writes the calls out, one line for each invariant. A loop would make all of them from one place, where V8 has to look the method up
- * each time and can inline nothing. The code is made of places in the list alone.
+ * Generates one call site per invariant, because a loop would have a megamorphic call site that V8 cannot inline. The
+ * generated code contains only list indexes and hook names.
  */
 function compileDispatch(invariants: readonly Invariant[]): Dispatch {
   const compiled = new Map<string, Call<unknown[]>>();

@@ -2,10 +2,10 @@ import { FIND_UNMET } from './unmet.ts';
 import type { ResolvedGoal } from '../scenario/resolved-expectations.ts';
 import type { World } from '../world/world.ts';
 
-/** Goals that are to be reached in time after harm has changed for the last time. */
+/** Checks that each goal is reached within its time limit after the last fault starts or ends. */
 export class GoalWatch {
   private readonly goals: readonly ResolvedGoal[];
-  /** Since when each has been reached without a break; null: it is not. */
+  /** The time since which each goal has held continuously, or null if it does not hold. */
   private readonly reachedUs: (number | null)[];
   private quietUs = 0;
   private harm = '';

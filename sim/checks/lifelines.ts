@@ -7,28 +7,28 @@ import type { Treasurer } from '../people/treasurer.ts';
 import type { UserRequest } from '../people/users.ts';
 import type { World } from '../world/world.ts';
 
-/** R2-5: the computation of a lifeline is to begin within so long. */
+/** A lifeline request must start computing within this time (R2-5). */
 export const SOON_US = 5_000_000;
 
-/** What people of a cluster asked for in a day, and was answered or refused by the end of the run. */
+/** One cluster's completed requests on one day. A lifeline is a request within the free daily allowance. */
 export interface LifelinesTold {
-  /** Which cluster. */
+  /** Cluster name. */
   readonly cluster: string;
-  /** When the day began; below 0: before the run. */
+  /** Start of the day. Negative if the day began before the run. */
   readonly fromUs: number;
-  /** Requests within the free ones of the day. */
+  /** Number of lifeline requests. */
   readonly lifelines: number;
-  /** Those of them whose computation began within 5 s. */
+  /** Lifeline requests that started computing within 5 s. */
   readonly begunSoon: number;
-  /** Those of them that were refused because there was too much to do. */
+  /** Lifeline requests rejected as overloaded. */
   readonly refused: number;
-  /** All other requests. */
+  /** Number of other requests. */
   readonly others: number;
-  /** Those of them that were refused because there was too much to do. */
+  /** Other requests rejected as overloaded. */
   readonly othersRefused: number;
 }
 
-/** Requests within the free ones of a day: those that had been answered then, or were open, were fewer. */
+/** Returns the requests made while the user's answered and pending requests that day were below the free allowance. */
 export function findLifelines(
   { users, payers, scenario }: World,
   { cluster, billing, speaker }: Treasurer,
@@ -52,7 +52,7 @@ export function findLifelines(
   return lifelines;
 }
 
-/** All days of all clusters in which people pay. */
+/** Returns one report per day for each cluster that has billing. */
 export function tellLifelines(world: World): LifelinesTold[] {
   return world.treasurers.list.flatMap((treasurer) => tellDays(world, treasurer));
 }
@@ -88,7 +88,7 @@ function tellDays(world: World, treasurer: Treasurer): LifelinesTold[] {
   return told;
 }
 
-/** By when the answer was there: the way back counts as waiting, so it is never said too early. */
+/** Estimates the start from the reply time. The return trip counts as waiting, so the estimate is never too early. */
 function hasBegunSoon({ answer, askedUs, endedUs, code }: UserRequest): boolean {
   return code === OK && endedUs - answer!.computedUs - askedUs <= SOON_US;
 }

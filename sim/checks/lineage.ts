@@ -25,56 +25,56 @@ import type { OwnedPod, PodRequest } from '../people/owned-pod.ts';
 import type { UserRequest } from '../people/users.ts';
 import type { World } from '../world/world.ts';
 
-/** Where a copy of a content lies: in the memory of a node that has not stopped since, or on a disk, living or dead. */
+/** The location of a content: the memory of a running node, or the disk of any node. */
 export interface Copy {
   readonly node: number;
   readonly place: 'memory' | 'disk';
 }
 
-/** What somebody wants done with an agent: prompts go into it as they go into a request. */
+/** An agent's task. Like a request, it is an origin of prompts. */
 export interface AgentTask {
-  /** Its place among the agents that were asked for. */
+  /** Index among all requested agents. */
   readonly agent: number;
-  /** How it is called in reports. */
+  /** Display name. */
   readonly label: string;
   readonly cluster: number;
   readonly want: Pick<RequestSpec, 'model' | 'minTrust' | 'allowedRegions'>;
 }
 
-/** On whose account a content is there. */
+/** The request or agent that a content belongs to. */
 export type Asked = UserRequest | AgentTask;
 
-/** There are two for each request of a run, so that what is empty or the same is shared. Lists are replaced, not changed. */
+/** Every request creates two of these, so the read-only lists are shared and replaced instead of mutated. */
 interface Content {
-  /** What it was made from; none: a user wrote it. */
+  /** Hashes of the contents that it derives from. Empty if a user wrote it. */
   inputs: readonly string[];
-  /** Whose prompts went into it. */
+  /** The requests and agents whose prompts it derives from. */
   requests: readonly Asked[];
-  /** Nodes whose devices have made it. */
+  /** Nodes whose devices produced it. */
   makers: readonly number[];
-  /** Nodes that were given it, each followed by the life in which that was the last time. */
+  /** Flat pairs: a node that received the content, and the boot (`lives`) in which it last did. */
   readonly holders: number[];
 }
 
 /**
- * The world's own account of contents: which there are, what each derives from, who was given a copy, and what each node
- * was ever told of others. Users mint prompts, devices mint answers; nobody else makes a reference, whatever it says.
+ * Tracks the provenance of every content: its inputs and the nodes that hold it. Only users (prompts) and devices
+ * (results) can create contents, so any other reference is a forgery.
  */
 export class Lineage {
-  /** By node: the last that lists of index nodes said of each other node. */
+  /** For each node, the latest candidate entry that an index node sent it about each peer. */
   readonly told = new Map<number, Map<Peer, Candidate>>();
   private readonly contents = new Map<string, Content>();
   private readonly ofPods = new Map<string, OwnedPod>();
   private readonly writes = new Map<string, PodRequest>();
-  /** What devices are at work on, by node and number of the job. */
+  /** Running accelerator jobs, keyed by `jobOf`. */
   private readonly jobs = new Map<number, { readonly life: number; readonly inputs: readonly string[] }>();
 
-  /** The pod that a content was written to; undefined: none. */
+  /** Returns the pod that a content was written to, if any. */
   podOf(hash: string): OwnedPod | undefined {
     return this.ofPods.get(hash);
   }
 
-  /** The request by which an owner wrote a content, as it is and not as it was sealed; undefined: none. */
+  /** Returns the owner's write request for a plaintext content, if any. */
   writeOf(hash: string): PodRequest | undefined {
     return this.writes.get(hash);
   }
@@ -83,24 +83,23 @@ export class Lineage {
     return this.contents.has(hash);
   }
 
-  /** Whether a content was made from another, by however many steps, or is that other. */
+  /** Returns true if `hash` is `source` or derives from it, directly or indirectly. */
   derivesFrom(hash: string, source: string): boolean {
     if (hash === source) return this.isMinted(hash);
     const content = this.contents.get(hash);
     return content !== undefined && content.inputs.some((input) => this.derivesFrom(input, source));
   }
 
-  /** The requests whose prompts went into a content. */
+  /** Returns the requests and agents whose prompts a content derives from. */
   requestsOf(hash: string): readonly Asked[] {
     return this.contents.get(hash)?.requests ?? NONE;
   }
 
-  /** Whether a device of the node has made the content. */
   isMadeBy(hash: string, node: number): boolean {
     return this.contents.get(hash)?.makers.includes(node) === true;
   }
 
-  /** Everywhere that a content lies. Disks keep what they were given when their node is down. */
+  /** Returns every location of a content, including the disks of nodes that are down. */
   copiesOf(hash: string, machines: readonly Machine[]): Copy[] {
     const content = this.contents.get(hash);
     if (content === undefined) return [];
@@ -115,7 +114,7 @@ export class Lineage {
     return copies;
   }
 
-  /** To be told of every envelope that leaves a node or a user. */
+  /** Must be called for every envelope that a node or user sends. */
   onSent(world: World, envelope: Envelope): void {
     const { kind, from } = envelope;
     if (kind === ASK && from >= world.machines.length) {
@@ -135,7 +134,7 @@ export class Lineage {
     }
   }
 
-  /** To be told of every envelope that a node handles, before anybody judges it. */
+  /** Must be called for every handled envelope, before the invariants see it. */
   onHandled(world: World, envelope: Envelope): void {
     const { kind, to } = envelope;
     if (kind === INFERRED && envelope.from === ACCELERATOR) this.propagate(world, envelope);
@@ -152,13 +151,11 @@ export class Lineage {
     }
   }
 
-  /** A user writes a prompt. */
   mintPrompt(hash: string, request: Asked): void {
     if (this.contents.has(hash)) return;
     this.contents.set(hash, createContent([request]));
   }
 
-  /** An owner writes to a pod. */
   mintPod(hash: string, request: PodRequest): void {
     if (this.contents.has(hash)) return;
     this.contents.set(hash, createContent([]));
@@ -166,7 +163,7 @@ export class Lineage {
     this.writes.set(hash, request);
   }
 
-  /** KEYS has sealed a content of a pod, or wrapped a key: both are of that pod, wherever they go. */
+  /** Registers a ciphertext or wrapped key as belonging to its pod. */
   private mintOfKeys({ sealedContents, podOwners }: World, { kind, to, body }: Envelope): void {
     const made = kind === SEALED ? (body as Sealed).content : (body as Wrapped).wrapped;
     if (made === null) return;
@@ -177,7 +174,7 @@ export class Lineage {
     if (pod !== undefined) this.ofPods.set(made.hash, pod);
   }
 
-  /** A device makes a content from others, whatever it made of them. */
+  /** Registers a content that a device derived from `inputs`. */
   mintMade(hash: string, inputs: Iterable<string>, node: number): void {
     let content = this.contents.get(hash);
     if (content === undefined) this.contents.set(hash, (content = createContent([])));
@@ -194,7 +191,7 @@ export class Lineage {
     const job = this.jobs.get(key);
     this.jobs.delete(key);
     const { answer } = envelope.body as Inferred;
-    // What a device was asked in an earlier life of its node is answered to nobody.
+    // Ignore the results of jobs from an earlier boot.
     if (answer === null || job === undefined || job.life !== world.machines[envelope.to].lives) return;
     this.mintMade(answer.hash, job.inputs, envelope.to);
   }
@@ -227,7 +224,7 @@ function withNew<T>(list: readonly T[], items: readonly T[]): readonly T[] {
   return added.length === 0 ? list : [...list, ...added];
 }
 
-/** Names a job of an accelerator. */
+/** Returns a unique key for an accelerator job. */
 function jobOf({ machines }: World, node: Peer, { n }: Envelope): number {
   return n * machines.length + node;
 }

@@ -5,23 +5,23 @@ import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
 import { arePeered } from './peered.ts';
 
-/** Until then clusters are founded, and who is first seen joins nothing. */
+/** Nodes first seen before this time are founding members and produce no `joined` event. */
 const FOUNDING_US = 10_000_000;
 
-/** How many of a cluster think so of each node. */
+/** For each node, the number of members that consider it suspect, dead or departed. */
 interface Votes {
   readonly suspect: Float64Array;
   readonly dead: Float64Array;
   readonly left: Float64Array;
 }
 
-/** What clusters think of their members, by majority of those who run, and how that changes from frame to frame. */
+/** Tracks each cluster's majority view of its members, counting only running nodes. */
 export class MembershipViews {
   private readonly news = new MembershipChanges();
-  /** Nodes that most of their cluster have known at some time. */
+  /** Nodes that a majority of their cluster has known at some time. */
   private readonly known = new Set<number>();
 
-  /** What is thought now other than well, and what has changed since the last time. */
+  /** Returns the nodes that are not considered alive, and the changes since the previous call. */
   take(world: World): { regards: [number, MembershipView][]; changes: MemberChange[] } {
     const viewers = world.machines.filter(
       ({ isUp, pauses, node }) => isUp && pauses === 0 && node.membership !== null,
@@ -62,11 +62,11 @@ export class MembershipViews {
   }
 }
 
-/** How what is thought changes from one look to the next. */
+/** Computes the differences between successive membership views. */
 export class MembershipChanges {
   private before: ReadonlyMap<number, MembershipView> = new Map();
 
-  /** Who is given up, has left, or is back since the last look; suspicion alone is no news. */
+  /** Returns the nodes that were declared dead, left or returned since the previous call. Suspicions are not reported. */
   take(now: ReadonlyMap<number, MembershipView>, timeUs: number): MemberChange[] {
     const changes: MemberChange[] = [];
     const add = (node: number, what: MemberChange['what']): void => {
@@ -84,7 +84,7 @@ export class MembershipChanges {
   }
 }
 
-/** What more than half think, of how many say so; null: nothing ill. */
+/** Returns the majority view from the vote counts, or null if the node is considered alive. */
 export function membershipViewOf(
   suspect: number,
   dead: number,
@@ -96,7 +96,7 @@ export function membershipViewOf(
   return suspect + dead > half ? 'suspect' : null;
 }
 
-/** Only what members think ill of is listed by them, so this is quick however many they are. */
+/** Scans only each member's suspected and departed lists, so it stays fast in large clusters. */
 function countVotes(world: World, viewers: readonly Machine[]): Votes {
   const votes = () => new Float64Array(world.machines.length);
   const [suspect, dead, left] = [votes(), votes(), votes()];
@@ -116,7 +116,7 @@ function knows(world: World, machine: Machine, index: number): boolean {
   return machine.node.membership!.table.find(ownPeerOf(world, machine, world.machines[index].peer)) >= 0;
 }
 
-/** Peered clusters of which the first hears no bridge of the second. */
+/** Returns the ordered pairs of peered clusters in which the first has no bridge session with the second. */
 export function findSilent(world: World): [number, number][] {
   const { scenario, machines, peerings, nowUs } = world;
   const heard = new Set<string>();

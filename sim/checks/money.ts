@@ -17,97 +17,97 @@ import type { World } from '../world/world.ts';
 import { findLifelines } from './lifelines.ts';
 import { INDEFINITE } from '../invariants/invariant.ts';
 
-/** The money of a cluster in a month. Amounts are millionths of its currency. */
+/** One cluster's finances for one month. Amounts are in millionths of the currency. */
 export interface MoneyTold {
-  /** Which cluster. */
+  /** Cluster name. */
   readonly cluster: string;
-  /** In which it counts. */
+  /** The cluster's currency. */
   readonly currency: string;
-  /** When the month began; below 0: before the run. */
+  /** Start of the month. Negative if the month began before the run. */
   readonly fromUs: number;
-  /** What subscribers were charged. */
+  /** Total charged to subscribers. */
   readonly chargedMicros: number;
-  /** So much of that was charged whatever they used. */
+  /** The fixed fees within that total. */
   readonly fixedMicros: number;
-  /** What they paid. */
+  /** Total paid by subscribers. */
   readonly incomeMicros: number;
-  /** What other clusters paid for what they were served here. */
+  /** Payments received from other clusters for requests served here. */
   readonly fromOthersMicros: number;
-  /** What was paid to other clusters for what they served. */
+  /** Payments to other clusters for requests served there. */
   readonly toOthersMicros: number;
-  /** What was spent, by purpose; a rebate goes to subscribers. */
+  /** Spending by purpose. Rebates go to subscribers. */
   readonly spentMicros: Readonly<Record<Purpose, number>>;
-  /** What is left at the end of the month of all that was put aside for new machines. */
+  /** Balance of the hardware renewal reserve at the end of the month. */
   readonly reserveMicros: number;
-  /** What is left then of all money that came in; below 0: so much more was spent. */
+  /** Cash balance at the end of the month. Negative for a deficit. */
   readonly cashMicros: number;
-  /** What was paid abroad, of all that was spent. */
+  /** The part of the spending that went abroad. */
   readonly leakageMicros: number;
-  /** The same by purpose. */
+  /** Spending abroad, by purpose. */
   readonly leakedMicros: Readonly<Record<Purpose, number>>;
-  /** What was paid beyond what it would cost elsewhere. */
+  /** Spending in excess of market prices. */
   readonly overpaidMicros: number;
-  /** What subscribers owe at the end of the month, and have for longer than notice allows. */
+  /** Subscriber debt that is older than the notice period at the end of the month. */
   readonly arrearsMicros: number;
-  /** Lifelines that were answered. */
+  /** Lifeline (free allowance) requests answered. */
   readonly lifelines: number;
-  /** Lifelines that were refused because there was too much to do. */
+  /** Lifeline requests rejected as overloaded. */
   readonly lifelinesRefused: number;
 }
 
-/** What use costs in a cluster, until a later tariff is in force. */
+/** A cluster's prices, valid until the next tariff takes effect. */
 export interface TariffTold {
-  /** Which cluster. */
+  /** Cluster name. */
   readonly cluster: string;
-  /** When it came into force; below 0: before the run. */
+  /** When the tariff took effect. Negative if before the run. */
   readonly fromUs: number;
-  /** What an account costs a month, in millionths of the currency. */
+  /** Monthly fee per account, in millionths of the currency. */
   readonly fixedMicros: number;
-  /** Requests a day that cost nothing. */
+  /** Free requests per day. */
   readonly lifelineRequests: number;
-  /** What a thousand tokens cost beyond that, up to so many a month; the last has no end. */
+  /** Price tiers per 1,000 tokens, each up to a monthly token count. The last tier is unlimited. */
   readonly blocks: readonly { readonly upToTokens: number; readonly microsPerThousand: number }[];
-  /** What a thousand MiB-hours of pods cost, in millionths of the currency; null: nothing. */
+  /** Price of 1,000 MiB-hours of pod storage, in millionths of the currency. Null if storage is free. */
   readonly storageMicros: number | null;
 }
 
-/** A fifth of the subscribers of a cluster, by income. */
+/** One income quintile of a cluster's subscribers. */
 export interface FifthTold {
-  /** Which cluster. */
+  /** Cluster name. */
   readonly cluster: string;
-  /** 1: those who earn least, to 5. */
+  /** The quintile, from 1 (lowest income) to 5. */
   readonly fifth: number;
-  /** How many they are. */
+  /** Number of subscribers. */
   readonly people: number;
-  /** What one earns a month, on average, in millionths of the currency. */
+  /** Mean monthly income, in millionths of the currency. */
   readonly incomeMicros: number;
-  /** Requests that they made. */
+  /** Requests sent. */
   readonly asked: number;
-  /** Requests that were answered. */
+  /** Requests answered. */
   readonly answered: number;
-  /** Requests that they did not make: too dear, or no money for them. */
+  /** Requests not sent because of the price or a lack of money. */
   readonly forgone: number;
-  /** What they paid, all together. */
+  /** Total paid. */
   readonly paidMicros: number;
-  /** The share of their income that this was, in millionths. */
+  /** Payments as a share of income, in ppm. */
   readonly sharePpm: number;
-  /** How many of them owe something at the end, and have for longer than notice allows. */
+  /** Subscribers with debt older than the notice period at the end of the run. */
   readonly inArrears: number;
 }
 
-/** What is known of one account at the end of a run. */
+/** An account with its records and bills at the end of a run. */
 interface Known {
   readonly account: Account;
   readonly records: Records;
   readonly bills: readonly Bill[];
 }
 
-/** All months of all clusters in which people pay. */
+/** Returns one report per month for each cluster that has billing. */
 export function tellMoney(world: World): MoneyTold[] {
   return world.treasurers.list.flatMap((treasurer) => tellMonths(world, treasurer));
 }
 
-/** All that were in force in the run, in order of time. */
+/** Returns the tariffs that were in force during the run, in time order for each cluster. */
 export function tellTariffs({ treasurers, payers, scenario, nowUs }: World): TariffTold[] {
   return treasurers.list.flatMap(({ cluster, speaker }) =>
     payers.tariffsOf(cluster, speaker).flatMap(({ fromWallUs, tariff }) => {
@@ -175,7 +175,7 @@ function tellMonths(world: World, treasurer: Treasurer): MoneyTold[] {
   return told;
 }
 
-/** What has left the cash. A rebate does not: it lowers what people owe. */
+/** Returns the cash spent. Rebates are excluded, because they only reduce what subscribers owe. */
 export function paidOut(spentMicros: MoneyTold['spentMicros']): number {
   return sumOf(Object.values(spentMicros)) - spentMicros.rebate;
 }
@@ -190,7 +190,7 @@ function sumByPurpose(spent: readonly Spent[]): Record<Purpose, number> {
   return Object.fromEntries(PURPOSES.map((one) => [one, sumFor(one)])) as Record<Purpose, number>;
 }
 
-/** What was seen, and how often: months of a cluster, requests, documents. */
+/** Counts the billing witnesses, by name. */
 export function witnessesOfMoney(world: World): Partial<Record<MoneyWitness, number>> {
   const { treasurers, payers, users, nowUs } = world;
   if (treasurers.list.length === 0) return {};
@@ -222,12 +222,12 @@ export function witnessesOfMoney(world: World): Partial<Record<MoneyWitness, num
   };
 }
 
-/** Refusals that are definite: nobody is charged for such a request. */
+/** Error codes of definite rejections, which are never billed. */
 const IS_REFUSED: readonly number[] = ERROR_CODES.flatMap((name, code) =>
   ['OK', 'DEADLINE_EXCEEDED'].includes(name) || INDEFINITE.includes(code) ? [] : [code],
 );
 
-/** Uses of subscribers beyond the requests that they made, and the steps of their agents: one for each is all that there can be. */
+/** Counts the usage records in excess of one per request or agent step. */
 function countTwice(world: World): number {
   const isAnswer = ({ mibHours }: Use): boolean => mibHours === null;
   const { treasurers, users, owners } = world;
@@ -245,7 +245,7 @@ function countTwice(world: World): number {
   );
 }
 
-/** Those in which the run was, as the calendar of bills numbers them. */
+/** Returns the numbers of the billing months that the run overlaps. */
 function monthsOf({ scenario: { parameters }, nowUs }: World): number[] {
   const first = monthOf(parameters, WALL_EPOCH_US);
   const last = monthOf(parameters, WALL_EPOCH_US + Math.max(0, nowUs - 1));
@@ -273,7 +273,7 @@ function findKnown(world: World, cluster: number, account: Account): Known {
   return { account, records, bills: bills ?? [] };
 }
 
-/** What nodes of the cluster have of somebody's uses, in the numbers of the world. */
+/** Merges a user's usage records from all nodes of a cluster, using the world's peer numbers. */
 function usesOf({ machines, identities }: World, cluster: number, user: Peer): Use[] {
   const id = identities.idOf(user);
   return joinUses(
@@ -292,7 +292,7 @@ function usesOf({ machines, identities }: World, cluster: number, user: Peer): U
   );
 }
 
-/** All fifths of all clusters in which people pay. */
+/** Returns the five income quintiles of each cluster that has billing. */
 export function tellFifths(world: World): FifthTold[] {
   return world.treasurers.list.flatMap(({ cluster, billing }) => {
     const inOrder = [...billing.accounts].sort(

@@ -12,21 +12,21 @@ import { NamesOfNode } from '../base/names.ts';
 import { describePull, isHeldWhole, isMember, isWithinReach } from './unmet.ts';
 import type { World } from '../world/world.ts';
 
-/** Something that a node has begun and must bring to an end, named so that the same one is named alike until it gets on. */
+/** An unfinished operation on a node. Its description stays the same until the operation makes progress. */
 export interface Operation {
   readonly what: string;
-  /** It may stand there unchanged for so long. */
+  /** Time limit for making progress. */
   readonly withinUs: number;
 }
 
 type Add = (what: string, withinUs: number) => void;
 
-/** Between the time at which something is due and the step that does it: a slow node takes a few seconds to get there. */
+/** Grace period after a deadline, because a slow node can take several seconds to handle it. */
 const LATE_US = 5 * SECOND_US;
-/** A device that works has answered within so long. */
+/** Maximum response time of a healthy device. */
 const DEVICE_US = 15 * SECOND_US;
 
-/** Everything that a node has begun and not ended, in all its tables. */
+/** Lists all unfinished operations in a node's state. */
 export function openOperations(world: World, machine: Machine): Operation[] {
   const { node, spec, clock } = machine;
   const operations: Operation[] = [];
@@ -81,7 +81,7 @@ function listSearches(
 
 function listJobs({ node, spec }: Machine, monoUs: number, names: NamesOfNode, add: Add): void {
   const { compute, agents } = node;
-  // What an accelerator has begun it brings to its end, however slow it was then, and what waits has its turn after it.
+  // A started job always runs to completion, however slowly, so a queued job is late only if a slot is free.
   const hasRoom = compute !== null && compute.running < spec.slots;
   for (const job of compute?.jobs ?? [])
     if (hasRoom && !job.isStarted && monoUs > job.deadlineUs)
@@ -131,7 +131,7 @@ function listPodWork(
   }
 }
 
-/** Whether a node takes all running members for alive. It asks no others for a model, and after a split its view needs time to heal. */
+/** Returns true if the node sees all running members as alive. It pulls only from those, and its view lags after a partition. */
 function seesAll(world: World, machine: Machine): boolean {
   const isMissed = (other: Machine): boolean =>
     other.cluster === machine.cluster &&
@@ -148,7 +148,7 @@ function listModelWork(world: World, machine: Machine, monoUs: number, add: Add)
   const { pullWaitMostUs, chunkUs } = config.parameters;
   if (models === null) return;
   const { pull, stocking, removal, signing, loads, waiting, passing } = models;
-  // Whoever is no member for a while gets nothing, and asks less often each time. For other clusters a bridge asks its own only.
+  // A non-member cannot pull and backs off. A bridge that pulls for another cluster asks only its own cluster.
   const canPull = (id: string): boolean =>
     isMember(world, machine) &&
     world.machines.every((one) => (one !== machine && one.node.bridge === null) || seesAll(world, one)) &&
@@ -156,7 +156,7 @@ function listModelWork(world: World, machine: Machine, monoUs: number, add: Add)
     isWithinReach(world, cluster, id);
   const isInVain = pull !== null && !canPull(pull.id);
   if (pull !== null && !isInVain) {
-    // A bridge looks for one version after the other, on either side of a border.
+    // Bridges on both sides fetch one version at a time, so the limit grows with their queues.
     const turnsOf = (isHere: boolean): number[] =>
       world.machines.map((one) =>
         (one.cluster === cluster) === isHere ? (one.node.models?.passing.size ?? 0) : 0,
@@ -215,13 +215,13 @@ function listMembership(
   if (storing !== 0) add(`waits for its disk to keep its members, STORE ${storing}`, DEVICE_US);
 }
 
-/** When a node is to do something next; before `nextStrangerUs` it is not to. */
+/** Matches the names of timer fields. `nextStrangerUs` is a rate limit, not a timer. */
 const ALARM = /^next(?!Stranger)[A-Z]\w*Us$/;
 
-/** By part of a node: which of its fields are such times. */
+/** Caches the timer field names of each node component. */
 const alarms = new Map<string, readonly string[]>();
 
-/** What a node is to do next, by whatever name that has in its state, and has not done in time. */
+/** Lists the node's overdue timers. */
 function listAlarms(node: Node, monoUs: number, add: Add): void {
   const { gateway, bridge } = node;
   const list = (part: string, state: object | null | undefined): void => {

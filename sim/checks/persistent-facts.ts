@@ -8,13 +8,13 @@ import { GONE } from '../../core/membership/affiliation.ts';
 import type { Node } from '../../core/node/node-state.ts';
 import { podLawShape } from '../../core/schema/pod-records.ts';
 
-/** Null: the disk is yet to have it. */
+/** Facts by description. A null value means that the fact has not been written to disk yet. */
 export type Facts = Map<string, string | null>;
 
-/** Of a version that was given up half-way the disk may have a little more than the node counts, or less: the last chunk, too. */
+/** Marks a partly downloaded model version. The disk may hold more or fewer chunks than the node has counted, or all of them. */
 export const PARTLY = 'a part';
 
-/** What a node knows that is to outlast a crash, by what it is. */
+/** Returns the parts of a node's state that must survive a crash. */
 export function lastingFacts(node: Node): Facts {
   const facts: Facts = new Map();
   const { affiliation, config, given, index } = node;

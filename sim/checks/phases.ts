@@ -1,13 +1,10 @@
 import type { World } from '../world/world.ts';
 
-/** When something was asked: before the first fault, while one acted, between two, or after the last. */
+/** Phases of a run: before the first fault, during a fault, between faults, and after the last fault. */
 export const PHASES = ['before', 'during', 'between', 'after'] as const;
 export type Phase = (typeof PHASES)[number];
 
-/**
- * Tells the phase of a time, by when faults truly began and were healed: a fault that flaps acts until it is over, and a crash until
- * the node runs again.
- */
+/** Returns a function from time to phase. A flapping fault counts as one span, and a crash lasts until the restart. */
 export function phasesOf({ faults }: World): (timeUs: number) => Phase {
   const spans = faults.counts
     .filter(({ fired }) => fired > 0)

@@ -13,17 +13,17 @@ export const NOT_COUNTED = 'not counted';
 
 /** A proposal that the scenario plans, and how it ended. */
 export interface ProposalFate {
-  /** The chain that is to decide it: a cluster, `region eu`, or `council`. */
+  /** The deciding body: a cluster name, a region such as `region eu`, or `council`. */
   readonly cluster: string;
-  /** Its name in the scenario. */
+  /** The proposal's name in the scenario. */
   readonly proposal: string;
-  /** The number of its author among the operators of that chain. */
+  /** The author's operator number in that body. */
   readonly by: number;
-  /** When the author was to submit it. */
+  /** The planned submission time. */
   readonly plannedUs: number;
   /** `passed`, `rejected`, `no quorum` or `not counted`. */
   readonly fate: string;
-  /** Why it was not counted; null: it was. */
+  /** Why the proposal was not counted, or null if it was. */
   readonly reason: string | null;
 }
 

@@ -18,38 +18,39 @@ import { untoldWithdrawals } from './unmet-withdrawals.ts';
 import type { World } from '../world/world.ts';
 import { unheardAgents } from './unmet-agents.ts';
 
-/** Something that is not as it should be once nothing is harmed any more. */
+/** An unmet condition that must clear in time once the faults have ended. */
 export type Condition = Operation;
 
 interface Duty {
   readonly find: FindUnmet;
-  /** How long it may be so, by what the protocol does about it. */
+  /** The time limit, derived from the protocol's parameters. */
   readonly withinUs: (parameters: Parameters) => number;
 }
 
-/** Spare time on top of what the protocol allows: for slow nodes, round trips, and the time until the next look. */
+/** Slack for slow nodes, round trips and the checker's polling interval. */
 const SPARE_US = 10_000_000;
 
-/** Until all know who is there; what others do for a pod or a model comes after it. */
+/** Time for membership to converge. Pod and model repair can start only afterwards. */
 function regroupUs({ syncUs }: Parameters): number {
   return syncUs + SPARE_US;
 }
 
-/** Everything that a recovered core must get done, besides the requests of people. */
+/** The goals that the core nodes must reach during recovery, apart from answering requests. */
 export const DUTIES: readonly Duty[] = [
   { find: FIND_UNMET['nodes-ready'], withinUs: () => 2 * SPARE_US },
   { find: FIND_UNMET['requests-ended'], withinUs: () => SPARE_US },
   { find: FIND_UNMET['live-nodes-listed'], withinUs: regroupUs },
-  // Comparing tables ends no suspicion: who has missed the denial hears it when it warns the suspect, however often they are compared.
+  // Anti-entropy does not clear suspicions. A node that missed a refutation learns of it only when it warns the
+  // suspect.
   { find: FIND_UNMET['membership-agrees'], withinUs: (of) => Math.max(regroupUs(of), 4 * SPARE_US) },
   { find: FIND_UNMET['directories-converge'], withinUs: (of) => regroupUs(of) + 2 * of.exchangeUs },
   { find: unheardTestimony, withinUs: (of) => regroupUs(of) + 2 * of.exchangeUs },
   { find: FIND_UNMET['sessions-up'], withinUs: (of) => of.sessionSilentUs + 3 * of.sessionUs + SPARE_US },
   { find: missingExports, withinUs: (of) => of.sessionSilentUs + 3 * of.sessionUs + 2 * SPARE_US },
   { find: FIND_UNMET['decisions-made'], withinUs: (of) => regroupUs(of) + 6 * SPARE_US },
-  // What gossip has missed goes from ledger to ledger in rounds of ten seconds, whatever the parameters.
+  // Ledgers repair missed gossip in fixed rounds of ten seconds, regardless of the parameters.
   { find: unspreadMoney, withinUs: (of) => Math.max(regroupUs(of) + 2 * SPARE_US, 6 * SPARE_US) },
-  // What one side had entered too late for a statement stands in the next.
+  // An entry recorded too late for one statement appears in the next month's.
   { find: unsettledMonths, withinUs: (of) => of.billingMonthUs + regroupUs(of) + 4 * SPARE_US },
   { find: unsignedMonths, withinUs: () => 2 * SPARE_US },
   { find: FIND_UNMET['clusters-discovered'], withinUs: (of) => 2 * of.clusterRoundUs + SPARE_US },
@@ -61,7 +62,7 @@ export const DUTIES: readonly Duty[] = [
       ),
     withinUs: (of) => regroupUs(of) + of.podRepairAfterUs + 2 * of.podRepairUs,
   },
-  // A holder that took nothing is asked again only after `podRepairAfterUs`, and another stands in until then.
+  // A holder that accepted nothing is retried only after `podRepairAfterUs`. Another host substitutes until then.
   { find: excessCopies, withinUs: (of) => regroupUs(of) + of.podRepairAfterUs + 4 * of.podRepairUs },
   { find: misplacedCopies, withinUs: (of) => regroupUs(of) + of.podRepairAfterUs + 2 * of.podRepairUs },
   { find: unheardAgents, withinUs: (of) => regroupUs(of) + SPARE_US },
@@ -78,7 +79,7 @@ export const DUTIES: readonly Duty[] = [
 export function conditionsOf(world: World, machines: readonly Machine[]): Condition[] {
   const { parameters } = world.scenario;
   const conditions: Condition[] = [];
-  // Nodes pass on news to a few others, by chance: where some of these run and stay out of reach it may take another round.
+  // Gossip picks random targets, so allow one more round if some running nodes remain unreachable.
   const clusters = new Set(machines.map(({ cluster }) => cluster));
   const isOutOfReach = (one: Machine): boolean =>
     one.isUp && clusters.has(one.cluster) && !machines.includes(one);
@@ -94,7 +95,7 @@ export function conditionsOf(world: World, machines: readonly Machine[]): Condit
   return conditions;
 }
 
-/** Nobody helps whoever has left its cluster. */
+/** A node that has left its cluster cannot finish its operations, so it is exempt. */
 function hasGone({ node }: Machine): boolean {
   return node.affiliation?.leaving?.stage === GONE;
 }

@@ -12,25 +12,26 @@ import { flatMap } from '../invariants/support/lists.ts';
 
 const BUSY: readonly number[] = [OVERLOADED, DEADLINE_EXCEEDED];
 
-/** How often it looks, and how often while nothing lasts. All conditions have several seconds at least. */
+/** Polling intervals with and without pending conditions. Every condition allows at least several seconds. */
 const LOOK_US = 2_000_000;
 const QUIET_LOOK_US = 4_000_000;
 
-/** Of what has stood there for too long so many are told. */
 const MOST_TOLD = 20;
 
 /**
- * Checks that the core meets its obligations in time. The time of each unmet condition runs from when it was first seen
- * after the storm. Progress makes it another condition with a time of its own, so demand may go on meanwhile.
+ * Checks liveness in the recovery phase, for the nodes that the scenario expects to recover (the "core").
+ *
+ * Each unmet condition is timed from when it was first seen. Progress changes its description and so restarts the
+ * timer, which lets the workload continue during recovery.
  */
 export class CalmWatch {
-  /** What was not done in time, a line each, in the order in which that was found. */
+  /** Descriptions of the overdue conditions, in order of detection. */
   private readonly overdue: string[] = [];
-  /** Since when each unmet condition has been seen. */
+  /** When each unmet condition was first seen. */
   private unmet = new Map<string, number>();
   private lookedUs = 0;
   private isPending = false;
-  /** When a cluster was last seen to keep a model to itself, or to serve another one less, as its operators have decided or for debts: by cluster and that. */
+  /** When a cluster was last seen withholding a model or restricting another cluster. Keyed by `"<cluster> <model or cluster>"`. */
   private readonly suspendedUs = new Map<string, number>();
   private readonly fromUs: number;
   private readonly withinUs: number;
@@ -44,7 +45,7 @@ export class CalmWatch {
     this.probes = calm?.settled?.probes ?? [];
   }
 
-  /** Whether something is still to come that has its time: the run is to go on for it. */
+  /** True if the run should continue because a condition is unmet and not yet overdue. */
   get isWaiting(): boolean {
     return this.core.size > 0 && this.isPending && this.overdue.length === 0;
   }
@@ -67,16 +68,16 @@ export class CalmWatch {
         this.overdue.push(what);
     }
     this.unmet = unmet;
-    // Conditions that have just begun are no reason to wait: there are always some.
+    // Ignore conditions first seen in this poll, because there are always some.
     this.isPending = [...unmet.values()].some((sinceUs) => sinceUs < world.nowUs);
   }
 
-  /** What the core was to do in time and has not done, a line each. */
+  /** Returns one line per overdue condition. */
   late(): readonly string[] {
     return this.overdue;
   }
 
-  /** Whether somebody’s open request counts: those who are not of the core may wait in vain. */
+  /** Returns true if requests from this cluster must complete, which is the case if it has core nodes. */
   isWatched(cluster: string): boolean {
     return this.core.size === 0 || [...this.core].some((name) => name.startsWith(`${cluster}/`));
   }
@@ -84,7 +85,7 @@ export class CalmWatch {
   private conditions(world: World): Condition[] {
     const machines = world.machines.filter(({ spec }) => this.core.has(spec.name));
     const down = machines.filter(({ isUp, pauses }: Machine) => !isUp || pauses > 0);
-    // On a processor that many share, how long an answer takes is up to what is asked of the others.
+    // Exclude overloaded nodes, and nodes on a shared computer, where latency depends on the other nodes' load.
     const able = machines.filter(
       (machine) => countOldJobs(world, machine) < machine.spec.slots && machine.computer?.runsModels !== true,
     );
@@ -101,14 +102,14 @@ export class CalmWatch {
     if (probes.some(({ code }) => code === OK)) return [];
     const { cluster, asks, untilUs } = world.scenario.workloads[workload];
     const [{ model, allowedRegions }] = asks;
-    // Requests through the gateway of an adversary do not count, nor those of people who have to share what there is without an account.
+    // Ignore requests sent through a Byzantine gateway, and those from users who may have no account.
     const asked = probes.filter(
       (request) =>
         world.users.gatewayOf(request).adversary === null &&
         !world.payers.mayLackAccount(request.user, request.cluster),
     );
     if (asked.length === 0 && world.nowUs >= untilUs) return [];
-    // Accounts are lost with the last disk of their cluster.
+    // A cluster that has lost all its disks has lost its accounts.
     const { economy } = world.scenario.clusters.find(({ name }) => name === cluster)!;
     const own = world.machines.filter(({ spec }) => spec.cluster === cluster);
     if (economy !== undefined && own.every(({ diskLostUs }) => diskLostUs >= 0)) return [];
@@ -117,10 +118,10 @@ export class CalmWatch {
       spec.types.some((type) => MIDDLEMEN.includes(type)),
     );
     if (middlemen.some(({ spec }) => wasChanged(world, spec.name, lastUs))) return [];
-    // If all queues are full, or too long, others are being answered.
+    // Overload is acceptable if other requests are being served.
     const isBusy = asked.length > 0 && asked.every(({ code }) => BUSY.includes(code));
     if (isBusy && isServed(world, asked[0])) return [];
-    // R3-4 may draw a slow computer twice. If only some probes count, chance alone can make all of those late.
+    // Selection (R3-4) may pick a slow node twice. If only some probes count, all of them can be late by chance.
     const isLate = asked.every(({ code, endedUs }) => endedUs === 0 || code === DEADLINE_EXCEEDED);
     const isUnfit = (one: Machine): boolean =>
       one.isUp && one.spec.installedModels.includes(model) && !core.includes(one);
@@ -136,10 +137,10 @@ export class CalmWatch {
   }
 }
 
-/** By then whoever was told to join again is found by all, and what is exported again is known to all. */
+/** Time for a rejoined node or a restored export to become known everywhere. */
 const SETTLED_US = 10_000_000;
 
-/** Whether a node was told to go or to come back after the last had asked, or shortly before. */
+/** Returns true if a node was ordered to join or leave after `askedUs`, or shortly before. */
 function wasChanged({ scenario }: World, name: string, askedUs: number): boolean {
   return (scenario.orders ?? []).some(
     (order) =>
@@ -149,13 +150,13 @@ function wasChanged({ scenario }: World, name: string, askedUs: number): boolean
   );
 }
 
-/** Whether computers of the same cluster have answered somebody since, from wherever, or have done steps of agents, or any have answered somebody there. */
+/** Returns true if, since this request, its cluster has served a request, run an agent step or received an answer. */
 function isServed(
   { users, owners, machines, scenario }: World,
   { cluster, askedUs, want }: UserRequest,
 ): boolean {
   const { name } = scenario.clusters[cluster];
-  // Where it has no computers for the model those of others are meant.
+  // If the cluster has no compute node for the model, answers from any cluster count.
   const isImported = !machines.some(
     (one) => one.cluster === cluster && one.spec.installedModels.includes(want.model),
   );
@@ -170,10 +171,10 @@ function isServed(
   );
 }
 
-/** Without one of these a request may not get through a cluster. */
+/** The roles that a request may need in order to pass through a cluster. */
 const MIDDLEMEN: readonly string[] = ['gateway', 'index', 'bridge'];
 
-/** Whether a cluster gets a model still: whoever runs nodes may have told some to go, or have ended a peering. */
+/** Returns true if a model is still available to a cluster. Operators may have removed nodes or ended a peering. */
 function isOffered(world: World, cluster: string, model: string, core: readonly Machine[]): boolean {
   const isWhole = (name: string): boolean =>
     world.machines.every(

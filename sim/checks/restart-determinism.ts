@@ -13,20 +13,20 @@ import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
 import { lastingFacts, PARTLY } from './persistent-facts.ts';
 
-/** A node is looked at once in so many seconds, one after the other. */
+/** Seconds between checks. Each check takes the next node in turn. */
 const EVERY = 10;
-/** By then a disk that nothing harms has what it was asked to keep. */
+/** Time after which a healthy disk has completed its writes. */
 const KEPT_US = 10_000_000;
-/** Who has more takes long to start. */
+/** Nodes with more records are skipped, because they boot slowly. */
 const MOST_RECORDS = 200;
-/** Pages of a disk, and what else is asked of devices until a node is ready. */
+/** Maximum number of device requests during one boot. */
 const MOST_QUESTIONS = 1_000;
-/** Words of a fact that is told in full. */
+/** Facts with more words than this are abbreviated in reports. */
 const MOST_TOLD = 6;
 
 /**
- * Starts a second node from the disk of the first, outside the simulated world, and compares their state: a crash may come at any moment, and
- * storms bring few. Unlike the judges in `sim/invariants/` it runs the core.
+ * Boots a second node from a running node's disk, outside the simulation, and compares their state. This tests many
+ * more crash points than random faults do. Unlike the checks in `sim/invariants/`, it runs the core.
  */
 export class RestartsAlike extends Invariant {
   readonly name = 'restarts-alike';
@@ -34,7 +34,7 @@ export class RestartsAlike extends Invariant {
     'a node that crashes now knows afterwards what it knows now, but for what its disk is yet to have';
   readonly watches = { handled: [SET], ticks: true } as const;
   private turn = 0;
-  /** Who has been told other parameters since it was last looked at: that is rare, and would seldom meet its turn. */
+  /** Nodes whose parameters changed since their last check. They go first, because such changes are rare. */
   private readonly told = new Set<Machine>();
 
   override onHandled({ machines }: World, { to }: Envelope): void {
@@ -65,7 +65,7 @@ export class RestartsAlike extends Invariant {
   }
 }
 
-/** Of long lists a reader needs only what differs. */
+/** Abbreviates a long fact to the words that `other` lacks. */
 function onlyIn(fact: string | undefined, other: string | undefined): string {
   const words = fact?.split(' ') ?? [];
   if (words.length <= MOST_TOLD) return fact ?? 'nothing';
@@ -74,7 +74,7 @@ function onlyIn(fact: string | undefined, other: string | undefined): string {
   return [...own, `(${words.length - own.length} alike)`].join(' ');
 }
 
-/** A member checks its own admission only when it starts, and again at its first alarm, by all that has been decided. */
+/** A node checks its own admission only at boot and at its first alarm, so fire that alarm before comparing. */
 function isShutOut(world: World, machine: Machine, again: Node): boolean {
   const now = world.stepper.clockOf(machine);
   const untilWallUs = machine.node.membership?.table.untilWallUsAt(0) ?? 0;
@@ -91,7 +91,7 @@ function isAtRest(world: World, machine: Machine): boolean {
   return node.features.writes === null && !mayForget(world, spec.name) && !hadFullDisk(world, spec.name);
 }
 
-/** Null: it does not get ready. */
+/** Returns null if the node does not become ready. */
 function startAgain(world: World, machine: Machine): Node | null {
   const { self, given, pure } = machine.node;
   const now = world.stepper.clockOf(machine);
@@ -122,7 +122,7 @@ function findQuestion(out: Outbox): Envelope | null {
   return null;
 }
 
-/** Nothing is written. */
+/** Answers a device request without writing to the disk. */
 function answerTo(machine: Machine, { kind, body }: Envelope): { kind: number; body: unknown } {
   if (kind === LOAD) return { kind: LOADED, body: load(machine, body as Load).body };
   return kind === STORE

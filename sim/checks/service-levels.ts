@@ -9,7 +9,7 @@ export function endedOf(requests: readonly UserRequest[]): UserRequest[] {
   return requests.filter(({ code }) => code >= 0);
 }
 
-/** Of requests that have ended, those that ended well, ppm. */
+/** Returns the success rate of completed requests, in ppm. */
 export function shareOk(ended: readonly UserRequest[]): number {
   const ok = ended.filter(({ code }) => code === OK).length;
   return ended.length === 0 ? 0 : Math.floor((ok * 1_000_000) / ended.length);
@@ -19,7 +19,7 @@ export function percent(ppm: number): string {
   return `${(ppm / 10_000).toFixed(2)} %`;
 }
 
-/** The requests that a level speaks of: asked in a phase, or by the clock, by the users of a region or of all. */
+/** Returns the requests that a service level covers, filtered by phase, time window and region. */
 export function askedIn(world: World, level: ResolvedLevel): UserRequest[] {
   const { phase, region } = level;
   const phaseAt = phasesOf(world);
@@ -31,7 +31,7 @@ export function askedIn(world: World, level: ResolvedLevel): UserRequest[] {
   });
 }
 
-/** When and where, as `during, eu` or `2min to 4min`. */
+/** Describes a service level's scope, e.g. `during, eu` or `2min to 4min`. */
 export function nameOf({ phase, region, fromUs, untilUs }: ResolvedLevel): string {
   const isTimed = fromUs !== undefined || untilUs !== undefined;
   const until = untilUs === undefined ? 'the end' : formatDuration(untilUs);
@@ -39,7 +39,7 @@ export function nameOf({ phase, region, fromUs, untilUs }: ResolvedLevel): strin
   return `${when}${region === null ? '' : `, ${region}`}`;
 }
 
-/** Where a service level was missed, a line each. */
+/** Returns one line per missed target of a service level. */
 export function missesOf(world: World, level: ResolvedLevel): string[] {
   const { okAtLeastPpm, p95Us } = level;
   const ended = endedOf(askedIn(world, level));

@@ -5,7 +5,7 @@ import { isLive, isMember } from './unmet.ts';
 
 const BEGUN = 0;
 
-/** R4-6: owners and the hosts of their agents hear each other, where the host and the gateway between them are there. */
+/** Lists the agents whose owner and host are out of sync, although the host and gateway are up (R4-6). */
 export function unheardAgents(world: World, machines: readonly Machine[]): string[] {
   const isThere = (machine: Machine): boolean =>
     machines.includes(machine) && isLive(machine) && isMember(world, machine);
@@ -15,7 +15,7 @@ export function unheardAgents(world: World, machines: readonly Machine[]): strin
     const host = world.machines[peer];
     if (!isThere(host) || !isThere(world.owners.gatewayOf(agent))) return [];
     const kept = recordOn(host, keyOf(world, agent));
-    // A disk that has lost something may have less than the owner was told.
+    // After data loss, the disk may hold fewer results than the owner has received.
     if (kept === null || kept.results.length < state.step || host.platter.hasRotten) return [];
     if (kept.state !== BEGUN) return [`${asked.label} has ended, and its owner has not heard all of it`];
     return stopAskedUs < Infinity && state.state === BEGUN ? [`${asked.label} is to stop, and goes on`] : [];
