@@ -41,7 +41,7 @@ export async function exchange(
   const silence = new AbortController();
   const waitFor = (ms: number): NodeJS.Timeout =>
     setTimeout(
-      () => silence.abort(new ExchangeFault(`nothing was heard for ${Math.ceil(ms / 1_000)} s`)),
+      () => silence.abort(new ExchangeFault(`timed out after ${Math.ceil(ms / 1_000)} s without data`)),
       ms,
     );
   let timer = waitFor(silentMs + (request.body?.length ?? 0) / LEAST_RATE);
@@ -69,8 +69,10 @@ export async function exchange(
 /** Extracts the real reason, which `fetch` hides in the cause (only in its code, if it tried several addresses). */
 function faultOf({ message, cause }: Error): ExchangeFault {
   const { message: reason = '', code = '' } = (cause ?? {}) as NodeJS.ErrnoException;
-  if (code === 'ECONNREFUSED') return new ExchangeFault(reason || 'nobody listens there', true);
+  if (code === 'ECONNREFUSED') return new ExchangeFault(reason || 'connection refused', true);
   const isBroken = message === 'terminated' || code === 'UND_ERR_SOCKET';
   const said = reason || code || message;
-  return new ExchangeFault(isBroken ? `the connection broke before all had come (${said})` : said);
+  return new ExchangeFault(
+    isBroken ? `the connection closed before the response was complete (${said})` : said,
+  );
 }

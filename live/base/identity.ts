@@ -188,7 +188,7 @@ export class LiveIds implements Pure {
   /** Throws if an id on the roster is not the hash of its public key. */
   constructor(roster: readonly RosterEntry[]) {
     for (const { id, name, publicKey } of roster) {
-      if (idOfPublicKey(publicKey) !== id) throw new Error(`${name}: its id is not that of its public key`);
+      if (idOfPublicKey(publicKey) !== id) throw new Error(`${name}: its id does not match its public key`);
       this.onRoster.add(id);
       this.peerOf(id);
     }
@@ -209,7 +209,8 @@ export class LiveIds implements Pure {
   peerOf(id: string): Peer {
     const known = this.numbers.get(id);
     if (known !== undefined) return known;
-    if (this.ids.length >= MAX_PEERS) throw new PeerTableFull(`more than ${MAX_PEERS} ids were named`);
+    if (this.ids.length >= MAX_PEERS)
+      throw new PeerTableFull(`the peer table is full (${MAX_PEERS} ids); restart the node`);
     const number = this.ids.push(id) - 1;
     this.ranks.push(rankOfId(id));
     this.numbers.set(id, number);
@@ -264,7 +265,9 @@ export class LiveIds implements Pure {
 
   private peerOfStranger(id: string): Peer {
     if (!this.numbers.has(id) && this.strangers++ >= MAX_STRANGERS)
-      throw new PeerTableFull(`strangers named more than ${MAX_STRANGERS} ids`);
+      throw new PeerTableFull(
+        `the peer table has reached its limit of ${MAX_STRANGERS} ids from unknown senders`,
+      );
     return this.peerOf(id);
   }
 

@@ -42,7 +42,7 @@ export function parseJson(bytes: Uint8Array, what: string): unknown {
   try {
     return JSON.parse(Buffer.from(bytes).toString('utf8'));
   } catch {
-    throw new JsonFault(`${what} is no JSON`);
+    throw new JsonFault(`${what} is not valid JSON`);
   }
 }
 

@@ -62,12 +62,12 @@ function isCanonical(text: string): boolean {
 
 /** Returns an error message if the request has expired or expires too far in the future, and otherwise null. */
 export function findTimeFault(untilMs: number, nowMs: number): string | null {
-  const here = `here it is ${new Date(nowMs).toISOString()}`;
+  const here = `the gateway's time is ${new Date(nowMs).toISOString()}`;
   const seconds = Math.ceil(Math.abs(untilMs - nowMs) / 1_000);
   if (untilMs <= nowMs)
-    return `the time of the request was over ${seconds} s ago: it is old, or the clock of whoever signed it is behind; ${here}`;
+    return `the request expired ${seconds} s ago: it is old, or the client's clock is behind; ${here}`;
   if (untilMs > nowMs + MAX_GOOD_FOR_MS)
-    return `the request is signed for the next ${seconds} s, and at most ${MAX_GOOD_FOR_MS / 1_000} are possible: the clock of whoever signed it may be ahead; ${here}`;
+    return `the request is valid for ${seconds} s, but the limit is ${MAX_GOOD_FOR_MS / 1_000} s: the client's clock may be ahead; ${here}`;
   return null;
 }
 

@@ -6,7 +6,7 @@ import { isAmbiguous } from '../../sim/scenario/numbers.ts';
 export function readAmount(text: string, currency: string): number {
   const named = splitAmount(text).currency;
   if (named !== '' && named !== currency.toUpperCase())
-    throw new RangeError(`${text}: the cluster counts in ${currency}`);
+    throw new RangeError(`${text}: the cluster's currency is ${currency}`);
   return parseAmount(text, currency).micros;
 }
 

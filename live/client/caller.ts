@@ -52,7 +52,8 @@ export class Caller {
     const auth = { nonce: Buffer.from(hearer.nonce).toString('hex') };
     const socket = io(url, { transports: ['websocket'], forceNew: true, reconnection: false, auth });
     const nonce = await new Promise<Uint8Array>((resolve, reject) => {
-      const fail = (): void => reject(new CallFailed(`nobody listens at ${address}`));
+      const fail = (): void =>
+        reject(new CallFailed(`cannot connect to ${address}; check that the node is running`));
       const timer = setTimeout(fail, CONNECT_MS);
       socket.once('connect_error', fail);
       socket.once('nonce', (sent: unknown) => {
@@ -155,7 +156,7 @@ export async function readCard(address: string): Promise<NodeCard> {
   const answer = await readFrom(address, '/v1/node');
   const { manifest, bootNumber = 0 } = answer as { manifest?: NodeCard; bootNumber?: number };
   if (typeof answer['name'] !== 'string' || typeof manifest?.id !== 'string')
-    throw new CallFailed(`${address}: what answers there is no node of Watershed`);
+    throw new CallFailed(`${address}: this server is not a Watershed node`);
   const { id, cluster, region, types } = manifest;
   const { load } = answer as { load?: { installedModels?: string[] } };
   return {
@@ -175,7 +176,7 @@ export async function readFrom(address: string, path: string): Promise<Record<st
   try {
     return fieldsOf(await answer.json(), 'answer');
   } catch {
-    throw new CallFailed(`${address}: what answers there is no node of Watershed`);
+    throw new CallFailed(`${address}: this server is not a Watershed node`);
   }
 }
 

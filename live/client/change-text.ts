@@ -47,7 +47,7 @@ export function sayNumber(value: number, unit: Unit): string {
 }
 
 export function sayDuration(us: number): string {
-  if (us === NEVER_US) return 'for good';
+  if (us === NEVER_US) return 'permanent';
   if (us >= DAY_US && us % DAY_US === 0) return `${us / DAY_US}d`;
   // Long durations are rounded, because their fractions of a second only result from scaling.
   return formatDuration(us > 10 * SECOND_US ? Math.round(us / SECOND_US) * SECOND_US : us);
@@ -61,7 +61,7 @@ function wordOfField(field: string): string {
 export function readTrackRule(text: string): { track: string; word: string; field: string; value: number } {
   const [, track, word, value] = /^([^.=]+)\.([^.=]+)=(.+)$/.exec(text) ?? [];
   if (track === undefined || word === undefined || value === undefined)
-    throw new RangeError(`${text}: a track, what is to be changed of it, and how, as policy.ballot=3d`);
+    throw new RangeError(`${text}: expected TRACK.SETTING=VALUE, e.g. policy.ballot=3d`);
   const words = Object.keys(TRACK_FIELDS);
   const field = (TRACK_FIELDS as Record<string, string>)[word];
   if (field === undefined) throw new RangeError(`a track has no ${word}${hintOf(word, words)}`);
@@ -150,7 +150,7 @@ export function findOperator(log: DecisionLog, word: string): number {
 }
 
 function readParameter(text: string): Change {
-  const [word, value] = splitAt(text, 'as retries=5');
+  const [word, value] = splitAt(text, 'e.g. retries=5');
   const names = Object.keys(PARAMETERS) as ParameterName[];
   const name = names.find((one) => one === word || wordOfParameter(one) === word);
   if (name === undefined) {
@@ -165,7 +165,7 @@ function readParameter(text: string): Change {
 }
 
 function readSwitch(what: ChangeName, text: string): Change {
-  const [name, value] = splitAt(text, `as --${what} NAME=off`);
+  const [name, value] = splitAt(text, `e.g. --${what} NAME=off`);
   const place = ['off', 'on'].indexOf(value);
   if (place < 0) throw new RangeError(`${text}: on or off is expected`);
   return changeOf(what, { name, value: place });
@@ -173,14 +173,14 @@ function readSwitch(what: ChangeName, text: string): Change {
 
 function splitAt(text: string, example: string): [string, string] {
   const at = text.lastIndexOf('=');
-  if (at <= 0) throw new RangeError(`${text}: a name and what it is to be are expected, ${example}`);
+  if (at <= 0) throw new RangeError(`${text}: expected NAME=VALUE, ${example}`);
   return [text.slice(0, at), text.slice(at + 1)];
 }
 
 /** Formats the new value of a change. */
 export function sayValue({ what, name, value }: Change): string {
   const change = CHANGES[what]!;
-  if (value === null) return 'as it was configured';
+  if (value === null) return 'as configured on each node';
   if (change === 'parameter') return sayParameter(name, value);
   if (change === 'track') return sayNumber(value, unitOf(name.split('.')[1]!));
   return change === 'threshold' ? String(value) : value === 1 ? 'on' : 'off';
@@ -191,17 +191,18 @@ export function sayChange(change: Change, log: DecisionLog): string {
   const { what, name, value, subject, teller } = change;
   const whom = subject === null ? '' : name || log.callOperator(subject);
   const phrases: Record<ChangeName, () => string> = {
-    'admit-operator': () => `${whom} becomes an operator; ${log.callNode(teller!)} counts for it`,
-    'remove-operator': () => `${whom} is no operator any more`,
+    'admit-operator': () => `${whom} becomes an operator; its validator is ${log.callNode(teller!)}`,
+    'remove-operator': () => `${whom} is no longer an operator`,
     threshold: () => `${value} of the operators must sign the admission of a node`,
     node: () =>
-      `${name || log.callNode(subject!)} ${value === 1 ? 'may be a member again' : 'is no member any more'}`,
+      `${name || log.callNode(subject!)} ${value === 1 ? 'may be a member again' : 'is no longer a member'}`,
     parameter: () => `${wordOfParameter(name)} is ${sayValue(change)}`,
     track: () => {
       const [track = '', field = ''] = name.split('.');
       return `${wordOfField(field)} of the track ${track} is ${sayNumber(value ?? 0, unitOf(field))}`;
     },
-    export: () => `the model ${name} is ${value === 1 ? 'exported as peerings say' : 'exported to nobody'}`,
+    export: () =>
+      `the model ${name} is ${value === 1 ? 'exported according to the peerings' : 'not exported'}`,
     peering: () => `the peering with ${name} is ${value === 1 ? 'in force' : 'suspended'}`,
     model: () => `${shortVersion(name)} may ${value === 1 ? '' : 'not '}run`,
     join: () => `the decisions of ${shortVersion(name)} are ${value === 1 ? '' : 'no longer '}followed`,
@@ -212,14 +213,14 @@ export function sayChange(change: Change, log: DecisionLog): string {
     },
     stand: () => `${log.callOperator(subject!)} stands for a seat in the council`,
     seat: () => `${log.callOperator(subject!)} has the seat ${placeOfSeat(name)} of the council`,
-    recall: () => `whoever has the seat ${placeOfSeat(name)} of the council loses it`,
+    recall: () => `the holder of council seat ${placeOfSeat(name)} is recalled`,
     release: () => `${shortVersion(name.split(' ')[1]!)} may run, first in ${name.split(' ')[0]}`,
     election: () =>
       `${name} of elections to the council is ${name === 'method' ? METHODS[value ?? 0] : value}`,
     protocol: () =>
       value === 1
-        ? `the protocol can do ${name}, once it has been implemented twice and most clusters are ready`
-        : `the protocol can no longer do ${name}`,
+        ? `the protocol gains ${name}, once it has been implemented twice and most clusters are ready`
+        : `the protocol drops ${name}`,
     cluster: () =>
       value === 1
         ? `${name} is asked whether it is ready for changes of the protocol; ${log.callNode(teller!)} speaks for it`
@@ -230,11 +231,11 @@ export function sayChange(change: Change, log: DecisionLog): string {
     },
     implementation: () => {
       const [protocol, program] = name.split(' ');
-      return `${program} can do ${protocol}, says ${log.callOperator(subject!)}, who has made it`;
+      return `${program} implements ${protocol}, according to its author ${log.callOperator(subject!)}`;
     },
-    objection: () => `its author ${value === 1 ? 'objects' : 'objects no longer'} to ${name}`,
-    tariff: () => `use costs what the tariff ${name.slice(0, 12)} says, from its date on`,
-    confirm: () => `decision ${log.archive?.chain.names.indexOf(name)} stays for good`,
+    objection: () => `its author ${value === 1 ? 'objects' : 'no longer objects'} to ${name}`,
+    tariff: () => `tariff ${name.slice(0, 12)} applies from its start date`,
+    confirm: () => `decision ${log.archive?.chain.names.indexOf(name)} becomes permanent`,
   };
   return phrases[CHANGES[what]!]();
 }

@@ -73,14 +73,14 @@ export class CharterDraft {
     const { ids, genesis } = this.log;
     const operator = ids.peerOf(identity.id);
     if (!genesis.operators.includes(operator))
-      throw new RangeError(`this key is of no operator who founded ${genesis.cluster}`);
+      throw new RangeError(`this key does not belong to a founding operator of ${genesis.cluster}`);
     return this.with([{ operator, signature: signHash(identity, this.name) }]);
   }
 
   /** Merges the signatures from another copy. Throws RangeError if that copy is a different charter. */
   join(other: CharterDraft, what: string): CharterDraft {
     if (other.name !== this.name)
-      throw new RangeError(`${what} is another charter: all sign copies of one file`);
+      throw new RangeError(`${what} is a different charter: all operators must sign copies of the same file`);
     return this.with(other.charter.signatures);
   }
 
@@ -121,7 +121,7 @@ export function tracksWith(ballot: number | undefined, rules: readonly string[])
     });
     const beyond = said.find(({ field, value }) => changeTrack(usual, field, value) === null);
     const fault =
-      beyond === undefined ? findTrackFault(track) : `${beyond.track}.${beyond.word} cannot be as much`;
+      beyond === undefined ? findTrackFault(track) : `${beyond.track}.${beyond.word} is out of range`;
     if (fault !== null) throw new RangeError(fault);
     return track;
   });

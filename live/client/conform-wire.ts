@@ -152,7 +152,7 @@ function makeModel(version: number, sizeBytes: number): Uint8Array {
 
 function put(contents: Contents, bytes: Uint8Array): Ref {
   const content = contents.put(bytes);
-  if (content === null) throw new ConformError('the tester has no room for another content');
+  if (content === null) throw new ConformError('the content buffer of the tester is full');
   return content;
 }
 

@@ -194,7 +194,7 @@ export class GatewayCalls {
     if (gateway === null)
       throw GatewayRefused.definitely(
         NOT_A_NODE,
-        `${url}: whoever answers there is no node of a federation; watershed live prints their addresses`,
+        `${url}: this server is not a Watershed node; watershed live prints the addresses of its nodes`,
       );
     this.known.set(url, gateway);
     return gateway;

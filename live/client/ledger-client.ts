@@ -36,7 +36,7 @@ export interface ToldMoney {
 export function readToldMoney(json: unknown, ids: Ids, place: string): ToldMoney {
   const { format, node, wallMs, cluster, genesis, billing, tariffs } = fieldsOf(json, place);
   if (format !== 1 || typeof wallMs !== 'number' || !Array.isArray(tariffs))
-    throw new JsonFault(`${place}: what a gateway tells of money is expected, as GET /v1/ledger answers`);
+    throw new JsonFault(`${place}: expected billing data, as returned by GET /v1/ledger`);
   const { billingDayUs, billingMonthUs } = fieldsOf(billing, `${place}: billing`);
   return {
     ...{ node: String(node), wallUs: Math.floor(wallMs) * 1_000 },

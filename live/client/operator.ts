@@ -33,7 +33,9 @@ export class Operator {
     // A removal with a timelock appears in the log's own rules only after the next entry, so check both.
     const isSeated = archive.chain.rules.seats.some(({ operator }) => operator === this.peer);
     if (!isSeated || !this.log.authority.operators.includes(this.peer))
-      throw new CallFailed(`this key is of no operator of ${genesis.cluster}: operators are ${this.names}`);
+      throw new CallFailed(
+        `this key does not belong to an operator of ${genesis.cluster}: operators are ${this.names}`,
+      );
     return archive.chain;
   }
 
@@ -78,7 +80,7 @@ export class Operator {
     throw new CallFailed(
       (decides?.fault ?? faults.length === 1)
         ? (decides ?? faults[0]!).fault!
-        : 'no track decides all of that: make it several proposals',
+        : 'no single track covers all these changes: split them into several proposals',
     );
   }
 
@@ -151,6 +153,7 @@ export async function bringDocument(caller: Caller, document: Partial<Governance
   const documents = [documentOf(document)];
   const { faults } = await caller.ask<Taken>(GOVERNANCE_BROUGHT, { documents }, GOVERNANCE_TAKEN);
   const fault = faults[0] ?? '';
-  if (fault !== '' && fault !== KNOWN) throw new CallFailed(`${caller.card.name} does not take it: ${fault}`);
+  if (fault !== '' && fault !== KNOWN)
+    throw new CallFailed(`${caller.card.name} rejected the document: ${fault}`);
   return fault !== KNOWN;
 }

@@ -29,7 +29,7 @@ export async function sealContents(owner: PodOwner, policy: PodPolicy): Promise<
   if (hashes.size > 1)
     throw GatewayRefused.definitely(
       'CONCURRENT_VERSIONS',
-      `it has ${hashes.size} versions that were written without knowledge of each other: write what is to follow them, and then have it sealed`,
+      `it has ${hashes.size} concurrent versions: write a new version that replaces them, then turn on encryption`,
     );
   const [version] = versions;
   return version === undefined ? vector : (await owner.write(policy, version.bytes, vector)).vector;

@@ -32,7 +32,7 @@ export class PodLog {
         return this.owner.fromJson(receiptShape, JSON.parse(line), place) as Receipt;
       } catch (error) {
         if (!(error instanceof SyntaxError)) throw error;
-        throw new JsonFault(`${place}: it is not whole`);
+        throw new JsonFault(`${place}: the line is truncated or corrupt`);
       }
     });
   }

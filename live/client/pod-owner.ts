@@ -152,7 +152,7 @@ export class PodOwner {
       findFault: ({ name, region }: Gateway) =>
         allowsStorage(rule, region)
           ? null
-          : `${name} lies in ${region}, where the policy of the pod allows nothing: nothing was sent there`,
+          : `${name} is in ${region}, where the policy of the pod allows nothing: nothing was sent there`,
     });
     const primary = this.ids.idOf(said.primary);
     return { vector: said.vector, isFragile: said.isFragile, primary: names[primary] ?? primary };
@@ -187,7 +187,7 @@ export class PodOwner {
     const read = versions.map((version) => {
       const bytes = content.subarray(at, (at += version.content.sizeBytes));
       if (!isContentOf(version.content, bytes))
-        throw new Error('the gateway gave other bytes than were written');
+        throw new Error('the contents from the gateway do not match their hash');
       return { ...version, bytes };
     });
     const { receipts: count } = fieldsOf(head, 'answer');
@@ -228,7 +228,7 @@ export class PodOwner {
     const { pod, isCertified, missing, by, atWallUs } = said;
     const state = { pod, isCertified, atWallUs, signature: said.signature };
     if (isCertified && !this.ids.verify(by, certificateHash(this.ids, pod, atWallUs), said.signature))
-      throw new Error('the certificate is not signed by whom it names');
+      throw new Error('the deletion certificate has an invalid signature');
     return { ...state, missing: missing.map(nameOf), by: nameOf(by) };
   }
 

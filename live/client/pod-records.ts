@@ -79,7 +79,7 @@ export class PodRecords {
     return this.change(() => {
       const known = this.living(name);
       if (known?.isBegun === true)
-        throw GatewayRefused.definitely('NAME_TAKEN', `a pod is called ${name} already`);
+        throw GatewayRefused.definitely('NAME_TAKEN', `a pod named ${name} already exists`);
       if (known === undefined) {
         // A random number reveals nothing about the pod.
         const policy = sign(randomBytes(6).readUIntBE(0, 6), null);
@@ -159,12 +159,12 @@ export class PodRecords {
       json = fieldsOf(JSON.parse(readFileSync(this.path, 'utf8')), this.path);
     } catch (error) {
       if (!(error instanceof SyntaxError)) throw error;
-      throw new JsonFault(`${this.path}: it is not whole, or no book of pods`);
+      throw new JsonFault(`${this.path}: the file is truncated or is not a list of pods`);
     }
     const { format, pods } = json;
     if (format !== 1 && format !== FORMAT)
       throw new JsonFault(
-        `${this.path}: format ${FORMAT} is known here, found ${JSON.stringify(format) ?? 'none'}`,
+        `${this.path}: expected format ${FORMAT}, found ${JSON.stringify(format) ?? 'none'}`,
       );
     // Format 1 listed only created pods, and did not record deletions.
     const completed =

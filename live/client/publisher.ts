@@ -64,7 +64,9 @@ export class Publisher {
   ): Promise<Release> {
     const { ids, identity } = this.caller;
     if (chunkBytes <= APART_BYTES || chunkBytes > MAX_CHUNK_BYTES)
-      throw new RangeError(`a chunk has more than ${APART_BYTES} and at most ${MAX_CHUNK_BYTES} bytes`);
+      throw new RangeError(
+        `the chunk size must be more than ${APART_BYTES} and at most ${MAX_CHUNK_BYTES} bytes`,
+      );
     const { sizeBytes } = model;
     if (sizeBytes > chunkBytes * MAX_PAGE * MAX_PAGES)
       throw new RangeError(`${described.name} has more than the limit of ${MAX_PAGE * MAX_PAGES} chunks`);
@@ -134,7 +136,7 @@ export class Publisher {
       const isThere = found?.versions.some((version) => version.id === id) === true;
       if (isThere && (!isPointed || found?.stable?.id === id)) return found!;
       if (performance.now() > endMs)
-        throw new CallFailed(`${this.caller.card.name} has not taken ${name}@sha256:${id} in`);
+        throw new CallFailed(`${this.caller.card.name} did not accept ${name}@sha256:${id}`);
       await new Promise((resolve) => setTimeout(resolve, LOOK_MS));
     }
   }
@@ -175,7 +177,7 @@ export class Publisher {
     });
     if (response.status === 204) return;
     const { detail } = (await response.json()) as { detail?: string };
-    throw new CallFailed(`${card.name} does not take a chunk: ${detail ?? response.status}`);
+    throw new CallFailed(`${card.name} rejected a chunk: ${detail ?? response.status}`);
   }
 
   /** Announces that a page of chunks has been uploaded. Small chunks are sent inline. */

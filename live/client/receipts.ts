@@ -43,7 +43,7 @@ export class Receipts {
     try {
       return readReceipt(JSON.parse(last), this.ids, place);
     } catch (error) {
-      throw error instanceof SyntaxError ? new JsonFault(`${place} is no JSON`) : error;
+      throw error instanceof SyntaxError ? new JsonFault(`${place} is not valid JSON`) : error;
     }
   }
 }
@@ -52,5 +52,5 @@ export class Receipts {
 export function readReceipt(json: unknown, ids: LiveIds, place: string): Use {
   const use = fromJson(useShape, json, ids, place) as Use;
   if (ids.verify(use.gateway, nameOf(ids, 'use', use), use.signature)) return use;
-  throw new JsonFault(`${place}: that is not what the gateway has signed`);
+  throw new JsonFault(`${place}: the gateway's signature does not match this receipt`);
 }

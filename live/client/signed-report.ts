@@ -21,14 +21,16 @@ export function readSignedReport(
   try {
     signed = JSON.parse(text) as Partial<SignedReport> | null;
   } catch (error) {
-    return { fault: `no JSON: ${(error as Error).message}` };
+    return { fault: `not valid JSON: ${(error as Error).message}` };
   }
   const { report, tester, signature } = signed ?? {};
   if (report?.format !== 1 || typeof tester !== 'string' || typeof signature !== 'string')
-    return { fault: 'no report of `watershed conform`' };
+    return { fault: 'not a report from `watershed conform`' };
   const ids = new LiveIds([]);
   if (!ids.verify(ids.peerOf(tester), hashOf(report), signature))
-    return { fault: `the signature is not that of ${tester} on this report: one of them was changed` };
+    return {
+      fault: `the signature of ${tester} does not match this report: the report or the signature was changed`,
+    };
   return { fault: null, signed: signed as SignedReport };
 }
 

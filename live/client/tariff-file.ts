@@ -30,8 +30,7 @@ export function readTariffFile(written: string, file: string): WantedTariff {
   const typed = (node: unknown, key: string): string => {
     const value = isAlias(node) ? node.resolve(document) : node;
     if (!isScalar(value)) return refuse(node, `${key} takes a single value`);
-    if (value.value === null)
-      refuse(node, `nothing stands after ${key}: leave it out, and it stays as it is`);
+    if (value.value === null) refuse(node, `${key} has no value: omit it to keep the current value`);
     return value.source ?? String(value.value);
   };
   const readBlock = (node: unknown): string => {

@@ -120,8 +120,8 @@ function readBlock(text: string, isLast: boolean, currency: string): Tariff['blo
   if ((upTo === undefined) !== isLast)
     throw new RangeError(
       isLast
-        ? `${text}: the last one has no end: its price alone is expected, as 0.004${currency}`
-        : `${text}: up to how many tokens a month? as 100000=0.002${currency}`,
+        ? `${text}: the last block has no limit: give only its price, e.g. 0.004${currency}`
+        : `${text}: expected a monthly token limit and a price, e.g. 100000=0.002${currency}`,
     );
   const upToTokens = upTo === undefined ? NEVER_US : readCount(upTo, 1, MAX_TOKENS);
   return { upToTokens, microsPerThousand: readAmount(price, currency) };
@@ -160,6 +160,6 @@ export function describeTariff(tariff: Prices): string[] {
     ...(storageMicros === null
       ? []
       : [`${sayAmount(storageMicros, currency)} for a thousand MiB-hours of pods`]),
-    ...(used.length === 0 ? [] : [`of the income ${used.join(', ')}`]),
+    ...(used.length === 0 ? [] : [`share of income: ${used.join(', ')}`]),
   ];
 }

@@ -39,7 +39,7 @@ export class Treasurer {
     const operator = ids.peerOf(identity.id);
     if (operators.includes(operator)) return operator;
     const names = operators.map((one) => this.log.callOperator(one)).join(', ');
-    throw new CallFailed(`this key is of no operator of ${cluster}: operators are ${names}`);
+    throw new CallFailed(`this key does not belong to an operator of ${cluster}: operators are ${names}`);
   }
 
   sign(document: LedgerDocument): LedgerDocument {
@@ -65,7 +65,7 @@ export class Treasurer {
   async bring(document: LedgerDocument): Promise<void> {
     const { faults } = await this.caller.ask<Taken>(LEDGER_BROUGHT, { documents: [document] }, LEDGER_TAKEN);
     const [fault = ''] = faults;
-    if (fault !== '') throw new CallFailed(`${this.caller.card.name} does not take it: ${fault}`);
+    if (fault !== '') throw new CallFailed(`${this.caller.card.name} rejected the document: ${fault}`);
   }
 }
 

@@ -24,7 +24,8 @@ export class ContentFiles {
 
   /** Writes a content durably unless it is already stored. Throws file system errors. */
   write(content: Ref, bytes: Uint8Array): void {
-    if (!HASH.test(content.hash)) throw new Error(`a content is called by its SHA-256, not ${content.hash}`);
+    if (!HASH.test(content.hash))
+      throw new Error(`a content name must be a SHA-256 hash, found ${content.hash}`);
     const path = join(this.folder, content.hash);
     if (existsSync(path)) return;
     makeFolderDurably(this.folder, 0o700);

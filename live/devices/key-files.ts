@@ -47,7 +47,7 @@ export class KeyFiles {
 
   /** Stores a key durably and returns its id. If it throws a file system error, nothing has changed. */
   add(pod: string, key: Uint8Array): number {
-    if (!POD.test(pod)) throw new Error(`a pod is called by a SHA-256, not ${pod}`);
+    if (!POD.test(pod)) throw new Error(`a pod id must be a SHA-256 hash, found ${pod}`);
     const keyId = nameOfKey(key);
     if (this.held.has(keyId)) return keyId;
     writeDurably(join(this.folder, fileOf(pod, keyId)), key, 0o600);

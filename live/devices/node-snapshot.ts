@@ -108,7 +108,7 @@ class Saver {
       typeof value === 'string' ||
       (typeof value === 'number' && Number.isFinite(value));
     if (!isKnown)
-      throw new TypeError(`${name}: a node's state holds ${String(value)}, which JSON has no word for`);
+      throw new TypeError(`${name}: a node's state holds ${String(value)}, which JSON cannot represent`);
     return value as Saved;
   }
 
@@ -126,7 +126,7 @@ class Saver {
     }
     const name = isPlain(object) ? null : object.constructor.name;
     if (name !== null && classes.get(name) !== object.constructor)
-      throw new TypeError(`a node's state holds a ${name}, of which its shape says nothing`);
+      throw new TypeError(`a node's state holds a ${name}, which its shape does not declare`);
     const fields: Record<string, Saved> = {};
     for (const [field, value] of Object.entries(object as Fields))
       // Functions are not saved, because the constructor recreates them.
@@ -172,7 +172,8 @@ function makeEmpty(object: SavedObject): object {
 }
 
 function known<T>(found: T | undefined, name: string): T {
-  if (found === undefined) throw new TypeError(`this version knows no ${name} in the state of a node`);
+  if (found === undefined)
+    throw new TypeError(`the node snapshot contains ${name}, which this version does not know`);
   return found;
 }
 

@@ -131,7 +131,7 @@ class AccountAnswers {
     const asked = request.query['subscriber'];
     const subscriber = asked === undefined ? person : this.live.ids.find(String(asked));
     if (subscriber !== person && !isOperator(node, person)) {
-      const detail = 'of an account only its subscriber and operators of the cluster are told';
+      const detail = 'only the subscriber and operators of the cluster may read this account';
       return sendFault(response, 403, 'NOT_ADMITTED', detail);
     }
     const { cluster } = node.config.genesis;
@@ -141,7 +141,7 @@ class AccountAnswers {
         response,
         404,
         'ELSEWHERE',
-        `${whom} no account in ${cluster}: its operators open one`,
+        `${whom} no account in ${cluster}: ask an operator to open one`,
       );
     }
     const keepers = findKeepers(node, subscriber);
@@ -155,7 +155,7 @@ class AccountAnswers {
     const { parameters } = node.config;
     const month = word === undefined ? monthOf(parameters, wallUs) : readMonth(parameters, String(word));
     if (month === null) {
-      const expected = parameters.billingMonthUs > 0 ? 'the number of a month' : 'a month as 2026-12';
+      const expected = parameters.billingMonthUs > 0 ? 'the number of a month' : 'a month such as 2026-12';
       return sendFault(response, 400, 'BAD_REQUEST', `month: ${expected} is expected`);
     }
     const about = { ...this.describe(), subscriber: this.live.ids.idOf(subscriber) };

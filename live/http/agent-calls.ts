@@ -153,7 +153,7 @@ export class AgentCalls {
   /** Sends any message, and resolves to the first reply, or to null on timeout. */
   async ask(id: AgentId, kind: number, body: unknown, ms: number): Promise<Answered | null> {
     if (this.waiting.size >= MAX_WAITING)
-      return { kind: REFUSED, body: full('too many wait at this gateway') };
+      return { kind: REFUSED, body: full('this gateway has too many pending requests; retry later') };
     let answered: Answered | null = null;
     const hears = this.hear(ms, (envelope) => {
       if (!isOf(envelope, id)) return false;
@@ -166,7 +166,8 @@ export class AgentCalls {
   }
 
   private async say(id: AgentId, attempt: number, kind: number, body: unknown, ms: number): Promise<Said> {
-    if (this.waiting.size >= MAX_WAITING) return { refused: full('too many wait at this gateway') };
+    if (this.waiting.size >= MAX_WAITING)
+      return { refused: full('this gateway has too many pending requests; retry later') };
     let said: Said = null;
     const hears = this.hear(ms, (envelope) => {
       if (!isOf(envelope, id) || envelope.attempt !== attempt) return false;

@@ -41,7 +41,8 @@ export class AgentOwner {
     const known = key === null ? undefined : this.keys.find(key, asked);
     const id = this.idOf(known ?? this.takeN());
     const plan = (known === undefined ? undefined : this.plans.get(known)) ?? this.planOf(asked);
-    if (plan === null) return { id, said: { refused: full('the gateway holds as many prompts as it may') } };
+    if (plan === null)
+      return { id, said: { refused: full('the content buffer of the gateway is full; retry later') } };
     if (key !== null && known === undefined) {
       this.keys.remember(key, id.n, asked);
       this.plans.set(id.n, plan);

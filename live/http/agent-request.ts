@@ -74,7 +74,7 @@ export function readAgentRequest(body: unknown, homeRegion: string): AgentReques
   const { proposal, minTrust = 1, regions = [homeRegion], budgetMs = DEFAULT_BUDGET_MS } = fields;
   if (typeof proposal !== 'string' || proposal === '' || proposal.length > MAX_PROPOSAL_CHARACTERS)
     return bad(
-      `proposal: what will happen and why, in words, is expected: a text of 1 to ${MAX_PROPOSAL_CHARACTERS} characters, found ${measure(proposal)}`,
+      `proposal: expected a description of what will happen and why, in 1 to ${MAX_PROPOSAL_CHARACTERS} characters, found ${measure(proposal)}`,
     );
   const terms = readTerms(minTrust, regions);
   if (typeof terms === 'string') return bad(terms);
@@ -86,9 +86,9 @@ export function readAgentRequest(body: unknown, homeRegion: string): AgentReques
   if (!isCount(budgetMs, MAX_BUDGET_MS))
     return bad(`budgetMs: a whole number of 1 to ${MAX_BUDGET_MS} is expected, found ${shown(budgetMs)}`);
   const pods = [...new Set(steps.flatMap((step) => step.pods))];
-  if (pods.length > MAX_TOUCHED) return bad(`steps: one agent is given at most ${MAX_TOUCHED} pods`);
+  if (pods.length > MAX_TOUCHED) return bad(`steps: one agent may use at most ${MAX_TOUCHED} pods`);
   if (pods.length > 0 && terms.regions.length > MAX_POD_REGIONS)
-    return bad(`regions: where pods are named there are at most ${MAX_POD_REGIONS}`);
+    return bad(`regions: an agent that uses pods may have at most ${MAX_POD_REGIONS} regions`);
   const closed = findClosedLock(fields);
   if (closed !== null) return { code: 'CONSENT_REQUIRED', detail: closed };
   return { steps, proposal, ...terms, budgetTokens, budgetMs, pods };
@@ -96,14 +96,14 @@ export function readAgentRequest(body: unknown, homeRegion: string): AgentReques
 
 /** Returns a message about the missing consent field, or null. */
 function findClosedLock({ understood, authorise }: Record<string, unknown>): string | null {
-  if (understood !== true) return 'the owner must say to have understood the proposal: "understood": true';
+  if (understood !== true) return 'the owner must confirm having understood the proposal: "understood": true';
   if (authorise !== 'execute') return 'the owner must authorise the proposal: "authorise": "execute"';
   return null;
 }
 
 function readSteps(steps: unknown, defaultMaxTokens: number): RequestedStep[] | string {
   if (!Array.isArray(steps) || steps.length === 0 || steps.length > MAX_STEPS)
-    return `steps: a list of 1 to ${MAX_STEPS} steps is expected, found ${Array.isArray(steps) ? `one of ${steps.length}` : measure(steps)}`;
+    return `steps: a list of 1 to ${MAX_STEPS} steps is expected, found ${Array.isArray(steps) ? `${steps.length} steps` : measure(steps)}`;
   const read: RequestedStep[] = [];
   for (const [i, step] of (steps as unknown[]).entries()) {
     const place = `steps[${i}]`;
@@ -112,12 +112,12 @@ function readSteps(steps: unknown, defaultMaxTokens: number): RequestedStep[] | 
     if (unknown !== null) return `${place}: ${unknown}`;
     const { model, text = null } = step as Record<string, unknown>;
     if (!isName(model)) return `${place}.model: the name of a model is expected, found ${shown(model)}`;
-    if (text === null && i === 0) return `${place}.text: the first step has nothing before it to go on from`;
+    if (text === null && i === 0) return `${place}.text: the first step needs a text`;
     if (text !== null && (typeof text !== 'string' || text === '' || text.length > MAX_TEXT_CHARACTERS))
       return `${place}.text: a text of 1 to ${MAX_TEXT_CHARACTERS} characters is expected, found ${measure(text)}`;
     const { pods = [] } = step as Record<string, unknown>;
     if (!isPodList(pods))
-      return `${place}.pods: a list of at most ${MAX_PODS_OF_REQUEST} numbers of your pods, each once, is expected, found ${shown(pods)}`;
+      return `${place}.pods: a list of at most ${MAX_PODS_OF_REQUEST} distinct pod numbers is expected, found ${shown(pods)}`;
     const { maxTokens } = step as Record<string, unknown>;
     if (maxTokens !== undefined && !isCount(maxTokens, MAX_TOKENS))
       return `${place}.maxTokens: a whole number of 1 to ${MAX_TOKENS} is expected, found ${shown(maxTokens)}`;

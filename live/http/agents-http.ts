@@ -60,7 +60,12 @@ export function routeAgents(app: Express, live: LiveNode, http: AgentHttp): void
   app.delete('/v1/agents/:id', (request, response) => stopAgent(live, http, request, response));
   app.all(['/v1/agents', '/v1/agents/:id'], (request, response) => {
     const allowed = request.path === '/v1/agents' ? 'GET, POST' : 'GET, DELETE';
-    sendFault(response.setHeader('Allow', allowed), 405, 'METHOD_NOT_ALLOWED', `there are ${allowed}`);
+    sendFault(
+      response.setHeader('Allow', allowed),
+      405,
+      'METHOD_NOT_ALLOWED',
+      `the allowed methods are ${allowed}`,
+    );
   });
 }
 
@@ -71,7 +76,10 @@ function isSigned(request: Request): boolean {
 /** Unsigned requests act as the gateway's own user, so they must be local. Otherwise anyone could control its agents. */
 function mayActUnsigned({ socket }: Request, response: Response): boolean {
   if (isOfThisMachine(socket.remoteAddress)) return true;
-  sendUnsigned(response, 'from another machine, agents are asked for signed: Authorization: Watershed key=…');
+  sendUnsigned(
+    response,
+    'agent requests from another machine must be signed: Authorization: Watershed key=…',
+  );
   return false;
 }
 
@@ -100,7 +108,7 @@ async function beginAgent(
   if (asked.pods.length > 0) {
     sendUnsigned(
       response,
-      'an agent is given pods by their owner, who signs its plan: Authorization: Watershed key=…',
+      'a request for an agent that uses pods must be signed by their owner: Authorization: Watershed key=…',
     );
     return;
   }
@@ -171,7 +179,7 @@ async function findAgent(
   const name = String(request.params['id']);
   const [, boot, n] = AGENT_ID.exec(name) ?? [];
   if (boot === undefined) {
-    sendFault(response, 404, 'NOT_FOUND', 'an agent is named by two numbers, as 1-7');
+    sendFault(response, 404, 'NOT_FOUND', 'an agent id consists of two numbers, e.g. 1-7');
     return null;
   }
   const found = await list();

@@ -100,7 +100,7 @@ export function routeQuestions(
     await answer(response, request.body, key, (question, client) => user.ask(question, key, client));
   });
   app.all('/v1/ask', (_request, response) => {
-    sendFault(response.setHeader('Allow', 'POST'), 405, 'METHOD_NOT_ALLOWED', 'questions are POSTed');
+    sendFault(response.setHeader('Allow', 'POST'), 405, 'METHOD_NOT_ALLOWED', 'use POST');
   });
 }
 
@@ -113,7 +113,7 @@ function sendEnding(live: LiveNode, response: Response, ending: Ending, streamed
   if (answer === null || output === null) {
     const code = ending.code === OK ? UNKNOWN_OUTCOME : ending.code;
     const isBare = code === NO_ELIGIBLE_NODE && ending.refused?.detail === '';
-    const detail = `no node that could answer is where the request may go: ${ending.question.regions.join(', ')}`;
+    const detail = `no node in the allowed regions can serve the request: ${ending.question.regions.join(', ')}`;
     const more = { requestId, ...(isBare ? { detail } : {}) };
     if (!response.headersSent) return sendRefused(live, response, code, ending.refused, more);
     writeLine(response, { ...describeRefusal(live, code, ending.refused), ...more });

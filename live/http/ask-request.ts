@@ -34,7 +34,7 @@ export function readQuestion(body: unknown, homeRegion: string): Question | stri
     return `deadlineMs: a whole number of ${LEAST_DEADLINE_MS} to ${MAX_DEADLINE_MS} is expected, found ${shown(deadlineMs)}`;
   const until = fields['untilMs'] === undefined ? {} : { untilMs: fields['untilMs'] as number };
   if (until.untilMs !== undefined && !isNow(until.untilMs))
-    return `untilMs: until when the question holds is expected, in milliseconds since 1970, at most a minute ahead: here it is ${Date.now()}`;
+    return `untilMs: expected an expiry time in milliseconds since 1970, at most a minute ahead; the gateway's time is ${Date.now()}`;
   const { maxTokens = DEFAULT_MAX_TOKENS, stream: isStreamed = false } = fields;
   if (!isCount(maxTokens, MAX_TOKENS))
     return `maxTokens: a whole number of 1 to ${MAX_TOKENS} is expected, found ${shown(maxTokens)}`;
@@ -64,7 +64,7 @@ export function findUnknownField(
   const unknown = Object.keys(fields).find((field) => !known.includes(field));
   if (unknown === undefined) return null;
   const hint = didYouMean(nearestSpelling(unknown, known)) || `there are ${known.join(', ')}`;
-  return `${shown(unknown)} is no field of ${what}; ${hint}`;
+  return `${shown(unknown)} is not a field of ${what}; ${hint}`;
 }
 
 /** Restrictions on which nodes may process a request. */
@@ -98,7 +98,7 @@ function isRegion(region: unknown): boolean {
 
 /** Describes a text by its length only, because errors must not quote private text. */
 export function measure(text: unknown): string {
-  if (typeof text === 'string') return `one of ${text.length}`;
+  if (typeof text === 'string') return `${text.length} characters`;
   return text === undefined ? 'nothing' : `a value of type ${text === null ? 'null' : typeof text}`;
 }
 

@@ -27,7 +27,7 @@ export interface PodVisit extends Visit {
   readonly pod: string;
 }
 
-export const OTHER_BODY = 'the body that came is another than was signed for';
+export const OTHER_BODY = 'the body does not match the signed hash';
 const DEFAULT_WAIT_MS = 10_000;
 const MAX_WAIT_MS = 60_000;
 
@@ -55,7 +55,7 @@ export class Authenticator {
   admitPerson(request: Request, response: Response): Visit | null {
     const authorization = readAuthorization(request.get('Authorization'));
     if (authorization === null) {
-      sendUnsigned(response, 'whoever asks signs what is asked: Authorization: Watershed key=…');
+      sendUnsigned(response, 'this request must be signed: Authorization: Watershed key=…');
       return null;
     }
     const key = readKey(request, response);
@@ -74,7 +74,7 @@ export class Authenticator {
     // A request to list all pods has no pod number.
     const [ownerId, number] = [String(request.params['owner']), Number(request.params['number'] ?? 0)];
     if (!/^[0-9a-f]{64}$/.test(ownerId) || !Number.isSafeInteger(number) || number < 0)
-      throw new JsonFault('a pod is named by the id of its owner, 64 hexadecimal digits, and a number');
+      throw new JsonFault('a pod path needs the id of its owner (64 hexadecimal digits) and a number');
     const owner = ids.forStrangers.peerOf(ownerId);
     return { owner, number, pod: podIdOf(ids, owner, number) };
   }
@@ -100,20 +100,21 @@ export class Authenticator {
     const gateway = this.live.identity.id;
     const text = textOf({ method, target, gateway, key: key ?? '', untilMs, bodyHash });
     if (!this.live.ids.verifyRequest(publicKey, text, Buffer.from(signature, 'base64url')))
-      throw new Unsigned(`the signature is not of this request to ${this.live.config.name}`);
+      throw new Unsigned(`the signature does not match this request to ${this.live.config.name}`);
     // A write with an idempotency key is safe to replay.
     if (key !== null && method !== 'GET' && method !== 'HEAD') return;
     this.heard ??= new HeardRequests(this.live.folder);
     const hearing = this.heard.take(hashBytes(`${publicKey}\n${text}`), untilMs, nowMs);
-    if (hearing === 'heard') throw new Unsigned('this very request was heard before: sign it anew');
-    if (hearing === 'full') throw new Refusal(OVERLOADED, 'too many requests were signed: sign it anew');
+    if (hearing === 'heard') throw new Unsigned('this request is a replay: sign it again');
+    if (hearing === 'full')
+      throw new Refusal(OVERLOADED, 'too many signed requests: sign it again and retry later');
   }
 }
 
 /** Reads a JSON body and checks it against the signed hash. */
 export async function readDocument(request: Request, { bodyHash }: Visit, limit: number): Promise<unknown> {
   if (Number(request.headers['content-length'] ?? Infinity) > limit)
-    throw new ParcelFault(413, `a document has a length, of at most ${limit} bytes`);
+    throw new ParcelFault(413, `the body needs a Content-Length of at most ${limit} bytes`);
   const bytes = await buffer(request);
   if (hashBytes(bytes) !== bodyHash) throw new Unsigned(OTHER_BODY);
   return parseJson(bytes, 'the body');

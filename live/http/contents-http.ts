@@ -20,7 +20,7 @@ export function routeContents(app: Express, live: LiveNode): void {
     (request, response) => takeIn(live, request, response),
   );
   app.all(PATH, (_request, response) => {
-    const detail = 'contents are fetched with GET, and brought with PUT';
+    const detail = 'use GET to download a content, or PUT to upload one';
     sendFault(response.setHeader('Allow', 'GET, PUT'), 405, 'METHOD_NOT_ALLOWED', detail);
   });
 }
@@ -31,7 +31,7 @@ function handOut({ contents, transport }: LiveNode, request: Request, response: 
   const token = /^Bearer (\S+)$/.exec(request.headers.authorization ?? '')?.[1] ?? '';
   const content = carrier.grants.find(token, String(request.params['hash']));
   if (content === null) {
-    const detail = 'a content is handed out to whoever was sent an envelope that names it';
+    const detail = 'downloading a content needs the bearer token from an envelope that refers to it';
     return sendFault(response.setHeader('WWW-Authenticate', 'Bearer'), 401, 'NOT_ADMITTED', detail);
   }
   // Read the whole content, so that its hash is verified and corrupt data is never served.
@@ -58,11 +58,11 @@ function takeIn({ contents }: LiveNode, request: Request, response: Response): v
   const bytes: unknown = request.body;
   const hash = String(request.params['hash']);
   if (!(bytes instanceof Uint8Array) || bytes.length === 0)
-    return sendFault(response, 400, 'BAD_REQUEST', 'the body is the content');
+    return sendFault(response, 400, 'BAD_REQUEST', 'the body is empty; send the content as the body');
   const content = { hash, sizeBytes: bytes.length, keyId: 0 };
   if (!isContentOf(content, bytes))
-    return sendFault(response, 400, 'BAD_REQUEST', 'the body is another content than its name says');
+    return sendFault(response, 400, 'BAD_REQUEST', 'the body does not match the hash in the path');
   if (!contents.keepApart(content, bytes))
-    return sendFault(response, 507, 'OVERLOADED', 'there is no room for it now');
+    return sendFault(response, 507, 'OVERLOADED', 'there is no space for the content; retry later');
   response.status(204).end();
 }

@@ -89,7 +89,12 @@ export function readKey(request: Request, response: Response): string | null | u
 /** Responds to KeyReused, and rethrows any other error. */
 export function sendKeyReused(response: Response, error: unknown): void {
   if (!(error instanceof KeyReused)) throw error;
-  sendFault(response, 409, 'KEY_REUSED', 'this Idempotency-Key belongs to another question');
+  sendFault(
+    response,
+    409,
+    'KEY_REUSED',
+    'this Idempotency-Key was used for a different request; use a new key',
+  );
 }
 
 export function requestIdOf(

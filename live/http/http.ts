@@ -41,7 +41,7 @@ const readJson = jsonReader(BODY_LIMIT);
 const BUSY: Refused = {
   code: OVERLOADED,
   retryAfterUs: 1_000_000,
-  detail: 'this gateway has as many requests open as it can take',
+  detail: 'this gateway has too many open requests; retry later',
   struck: [],
 };
 const OF_GATEWAYS = /^\/v1\/(ask|agents|messages|pods|ledger|account|bill|receipts)(\/|$)/;
@@ -98,8 +98,8 @@ export function createHttp(
     const isOfGateways = OF_GATEWAYS.test(request.path);
     const detail =
       isOfGateways && user === null
-        ? 'this node is no gateway'
-        : 'there are /openai/v1, /v1/ask, /v1/agents, /v1/messages/TYPE/OPERATION, /v1/pods/OWNER/NUMBER, /v1/pod-hosts, /v1/models, /v1/decisions, /v1/ledger, /v1/account, /v1/bill, /v1/receipts, /v1/settlements, /v1/health, /v1/node, /metrics';
+        ? 'this node is not a gateway; use the address of a gateway'
+        : 'unknown route; the routes are /openai/v1, /v1/ask, /v1/agents, /v1/messages/TYPE/OPERATION, /v1/pods/OWNER/NUMBER, /v1/pod-hosts, /v1/models, /v1/decisions, /v1/ledger, /v1/account, /v1/bill, /v1/receipts, /v1/settlements, /v1/health, /v1/node, /metrics';
     sendFault(response, 404, 'NOT_FOUND', detail);
   });
   app.use(answerFault(onFault));
@@ -142,10 +142,10 @@ function siteCheck(names: readonly string[]): (request: Request) => string | nul
   return (request) => {
     const { origin, host } = request.headers;
     const isOfSite = origin === undefined || (URL.canParse(origin) && new URL(origin).host === host);
-    if (!isOfSite) return 'pages of other sites may not ask here';
+    if (!isOfSite) return 'cross-origin requests are not allowed';
     return isHostAllowed(request, names)
       ? null
-      : `this node is not called ${String(host)}: ask it by its address`;
+      : `the Host header ${String(host)} is not allowed; use the address of the node`;
   };
 }
 

@@ -17,8 +17,8 @@ export function jsonReader(limit: string): RequestHandler {
 
 /** Explains an error of `jsonReader` without quoting the body. */
 export function describeBodyError({ type }: { readonly type?: string }, limit: string): string {
-  if (type === 'entity.too.large') return `a body has at most ${limit}`;
+  if (type === 'entity.too.large') return `the body exceeds the limit of ${limit}`;
   return type === NOT_UTF8 || type === 'charset.unsupported'
     ? 'the body is not in UTF-8'
-    : 'the body is no JSON';
+    : 'the body is not valid JSON';
 }

@@ -30,7 +30,12 @@ export function routeMessages(
   app.post('/v1/messages/:type/:operation', readBody, async (request, response) => {
     const message = MESSAGES.get(`${request.params['type']}/${request.params['operation']}`);
     if (message === undefined) {
-      sendFault(response, 404, 'NOT_FOUND', `there are these messages: ${[...MESSAGES.keys()].join(', ')}`);
+      sendFault(
+        response,
+        404,
+        'NOT_FOUND',
+        `unknown message; the messages are ${[...MESSAGES.keys()].join(', ')}`,
+      );
       return;
     }
     let body: unknown;
@@ -39,7 +44,7 @@ export function routeMessages(
     } catch (error) {
       if (error instanceof JsonFault) sendFault(response, 400, 'BAD_REQUEST', error.message);
       else if (error instanceof PeerTableFull)
-        sendRefused(live, response, OVERLOADED, full('this gateway has heard of as many as it can take'), {});
+        sendRefused(live, response, OVERLOADED, full('the peer table of this gateway is full'), {});
       else throw error;
       return;
     }

@@ -33,59 +33,69 @@ export class Metrics {
     this.live = live;
     this.bookkeeper = bookkeeper;
     this.view = viewOf(driver.node, live.names);
-    this.gauge('phase', '0 down, 1 loading, 2 storing, 3 signing, 4 ready', () => driver.node.phase);
-    this.gauge('certificate_expires_seconds', 'until its admission runs out; 0: it has none', () => {
-      const certificate = certificateOf(driver.node);
-      return certificate === null ? 0 : certificate.untilWallUs / 1_000_000 - Date.now() / 1_000;
-    });
-    this.gauge('inbox_waiting', 'envelopes that wait', () => driver.waiting);
-    this.gauge('jobs_running', 'requests on the accelerator', () => driver.node.compute?.running ?? 0);
-    this.gauge('jobs_queued', 'requests that wait for the accelerator', () => {
+    this.gauge(
+      'phase',
+      'Boot phase: 0 down, 1 loading, 2 storing, 3 signing, 4 ready',
+      () => driver.node.phase,
+    );
+    this.gauge(
+      'certificate_expires_seconds',
+      'Seconds until the admission certificate expires; 0 if there is none',
+      () => {
+        const certificate = certificateOf(driver.node);
+        return certificate === null ? 0 : certificate.untilWallUs / 1_000_000 - Date.now() / 1_000;
+      },
+    );
+    this.gauge('inbox_waiting', 'Envelopes waiting in the inbox', () => driver.waiting);
+    this.gauge(
+      'jobs_running',
+      'Requests running on the accelerator',
+      () => driver.node.compute?.running ?? 0,
+    );
+    this.gauge('jobs_queued', 'Requests queued for the accelerator', () => {
       const { compute } = driver.node;
       return compute === null ? 0 : compute.jobs.length - compute.running;
     });
-    this.gauge('contents_bytes', 'prompts and answers held in memory', () => contents.totalBytes);
-    this.gaugeBy('members', 'members of its cluster as the node sees them', 'state', () =>
+    this.gauge('contents_bytes', 'Bytes of prompts and answers in memory', () => contents.totalBytes);
+    this.gaugeBy('members', 'Cluster members known to this node', 'state', () =>
       named(MEMBER_STATES, this.view.members),
     );
-    this.gauge('directory_size', 'nodes in its directory', () => this.view.directory ?? 0);
-    this.gaugeBy('agents', 'agents that it hosts', 'state', () => named(AGENT_STATES, this.view.agents));
-    this.gauge('disk_full', '1: its disk has no room, and takes no writes; 0: it does', () =>
+    this.gauge('directory_size', 'Nodes in the directory of this node', () => this.view.directory ?? 0);
+    this.gaugeBy('agents', 'Agents hosted on this node', 'state', () =>
+      named(AGENT_STATES, this.view.agents),
+    );
+    this.gauge('disk_full', '1 if the disk is full and writes are refused, otherwise 0', () =>
       live.room.isFull ? 1 : 0,
     );
-    this.count('http_refused', 'requests refused at once, since all were busy', () => open.refused);
+    this.count('http_refused', 'HTTP requests rejected because of overload', () => open.refused);
     if (driver.node.config.manifest.podStorage !== null) this.watchPods();
     if (visitors !== null) this.watchVisitors(visitors);
-    this.count('boots', 'boots of the node', () => live.bootCount);
-    this.count('steps', 'steps of this boot', () => driver.steps);
-    this.count('inbox_dropped', 'envelopes that found no room', () => driver.dropped);
-    this.count('received', 'envelopes from other nodes that were taken', () => transport.received);
-    this.count('journal_entries', 'steps in the journal', () => journal.entries);
+    this.count('boots', 'Boots of this node', () => live.bootCount);
+    this.count('steps', 'State machine steps in this boot', () => driver.steps);
+    this.count('inbox_dropped', 'Envelopes dropped because the inbox was full', () => driver.dropped);
+    this.count('received', 'Envelopes accepted from other nodes', () => transport.received);
+    this.count('journal_entries', 'Steps written to the journal', () => journal.entries);
     this.countBy(
       'refused',
-      'envelopes from other nodes that were refused',
+      'Envelopes from other nodes that the transport rejected',
       'reason',
       () => transport.refused,
     );
-    this.count(
-      'content_served_bytes',
-      'bytes of large contents handed out',
-      () => transport.carrier.servedBytes,
-    );
+    this.count('content_served_bytes', 'Bytes of large contents served', () => transport.carrier.servedBytes);
     this.count(
       'content_fetched_bytes',
-      'bytes of large contents fetched',
+      'Bytes of large contents downloaded',
       () => transport.carrier.fetchedBytes,
     );
+    this.countBy('lies', 'Model chunks that failed verification, by sender', 'node', () => live.lies);
+    this.countBy('unsent', 'Outgoing envelopes that were dropped', 'reason', () => transport.unsent);
     this.countBy(
-      'lies',
-      'contents of models that were not true, by who handed them out',
-      'node',
-      () => live.lies,
+      'undelivered',
+      'Undelivered messages from local devices and users',
+      'reason',
+      () => driver.undelivered,
     );
-    this.countBy('unsent', 'envelopes to other nodes that were dropped', 'reason', () => transport.unsent);
-    this.countBy('undelivered', 'words of devices and users not taken', 'reason', () => driver.undelivered);
-    this.countBy('turned_away', 'envelopes of which the node took nothing in', 'reason', () =>
+    this.countBy('turned_away', 'Envelopes that the core rejected', 'reason', () =>
       turnedAwayBy(driver.node),
     );
     this.seconds = user === null ? null : this.watchQuestions(user);
@@ -111,40 +121,35 @@ export class Metrics {
 
   private watchPods(): void {
     const read = (): PodCounts => this.view.pods ?? NO_PODS;
-    this.gauge('pods_held', 'pods of which a copy is on its disk', () => read().held);
-    this.gauge('pods_bytes', 'bytes of these copies', () => read().bytes);
-    this.gauge('pods_short', 'of these, pods with fewer holders than there should be', () => read().short);
-    this.gauge('pods_deleting', 'deletions asked of it that are not certified', () => read().deleting);
+    this.gauge('pods_held', 'Pod replicas on this node', () => read().held);
+    this.gauge('pods_bytes', 'Bytes of pod replicas on this node', () => read().bytes);
+    this.gauge('pods_short', 'Under-replicated pods on this node', () => read().short);
+    this.gauge('pods_deleting', 'Pod deletions that are not yet certified', () => read().deleting);
     this.gaugeBy(
       'pods_missing',
-      'pod hosts that have not confirmed one of them',
+      'Pod hosts that have not confirmed a pending deletion',
       'node',
       () => new Map(read().missing.map((name) => [name, 1])),
     );
   }
 
   private watchVisitors(visitors: PodVisitors): void {
-    this.gauge('pod_requests_open', 'requests about pods over HTTP that wait', () => visitors.openCount);
-    this.countBy(
-      'pod_requests',
-      'requests about pods over HTTP that ended',
-      'outcome',
-      () => visitors.outcomes,
-    );
+    this.gauge('pod_requests_open', 'Open HTTP pod requests', () => visitors.openCount);
+    this.countBy('pod_requests', 'Finished HTTP pod requests', 'outcome', () => visitors.outcomes);
   }
 
   private watchQuestions(user: GatewayUser): Histogram {
-    this.gauge('questions_open', 'questions over HTTP that wait', () => user.openCount);
-    this.countBy('questions', 'questions over HTTP that ended', 'outcome', () => user.outcomes);
+    this.gauge('questions_open', 'Open HTTP inference requests', () => user.openCount);
+    this.countBy('questions', 'Finished HTTP inference requests', 'outcome', () => user.outcomes);
     this.countBy(
       'agent_results',
-      'results of agents: first, the same again, another',
+      'Agent step results: first (new), again (identical repeat), other (conflicting repeat)',
       'came',
       () => user.owner.calls.results,
     );
     return new Histogram({
       name: 'watershed_question_seconds',
-      help: 'from question to answer',
+      help: 'Latency of HTTP inference requests',
       buckets: [0.003, 0.01, 0.03, 0.1, 0.3, 1, 3, 10, 30, 60],
       registers: [this.registry],
     });
@@ -152,13 +157,13 @@ export class Metrics {
 
   /** Billing metrics. They never reveal one person's usage or debt. */
   private watchMoney(user: GatewayUser): void {
-    const byClass = 'where people pay, by class: lifeline, paid, arrears, no account';
-    this.countBy('answers', `questions that were answered ${byClass}`, 'class', () => user.answered);
-    this.countBy('refusals', `questions that were not answered ${byClass}`, 'class', () => user.unanswered);
-    this.gauge('accounts_kept', 'accounts that it keeps, each of which another gateway keeps as well', () =>
+    const byClass = 'in a cluster with billing, by class: lifeline, paid, arrears, no account';
+    this.countBy('answers', `Served requests ${byClass}`, 'class', () => user.answered);
+    this.countBy('refusals', `Failed requests ${byClass}`, 'class', () => user.unanswered);
+    this.gauge('accounts_kept', 'Accounts stored on this gateway; each is also stored on one other', () =>
       this.books === null ? 0 : this.books.kept,
     );
-    this.gauge('income', 'what these have been charged, in the currency of the cluster', () => {
+    this.gauge('income', 'Charges to the accounts on this gateway, in the currency of the cluster', () => {
       const charged = this.books?.bills.reduce((sum, { entries }) => sum + (entries[0]?.micros ?? 0), 0);
       return (charged ?? 0) / 1_000_000;
     });

@@ -48,7 +48,7 @@ export function routeModels(app: Express, live: LiveNode): void {
 
 function sendModels(live: LiveNode, response: Response): void {
   const { models } = live.driver.node;
-  if (models === null) sendFault(response, 404, 'NOT_FOUND', 'this node keeps no registry of models');
+  if (models === null) sendFault(response, 404, 'NOT_FOUND', 'this node has no model registry');
   else response.json({ node: live.config.name, models: listModels(live, models) });
 }
 

@@ -13,9 +13,9 @@ import type { Authenticator, PodVisit } from './authenticator.ts';
 
 /** Returns true if this node is a pod host and the caller is the owner. Otherwise it sends an error response. */
 function isOwnersAsking({ driver }: LiveNode, visit: PodVisit, response: Response): boolean {
-  if (driver.node.pods === null) sendFault(response, 404, 'NOT_FOUND', 'this node is no pod host');
+  if (driver.node.pods === null) sendFault(response, 404, 'NOT_FOUND', 'this node is not a pod host');
   else if (visit.person !== visit.owner)
-    sendFault(response, 403, 'NOT_ADMITTED', 'of pods and where they lie only their owner is told');
+    sendFault(response, 403, 'NOT_ADMITTED', 'only the owner may list pods and their replicas');
   else return true;
   return false;
 }

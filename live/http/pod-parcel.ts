@@ -67,7 +67,7 @@ export async function readParcel(
 }
 
 export function tooLarge(maxContentBytes: number): ParcelFault {
-  return new ParcelFault(413, `a content has at most ${maxContentBytes} bytes`);
+  return new ParcelFault(413, `the content exceeds the limit of ${maxContentBytes} bytes`);
 }
 
 function parseHead(line: Buffer): unknown {

@@ -52,7 +52,7 @@ export class PodVisitors implements Visitors {
     const already = this.waiting.get(key);
     if (already !== undefined) return new Promise((resolve) => already.waiters.push(resolve));
     if (this.waiting.size >= MAX_WAITING)
-      return Promise.resolve({ refused: full('too many wait at this gateway') });
+      return Promise.resolve({ refused: full('this gateway has too many pending requests; retry later') });
     return new Promise((resolve) => {
       const timer = setTimeout(() => this.end(key, null), request.waitMs + PATIENCE_MS);
       this.waiting.set(key, { waiters: [resolve], timer });

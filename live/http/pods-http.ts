@@ -56,7 +56,12 @@ export function routePods(
         : /\/(policy|deletion|consent)$/.test(path)
           ? 'PUT'
           : 'GET';
-      sendFault(response.setHeader('Allow', allowed), 405, 'METHOD_NOT_ALLOWED', `there are ${allowed}`);
+      sendFault(
+        response.setHeader('Allow', allowed),
+        405,
+        'METHOD_NOT_ALLOWED',
+        `the allowed methods are ${allowed}`,
+      );
     },
   );
 }
@@ -120,7 +125,7 @@ class PodCounter {
     const contents = found.copy.versions.map(({ content }) => this.live.contents.get(content));
     this.letGo(found);
     if (contents.some((bytes) => bytes === undefined)) {
-      const detail = 'the contents are no longer held here: read once more';
+      const detail = 'the gateway no longer has the contents; retry the read';
       const refused = { code: UNKNOWN_OUTCOME, retryAfterUs: 0, detail, struck: [] };
       sendRefused(this.live, response, UNKNOWN_OUTCOME, refused, { pod: visit.pod });
       return;
@@ -198,7 +203,7 @@ class PodCounter {
     if (!allowsStorage(compilePolicy(homeRegion, places), region))
       throw new Refusal(
         NO_ELIGIBLE_NODE,
-        `this gateway lies in ${region}, where the policy of the pod allows nothing`,
+        `this gateway is in ${region}, where the policy of the pod allows nothing`,
       );
     return read;
   }
@@ -213,7 +218,7 @@ class PodCounter {
     this.findOtherPod(visit, policy.terms.owner, policy.terms.number);
     const { contents } = this.live;
     const content = policy.terms.policy.encryptionRequired ? contents.putPrivate(bytes) : contents.put(bytes);
-    if (content === null) throw new Refusal(OVERLOADED, 'the gateway holds as many contents as it may');
+    if (content === null) throw new Refusal(OVERLOADED, 'gateway content buffer is full; retry later');
     this.brought.set(content.hash, (this.brought.get(content.hash) ?? 0) + 1);
     try {
       const body = { policy, content, context, opening, ...timeOf(visit) };
@@ -267,7 +272,7 @@ class PodCounter {
 
   private findOtherPod(visit: PodVisit, owner: Peer, number: number): void {
     if (owner !== visit.owner || number !== visit.number)
-      throw new JsonFault('the document is of another pod than the path');
+      throw new JsonFault('the document names a different pod than the path');
   }
 
   private ask(visit: PodVisit, kind: number, body: unknown): Promise<PodSaid> {

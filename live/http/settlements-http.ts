@@ -46,11 +46,11 @@ export interface ToldSettlement {
 export function routeSettlements(app: Express, live: LiveNode, authenticator: Authenticator): void {
   app.get('/v1/settlements', (request, response) => {
     const { node } = live.driver;
-    if (node.bridge === null) return sendFault(response, 404, 'NOT_FOUND', 'this node is no bridge');
+    if (node.bridge === null) return sendFault(response, 404, 'NOT_FOUND', 'this node is not a bridge');
     const visit = authenticator.admitPerson(request, response);
     if (visit === null) return;
     if (!isOperator(node, visit.person)) {
-      const detail = 'what clusters owe one another is told to operators of the cluster';
+      const detail = 'only operators of the cluster may read its settlements';
       return sendFault(response, 403, 'NOT_ADMITTED', detail);
     }
     const settlement = node.features['settlement'] as Settlement | null;

@@ -59,7 +59,8 @@ export class AgentVisits {
     const refused = isKnown ? null : await this.findPodRefusal(person, plan);
     if (refused !== null) return { id, said: { refused } };
     const areHeld = contents.every((bytes) => this.live.contents.put(bytes) !== null);
-    if (!areHeld) return { id, said: { refused: full('the gateway holds as many prompts as it may') } };
+    if (!areHeld)
+      return { id, said: { refused: full('the content buffer of the gateway is full; retry later') } };
     if (key !== null && !isKnown) this.keys.remember(place, id.n, bodyHash);
     return { id, said: await this.calls.begin(id, plan, waitMs) };
   }
@@ -82,7 +83,7 @@ export class AgentVisits {
     const isBrought = ({ hash, sizeBytes, keyId }: Ref): boolean =>
       keyId === 0 && brought.some((ref) => ref.hash === hash && ref.sizeBytes === sizeBytes);
     const needed = [plan.plan.proposal, ...plan.plan.steps.flatMap(({ prompt }) => prompt ?? [])];
-    if (!needed.every(isBrought)) throw new JsonFault('texts: the plan names one that was not brought');
+    if (!needed.every(isBrought)) throw new JsonFault('texts: a text that the plan refers to is missing');
     return { plan, contents };
   }
 

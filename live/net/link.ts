@@ -219,7 +219,7 @@ export async function dial(address: string, id: string | null, ids: LiveIds): Pr
   } catch (error) {
     return { id: null, url: null, detail: `${address}: ${(error as Error).message}` };
   }
-  let failed: DialResult = { id: null, url: null, detail: `nobody answers at ${address}` };
+  let failed: DialResult = { id: null, url: null, detail: `no response from ${address}` };
   for (const url of urls) {
     const found = await dialUrl(url, address, id, ids);
     if (found.url !== null) return found;
@@ -263,11 +263,11 @@ function dialUrl(url: string, address: string, wanted: string | null, ids: LiveI
   const fail = (detail: string, id: string | null = null): DialResult => ({ id, url: null, detail });
   let timer: NodeJS.Timeout;
   return new Promise<DialResult>((resolve) => {
-    timer = setTimeout(() => resolve(fail(`nobody answers at ${address}`)), DIAL_TIMEOUT_MS);
-    socket.once('connect_error', () => resolve(fail(`nobody listens at ${address}`)));
+    timer = setTimeout(() => resolve(fail(`no response from ${address}`)), DIAL_TIMEOUT_MS);
+    socket.once('connect_error', () => resolve(fail(`cannot connect to ${address}`)));
     socket.once('connect', () => {
       askWho(socket, ids, (id, own) => {
-        if (id === null) resolve(fail(`who answers at ${address} does not prove who it is`));
+        if (id === null) resolve(fail(`the server at ${address} did not prove its identity`));
         else if (wanted !== null && id !== wanted) resolve(fail(`another node answers at ${address}`, id));
         else if (wanted !== null && own !== address) resolve(fail(`${address} is not its address`, id));
         else resolve({ id, url, detail: '' });

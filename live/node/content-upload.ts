@@ -15,17 +15,19 @@ export function signUpload(publisher: Identity, node: string, hash: string, nowM
 /** Returns the reason for rejecting an upload, or null. */
 export function verifyUpload(live: LiveNode, hash: string, header: string | undefined): string | null {
   const signed = readAuthorization(header);
-  if (signed === null) return 'a publisher signs for what it brings';
+  if (signed === null) return 'an upload must be signed by a publisher';
   const { publicKey, untilMs, bodyHash, signature } = signed;
   const leftMs = untilMs - Date.now();
-  if (leftMs < 0 || leftMs > 2 * UPLOAD_MS) return 'the signature is of another time';
+  if (leftMs < 0 || leftMs > 2 * UPLOAD_MS)
+    return 'the signature has expired or is dated in the future; check the clock';
   const publisher = live.ids.find(idOfPublicKey(publicKey));
   const { publishers } = live.driver.node.config;
-  if (publisher === null || !publishers.includes(publisher)) return 'this is no publisher of models here';
+  if (publisher === null || !publishers.includes(publisher))
+    return 'this key is not a model publisher of this node';
   const text = textOf(termsOf(live.identity.id, hash, untilMs));
   return bodyHash === hash && live.ids.verifyRequest(publicKey, text, Buffer.from(signature, 'base64url'))
     ? null
-    : 'the signature is not right';
+    : 'the signature is invalid';
 }
 
 function termsOf(node: string, hash: string, untilMs: number): RequestTerms {

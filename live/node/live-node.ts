@@ -136,11 +136,12 @@ export class LiveNode {
     const nodeJson = withUpstreams(withAddress(config, this.port), upstreams);
     const nodeConfig = readNodeConfig(nodeJson, this.ids);
     const self = this.ids.peerOf(this.identity.id);
-    if (nodeConfig.manifest.id !== self) throw new Error(`${config.name}: its manifest is of another node`);
+    if (nodeConfig.manifest.id !== self)
+      throw new Error(`${config.name}: its manifest belongs to another node`);
     const maxPodBytes = nodeConfig.manifest.podStorage?.maxPodBytes ?? 0;
     if (maxPodBytes > MAX_POD_BYTES)
       throw new Error(
-        `${config.name}: maxPodBytes is ${maxPodBytes}; a live pod has at most ${MAX_POD_BYTES}`,
+        `${config.name}: maxPodBytes is ${maxPodBytes}; the limit in live mode is ${MAX_POD_BYTES}`,
       );
     const { count, number } = takeBoot(folder, Date.now() * 1_000);
     keepReserve(folder);

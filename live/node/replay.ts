@@ -62,7 +62,7 @@ export class OtherVersionJournal extends JournalFault {
 export function replayJournal(path: string): ReplayResult {
   const lines = readLines(path);
   const head = splitLine(lines[0]!);
-  if (head === null) throw new JournalFault(`${path}: this is no journal: its first line carries no chain`);
+  if (head === null) throw new JournalFault(`${path}: not a journal: its first line has no chain hash`);
   const replay = openReplay(head.value, chainOf('', head.text), path);
   const { header } = replay;
   let verdict: ReplayResult['verdict'] =
@@ -93,7 +93,7 @@ function readLines(path: string): string[] {
   const lines = text.split('\n');
   // Text after the last line break is an incomplete write.
   lines.pop();
-  if (lines.length === 0) throw new JournalFault(`${path}: no line is whole: this is no journal`);
+  if (lines.length === 0) throw new JournalFault(`${path}: not a journal: it has no complete line`);
   return lines;
 }
 
@@ -106,13 +106,13 @@ function readHeader(value: unknown, path: string): { ids: LiveIds; header: Journ
     const header = fields as unknown as JournalHeader;
     const { bootCount, seedWords } = fieldsOf(fields['boot'], 'header.boot');
     if (!Number.isSafeInteger(bootCount) || !Array.isArray(seedWords))
-      throw new JsonFault('header.boot: a count and words are expected');
+      throw new JsonFault('header.boot: bootCount and seedWords are expected');
     // Restore the peer numbers, which are assigned in order of first appearance.
     for (const id of header.state?.ids ?? []) ids.peerOf(id);
     if (!ids.knows(header.self)) throw new JsonFault('header.self: it is not on the roster');
     return { ids, header, self: ids.peerOf(header.self) };
   } catch (error) {
-    throw new JournalFault(`${path}: this is no journal: ${(error as Error).message}`);
+    throw new JournalFault(`${path}: not a journal: ${(error as Error).message}`);
   }
 }
 
@@ -229,7 +229,7 @@ class Replay {
     if (base64 === undefined) return 'nothing';
     const envelope = new Envelope();
     const refusal = decodeEnvelope(Buffer.from(base64, 'base64'), this.ids, envelope);
-    if (refusal !== null) return `bytes that are no envelope (${refusal})`;
+    if (refusal !== null) return `an invalid envelope (${refusal})`;
     const nameOf = (peer: Peer): string => this.nameOf(peer);
     const { kind, from, to, origin, originBoot, n, attempt, body } = envelope;
     const shown = JSON.stringify(toJson(KINDS[kind]!.body, body, nameOf));

@@ -4,7 +4,7 @@ import { AGENT_BEGUN } from '../../core/schema/agent-plan.ts';
 import type { RunningNode } from './federation.ts';
 import type { PodCounts } from '../node/pod-counts.ts';
 
-const FULL = 'the disk is full: what nodes keep can be read, and writes are refused until there is room';
+const FULL = 'the disk is full: stored data can be read, but writes are refused until you free some space';
 
 export class ClusterWatch {
   private readonly told = new Map<string, string>();
@@ -31,7 +31,7 @@ export class ClusterWatch {
     const isFull = nodes.some(({ isDiskFull }) => isDiskFull);
     if (isFull === this.isFull) return [];
     this.isFull = isFull;
-    return [isFull ? FULL : 'the disk has room again: writes are taken'];
+    return [isFull ? FULL : 'the disk has space again: writes are accepted'];
   }
 
   private takeLines(nodes: readonly RunningNode[]): string[] {
@@ -57,7 +57,7 @@ function describe(nodes: readonly RunningNode[]): string | null {
   return [
     members === undefined ? null : `members: ${members}`,
     directory === undefined ? 'no index node' : `directory of ${directory}`,
-    agents === 0 ? null : `agents at work: ${agents}`,
+    agents === 0 ? null : `running agents: ${agents}`,
     ...pods,
   ]
     .filter((part) => part !== null)
@@ -73,7 +73,7 @@ function podsOf(counts: readonly PodCounts[]): string[] {
   const deleting = Math.max(0, ...counts.map((one) => one.deleting));
   const missing = [...new Set(counts.flatMap((one) => one.missing))].sort((a, b) => (a < b ? -1 : 1));
   return [
-    ...(copies === 0 ? [] : [`copies of pods: ${copies}${short === 0 ? '' : `, ${short} short`}`]),
+    ...(copies === 0 ? [] : [`pod replicas: ${copies}${short === 0 ? '' : `, ${short} under-replicated`}`]),
     ...(deleting === 0 ? [] : [`deletions waiting: ${deleting}, for ${missing.join(', ')}`]),
   ];
 }

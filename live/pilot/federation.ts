@@ -86,7 +86,7 @@ export async function startFederation(
     return await startIn(scenario, options);
   } catch (error) {
     if (!isFull(error)) throw error;
-    const told = `${options.folder}: its disk is full, and nodes need some room to start. What they keep there is as it was`;
+    const told = `${options.folder}: the disk is full; free some space so that the nodes can start. Their data is unchanged`;
     throw new Error(told, { cause: error });
   }
 }
@@ -223,7 +223,7 @@ class LiveFederation implements Federation {
 
   async start(): Promise<void> {
     await Promise.all(this.members.map((member) => this.open(member)));
-    if (this.isStopping) throw new Error('the start was broken off');
+    if (this.isStopping) throw new Error('the start was aborted');
     // Save each port, so that a restarted node keeps the address that the others know.
     for (const { folder, config, url } of this.members)
       writeConfig(folder, { ...config, port: Number(new URL(url).port) });
@@ -295,7 +295,7 @@ class LiveFederation implements Federation {
       this.restart(name).then(
         () => this.onBack(name),
         ({ message: reason }: Error) => {
-          if (reason !== told) this.log.error({ node: name, reason }, 'a node did not start again');
+          if (reason !== told) this.log.error({ node: name, reason }, 'a node failed to restart');
           this.restartLater(this.find(name), Math.min(MAX_RESTART_MS, 2 * afterMs), reason);
         },
       );

@@ -45,7 +45,7 @@ const EXIT_NOT_STARTED = 78;
 
 const folder = process.argv[2];
 if (folder === undefined || process.send === undefined)
-  throw new Error('a node’s process is started by a federation, with the folder of the node');
+  throw new Error('this program must be started by `watershed live`, with a node folder as its argument');
 const config = JSON.parse(readFileSync(join(folder, CONFIG_FILE), 'utf8')) as LiveConfig;
 const log = openLog(join(folder, 'node.log'), { pid: process.pid, node: config.name });
 let live: LiveNode | null = null;
@@ -56,7 +56,7 @@ const batch: FromNode[] = [];
 /** The sent and dropped counts at the last report, by peer id. */
 const lastSent = new Map<string, [number, number]>();
 
-process.on('disconnect', () => void stop('whoever started the node is gone', 0));
+process.on('disconnect', () => void stop('the launcher exited', 0));
 process.on('SIGTERM', () => void stop('SIGTERM', 0));
 // Ctrl-C reaches the whole process group, but the launcher decides when to stop.
 process.on('SIGINT', () => undefined);
@@ -65,7 +65,7 @@ process.on('SIGHUP', () => undefined);
 // Exceeding the file size limit should fail the write, not kill the process.
 process.on('SIGXFSZ' as NodeJS.Signals, () => undefined);
 process.on('message', (message: ToNode) => {
-  if (message.type === 'stop') void stop('told to', 0);
+  if (message.type === 'stop') void stop('stop requested', 0);
   else if (live !== null) {
     decided = new DecisionReports(live, message.startedWallUs);
     live.start(message.addresses);
@@ -76,9 +76,9 @@ process.on('uncaughtException', (error) => fail(error));
 try {
   await open(folder);
 } catch (error) {
-  log.fatal({ reason: (error as Error).message }, 'the node does not start');
+  log.fatal({ reason: (error as Error).message }, 'the node failed to start');
   tell({ type: 'failed', message: (error as Error).message });
-  await stop('it does not start', EXIT_NOT_STARTED);
+  await stop('startup failed', EXIT_NOT_STARTED);
 }
 
 async function open(path: string): Promise<void> {
@@ -86,10 +86,9 @@ async function open(path: string): Promise<void> {
   live = await LiveNode.open(path, config, {
     onNoted,
     onFailed: fail,
-    onUnwritten: ({ message: reason }) => log.warn({ reason }, 'its journal cannot be written for now'),
-    onUnloadable: (model, reason) =>
-      log.warn({ model, reason }, 'a model cannot be loaded; it is tried again'),
-    onPutBack: () => log.warn('a backup was put back, or its folder copied: it goes on as one that was away'),
+    onUnwritten: ({ message: reason }) => log.warn({ reason }, 'cannot write the journal; retrying later'),
+    onUnloadable: (model, reason) => log.warn({ model, reason }, 'cannot load a model; retrying'),
+    onPutBack: () => log.warn('the folder is a restored backup or a copy; rejoining as after an absence'),
   });
   if (hasType(live.driver.node.config.manifest, 'gateway')) {
     const asking = (user = new GatewayUser(live, openUser(path), onEnded));
@@ -116,7 +115,7 @@ function warnOfExpiry(): void {
   if (certificate === null) return;
   const days = Math.floor((certificate.untilWallUs / 1_000 - Date.now()) / DAY_MS);
   if (days >= 0 && days < WARN_DAYS)
-    log.warn({ days }, 'its admission runs out: its operators are to renew it');
+    log.warn({ days }, 'the admission expires soon; the operators must renew it');
 }
 
 function onNoted(envelope: Envelope, wallUs: number): void {
@@ -128,9 +127,9 @@ function onNoted(envelope: Envelope, wallUs: number): void {
     report();
   }
   const liar = live?.liarIn(envelope) ?? null;
-  if (liar !== null) log.warn({ liar }, 'it handed out what is not true of a model, and is not asked again');
+  if (liar !== null) log.warn({ liar }, 'a peer sent invalid model data and will not be asked again');
   if (noted.note === NOTE_EXPIRED && noted.chosen === envelope.from)
-    log.error('its admission has run out: it is in no cluster until its operators renew it');
+    log.error('the admission has expired; the node is outside its cluster until the operators renew it');
   if (noted.note === NOTE_POD_ABSENCE) log.warn({ status: 'watershed pod hosts' }, noted.why);
   if (noted.note === NOTE_POD_OVERRIDE) log.warn({ operator: live?.ids.idOf(noted.chosen) }, noted.why);
   if (live === null || noted.note > NOTE_OUTCOME) return;
@@ -166,7 +165,7 @@ function onEnded(ending: Ending): void {
   const computedUs = answer?.computedUs ?? null;
   const story = { request, askedWallUs, endedWallUs, model, outcome, servedBy, server, detail };
   tellLater({ type: 'ended', story, priority, computedUs });
-  log.info({ request: requestIdOf(live, ending), model, outcome, servedBy, server }, 'question ended');
+  log.info({ request: requestIdOf(live, ending), model, outcome, servedBy, server }, 'request ended');
 }
 
 function report(): void {

@@ -31,7 +31,7 @@ function findRefounded(scenario: ResolvedScenario, folder: string): string[] {
       (was.operators.length === count && was.threshold === threshold && was.region === region)
     )
       return [];
-    return `${name} was founded with operators: { count: ${was.operators.length}, threshold: ${was.threshold} } in ${was.region}. It is another cluster now, in which no charter, decision or tariff of that one holds: undo the edit, and change operators by watershed propose`;
+    return `${name} was founded with operators: { count: ${was.operators.length}, threshold: ${was.threshold} } in ${was.region}. The edit makes it a new cluster without the old charter, decisions and tariffs: undo the edit, and change operators with watershed propose`;
   });
 }
 
@@ -45,12 +45,12 @@ function findStrandedPods(scenario: ResolvedScenario, folder: string): string[] 
     const node = scenario.nodes[folders.indexOf(own)];
     if (node === undefined || !node.types.includes('pod-host'))
       return [
-        `${own} holds pods, and is of no pod host of this scenario: no deletion or policy reaches them`,
+        `${own} holds pods, but is not a pod host in this scenario: deletions and policy changes will not reach them`,
       ];
     return node.region === region
       ? []
       : [
-          `${node.name} holds pods, and moves from ${region} to ${node.region}: what may not lie there is given to nobody, and may be erased`,
+          `${node.name} holds pods, and moves from ${region} to ${node.region}: pods whose policy forbids that region will not be served, and may be erased`,
         ];
   });
 }

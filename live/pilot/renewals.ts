@@ -48,9 +48,9 @@ export class Renewals {
       const { name } = node.config;
       try {
         this.untilMs.set(node.id, await this.bring(node));
-        this.log.info({ node: name }, 'its admission is renewed');
+        this.log.info({ node: name }, 'admission renewed');
       } catch (error) {
-        this.log.error({ node: name, reason: (error as Error).message }, 'its admission cannot be renewed');
+        this.log.error({ node: name, reason: (error as Error).message }, 'cannot renew the admission');
       }
     }
   }
@@ -83,7 +83,7 @@ export class Renewals {
       const signers = genesis.operators.filter((operator) => keyOf(operator) !== undefined);
       if (signers.length < genesis.threshold)
         throw new Error(
-          `it takes ${genesis.threshold} operators, and ${signers.length} have their keys here`,
+          `renewal needs the keys of ${genesis.threshold} operators, but the folder has ${signers.length}`,
         );
       const fromMs = Date.now();
       const untilMs = fromMs + ADMITTED_MS;

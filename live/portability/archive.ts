@@ -49,7 +49,9 @@ const hash = z.string().regex(/^[0-9a-f]{64}$/, 'a hash of 64 hexadecimal digits
 const manifestSchema = z.strictObject({
   format: z.literal(FORMAT),
   /** Version 1 has percent-encoded file names. It is still written if no name needs encoding. */
-  version: z.union([z.literal(1), z.literal(2)], { error: '1 or 2 is expected: a later program wrote this' }),
+  version: z.union([z.literal(1), z.literal(2)], {
+    error: 'expected 1 or 2: a later version of Watershed wrote this archive',
+  }),
   owner: hash,
   number: z.int().nonnegative(),
   pod: z.string(),
@@ -70,7 +72,7 @@ const NAMING: Readonly<Record<Manifest['version'], Naming>> = { 1: 'encoded', 2:
 /** @throws ArchiveFault if the pod exceeds the archive limits, or the format cannot represent it */
 export async function writeArchive(archive: PodArchive, owner: Identity, ids: LiveIds): Promise<Uint8Array> {
   const { ownerId, number, madeAt, form, contents, documents } = archive;
-  if (owner.id !== ownerId) throw new ArchiveFault(SIGNATURE, 'only its owner signs the archive of a pod');
+  if (owner.id !== ownerId) throw new ArchiveFault(SIGNATURE, 'only the owner of a pod can sign its archive');
   const tree = treeOf(contents);
   const version = tree.resources.every(({ path }) => decodeURIComponent(path) === path) ? 1 : 2;
   const { files, listed } = await writeTreeFiles(tree, FORMS[form], NAMING[version]);
@@ -102,7 +104,7 @@ export async function filesAsIn(manifest: Uint8Array, tree: ResourceTree): Promi
   const { form, version, containers } = readJson(manifest, MANIFEST, manifestSchema);
   // An empty container has no file, so the file list would not reveal it.
   const added = tree.containers.find((one) => !containers.includes(one));
-  if (added !== undefined) throw new ArchiveFault(added, 'is there, and is not listed');
+  if (added !== undefined) throw new ArchiveFault(added, 'is not listed in the manifest');
   return (await writeTreeFiles(tree, FORMS[form], NAMING[version])).files;
 }
 
@@ -110,7 +112,7 @@ export async function filesAsIn(manifest: Uint8Array, tree: ResourceTree): Promi
 export async function readArchive(bytes: Uint8Array, ids: LiveIds): Promise<PodArchive> {
   const files = unpackFiles(bytes);
   const names = [...files.keys()];
-  if (isTree(bytes)) throw new ArchiveFault(WHOLE, 'is a tree without a signature: pod write takes that');
+  if (isTree(bytes)) throw new ArchiveFault(WHOLE, 'is an unsigned tree, not an archive: use pod write');
   if (names[0] !== MANIFEST || names[1] !== SIGNATURE)
     throw new ArchiveFault(WHOLE, `does not begin with ${MANIFEST} and ${SIGNATURE}`);
   const signed = files.get(MANIFEST)!;
@@ -118,7 +120,7 @@ export async function readArchive(bytes: Uint8Array, ids: LiveIds): Promise<PodA
   const owner = ids.peerOf(manifest.owner);
   checkSignature(signed, files.get(SIGNATURE)!, owner, ids);
   if (manifest.pod !== podIdOf(ids, owner, manifest.number))
-    throw new ArchiveFault(`${MANIFEST}.pod`, 'is not the pod of its owner and number');
+    throw new ArchiveFault(`${MANIFEST}.pod`, 'does not match the owner and number');
   const where = `${MANIFEST}.documents`;
   const documents = documentsFromJson(manifest.documents, ids, owner, manifest.number, where);
   const tree = await readTree(files, manifest, names);
@@ -135,14 +137,14 @@ async function readTree(
   const listed: readonly Listed[] = resources;
   const expected = [MANIFEST, SIGNATURE, ...listed.map(({ file }) => file)];
   const stray = names.findIndex((name, i) => name !== expected[i]);
-  if (stray >= 0) throw new ArchiveFault(names[stray]!, 'is not where the list has it');
+  if (stray >= 0) throw new ArchiveFault(names[stray]!, 'is not in the order of the manifest');
   const tree = await readTreeFiles(files, listed, containers, FORMS[form], NAMING[version]);
   if (tree.containers.join() !== containers.join())
-    throw new ArchiveFault(`${MANIFEST}.containers`, 'are not those of the tree, in order');
+    throw new ArchiveFault(`${MANIFEST}.containers`, 'do not match the sorted containers of the tree');
   if (hashOfTree(tree) !== treeHash)
     throw new ArchiveFault(
       `${MANIFEST}.treeHash`,
-      'is not that of the tree: its triples were read otherwise than written',
+      'does not match the tree: the triples read differ from those written',
     );
   return tree;
 }
@@ -173,14 +175,14 @@ function treeOf(contents: PodContents): ResourceTree {
 function contentsOf({ contents }: Manifest, tree: ResourceTree, { deletion }: OwnerDocuments): PodContents {
   const where = `${MANIFEST}.contents`;
   if ((contents === 'none') !== (deletion !== null))
-    throw new ArchiveFault(where, 'a pod that is deleted has no contents, and no other has none');
+    throw new ArchiveFault(where, 'must be "none" if and only if the pod is deleted');
   if (contents === 'tree') return { kind: 'tree', tree };
   const [resource, more] = tree.resources;
   if (contents === 'none') {
-    if (resource !== undefined) throw new ArchiveFault(where, 'there are resources of a deleted pod');
+    if (resource !== undefined) throw new ArchiveFault(where, 'a deleted pod must have no resources');
     return { kind: 'none' };
   }
   if (more !== undefined || resource?.kind !== 'bytes' || resource.path !== OWN_BYTES)
-    throw new ArchiveFault(where, `bytes that are no tree lie at ${OWN_BYTES}, and nothing beside them`);
+    throw new ArchiveFault(where, `a pod of plain bytes must have exactly one resource, named ${OWN_BYTES}`);
   return { kind: 'bytes', bytes: resource.bytes };
 }

@@ -32,10 +32,10 @@ export function findLostNames(resources: readonly Resource[], form: Form): strin
   return [
     ...same.map(
       (group) =>
-        `${group.join(' and ')} differ too little for Windows and macOS: there one replaces the other`,
+        `${group.join(' and ')} are the same name on Windows and macOS, where one would overwrite the other`,
     ),
     ...names
       .filter((name) => name.split('/').some((segment) => NOT_ON_WINDOWS.test(segment)))
-      .map((name) => `${name} cannot be called so on Windows, and may be missing there`),
+      .map((name) => `${name} is not a valid name on Windows, and may be missing there`),
   ];
 }

@@ -58,7 +58,7 @@ export class GraphReader {
       throw this.fault(`a resource has at most ${MAX_TRIPLES_OF_RESOURCE} triples`);
     if (graph.termType !== 'DefaultGraph' && graph.value !== this.iri)
       throw this.fault(
-        `a resource says its own graph, and not ${graph.termType === 'BlankNode' ? '_:' : ''}${graph.value}`,
+        `a resource may contain only its own graph, not ${graph.termType === 'BlankNode' ? '_:' : ''}${graph.value}`,
       );
     const plain = {
       subject: this.termOf(subject, 'subject', ['NamedNode', 'BlankNode']),
@@ -69,7 +69,7 @@ export class GraphReader {
     this.quads.set(JSON.stringify([plain.subject, plain.predicate.value, plain.object]), plain);
     // The canonical text is at least this long. This check stops prefix expansion from exhausting memory.
     if (this.characters > MAX_RESOURCE_BYTES)
-      throw this.fault(`written out it has more than ${MAX_RESOURCE_BYTES} bytes`);
+      throw this.fault(`its expanded triples exceed ${MAX_RESOURCE_BYTES} bytes`);
   }
 
   /** Returns the canonical text: one line per triple, sorted, each ending in `\n`. Throws ArchiveFault. */
@@ -82,10 +82,10 @@ export class GraphReader {
         maxDeepIterations: MAX_CLOSER_LOOKS + this.quads.size,
       });
     } catch (error) {
-      throw this.fault(`its blank nodes are too much alike to tell apart: ${(error as Error).message}`);
+      throw this.fault(`its blank nodes are too similar to canonicalise: ${(error as Error).message}`);
     }
     if (Buffer.byteLength(text) > MAX_RESOURCE_BYTES)
-      throw this.fault(`written out it has more than ${MAX_RESOURCE_BYTES} bytes`);
+      throw this.fault(`its expanded triples exceed ${MAX_RESOURCE_BYTES} bytes`);
     return text;
   }
 
@@ -102,12 +102,12 @@ export class GraphReader {
 
   private literalOf({ value, language, direction, datatype }: Literal): PlainTerm {
     if (HALF_CHARACTER.test(value)) throw this.fault('a literal has half a character (a lone surrogate)');
-    if (direction) throw this.fault('the direction of a text (RDF 1.2) is not carried');
+    if (direction) throw this.fault('the direction of a text (RDF 1.2) is not supported');
     // Language tags are case-insensitive (RDF 1.1 Concepts, 3.3).
     const lower = language.toLowerCase();
-    if (language !== '' && !LANGUAGE.test(lower)) throw this.fault(`“${language}” is no language tag`);
+    if (language !== '' && !LANGUAGE.test(lower)) throw this.fault(`“${language}” is not a language tag`);
     if (language === '' && LANGUAGE_TYPES.includes(datatype.value))
-      throw this.fault('a text of a language says which one');
+      throw this.fault('a language-tagged string needs a language tag');
     const ofType: PlainTerm = { termType: 'NamedNode', value: this.checkIri(datatype.value) };
     return { termType: 'Literal', value, language: lower, datatype: ofType };
   }
@@ -115,7 +115,7 @@ export class GraphReader {
   private checkIri(iri: string): string {
     if (iri.length > MAX_IRI) throw this.fault(`an IRI has at most ${MAX_IRI} characters`);
     if (!IRI.test(iri) || HALF_CHARACTER.test(iri))
-      throw this.fault(`${JSON.stringify(iri)} is no absolute IRI`);
+      throw this.fault(`${JSON.stringify(iri)} is not an absolute IRI`);
     return iri;
   }
 

@@ -67,7 +67,7 @@ export async function readJsonLd(text: string, iri: string, where: string): Prom
     const [, term] = /^Invalid predicate IRI: (.*)$/s.exec(message) ?? [];
     throw new ArchiveFault(
       where,
-      term === undefined ? message : `“${term}” is not in its @context: what it says would be lost`,
+      term === undefined ? message : `“${term}” is not in its @context: its value would be lost`,
     );
   }
   return graph.canonical();
@@ -109,6 +109,6 @@ function checkJson(text: string, where: string): void {
       return value;
     });
   } catch (error) {
-    throw new ArchiveFault(where, `is no JSON: ${(error as Error).message}`);
+    throw new ArchiveFault(where, `is not valid JSON: ${(error as Error).message}`);
   }
 }

@@ -74,12 +74,12 @@ function findDocumentFault(
 ): DocumentFault | null {
   if (policy !== null) {
     const isOfPod = policy.terms.owner === owner && policy.terms.number === number;
-    const fault = isOfPod ? findPodPolicyFault(ids, policy) : 'is of another pod';
+    const fault = isOfPod ? findPodPolicyFault(ids, policy) : 'belongs to another pod';
     if (fault !== null) return { field: 'policy', message: fault };
   }
   if (deletion !== null) {
     if (deletion.owner !== owner || deletion.number !== number)
-      return { field: 'deletion', message: 'is of another pod' };
+      return { field: 'deletion', message: 'belongs to another pod' };
     if (!isDeletionSigned(ids, deletion))
       return { field: 'deletion', message: 'the owner has not signed it' };
   }
@@ -87,7 +87,7 @@ function findDocumentFault(
     return { field: 'policy', message: 'a pod has either a policy or a deletion' };
   const pod = podIdOf(ids, owner, number);
   if (!isLogSigned(ids, owner, pod, consent))
-    return { field: 'consent', message: 'not all of it is signed by whom it is of, for this pod' };
+    return { field: 'consent', message: 'an entry is not validly signed for this pod' };
   return null;
 }
 
@@ -131,8 +131,8 @@ function ofConsentRequest(
   return [{ id: ids.idOf(terms.proposer), untilWallUs, limit }];
 }
 
-const COUNTED = 'the consent is for a number of uses, which nobody would count';
-const PLACED = 'the consent is for some regions, which nobody would look at';
+const COUNTED = 'the consent is limited to a number of uses, which a Solid server cannot enforce';
+const PLACED = 'the consent is limited to certain regions, which a Solid server cannot enforce';
 
 function isWithdrawn({ withdrawals, all }: ConsentLog, hash: string, signedUs: number): boolean {
   return withdrawals.some(({ target }) => target === hash) || (all !== null && signedUs <= all.wallUs);

@@ -33,9 +33,9 @@ export function unpackFiles(packed: Uint8Array): Files {
   let bytes = 0;
   const filter = ({ name, size, originalSize, compression }: FileEntry): boolean => {
     checkName(name);
-    if (names.includes(name)) throw new ArchiveFault(name, 'is there twice');
+    if (names.includes(name)) throw new ArchiveFault(name, 'appears twice');
     if (names.push(name) > MAX_FILES) throw new ArchiveFault(WHOLE, `has more than ${MAX_FILES} files`);
-    if (compression !== 0) throw new ArchiveFault(name, 'is compressed; nothing in an archive of a pod is');
+    if (compression !== 0) throw new ArchiveFault(name, 'is compressed, which a pod archive does not allow');
     bytes += Math.max(size, originalSize);
     if (bytes > packed.length) throw new ArchiveFault(name, 'claims more bytes than the archive has');
     return true;
@@ -46,7 +46,7 @@ export function unpackFiles(packed: Uint8Array): Files {
   } catch (error) {
     throw error instanceof ArchiveFault
       ? error
-      : new ArchiveFault(WHOLE, `is no ZIP: ${(error as Error).message}`);
+      : new ArchiveFault(WHOLE, `is not a ZIP file: ${(error as Error).message}`);
   }
   const files = new Map(names.map((name) => [name, found[name]!]));
   if (!Buffer.from(packFiles(files)).equals(packed))
@@ -64,9 +64,9 @@ interface FileEntry {
 function checkName(name: string): void {
   const climbs = name.split('/').some((segment) => segment === '.' || segment === '..');
   if (name.length > 1_024 || climbs || !FILE_NAME.test(name))
-    throw new ArchiveFault(JSON.stringify(name.slice(0, 40)), 'is no name of a file in an archive of a pod');
+    throw new ArchiveFault(JSON.stringify(name.slice(0, 40)), 'is not a valid file name in a pod archive');
 }
 
 function tooLarge(bytes: number): ArchiveFault {
-  return new ArchiveFault(WHOLE, `has ${bytes} bytes, and may have ${MAX_ARCHIVE_BYTES}`);
+  return new ArchiveFault(WHOLE, `has ${bytes} bytes; the limit is ${MAX_ARCHIVE_BYTES}`);
 }

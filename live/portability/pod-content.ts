@@ -60,7 +60,7 @@ export function readJson<T>(bytes: Uint8Array, where: string, schema: z.ZodType<
   try {
     json = JSON.parse(new TextDecoder('utf-8', { fatal: true }).decode(bytes));
   } catch (error) {
-    throw new ArchiveFault(where, `is no JSON: ${(error as Error).message}`);
+    throw new ArchiveFault(where, `is not valid JSON: ${(error as Error).message}`);
   }
   const read = schema.safeParse(json);
   if (!read.success) {
@@ -68,6 +68,6 @@ export function readJson<T>(bytes: Uint8Array, where: string, schema: z.ZodType<
     throw new ArchiveFault([where, ...issue!.path].join('.'), issue!.message);
   }
   if (!Buffer.from(bytesOfJson(read.data as object)).equals(bytes))
-    throw new ArchiveFault(where, 'is not written as it would be here');
+    throw new ArchiveFault(where, 'is not in canonical form');
   return read.data;
 }

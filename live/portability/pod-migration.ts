@@ -96,7 +96,7 @@ export async function importPod(
   { nowMs, homeRegion = null, noted = null }: ImportOptions,
 ): Promise<Imported | 'deleted'> {
   if (ownerId !== owner.id)
-    throw GatewayRefused.definitely('NOT_YOURS', `the archive is of the pod of ${ownerId}`);
+    throw GatewayRefused.definitely('NOT_YOURS', `the archive belongs to the owner ${ownerId}`);
   if (contents.kind === 'none') {
     const { isCertified, missing } = await owner.remove(number);
     if (isCertified) return 'deleted';
@@ -111,14 +111,14 @@ export async function importPod(
   }
   const places = await owner.where(number);
   if (places.some(({ isDeleted }) => isDeleted))
-    throw GatewayRefused.definitely('DELETED', 'the pod was deleted there, which cannot be taken back');
+    throw GatewayRefused.definitely('DELETED', 'the pod was deleted there, which cannot be undone');
   const known = Math.max(0, ...places.map(({ policyVersion }) => policyVersion));
   const there = places.some(({ sizes }) => sizes.length > 0) ? await owner.read(number) : null;
   const bytes = contents.kind === 'tree' ? await contentOfTree(contents.tree) : contents.bytes;
   // Compare the bytes, because hashes differ if the hosts store the pod encrypted.
   const others = there?.versions.filter(({ bytes: held }) => !Buffer.from(held).equals(bytes)) ?? [];
   if (others.length > 0) {
-    const detail = `the pod holds something else there: ${others.map(({ content }) => content.hash.slice(0, 12)).join(', ')}`;
+    const detail = `the pod already has different contents there: ${others.map(({ content }) => content.hash.slice(0, 12)).join(', ')}`;
     throw GatewayRefused.definitely('NOT_EMPTY', detail);
   }
   const carried = documents.policy!;
@@ -158,7 +158,7 @@ async function bringConsent(owner: PodOwner, number: number, log: ConsentLog): P
   } catch (error) {
     if (!(error instanceof GatewayRefused)) throw error;
     const { code, retryable, retryAfterMs, message } = error;
-    const detail = `the pod is written, but what you took back may not hold there: ${message}`;
+    const detail = `the pod is written, but your withdrawals of consent may not be in force there: ${message}`;
     throw new GatewayRefused({ code, definite: false, retryable, retryAfterMs, detail });
   }
   return log.matters.length - matters.length;
@@ -198,7 +198,7 @@ function policyThere(
   if (isOver && hasExpired(carried, nowMs))
     throw GatewayRefused.definitely(
       'EXPIRED',
-      'by its policy the days of the pod are over; its files can be had by unpacking the archive',
+      'the retention period of the pod has expired; unpack the archive to get its files',
     );
   const home = homeRegion ?? terms.homeRegion;
   if (home === terms.homeRegion && (known < terms.version || held?.signature === latest.signature) && !isOver)
@@ -230,6 +230,6 @@ function chooseVersion(found: PodContents, beginning: string): PodContents['vers
     .join(', ');
   throw GatewayRefused.definitely(
     'SEVERAL_VERSIONS',
-    `${chosen.length} versions are meant; choose with --version: ${hashes}`,
+    `${chosen.length} versions match; choose with --version: ${hashes}`,
   );
 }

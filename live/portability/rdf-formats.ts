@@ -55,7 +55,7 @@ export function checkMediaType(mediaType: string, where: string): void {
   if (!MEDIA_TYPE.test(mediaType))
     throw new ArchiveFault(
       where,
-      `${JSON.stringify(mediaType)} is no known media type, in small letters and without parameters`,
+      `${JSON.stringify(mediaType)} is not a known media type in lower case without parameters`,
     );
   const form = FORM_NAMES.find((name) => FORMS[name].mediaType === mediaType);
   if (form !== undefined)
@@ -63,7 +63,7 @@ export function checkMediaType(mediaType: string, where: string): void {
   if (OTHER_FORMS.includes(mediaType))
     throw new ArchiveFault(
       where,
-      `${mediaType} is RDF in a form that is not read here: turn it into Turtle, JSON-LD or N-Quads`,
+      `${mediaType} is an unsupported RDF format: convert it to Turtle, JSON-LD or N-Quads`,
     );
 }
 

@@ -29,7 +29,7 @@ export function checkPath(path: string): void {
 
 /** Throws ArchiveFault if the container path is invalid. */
 export function checkContainer(path: string): void {
-  const fault = path.endsWith('/') ? findPathFault(path.slice(0, -1)) : 'a container ends with “/”';
+  const fault = path.endsWith('/') ? findPathFault(path.slice(0, -1)) : 'a container path must end with “/”';
   if (fault !== null) throw new ArchiveFault(JSON.stringify(path), fault);
 }
 
@@ -48,24 +48,24 @@ function findPathFault(path: string): string | null {
     if (fault !== null) return fault;
   }
   return `${segments[0]!}/` === RESERVED_CONTAINER
-    ? `${RESERVED_CONTAINER} is kept for the archive’s own`
+    ? `${RESERVED_CONTAINER} is reserved for the archive’s metadata`
     : null;
 }
 
 function findSegmentFault(segment: string): string | null {
-  if (segment === '') return 'a path neither begins with “/” nor has an empty segment';
+  if (segment === '') return 'a path must not begin with “/” or have an empty segment';
   let name: string;
   try {
     name = decodeURIComponent(segment);
   } catch {
-    return 'what is percent-encoded is not UTF-8';
+    return 'the percent-encoded bytes are not UTF-8';
   }
-  if (name === '.' || name === '..') return 'a path does not climb';
+  if (name === '.' || name === '..') return 'a path must not contain “.” or “..”';
   // In file names, "$" separates the path from the format's extension.
   if (/[\u0000-\u001f\u007f/\\$]/.test(name))
-    return 'a segment has no “/”, “\\”, “$” and no control character';
+    return 'a segment must not contain “/”, “\\”, “$” or a control character';
   if (encodeURIComponent(name) !== segment)
-    return `a segment is written as in a URL: ${encodeURIComponent(name)}`;
-  if (/\.(acl|acr|meta)$/i.test(name)) return 'so a Solid server names what it keeps beside a resource';
+    return `a segment must be percent-encoded: ${encodeURIComponent(name)}`;
+  if (/\.(acl|acr|meta)$/i.test(name)) return 'Solid servers reserve the extensions .acl, .acr and .meta';
   return null;
 }

@@ -51,9 +51,9 @@ export function accessOf(
     const webId = webIds.get(id);
     const untilMs = Math.floor(untilWallUs / 1_000);
     const until = new Date(Math.min(untilMs, MAX_DATE_MS)).toISOString();
-    if (untilMs <= nowMs) notCarried.push({ id, reason: `the consent ran out on ${until}` });
+    if (untilMs <= nowMs) notCarried.push({ id, reason: `the consent expired on ${until}` });
     else if (limit !== null) notCarried.push({ id, reason: limit });
-    else if (webId === undefined) notCarried.push({ id, reason: 'no WebID is known of this key' });
+    else if (webId === undefined) notCarried.push({ id, reason: 'this key has no known WebID' });
     else readers.push({ id, webId, until });
   }
   return { ownerWebId, readers, notCarried };

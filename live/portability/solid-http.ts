@@ -17,7 +17,7 @@ export class SolidFault extends Error {
 
 /** Idle timeout. */
 const SILENT_MS = 30_000;
-const THERE = 'something lies there already, and is not replaced';
+const THERE = 'already exists and will not be replaced; choose an unused address';
 
 /**
  * Throws SolidFault if there is no response.
@@ -34,7 +34,7 @@ export async function ask(
 ): Promise<Answer> {
   const at = path.includes('://') ? path : url + path;
   if (new URL(at).origin !== new URL(url).origin)
-    throw new SolidFault(`${at}: is not on the server of ${url}, and is not told who asks`);
+    throw new SolidFault(`${at}: is not on the server of ${url}, so your credentials are not sent there`);
   try {
     // Following a redirect would leak the owner's credentials.
     const request = {
@@ -60,8 +60,8 @@ export async function askFor(...[place, method, path, more]: Parameters<typeof a
 /** Explains an error status. A successful status means that a resource unexpectedly exists. */
 export function refused({ ok, status, statusText }: Answer, at: string): SolidFault {
   const reasons: Record<number, string> = {
-    401: 'who asks is not known there',
-    403: 'whoever asks may not do that there',
+    401: 'not authenticated (401); check your credentials',
+    403: 'permission denied (403)',
     409: THERE,
     412: THERE,
   };
@@ -76,7 +76,7 @@ export function respell(iri: string): string {
       .map((segment) => encodeURIComponent(decodeURIComponent(segment)))
       .join('/');
   } catch {
-    throw new SolidFault(`${iri}: what is percent-encoded is not UTF-8`);
+    throw new SolidFault(`${iri}: the percent-encoded bytes are not UTF-8`);
   }
 }
 

@@ -60,12 +60,13 @@ export async function readResources(place: SolidPlace, form: FormName): Promise<
         // The manifest includes the receipts, so it can exceed the resource size limit.
         if ([MANIFEST, SIGNATURE].includes(name))
           found.own.set(name, (await get(place, path, '*/*', MAX_ARCHIVE_BYTES)).bytes);
-        else found.notKept.push(`${path}: is left out, as ${container} is kept for the archive’s own`);
+        else
+          found.notKept.push(`${path}: is left out, as ${container} is reserved for the archive’s metadata`);
       } else {
         const { resource, charset } = await getResource(place, path, form);
         found.resources.push(resource);
         if (!PLAIN_CHARSETS.includes(charset))
-          found.notKept.push(`${path}: its bytes are kept, and not that they are text in ${charset}`);
+          found.notKept.push(`${path}: its bytes are kept, but its charset ${charset} is lost`);
       }
     }
     if (found.resources.length > MAX_RESOURCES || found.containers.length > MAX_CONTAINERS)
@@ -107,7 +108,7 @@ async function listContainer(place: SolidPlace, container: string): Promise<stri
 function pathBelow({ url }: SolidPlace, iri: string): string {
   const [root, whole] = [respell(url), respell(iri)];
   if (!whole.startsWith(root) || whole === root)
-    throw new SolidFault(`${url}: contains ${iri}, which does not lie there`);
+    throw new SolidFault(`${url}: contains ${iri}, which is outside it`);
   return whole.slice(root.length);
 }
 

@@ -34,7 +34,7 @@ export async function putOnSolidServer(
   access: SolidAccess,
 ): Promise<readonly string[]> {
   if (contents.kind === 'none')
-    throw new ArchiveFault(MANIFEST, 'the pod is deleted: there is nothing to bring');
+    throw new ArchiveFault(MANIFEST, 'the pod is deleted: there is nothing to upload');
   const files = unpackFiles(packed);
   const tree =
     contents.kind === 'tree'
@@ -73,7 +73,7 @@ export async function putOnSolidServer(
   } catch (error) {
     const left = await takeBack(place, made);
     if (left !== null)
-      throw new SolidFault(`${(error as Error).message}; what was put there before is left: ${left}`);
+      throw new SolidFault(`${(error as Error).message}; the partial upload could not be removed: ${left}`);
     throw error;
   }
 }
@@ -96,7 +96,7 @@ async function checkOwner(place: SolidPlace, webId: string): Promise<void> {
   const seen = await ask(place, 'HEAD', url);
   if (!seen.ok)
     throw new SolidFault(
-      `${place.url}: who asks there is not ${webId}, and could not read the pod: is that the WebID, to its last letter?`,
+      `${place.url}: your credentials are not those of ${webId}, so you could not read the pod: check the exact spelling of the WebID`,
     );
 }
 
@@ -114,7 +114,7 @@ export async function findAccess(
 ): Promise<{ url: string; language: AccessLanguage; subject: string }> {
   const at = place.url + path;
   const target = linkTo(await askFor(place, 'HEAD', path), 'acl');
-  if (target === null) throw new SolidFault(`${at}: the server does not say where it keeps who may read it`);
+  if (target === null) throw new SolidFault(`${at}: the server sends no link to its access rules`);
   const url = new URL(target, at).href;
   const about = await ask(place, 'HEAD', url);
   const isAcp = (about.headers.get('link') ?? '').includes(ACP_TYPE) || url.endsWith('.acr');
@@ -132,12 +132,12 @@ async function findChanged(
   const found = await readResources(place, 'turtle');
   const there = new Map(found.resources.map((resource) => [resource.path, resource]));
   const changed = tree.resources.filter((resource) => !isSame(resource, there.get(resource.path)));
-  const lines = changed.map(({ path }) => `${path}: the server has stored this otherwise than it was sent`);
+  const lines = changed.map(({ path }) => `${path}: the server altered this resource`);
   const isSigned = OWN_FILES.every(([name]) =>
     Buffer.from(files.get(name)!).equals(found.own.get(name) ?? Buffer.of()),
   );
   if (!isSigned)
-    lines.push(`${RESERVED_CONTAINER}${MANIFEST}: is stored otherwise: what comes back will not be signed`);
+    lines.push(`${RESERVED_CONTAINER}${MANIFEST}: the server altered it, so a download will not be signed`);
   return lines;
 }
 

@@ -45,18 +45,18 @@ export async function readTreeFiles(
   const resources: Resource[] = [];
   for (const entry of listed) {
     const bytes = files.get(entry.file);
-    if (bytes === undefined) throw new ArchiveFault(entry.file, 'is listed, and is not there');
+    if (bytes === undefined) throw new ArchiveFault(entry.file, 'is listed in the manifest, but missing');
     if (bytes.length !== entry.bytes)
       throw new ArchiveFault(entry.file, `has ${bytes.length} bytes, not ${entry.bytes}`);
-    if (hashOf(bytes) !== entry.sha256) throw new ArchiveFault(entry.file, 'is not what its checksum says');
+    if (hashOf(bytes) !== entry.sha256) throw new ArchiveFault(entry.file, 'does not match its checksum');
     const resource = await readResource(entry, bytes, form);
     if (fileOf(resource, form, naming) !== entry.file)
-      throw new ArchiveFault(entry.file, `is where ${entry.path} does not lie`);
+      throw new ArchiveFault(entry.file, `is not the file name for ${entry.path}`);
     resources.push(resource);
   }
   const names = new Set(listed.map(({ file }) => file));
   for (const name of files.keys())
-    if (isInTree(name) && !names.has(name)) throw new ArchiveFault(name, 'is there, and is not listed');
+    if (isInTree(name) && !names.has(name)) throw new ArchiveFault(name, 'is not listed in the manifest');
   return createTree(resources, containers);
 }
 
@@ -82,6 +82,6 @@ async function writeGraph(
   const iri = iriOfPath(path);
   const text = await form.write(canonical, iri);
   if ((await form.read(text, iri, file)) !== canonical)
-    throw new ArchiveFault(path, `cannot be said in ${form.name} without loss`);
+    throw new ArchiveFault(path, `cannot be written as ${form.name} without loss`);
   return Buffer.from(text);
 }

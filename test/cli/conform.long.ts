@@ -42,7 +42,7 @@ describe('watershed conform', function () {
     writeFileSync(join(folder, 'changed.json'), text.replace('"not applicable"', '"passed"'));
     const changed = conform('--verify', 'changed.json');
     expect(changed.code).to.equal(1);
-    expect(changed.err).to.include('one of them was changed');
+    expect(changed.err).to.include('the report or the signature was changed');
   });
 
   it('prints the signed report as JSON, and exits with 1 for a node that does not conform', () => {
@@ -74,7 +74,7 @@ describe('watershed conform', function () {
       'has no node france/frnt-1; france/front-1?',
     );
     const nobody = `127.0.0.1:${await freePort()}`;
-    expect(conform(nobody).err).to.include(`nobody listens at ${nobody}`);
+    expect(conform(nobody).err).to.include(`cannot connect to ${nobody}`);
     expect(conform(nobody, '--operator', 'nowhere').err).to.include(
       'nowhere: there is no key.pem in this folder',
     );

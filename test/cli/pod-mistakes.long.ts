@@ -58,7 +58,7 @@ describe('watershed pod, with slips', function () {
     cpSync(join(folder, 'runs', 'owner'), join(folder, 'phone'), { recursive: true });
     run(`write shared ${here} --owner phone`, 'from the phone');
     run(`write shared ${here}`, 'two');
-    expect(run(`read shared ${here}`)).to.match(/^1 2 versions are meant/);
+    expect(run(`read shared ${here}`)).to.match(/^1 2 versions match/);
     run(`write shared ${here}`, 'three');
     const [, hash] = /(\w{12}) {2}14 bytes/.exec(run(`history shared ${here}`))!;
     expect(run(`read shared --version ${hash} ${here}`)).to.match(/^0 from the phone.*replaces all \d/);

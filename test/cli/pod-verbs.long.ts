@@ -239,8 +239,8 @@ describe('watershed pod, at the terminal', function () {
       [['read', 'plain', '--out', 'nonexist/x'], /^nonexist\/x: there is no such file or folder/],
       [['read', 'plain', '--out', 'file'], /^file: there is such a file; --force/],
       [['list'], /bad\/key\.pem: a private Ed25519 key is expected/, 'bad'],
-      [['list'], /half\/pods\.json: it is not whole/, 'half'],
-      [['list'], /new\/pods\.json: format 2 is known here, found 3/, 'new'],
+      [['list'], /half\/pods\.json: the file is truncated/, 'half'],
+      [['list'], /new\/pods\.json: expected format 2, found 3/, 'new'],
       [['list'], /mistyped: no key is there/, 'mistyped'],
       [['create', 'x', '--home', 'eu/fr'], /^.*file: it is there already, and no folder/, 'file'],
       [['create', '', '--home', 'eu/fr'], /^"" is no name for a pod/],
@@ -271,7 +271,7 @@ describe('watershed pod, at the terminal', function () {
     const [status] = (await once(child, 'exit')) as [number];
     page.close();
     expect([status, await said]).to.satisfy(
-      ([code, line]: [number, string]) => code === 64 && /is no node of a federation/.test(line),
+      ([code, line]: [number, string]) => code === 64 && /is not a Watershed node/.test(line),
     );
     const nobody = run(['read', 'plain', '--at', `127.0.0.1:${await freePort()}`]);
     expect(nobody.status).to.equal(75);

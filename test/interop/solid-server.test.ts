@@ -131,10 +131,10 @@ for (const language of LANGUAGES)
       const late = accessOf(consented, ANN, new Map([[bob.id, BOB]]), 5e12);
       expect(late.readers).to.deep.equal([]);
       expect(late.notCarried).to.deep.equal([
-        { id: bob.id, reason: 'the consent ran out on 2027-01-01T00:00:00.000Z' },
+        { id: bob.id, reason: 'the consent expired on 2027-01-01T00:00:00.000Z' },
       ]);
       const unknown = accessOf(consented, ANN, new Map(), NOW_MS);
-      expect(unknown.notCarried).to.deep.equal([{ id: bob.id, reason: 'no WebID is known of this key' }]);
+      expect(unknown.notCarried).to.deep.equal([{ id: bob.id, reason: 'this key has no known WebID' }]);
       const place = newPlace();
       await putOnSolidServer(await writeArchive(archive, ann, owners.ids), archive, place, unknown);
       expect((await fetch(place.url, { headers: as(BOB) })).status).to.equal(403);
@@ -186,7 +186,7 @@ for (const language of LANGUAGES)
       const place = newPlace();
       const slip = accessOf(consented, ANN.replace('#me', ''), new Map(), NOW_MS);
       const thrown = await putOnSolidServer(packed, archive, place, slip).catch((error: unknown) => error);
-      expect((thrown as Error).message).to.match(/is that the WebID, to its last letter\?$/);
+      expect((thrown as Error).message).to.match(/check the exact spelling of the WebID$/);
       expect((await fetch(place.url, { headers: place.headers })).status).to.equal(404);
     });
 
@@ -209,7 +209,7 @@ for (const language of LANGUAGES)
       const again = await putOnSolidServer(packed, archive, place, access).catch((error: unknown) => error);
       expect(again).to.be.instanceOf(SolidFault);
       expect((again as Error).message).to.equal(
-        `${place.url}: something lies there already, and is not replaced`,
+        `${place.url}: already exists and will not be replaced; choose an unused address`,
       );
     });
   });

@@ -228,7 +228,11 @@ describe('agents over HTTP that are given pods of whom they act for', function (
         /first lock/,
       ],
       [() => agents.send({ ...signed, plan: { ...plan, consent: null } }), 'CONSENT_REQUIRED', /the owner/],
-      [() => agents.send({ plan, texts: [] }), 'BAD_REQUEST', /texts: the plan names one that was not/],
+      [
+        () => agents.send({ plan, texts: [] }),
+        'BAD_REQUEST',
+        /texts: a text that the plan refers to is missing/,
+      ],
       [
         () => agents.begin({ ...orderOf([DIARY]), understood: false }),
         'CONSENT_REQUIRED',

@@ -99,7 +99,11 @@ describe('agents that act over HTTP for whoever runs a gateway', function () {
       [{ ...SHORT, steps: [] }, 400, /steps: a list of 1 to 32/],
       [{ ...SHORT, steps: [{ model: 'near' }] }, 400, /steps\[0\].text: the first step/],
       [{ ...SHORT, steps: [{ model: 'near', txt: 'x' }] }, 400, /did you mean "text"/],
-      [{ ...SHORT, steps, proposal: '' }, 400, /proposal: what will happen and why/],
+      [
+        { ...SHORT, steps, proposal: '' },
+        400,
+        /proposal: expected a description of what will happen and why/,
+      ],
       [{ ...SHORT, steps, budgetMs: 0 }, 400, /budgetMs/],
       [{ ...SHORT, steps, regions: 'eu' }, 400, /regions/],
       [[], 400, /a JSON object is expected/],
@@ -119,7 +123,9 @@ describe('agents that act over HTTP for whoever runs a gateway', function () {
     expect((await call('DELETE', '/x')).status).to.equal(404);
     expect((await call('PUT', '')).status).to.equal(405);
     const noGateway = await fetch(`${nodeOf('france/compute-1').url}/v1/agents`);
-    expect(((await noGateway.json()) as Json)['detail']).to.equal('this node is no gateway');
+    expect(((await noGateway.json()) as Json)['detail']).to.equal(
+      'this node is not a gateway; use the address of a gateway',
+    );
   });
 
   it('R4-6: does its steps one after the other, and shows what each has made', async () => {

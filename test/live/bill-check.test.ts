@@ -66,7 +66,9 @@ describe('a bill that a person works out alone (R2-8)', () => {
   it('takes no receipt that somebody has changed', () => {
     const json = toJson(useShape, uses[0]!, (peer) => ids.idOf(peer)) as Record<string, unknown>;
     expect(readReceipt(json, ids, 'receipt')).to.deep.equal(uses[0]);
-    expect(() => readReceipt({ ...json, contextTokens: 1 }, ids, 'receipt')).to.throw(/not what the gateway/);
+    expect(() => readReceipt({ ...json, contextTokens: 1 }, ids, 'receipt')).to.throw(
+      /signature does not match/,
+    );
   });
 
   it('keeps receipts readable that follow one which a full disk has cut off', () => {

@@ -34,7 +34,7 @@ describe('what a federation tells of its clusters', () => {
       nodeOf('us-east/compute', { members: [1, 0, 1, 0] }),
     ];
     expect(watch.takeNews(nodes)).to.deep.equal([
-      'france   members: 2 alive; directory of 2; agents at work: 3',
+      'france   members: 2 alive; directory of 2; running agents: 3',
       'us-east  members: 1 alive, 1 dead; no index node',
     ]);
     expect(watch.takeNews(nodes)).to.deep.equal([]);
@@ -49,7 +49,7 @@ describe('what a federation tells of its clusters', () => {
       nodeOf('france/b', { pods: { ...shelf, deleting: 1, missing: ['france/c'] } }),
     ];
     expect(new ClusterWatch().takeNews(nodes)).to.deep.equal([
-      'france  members: 2 alive; no index node; copies of pods: 4, 1 short; deletions waiting: 1, for france/c',
+      'france  members: 2 alive; no index node; pod replicas: 4, 1 under-replicated; deletions waiting: 1, for france/c',
     ]);
   });
 
@@ -61,10 +61,10 @@ describe('what a federation tells of its clusters', () => {
       watch.takeNews(nodes.map((node, i) => ({ ...node, isDiskFull: full.includes(i) }))),
     );
     expect(news).to.deep.equal([
-      ['the disk is full: what nodes keep can be read, and writes are refused until there is room'],
+      ['the disk is full: stored data can be read, but writes are refused until you free some space'],
       [],
       [],
-      ['the disk has room again: writes are taken'],
+      ['the disk has space again: writes are accepted'],
     ]);
   });
 

@@ -277,6 +277,6 @@ describe('watershed conform, where the test itself meets an obstacle', function 
     town.target.handler = (request, response) =>
       request.url === '/metrics' ? void response.destroy() : serve(request, response);
     const { out, err } = await conform(town);
-    expect(out, err).to.include('the connection broke');
+    expect(out, err).to.include('the connection closed');
   });
 });

@@ -321,7 +321,7 @@ describe('the devices of a live node', function () {
     expect(strangers.verify(strangers.peerOf(other.id), document, asOther)).to.equal(false);
     expect(strangers.verify(strangers.peerOf(other.id), document, signature)).to.equal(false);
     expect(() => new LiveIds([{ ...entry, publicKey: other.publicKey }])).to.throw(
-      'node: its id is not that',
+      'node: its id does not match',
     );
     expect(readFileSync(join(folder, 'node', 'key.pem'), 'utf8')).to.contain('PRIVATE KEY');
   });

@@ -101,7 +101,7 @@ describe('dialling', function () {
       own = await impostor((challenge) => Promise.resolve(answer(challenge, own)));
       const result = await dial(own, there.id, ids);
       expect(result.url, what).to.equal(null);
-      expect(result.detail, what).to.match(/does not prove/);
+      expect(result.detail, what).to.match(/did not prove/);
     }
   });
 
@@ -109,12 +109,12 @@ describe('dialling', function () {
     const http = createServer();
     const url = await listen(http);
     await new Promise((resolve) => http.close(resolve));
-    expect((await dial(url, there.id, ids)).detail).to.match(/nobody listens/);
+    expect((await dial(url, there.id, ids)).detail).to.match(/cannot connect/);
     expect((await dial('no such host.invalid:1', null, ids)).url).to.equal(null);
     expect((await dial('ftp://127.0.0.1:1', there.id, ids)).detail).to.match(/http or https/);
     const silent = await impostor(() => new Promise(() => undefined));
     const beganMs = performance.now();
-    expect((await dial(silent, there.id, ids)).detail).to.match(/nobody answers/);
+    expect((await dial(silent, there.id, ids)).detail).to.match(/no response/);
     expect(performance.now() - beganMs).to.be.lessThan(5_000);
   });
 

@@ -45,7 +45,7 @@ describe('a request over a slow connection', () => {
         (error: unknown) => error,
       );
       expect(thrown, path).to.be.instanceOf(ExchangeFault);
-      expect((thrown as Error).message).to.match(/^nothing was heard for 1 s$/);
+      expect((thrown as Error).message).to.match(/^timed out after 1 s without data$/);
     }
   });
 });

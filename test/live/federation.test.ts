@@ -202,7 +202,7 @@ describe('a live pilot of three clusters in nine processes', function () {
     const { status, body } = await ask(gateway, { model: FAR, text: 'private' });
     expect(status).to.equal(403);
     expect(body['code']).to.equal('NO_ELIGIBLE_NODE');
-    expect(body['detail']).to.match(/^no node that could answer is where the request may go: eu\/fr$/);
+    expect(body['detail']).to.match(/^no node in the allowed regions can serve the request: eu\/fr$/);
     expect(body['definite']).to.equal(true);
     expect(body['retryable']).to.equal(false);
     expect(body['struck']).to.deep.include({
@@ -234,20 +234,20 @@ describe('a live pilot of three clusters in nine processes', function () {
 
   it('says what is wrong with a question, and never shows its text', async () => {
     const cases: [unknown, number, string][] = [
-      ['{"model": ', 400, 'no JSON'],
+      ['{"model": ', 400, 'not valid JSON'],
       ['[]', 400, 'a JSON object is expected'],
       [{ text: 'x' }, 400, 'model: the name of a model is expected, found nothing'],
       [{ model: 'é'.repeat(100), text: 'x' }, 400, 'model: the name'],
       [{ model: 'a\ud800', text: 'x' }, 400, 'model: the name'],
       [{ model: NEAR }, 400, 'text: a text of 1 to'],
-      [{ model: NEAR, text: '' }, 400, 'found one of 0'],
+      [{ model: NEAR, text: '' }, 400, 'found 0 characters'],
       [{ model: NEAR, text: 7 }, 400, 'found a value of type number'],
       [{ model: NEAR, txt: 'x' }, 400, 'did you mean "text"?'],
       [{ model: NEAR, text: 'x', minTrust: 5 }, 400, 'minTrust: 1 to 4'],
       [{ model: NEAR, text: 'x', regions: [] }, 400, 'regions: a list'],
       [{ model: NEAR, text: 'x', regions: ['EU'] }, 400, 'found "EU"'],
       [{ model: NEAR, text: 'x', deadlineMs: 1e9 }, 400, 'deadlineMs: a whole number of 10 to 60000'],
-      [{ model: NEAR, text: 'x'.repeat(100_001) }, 400, 'found one of 100001'],
+      [{ model: NEAR, text: 'x'.repeat(100_001) }, 400, 'found 100001 characters'],
       [{ model: NEAR, text: 'x'.repeat(600_000) }, 413, 'at most'],
       [{ model: 'unheard-of', text: 'x' }, 404, 'unheard-of'],
     ];
@@ -257,7 +257,9 @@ describe('a live pilot of three clusters in nine processes', function () {
       expect(reply.body['detail']).to.contain(part);
     }
     const noGateway = federation.nodes.find(({ name }) => name === 'france/coordinator-1')!.url;
-    expect((await ask(noGateway, far)).body['detail']).to.equal('this node is no gateway');
+    expect((await ask(noGateway, far)).body['detail']).to.equal(
+      'this node is not a gateway; use the address of a gateway',
+    );
     expect((await fetch(`${gateway}/v1/ask`)).status).to.equal(405);
     const elsewhere = await ask(gateway, far, { origin: 'https://example.org' });
     expect([elsewhere.status, elsewhere.body['code']]).to.deep.equal([403, 'OTHER_SITE']);

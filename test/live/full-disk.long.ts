@@ -40,7 +40,7 @@ describe('live nodes on a full disk', function () {
       (error: Error) => error.message,
     );
     expect(limit('unlimited')).to.equal(0);
-    expect(await started).to.match(/full: its disk is full, and nodes need some room to start/);
+    expect(await started).to.match(/full: the disk is full; free some space so that the nodes can start/);
     expect(readdirSync(full)).to.deep.equal([]);
   });
 

@@ -96,7 +96,7 @@ describe('live nodes that join a cluster and leave it', function () {
       return detailOf(await caller.hear(n, PENDING));
     };
     expect(await apply(first.url)).to.match(/not reached at the address that it gives: another node/);
-    expect(await apply(`http://127.0.0.1:${await freePort()}`)).to.match(/nobody listens/);
+    expect(await apply(`http://127.0.0.1:${await freePort()}`)).to.match(/cannot connect/);
     expect(await apply('')).to.match(/no address/);
     expect(await apply(first.url, signHash(operator, 'x'))).to.match(/not signed by it/);
     const strange = await call(newcomer, outsider);

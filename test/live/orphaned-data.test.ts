@@ -27,13 +27,15 @@ describe('a scenario that is edited between two starts', () => {
     const pilot = pilotOf([paris, empty]);
     const clusters = [{ ...pilot.clusters[0]!, operators: { count: 2, threshold: 1 } }];
     expect(findLeftBehind({ ...pilot, clusters }, folder).join()).to.match(
-      /^europe was founded with .*count: 1.* another cluster/,
+      /^europe was founded with .*count: 1.* new cluster/,
     );
   });
 
   it('is warned of if such a host is renamed, keeps pods no more, or moves', () => {
     for (const changed of [{ name: 'union/paris' }, { types: ['gateway'] }])
-      expect(warningsOf({ ...paris, ...changed })).to.match(/europe\.paris holds pods.*no deletion/);
+      expect(warningsOf({ ...paris, ...changed })).to.match(
+        /europe\.paris holds pods.*deletions and policy changes will not reach/,
+      );
     expect(warningsOf({ ...paris, region: 'eu/de' })).to.contain('moves from eu/fr to eu/de');
   });
 });

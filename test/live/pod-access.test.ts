@@ -92,10 +92,10 @@ describe('who has access to a pod over HTTP', function () {
   it('a request counts until its time is over, and who is refused is told of the clock', async () => {
     const late = await send(await signed(Date.now() - 1));
     expect(late.status).to.equal(401);
-    expect(late.text).to.match(/over \d+ s ago.*clock of whoever signed it is behind; here it is 20/);
+    expect(late.text).to.match(/expired \d+ s ago.*client's clock is behind; the gateway's time is 20/);
     const early = await send(await signed(Date.now() + MAX_GOOD_FOR_MS + 5_000));
     expect(early.status).to.equal(401);
-    expect(early.text).to.match(/clock of whoever signed it may be ahead/);
+    expect(early.text).to.match(/client's clock may be ahead/);
   });
 
   it('whose clock is wrong by less than is allowed reads all the same', async () => {

@@ -210,7 +210,7 @@ describe('live pods whose hosts are lost', function () {
     while (nodesWith(text).length > 0 && performance.now() < endMs) await sleep(200);
     expect(nodesWith(text)).to.deep.equal([]);
     expect((await refusalOf(ann.read(17))).message).to.match(/deleted/);
-    expect(readFileSync(join(home, 'node.log'), 'utf8')).to.include('a backup was put back');
+    expect(readFileSync(join(home, 'node.log'), 'utf8')).to.include('a restored backup');
     // It takes part again: what is written now lies there, too.
     await ann.write(ann.signPolicy(18, 1, 'eu/fr', AT_HOME), Buffer.from('Afterwards.'));
     expect(await placesWhen(18, (holders) => holders.length === 3)).to.deep.equal([...FRENCH].sort());
@@ -272,7 +272,7 @@ describe('live pods whose hosts are lost', function () {
     const begun = await refusalOf(ann.setPolicy(policy));
     expect(begun.message).to.match(/no pod host of this cluster lies where the policy allows it/);
     const written = await refusalOf(ann.write(policy, Buffer.from('kept at home')));
-    expect(written.message).to.match(/lies in eu\/(fr|de), where the policy of the pod allows nothing/);
+    expect(written.message).to.match(/is in eu\/(fr|de), where the policy of the pod allows nothing/);
     expect(written.definite).to.equal(true);
     expect(nodesWith('kept at home')).to.deep.equal([]);
   });

@@ -210,9 +210,9 @@ describe('pods that people keep at live hosts', function () {
     const document = Buffer.from(JSON.stringify(policy));
     const cases: [string, Uint8Array, RegExp][] = [
       ['me/5/policy', document, /64 hexadecimal digits/],
-      [`${ann.id}/5/policy`, Buffer.from('{'), /no JSON/],
+      [`${ann.id}/5/policy`, Buffer.from('{'), /not valid JSON/],
       [`${ann.id}/5/policy`, Buffer.from('{}'), /policy.terms: an object is expected/],
-      [`${ann.id}/6/policy`, document, /another pod than the path/],
+      [`${ann.id}/6/policy`, document, /a different pod than the path/],
       [`${ann.id}/5/contents`, packParcel({ policy }, [bytes]), /write.context/],
       [`${ann.id}/5/contents`, bytes, /a line of JSON is expected/],
       [`${ann.id}/5/deletion`, Buffer.from('{}'), /signature of the owner/],
@@ -249,14 +249,14 @@ describe('pods that people keep at live hosts', function () {
   it('R6.1-2: what may not be in a region is not sent to a gateway there, and refused by one', async () => {
     const policy = ann.signPolicy(4, 1, 'eu/fr', AT_HOME);
     const elsewhere = await refusalOf(ownerCalled('ann', 'france/kyoto').write(policy, bytes));
-    expect(elsewhere.message).to.match(/kyoto lies in asia-pac\/japan.*nothing was sent/);
+    expect(elsewhere.message).to.match(/kyoto is in asia-pac\/japan.*nothing was sent/);
     const head = { policy: ann.toJson(podPolicyShape, policy), context: [] };
     const body = packParcel(head, [bytes]);
     const path = `/v1/pods/${ann.id}/4/contents`;
     const bold = new GatewayCalls(ann.identity, urlsOf('france/kyoto'));
     const refused = await refusalOf(bold.ask({ method: 'PUT', path, body, key: 'x', patienceMs: 5_000 }));
     expect(refused).to.include({ code: 'NO_ELIGIBLE_NODE', definite: true });
-    expect(refused.message).to.match(/this gateway lies in asia-pac\/japan/);
+    expect(refused.message).to.match(/this gateway is in asia-pac\/japan/);
     await ann.write(policy, bytes);
     const read = await refusalOf(ownerCalled('ann', 'france/kyoto').read(4));
     expect(read.message).to.match(/lies where the policy of the pod allows nothing/);

@@ -42,9 +42,9 @@ describe('tariffs, as operators write them', () => {
 
   it('are refused where they say nothing that can be meant', () => {
     for (const [wanted, reason] of [
-      [{ block: ['100000=0.002EUR'] }, /the last one has no end/],
-      [{ block: ['0.002EUR', '0.004EUR'] }, /up to how many tokens/],
-      [{ fixed: '3 USD' }, /counts in EUR/],
+      [{ block: ['100000=0.002EUR'] }, /the last block has no limit/],
+      [{ block: ['0.002EUR', '0.004EUR'] }, /expected a monthly token limit/],
+      [{ fixed: '3 USD' }, /currency is EUR/],
       [{ jobs: '30' }, /a share in percent/],
       [{ jobs: '130%' }, /at most 100%/],
       [{ lifeline: 'many' }, /--lifeline many: expected a whole number/],
@@ -65,7 +65,7 @@ describe('tariffs, as operators write them', () => {
       ['fixed: [3]', /t.yaml:2: fixed takes a single value/],
       ['fixed:\u00a03EUR\nlevy: 1%', /t.yaml:2: a no-break space/],
       ['fixd: 3EUR', /t.yaml:2: .*do you mean fixed/],
-      ['currency:', /t.yaml:2: nothing stands after currency/],
+      ['currency:', /t.yaml:2: currency has no value/],
       ['blocks: [0.1EUR]', /t.yaml:2: blocks: a list/],
       ['jobs: 31%', /t.yaml:2: "jobs" stands here a second time/],
     ] as const)

@@ -47,12 +47,12 @@ describe('names of files in an archive', () => {
   it('are told where other systems would lose one', async () => {
     const lost = (...names: string[]): string[] => findLostNames(names.map(note), FORMS.turtle);
     expect(lost('a/Notes.txt', 'a/notes.txt', 'b/notes.txt')).to.deep.equal([
-      'a/Notes.txt and a/notes.txt differ too little for Windows and macOS: there one replaces the other',
+      'a/Notes.txt and a/notes.txt are the same name on Windows and macOS, where one would overwrite the other',
     ]);
     expect(lost('é', 'e\u0301')).to.have.length(1);
     for (const name of ['aux', 'Con.txt', 'what?.txt', 'a /b', 'end.', 'com1'])
       expect(lost(name), name).to.deep.equal([
-        `${name} cannot be called so on Windows, and may be missing there`,
+        `${name} is not a valid name on Windows, and may be missing there`,
       ]);
     expect(lost('auxiliary', 'com10', 'a.b', '.hidden', 'été')).to.deep.equal([]);
   });

@@ -69,7 +69,7 @@ describe('a folder as the tree of a pod', () => {
     };
     for (const file of ['a.nt', 'a.N3', 'a.trig', 'a.rdf'])
       expect(await faultOf(file, '')).to.match(
-        new RegExp(`^with ${file}/${file}: .* is RDF in a form that is not read here`),
+        new RegExp(`^with ${file}/${file}: .* is an unsupported RDF format`),
       );
     expect(await faultOf('old.ttl', Buffer.from('# O\xf9 ?\n', 'latin1'))).to.equal(
       'with old.ttl/old.ttl: this is not UTF-8: line 1 has the byte F9, “ù” in Windows-1252: save it as UTF-8',

@@ -71,15 +71,15 @@ describe('archives that are not as they should be', function () {
     expect(changed.message).to.match(/^tree\/profile\/card\$\.ttl: has 13 bytes, not \d+$/);
     const same = Buffer.from(files.get(card)!).fill(0x20);
     expect((await refusal(new Map(files).set(card, same))).message).to.equal(
-      `${card}: is not what its checksum says`,
+      `${card}: does not match its checksum`,
     );
     const without = new Map(files);
     without.delete(card);
     expect((await refusal(without)).message).to.equal(
-      'tree/profile/portrait.png: is not where the list has it',
+      'tree/profile/portrait.png: is not in the order of the manifest',
     );
     expect((await refusal(new Map(files).set('tree/more', same))).message).to.equal(
-      'tree/more: is not where the list has it',
+      'tree/more: is not in the order of the manifest',
     );
   });
 
@@ -88,12 +88,10 @@ describe('archives that are not as they should be', function () {
     expect((await refusal(forge(() => {}, eve))).message).to.equal(message);
     expect((await refusal(forge((manifest) => (manifest['owner'] = eve.id)))).message).to.equal(message);
     const asEve = forge((manifest) => (manifest['owner'] = eve.id), eve);
-    expect((await refusal(asEve)).message).to.equal(
-      `${MANIFEST}.pod: is not the pod of its owner and number`,
-    );
+    expect((await refusal(asEve)).message).to.equal(`${MANIFEST}.pod: does not match the owner and number`);
     const tree = createTree([]);
     const byEve = await faultOf(writeArchive(owners.archive(ann, tree), eve, owners.ids));
-    expect(byEve.message).to.equal(`${SIGNATURE}: only its owner signs the archive of a pod`);
+    expect(byEve.message).to.equal(`${SIGNATURE}: only the owner of a pod can sign its archive`);
     // The same signature, written otherwise: base64 leaves bits over.
     const text = Buffer.from(files.get(SIGNATURE)!).toString();
     for (const other of [
@@ -113,7 +111,7 @@ describe('archives that are not as they should be', function () {
       owners.ids,
     );
     expect((await faultOf(readArchive(foreign, owners.ids))).message).to.equal(
-      `${MANIFEST}.documents.policy: is of another pod`,
+      `${MANIFEST}.documents.policy: belongs to another pod`,
     );
     const { policy } = owners.documents(ann);
     const changed = { ...policy!, terms: { ...policy!.terms, homeRegion: 'us' } };
@@ -132,7 +130,7 @@ describe('archives that are not as they should be', function () {
           writeArchive(deleted, ann, owners.ids).then((packed) => readArchive(packed, owners.ids)),
         )
       ).message,
-    ).to.equal(`${MANIFEST}.contents: a pod that is deleted has no contents, and no other has none`);
+    ).to.equal(`${MANIFEST}.contents: must be "none" if and only if the pod is deleted`);
   });
 
   it('R6.2-3: has consent of its owner only, and what was taken back stays so', async () => {
@@ -160,7 +158,7 @@ describe('archives that are not as they should be', function () {
       writeArchive(archive, ann, owners.ids).then((packed) => readArchive(packed, owners.ids)),
     );
     expect(fault.message).to.equal(
-      `${MANIFEST}.documents.consent: not all of it is signed by whom it is of, for this pod`,
+      `${MANIFEST}.documents.consent: an entry is not validly signed for this pod`,
     );
   });
 
@@ -204,7 +202,7 @@ describe('archives that are not as they should be', function () {
     for (const [change, expected] of wrong) expect((await refusal(forge(change))).message).to.match(expected);
     const spaced = Buffer.from(JSON.stringify(JSON.parse(Buffer.from(files.get(MANIFEST)!).toString())));
     expect((await refusal(new Map(files).set(MANIFEST, spaced))).message).to.equal(
-      `${MANIFEST}: is not written as it would be here`,
+      `${MANIFEST}: is not in canonical form`,
     );
   });
 
@@ -240,7 +238,7 @@ describe('archives that are not as they should be', function () {
       'x'.repeat(1_025),
     ]) {
       const fault = await faultOf(() => unpackFiles(zip({ [name]: Buffer.from('x') })));
-      expect(fault.message, name).to.match(/is no name of a file in an archive of a pod$/);
+      expect(fault.message, name).to.match(/is not a valid file name in a pod archive$/);
     }
     for (const path of [
       '../x',
@@ -269,12 +267,12 @@ describe('archives that are not as they should be', function () {
         (manifest['resources'] as { path: string }[])[0]!.path = '../../x';
       }),
     );
-    expect(listed.message).to.match(/climb|does not lie/);
+    expect(listed.message).to.match(/must not contain “\.”|is not the file name/);
   });
 
   it('R6.2-3: has nothing twice, and no resource where a container is', async () => {
     expect((await faultOf(() => createTree([textFile('a'), textFile('a')]))).message).to.equal(
-      'a: is there twice',
+      'a: appears twice',
     );
     const both = await faultOf(() => createTree([textFile('a'), textFile('a/b')]));
     expect(both.message).to.equal('a/: is a container, and a resource has the same name');
@@ -287,14 +285,14 @@ describe('archives that are not as they should be', function () {
       { level: 0, mtime: new Date(1980, 0, 1, 12) },
     );
     const twice = Buffer.from(Buffer.from(once).toString('latin1').replaceAll('tree/b', 'tree/a'), 'latin1');
-    expect((await faultOf(() => unpackFiles(twice))).message).to.equal('tree/a: is there twice');
+    expect((await faultOf(() => unpackFiles(twice))).message).to.equal('tree/a: appears twice');
   });
 
   it('R6.2-3: unpacks to no more than it is', async () => {
     const bomb = zipSync({ 'tree/a': new Uint8Array(10_000_000) }, { level: 9 });
     expect(bomb.length).to.be.below(20_000);
     expect((await faultOf(() => unpackFiles(bomb))).message).to.equal(
-      'tree/a: is compressed; nothing in an archive of a pod is',
+      'tree/a: is compressed, which a pod archive does not allow',
     );
     // Sizes that are claimed: the central directory has them at 20 and 24 bytes after its mark.
     const packed = Buffer.from(packFiles(new Map([['tree/a', deflateRawSync('x')]])));
@@ -305,7 +303,7 @@ describe('archives that are not as they should be', function () {
       'tree/a: claims more bytes than the archive has',
     );
     const tooLarge = await faultOf(() => unpackFiles(new Uint8Array(MAX_ARCHIVE_BYTES + 1)));
-    expect(tooLarge.message).to.match(/and may have 67108864$/);
+    expect(tooLarge.message).to.match(/the limit is 67108864$/);
   });
 
   it('R6.2-3: has no byte that belongs to no file', async () => {
@@ -336,18 +334,18 @@ describe('graphs that are not as they should be', function () {
     ['turtle', '<< <a> <b> <c> >> <d> <e> .', /a \w+ cannot be a Quad/],
     ['turtle', '<a> <b> <<( <a> <b> <c> )>> .', /a object cannot be a Quad/],
     ['turtle', `<a> <b> <x:${'y'.repeat(MAX_IRI)}> .`, /an IRI has at most/],
-    ['json-ld', '{', /is no JSON/],
+    ['json-ld', '{', /is not valid JSON/],
     ['json-ld', '{"@context": "https://example.org/c", "a": 1}', /would have to be loaded/],
     ['json-ld', '{"a": 1}', /“a” is not in its @context/],
     ['json-ld', '{\n"x:a": 9007199254740993}', /line 2 has 9007199254740993, which JSON rounds/],
     ['json-ld', '{"x:a": [1, -9007199254740993]}', /line 1 has -9007199254740993/],
     ['json-ld', '{"http://a/b": {"@id": "c d"}}', /Invalid resource IRI/],
     ['json-ld', `${'['.repeat(65)}${']'.repeat(65)}`, /nests deeper than 64/],
-    ['json-ld', '{"@id": "x:a", "@graph": [{"@id": "x:b", "x:c": 1}]}', /says its own graph, and not x:a/],
+    ['json-ld', '{"@id": "x:a", "@graph": [{"@id": "x:b", "x:c": 1}]}', /only its own graph, not x:a/],
     ['json-ld', '{"@id": "x:a", "x:b": "half \\ud800"}', /half a character/],
     ['n-quads', '<a> <b> <c> .', /Invalid IRI/],
-    ['n-quads', '<x:a> <x:b> <x:c> <x:d> .', /says its own graph, and not x:d/],
-    ['n-quads', '<x:a> <x:b> <x:c> _:d .', /says its own graph, and not _:/],
+    ['n-quads', '<x:a> <x:b> <x:c> <x:d> .', /only its own graph, not x:d/],
+    ['n-quads', '<x:a> <x:b> <x:c> _:d .', /only its own graph, not _:/],
     ['n-quads', '<x:a> _:b <x:c> .', /line 1/],
   ];
   for (const [form, text, expected] of wrong) {
@@ -363,7 +361,7 @@ describe('graphs that are not as they should be', function () {
     expect((await faultOf(read('turtle', triples))).message).to.match(/at most 100000 triples/);
     const short = `@prefix p: <x:${'y'.repeat(2_000)}>. ${Array.from({ length: 10_000 }, (_, i) => `p:a p:b p:c${i} .`).join('')}`;
     expect((await faultOf(read('turtle', short))).message).to.match(
-      /written out it has more than 16777216 bytes/,
+      /its expanded triples exceed 16777216 bytes/,
     );
   });
 
@@ -373,7 +371,7 @@ describe('graphs that are not as they should be', function () {
       nodes.filter((to) => to !== from).map((to) => `${from} <x:p> ${to}.`),
     );
     expect((await faultOf(read('turtle', clique.join('\n')))).message).to.match(
-      /too much alike to tell apart/,
+      /too similar to canonicalise/,
     );
     const ring = nodes.map((from, i) => `${from} <x:p> ${nodes[(i + 1) % nodes.length]}.`).join('\n');
     expect((await read('turtle', ring)).split('\n')).to.have.length(13);
@@ -419,7 +417,7 @@ describe('graphs that are not as they should be', function () {
       'text/tur tle',
     ])
       expect((await faultOf(() => createTree([textFile('a', mediaType)]))).message, mediaType).to.match(
-        /is no known media type/,
+        /is not a known media type/,
       );
     for (const mediaType of ['text/turtle', 'application/ld+json', 'application/n-quads'])
       expect((await faultOf(() => createTree([textFile('a', mediaType)]))).message).to.match(
@@ -427,7 +425,7 @@ describe('graphs that are not as they should be', function () {
       );
     for (const mediaType of ['application/rdf+xml', 'text/n3', 'application/trig'])
       expect((await faultOf(() => createTree([textFile('a', mediaType)]))).message).to.match(
-        /RDF in a form that is not read here/,
+        /unsupported RDF format/,
       );
   });
 });

@@ -61,7 +61,9 @@ describe('a pod on a Solid server', () => {
       server.put('/pod/', 'text/turtle', '');
       server.put('/pod/.acl', 'text/turtle', rulesOf(server, ANN));
       const before = new Map(server.stored);
-      expect(await faultOf(carry(place))).to.match(/something lies there already, and is not replaced$/);
+      expect(await faultOf(carry(place))).to.match(
+        /already exists and will not be replaced; choose an unused address$/,
+      );
       expect([server.changes, server.stored]).to.deep.equal([[], before]);
     });
   }
@@ -69,14 +71,16 @@ describe('a pod on a Solid server', () => {
   it('is never shut to its owner by a slip in the WebID, and leaves nothing behind then', async () => {
     const { server, place } = await serve();
     expect(await faultOf(carry(place, [], ANN.replace('#me', '')))).to.match(
-      /is that the WebID, to its last letter/,
+      /check the exact spelling of the WebID/,
     );
     expect([...server.stored.keys()]).to.deep.equal([]);
   });
 
   it('is taken back when it cannot be brought to its end', async () => {
     const { server, place } = await serve({ breaksAt: '/pod/profile/portrait.png' });
-    expect(await faultOf(carry(place))).to.match(/portrait\.png: the connection broke before all had come/);
+    expect(await faultOf(carry(place))).to.match(
+      /portrait\.png: the connection closed before the response was complete/,
+    );
     expect([...server.stored.keys()]).to.deep.equal([]);
   });
 
@@ -85,7 +89,7 @@ describe('a pod on a Solid server', () => {
     const bytes = Buffer.from('{ "id": 12345678901234567890 }');
     const json = { kind: 'bytes', path: 'memory/ids.json', mediaType: 'application/json', bytes } as const;
     expect((await carry(place, [json])).changed).to.deep.equal([
-      'memory/ids.json: the server has stored this otherwise than it was sent',
+      'memory/ids.json: the server altered this resource',
     ]);
   });
 
@@ -95,7 +99,7 @@ describe('a pod on a Solid server', () => {
     server.put('/pod/old.html', 'text/html; Charset="ISO-8859-1"', 'x');
     server.put('/pod/new.html', 'text/html; charset=utf-8', 'x');
     const { notKept } = await readFromSolidServer(place, 'turtle', owners.ids);
-    expect(notKept).to.deep.equal(['old.html: its bytes are kept, and not that they are text in iso-8859-1']);
+    expect(notKept).to.deep.equal(['old.html: its bytes are kept, but its charset iso-8859-1 is lost']);
   });
 
   it('comes back with its pages from a server that would turn them into triples', async () => {
