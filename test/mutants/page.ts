@@ -1,52 +1,40 @@
 import type { Finding } from './hunt.ts';
 import type { Mutant } from './mutants.ts';
 
-/** What fuzzing a mutant came to. */
+/** The result of fuzzing one mutant. */
 export interface Result {
   readonly mutant: Mutant;
   readonly seeds: number;
   readonly finding: Finding | null;
 }
 
-/** Who noticed: an invariant or a goal, by the first words of a failure. */
+/** Extracts the name of the failed invariant or goal from a failure message. */
 export function noticedBy(failure: string): string {
   const [, verdict, rest] = /^(\w+): (.*)$/s.exec(failure) ?? [null, 'other', failure];
   if (verdict === 'violated') return /^([\w-]+):/.exec(rest!)?.[1] ?? 'expectations';
-  if (verdict === 'assertion') return 'assertions of the core';
-  return /^after the storm: ([\w-]+):/.exec(rest!)?.[1] ?? 'the calm after the storm';
+  if (verdict === 'assertion') return 'core assertions';
+  return /^after the storm: ([\w-]+):/.exec(rest!)?.[1] ?? 'recovery phase';
 }
 
-/** The page of docs/: each bug with who noticed it, then each judge with the bugs that it noticed. */
+/** Returns the text of docs/internals/mutation-testing.md. */
 export function describeHunts(results: readonly Result[]): string {
-  const judges = new Map<string, string[]>();
   const rows = results.map(({ mutant, seeds, finding }) => {
     const names = [...new Set(finding?.noticed.map(noticedBy))];
-    for (const name of names) judges.set(name, [...(judges.get(name) ?? []), mutant.id]);
-    const found = finding === null ? '**not found**' : `seed ${finding.seed}`;
-    return `| ${mutant.id} | ${mutant.name} | ${mutant.scenario} | ${found} | ${seeds} | ${names.join(', ')} |`;
+    const found = finding === null ? '**not found**' : finding.seed;
+    return `| ${mutant.id} | ${mutant.scenario} | ${found} | ${seeds} | ${names.join(', ')} |`;
   });
-  const byCount = [...judges].sort(
-    ([left, bugs], [right, others]) => others.length - bugs.length || (left < right ? -1 : 1),
-  );
-  const found = results.filter(({ finding }) => finding !== null).length;
   return [
-    '# Bugs that fuzzing finds',
+    '# Mutation testing results',
     '',
-    `\`npm run test:mutants\` puts the bugs of \`test/mutants/bugs/blind.md\` into the core, one at a time, and runs`,
-    `seeds of a scenario until one is found, 300 of them or for 90 s. It found ${found} of ${results.length}. \`-- --write docs/internals/mutation-testing.md\` writes this page;`,
-    '[Fuzzing](fuzzing.md#how-much-it-finds) says how the bugs were written, and why some stay unfound.',
+    '`npm run test:mutants` applies each bug in `test/mutants/bugs/blind.md` to a copy of the core, and fuzzes it',
+    'for up to 300 seeds or 90 s. That file describes each bug and gives its patch. To run only some bugs, name them:',
+    '`npm run test:mutants -- H01 P02`. Add `--write docs/internals/mutation-testing.md` to regenerate this page.',
     '',
-    '## Each bug',
+    'The [fuzzing guide](../guides/fuzzing.md#how-much-it-finds) summarises the results and explains the misses.',
     '',
-    '| bug | what is wrong | scenario | found with | seeds run | noticed by |',
-    '| --- | --- | --- | --- | --- | --- |',
+    '| Bug | Scenario | Failing seed | Seeds run | Detected by |',
+    '| --- | --- | --- | --- | --- |',
     ...rows,
-    '',
-    '## Each judge',
-    '',
-    '| invariant or goal | bugs |',
-    '| --- | --- |',
-    ...byCount.map(([name, bugs]) => `| ${name} | ${bugs.join(', ')} |`),
     '',
   ].join('\n');
 }

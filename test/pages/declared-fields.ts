@@ -1,4 +1,4 @@
-/** Reads from the source what the fields of a declared type are, with the comments that say what they mean. */
+/** Reads the fields of an interface, with their doc comments, from the source. */
 import { readFileSync } from 'node:fs';
 import ts from 'typescript';
 
@@ -22,7 +22,7 @@ const SOURCES = [
 
 export interface Field {
   readonly name: string;
-  /** Its unit, where it has one. */
+  /** The type, or the unit of a number. */
   readonly type: string;
   readonly meaning: string;
 }
@@ -47,11 +47,11 @@ function parse(path: string): ts.SourceFile {
   return ts.createSourceFile(path, readFileSync(new URL(path, ROOT), 'utf8'), ts.ScriptTarget.Latest, true);
 }
 
-/** A type and, unless `isAlone`, those that its fields are made of. Throws where a comment is missing. */
+/** Describes an interface and, unless `isAlone`, the interfaces that it refers to. Throws if a field has no comment. */
 export function readFields(name: string, isAlone = false): Declared[] {
   const named = new Set([name]);
   const told: Declared[] = [];
-  // Those that are met on the way are appended, and told in their turn.
+  // `fieldsOf` appends the referenced interfaces, so this loop visits them too.
   for (const one of named) {
     const declared = interfaces.get(one)!;
     told.push({
@@ -80,23 +80,23 @@ function membersOf(
   return members.filter(ts.isPropertySignature).flatMap((member) => {
     const name = `${before}${member.name.getText()}`;
     const meaning = commentOf(member);
-    if (meaning === null) throw new Error(`${owner}.${name} has no comment that says what it means`);
+    if (meaning === null) throw new Error(`${owner}.${name} needs a doc comment`);
     const type = tell(member.type!, member.name.getText(), new Map(), named);
-    const field = { name, type: member.questionToken === undefined ? type : `${type}, or absent`, meaning };
+    const field = { name, type: member.questionToken === undefined ? type : `${type} (optional)`, meaning };
     const [inner, path] = unwrap(member.type!, name);
     if (!ts.isTypeLiteralNode(inner) || !isTold(inner)) return [field];
     return [field, ...membersOf(inner.members, `${path}.`, owner, named)];
   });
 }
 
-/** What a list, or something that is only read, is made of, and how one writes where it lies. */
+/** Strips `readonly` and array wrappers, and returns the element type with its path. */
 function unwrap(type: ts.TypeNode, path: string): [ts.TypeNode, string] {
   if (ts.isTypeOperatorNode(type) || ts.isParenthesizedTypeNode(type)) return unwrap(type.type, path);
   if (ts.isArrayTypeNode(type)) return unwrap(type.elementType, `${path}[]`);
   return [type, path];
 }
 
-/** Fields of a type without a name are told one by one if they have comments. */
+/** The fields of an anonymous type get their own rows if they have comments. */
 function isTold({ members }: ts.TypeLiteralNode): boolean {
   return members.some((member) => commentOf(member) !== null);
 }
@@ -107,16 +107,16 @@ function tell(type: ts.TypeNode, name: string, bound: Bound, named: Set<string> 
     case ts.SyntaxKind.NumberKeyword:
       return UNITS.find(([ending]) => ending.test(name))?.[1] ?? 'number';
     case ts.SyntaxKind.StringKeyword:
-      return 'text';
+      return 'string';
     case ts.SyntaxKind.UnknownKeyword:
-      return 'anything';
+      return 'any';
   }
   if (ts.isTypeOperatorNode(type) || ts.isParenthesizedTypeNode(type)) return inner(type.type);
   if (ts.isArrayTypeNode(type)) return `list of ${inner(type.elementType)}`;
   if (ts.isLiteralTypeNode(type))
     return type.getText() === 'null' ? 'null' : `\`${type.getText().replaceAll("'", '')}\``;
   if (ts.isUnionTypeNode(type)) {
-    // Of a union within a union the last "or" is one too many.
+    // Flatten nested unions, so that "or" appears once.
     const all = type.types.flatMap((one) => inner(one).split(/, | or /));
     return `${all.slice(0, -1).join(', ')} or ${all.at(-1)}`;
   }
@@ -139,13 +139,13 @@ function tellNamed(
   const inner = (one: ts.TypeNode): string => tell(one, name, bound, named);
   if (bound.has(called)) return inner(bound.get(called)!);
   if (called === 'Readonly') return inner(first!);
-  if (called === 'Record') return `${inner(second!)} by ${inner(first!).replace(/^text$/, 'name')}`;
+  if (called === 'Record') return `${inner(second!)} by ${inner(first!).replace(/^string$/, 'name')}`;
   if (interfaces.has(called)) {
     named?.add(called);
     return `\`${called}\``;
   }
   const alias = aliases.get(called);
-  // Names of a list of the source say enough by what the list is called.
+  // For a union derived from a constant list, print only the type's name.
   if (alias === undefined || ts.isIndexedAccessTypeNode(alias.type)) return called.toLowerCase();
   const parameters = alias.typeParameters ?? [];
   const given = parameters.map((one, i) => [one.name.text, type.typeArguments![i]!] as const);
@@ -156,7 +156,7 @@ const UNITS = [
   [/WallMs$/, 'ms since 1970'],
   [/Us$/, 'µs'],
   [/Ms$/, 'ms'],
-  [/Ppm$/, 'millionths'],
+  [/Ppm$/, 'ppm'],
   [/Bytes$/, 'bytes'],
   [/Tokens$/, 'tokens'],
 ] as const;

@@ -1,10 +1,11 @@
-/** Pages with parts that are made from the source. Started as a program, it writes them. */
+/** Fills in the generated sections of the reference pages. `npm run pages` runs this file. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { format, resolveConfig } from 'prettier';
 import { KINDS } from '../../core/node/protocol.ts';
 import { METRICS } from '../../sim/record/files.ts';
 import { TABLES } from '../../sim/tables/all.ts';
+import { describeApi } from './api-reference.ts';
 import { readFields, type Declared } from './declared-fields.ts';
 
 const ROOT = new URL('../../', import.meta.url);
@@ -13,18 +14,22 @@ const pathOf = (file: string): string => fileURLToPath(new URL(file, ROOT));
 export const RUN_FILES_PAGE = pathOf('docs/reference/run-files.md');
 export const MADE_PAGES: readonly string[] = [RUN_FILES_PAGE, pathOf('docs/reference/messages.md')];
 
-/** `<!-- fields: NAME -->`, and what was made of it, up to `<!-- end -->`. */
-const MADE = /(<!-- (fields|top|columns|messages|play): (\S+) -->\n)[^]*?(<!-- end -->)/g;
+/** Generating this page needs the type checker, so only a long test checks it. */
+export const API_PAGE = pathOf('docs/reference/api.md');
+
+/** Matches a generated section, from a marker such as `<!-- fields: NAME -->` to `<!-- end -->`. */
+const MADE = /(<!-- (api|fields|top|columns|messages|play): (\S+) -->\n)[^]*?(<!-- end -->)/g;
 
 const MAKERS: Readonly<Record<string, (name: string) => string>> = {
-  fields: (name) => tellTypes(readFields(name, false)),
-  top: (name) => tellTypes(readFields(name, true)),
-  columns: tellColumns,
-  messages: tellMessages,
+  api: describeApi,
+  fields: (name) => describeTypes(readFields(name, false)),
+  top: (name) => describeTypes(readFields(name, true)),
+  columns: describeColumns,
+  messages: describeMessages,
   play: (name) => `\`\`\`\n${readFileSync(pathOf(`test/plays/${name}.txt`), 'utf8')}\`\`\`\n`,
 };
 
-/** The text of a page with these parts made anew. */
+/** Returns the page with its generated sections rebuilt. */
 export async function fillPage(text: string): Promise<string> {
   const filled = text.replace(
     MADE,
@@ -33,8 +38,8 @@ export async function fillPage(text: string): Promise<string> {
   return format(filled, { ...(await resolveConfig(RUN_FILES_PAGE)), parser: 'markdown' });
 }
 
-/** The messages of a type, by number. What may be absent has a question mark. */
-function tellMessages(type: string): string {
+/** Lists the messages of one type by number. A question mark denotes an optional field. */
+function describeMessages(type: string): string {
   const rows = KINDS.flatMap((entry) => {
     if (entry === undefined || !entry.name.startsWith(`${type}/`)) return [];
     const { kind, name, direction, body, section } = entry;
@@ -44,10 +49,10 @@ function tellMessages(type: string): string {
         : [];
     return [[`\`${name.slice(type.length + 1)}\``, String(kind), direction, fields.join(', '), section]];
   });
-  return tableOf(['Message', 'Kind', 'From and to', 'Body', 'Rule'], rows);
+  return tableOf(['Message', 'Kind', 'Direction', 'Body', 'Rule'], rows);
 }
 
-function tellTypes([first, ...others]: readonly Declared[]): string {
+function describeTypes([first, ...others]: readonly Declared[]): string {
   const table = ({ fields }: Declared): string =>
     tableOf(
       ['Field', 'Type or unit', 'Meaning'],
@@ -56,14 +61,14 @@ function tellTypes([first, ...others]: readonly Declared[]): string {
   return [table(first!), ...others.map((one) => `**${one.name}** ${one.about}\n\n${table(one)}`)].join('\n');
 }
 
-function tellColumns(name: string): string {
+function describeColumns(name: string): string {
   if (name === 'metrics.csv')
     return tableOf(
       ['Column', 'Meaning'],
       METRICS.map((column) => [`\`${column.name}\``, column.meaning]),
     );
   return TABLES.map((table) => {
-    // The first, `run`, is the same everywhere.
+    // Skip `run`, which is the first column of every table.
     const rows = table.columns.slice(1).map(([, column, type, unit, meaning, empty]) => {
       const sense = empty === '' ? `${meaning}` : `${meaning}; empty: ${empty}`;
       return [`\`${column}\``, `${unit === '' ? type : unit}`, sense];
@@ -80,4 +85,5 @@ function tableOf(header: readonly string[], rows: readonly (readonly string[])[]
 }
 
 if (process.argv[1] === fileURLToPath(import.meta.url))
-  for (const page of MADE_PAGES) writeFileSync(page, await fillPage(readFileSync(page, 'utf8')));
+  for (const page of [...MADE_PAGES, API_PAGE])
+    writeFileSync(page, await fillPage(readFileSync(page, 'utf8')));
