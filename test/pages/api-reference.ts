@@ -113,9 +113,13 @@ function declareMember(checker: ts.TypeChecker, member: ts.Symbol, node: ts.Decl
 function signatureOf(checker: ts.TypeChecker, node: ts.SignatureDeclaration): string {
   const generics = node.typeParameters ? `<${node.typeParameters.map(print).join(', ')}>` : '';
   const parameters = node.parameters.map((parameter) => {
-    const name = ts.isIdentifier(parameter.name) ? parameter.name.text : 'options';
+    const type = typeOf(checker, parameter);
+    // A destructured parameter has no name, so use the last word of its type.
+    const name = ts.isIdentifier(parameter.name)
+      ? parameter.name.text
+      : (/[A-Z][a-z]*$/.exec(type)?.[0].toLowerCase() ?? 'options');
     const optional = (parameter.questionToken ?? parameter.initializer) ? '?' : '';
-    return `${parameter.dotDotDotToken ? '...' : ''}${name}${optional}: ${typeOf(checker, parameter)}`;
+    return `${parameter.dotDotDotToken ? '...' : ''}${name}${optional}: ${type}`;
   });
   const head = `${generics}(${parameters.join(', ')})`;
   if (ts.isConstructorDeclaration(node)) return head;

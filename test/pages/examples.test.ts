@@ -1,4 +1,4 @@
-/** Whoever copies an example of a page must see it work. */
+/** Checks that the scenarios, commands and programs in the documentation work. */
 import { expect } from 'chai';
 import type { Command } from 'commander';
 import { spawnSync } from 'node:child_process';
@@ -44,7 +44,7 @@ const written = (language: string): Example[] => examples.filter((one) => one.la
 const isWhole = ({ text }: Example): boolean => text.startsWith('scenario: ');
 const scenarios = written('yaml').filter(isWhole);
 
-/** A text with what its page has given names to, as `FLAT='…'`, in the places of these. */
+/** Substitutes the shell variables that the example's page defines, such as `FLAT='…'`. */
 function expand({ page, text }: Example): string {
   const named = written('sh').flatMap((one) =>
     one.page === page ? [...one.text.matchAll(/^([A-Z]+)='(.*)'$/gm)] : [],
@@ -52,7 +52,7 @@ function expand({ page, text }: Example): string {
   return named.reduce((whole, [, name, value]) => whole.replaceAll(`$${name!}`, value!), text);
 }
 
-/** What is typed after `npx watershed`, a command each, in words. Brackets around what may be left out are not typed. */
+/** The arguments of each `npx watershed` command, without the brackets that mark optional ones. */
 const commands = written('sh').flatMap((example) =>
   [
     ...expand(example)
@@ -66,7 +66,7 @@ const commands = written('sh').flatMap((example) =>
   })),
 );
 
-/** The command that is meant, what it is given, and each of its options with the value. */
+/** Parses a command line into its command, positional arguments and options. */
 function read(words: readonly string[]): { command: Command; given: string[]; options: [string, string][] } {
   const path = [program];
   const given: string[] = [];
@@ -88,7 +88,7 @@ function read(words: readonly string[]): { command: Command; given: string[]; op
   return { command: path.at(-1)!, given, options };
 }
 
-describe('the examples of the pages', function () {
+describe('documentation examples', function () {
   this.timeout(60_000);
   const folder = mkdtempSync(join(tmpdir(), 'watershed-examples-'));
 
@@ -105,13 +105,13 @@ describe('the examples of the pages', function () {
   after(() => rmSync(folder, { recursive: true, force: true }));
 
   for (const { page, text } of scenarios)
-    it(`${page}: ${text.split('\n')[0]} is whole, and people are answered in it`, () => {
+    it(`${page}: ${text.split('\n')[0]} passes and answers requests`, () => {
       const simulation = simulate(loadScenario(join(folder, `${/^scenario: (.*)/.exec(text)![1]}.yaml`)));
       expect(simulation.verdict()).to.include({ verdict: 'pass' });
       expect(simulation.world.users.requests.filter(({ answer }) => answer !== null)).not.to.deep.equal([]);
     });
 
-  it('show sections that the scenario above them can have', () => {
+  it('show fragments that are valid in the preceding scenario', () => {
     for (const [i, part] of written('yaml').entries()) {
       if (isWhole(part)) continue;
       const above = written('yaml').slice(0, i).findLast(isWhole)!;
@@ -124,7 +124,7 @@ describe('the examples of the pages', function () {
     }
   });
 
-  it('type commands that there are, with options that these have', () => {
+  it('use existing commands and options', () => {
     expect(commands.length).to.be.greaterThan(50);
     for (const { page, words } of commands) {
       const { command, given } = read(words);
@@ -137,7 +137,7 @@ describe('the examples of the pages', function () {
     }
   });
 
-  it('name scenarios that there are, and set what these have', () => {
+  it('use existing scenarios and valid --set paths', () => {
     let count = 0;
     for (const { words } of commands) {
       const { given, options } = read(words);
@@ -155,7 +155,7 @@ describe('the examples of the pages', function () {
     const programs = written('ts').filter(({ text }) => text.includes(" from 'watershed'"));
     expect(programs).to.have.length.greaterThan(1);
     programs.forEach(({ text }, i) => {
-      // A property holds under a few storms as under many.
+      // Two fault schedules are enough to show that the program runs.
       writeFileSync(join(folder, `program-${i}.js`), text.replace(/runs: \d+/, 'runs: 2'));
     });
     writeFileSync(join(folder, 'package.json'), '{ "type": "module" }');

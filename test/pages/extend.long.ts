@@ -1,4 +1,4 @@
-/** Whoever writes what docs/internals/extending.md shows must see it work. */
+/** Applies the code in docs/internals/extending.md to a copy of the checkout and tests it. */
 import { expect } from 'chai';
 import { spawnSync } from 'node:child_process';
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
@@ -6,9 +6,9 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { readHouse, ROOT } from '../teeth/house.ts';
 
-/** What of the checkout the shown code and its tests need. */
+/** The parts of the checkout that the examples need. */
 const COPIED = ['core', 'sim', 'viz', 'test', 'package.json', 'tsconfig.json'];
-/** Is checked with the names of browsers. */
+/** Type-checked separately, with the DOM library. */
 const PAGE = 'viz/page/';
 
 describe('docs/internals/extending.md', function () {
@@ -23,7 +23,7 @@ describe('docs/internals/extending.md', function () {
 
   after(() => rmSync(copy, { recursive: true, force: true }));
 
-  it('shows what has right types, and passes its tests', () => {
+  it('has examples that type-check and pass their tests', () => {
     const written: string[] = [];
     for (const [, language, text] of readHouse('docs/internals/extending.md').matchAll(
       /^```(ts|diff)\n([^]*?)^```$/gm,
@@ -43,7 +43,7 @@ describe('docs/internals/extending.md', function () {
             .join('');
         const path = join(copy, file!.replace('--- ', ''));
         const source = readFileSync(path, 'utf8');
-        expect(source.split(side('+')), `places in ${path} that read so`).to.have.length(2);
+        expect(source.split(side('+')), `the diff must match ${path} exactly once`).to.have.length(2);
         writeFileSync(
           path,
           source.replace(side('+'), () => side('-')),
@@ -66,7 +66,7 @@ describe('docs/internals/extending.md', function () {
     );
     run('tsc', '-p', 'tsconfig.pages.json');
     run('tsc', '-p', PAGE);
-    // As long as tests may take here: .mocharc.json is not copied.
+    // Set the timeout here, because .mocharc.json is not copied.
     run(
       'mocha',
       '--import=tsx/esm',

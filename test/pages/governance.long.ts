@@ -1,4 +1,4 @@
-/** Whoever types docs/guides/governance.md from top to end must see what it shows. */
+/** Runs the commands of docs/guides/governance.md in order and compares their output with the page. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -11,7 +11,7 @@ import { makeFolder, removeFolder, sleep } from '../live/pilot.ts';
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 const WAIT_MS = 20_000;
 
-/** What differs from one time to the next: letters of hashes, and times. */
+/** Masks hashes and times, which differ between runs. */
 const plain = (line: string): string =>
   line
     .trim()
@@ -34,7 +34,7 @@ describe('docs/guides/governance.md', function () {
       const given = words.map((word, i) =>
         words[i - 1] === '--name' ? word : inFolder(word.replaceAll("'", '')),
       );
-      // Ballots of a minute would take a minute each.
+      // Shorten the voting period to keep the test fast.
       const quick = given.map((word) => (word === '1min' ? '6s' : word));
       await program.parseAsync([...quick, '--dir', folder], { from: 'user' });
       expect(process.exitCode ?? 0, `${line}\n${said}`).to.equal(0);
@@ -62,7 +62,7 @@ describe('docs/guides/governance.md', function () {
     }
   });
 
-  /** Asks again until it is as shown: decisions take their time. */
+  /** Repeats a command until it prints the expected lines, because decisions are asynchronous. */
   async function expectSaid(command: string, shown: string): Promise<void> {
     const endMs = performance.now() + WAIT_MS;
     const lines = shown.trimEnd().split('\n').map(plain);

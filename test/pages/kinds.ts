@@ -1,9 +1,9 @@
-/** `npm run kinds` lists which operations of each type messages have, and which are free. */
+/** `npm run kinds` lists the used and free operation numbers of each message type. */
 import { TYPES } from '../../core/schema/kinds.ts';
 import { freeOf, KINDS } from '../../core/node/protocol.ts';
 
 TYPES.forEach((type, number) => {
-  // Devices are no matter of features.
+  // Features cannot add device messages.
   if (type === 'DEVICE') return;
   console.log(`${type}, free: ${freeOf(KINDS, number).join(', ')}`);
   for (const entry of KINDS.slice(number * 32, number * 32 + 32))

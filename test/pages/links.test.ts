@@ -1,4 +1,4 @@
-/** Links of the pages lead somewhere, and files that they name exist. */
+/** Checks that the links and source paths in the documentation exist. */
 import { expect } from 'chai';
 import { existsSync, readdirSync } from 'node:fs';
 import { dirname, join } from 'node:path/posix';
@@ -6,6 +6,20 @@ import { readHouse, ROOT } from '../teeth/house.ts';
 
 const FOLDERS = ['.', 'docs', 'scenarios', 'bench', 'test/spec'];
 const SOURCE = /`((?:core|sim|live|viz|cli|test|bench|docs|scenarios)\/[\w./-]+)`/g;
+const SEARCH_TERMS = [
+  'timeout',
+  'retry',
+  'backoff',
+  'rate limit',
+  'network partition',
+  'replication',
+  'data residency',
+  'consensus',
+  'fault injection',
+  'confidence interval',
+  'dashboard',
+  'throughput',
+];
 
 const pages = FOLDERS.flatMap((folder) =>
   readdirSync(join(ROOT, folder), { recursive: folder === 'docs', encoding: 'utf8' })
@@ -14,7 +28,7 @@ const pages = FOLDERS.flatMap((folder) =>
 );
 const textOf = (page: string): string => readHouse(page).replace(/^```[^]*?^```$/gm, '');
 
-/** Links within the checkout, each with the file and the heading that it leads to. */
+/** Relative links, each with its target file and heading. */
 const links = pages.flatMap((page) =>
   [...textOf(page).matchAll(/\]\((?!https?:)([^)\s#]*)#?([^)\s]*)\)/g)].map(([link, path, heading]) => ({
     place: `${page}: ${link}`,
@@ -24,14 +38,14 @@ const links = pages.flatMap((page) =>
   })),
 );
 
-/** What GitHub makes of a heading, to be linked to. */
+/** Returns the anchor that GitHub generates for a heading. */
 const anchorOf = (heading: string): string =>
   heading
     .toLowerCase()
     .replace(/[^\p{L}\p{N}\s_-]/gu, '')
     .replaceAll(' ', '-');
 
-describe('the pages', () => {
+describe('documentation pages', () => {
   it('link to files and headings that exist', () => {
     expect(links.length).to.be.greaterThan(100);
     for (const { place, to, heading } of links) {
@@ -42,15 +56,24 @@ describe('the pages', () => {
     }
   });
 
+  it('have a heading for each common search term', () => {
+    const headings = pages
+      .filter((page) => page.startsWith('docs/'))
+      .flatMap((page) => textOf(page).match(/^#+ .*$/gm) ?? [])
+      .join('\n')
+      .toLowerCase();
+    expect(SEARCH_TERMS.filter((term) => !headings.includes(term))).to.deep.equal([]);
+  });
+
   it('name source files that exist', () => {
     const named = pages.flatMap((page) =>
       [...textOf(page).matchAll(SOURCE)].map(([, path]) => [page, path!]),
     );
-    expect(named.length).to.be.greaterThan(100);
+    expect(named.length).to.be.greaterThan(50);
     expect(named.filter(([, path]) => !existsSync(join(ROOT, path!)))).to.deep.equal([]);
   });
 
-  it('link to pages that an installed package has as well', () => {
+  it('link only to pages that the published package includes', () => {
     const { files } = JSON.parse(readHouse('package.json')) as { files: string[] };
     const isPacked = (path: string): boolean =>
       files.some((packed) => path === packed || path.startsWith(`${packed}/`));

@@ -5,9 +5,9 @@ import { TYPES } from '../../core/schema/kinds.ts';
 import { RUN_FILES } from '../../sim/record/files.ts';
 import { fillPage, MADE_PAGES, RUN_FILES_PAGE } from './made-pages.ts';
 
-describe('pages that are made from the source', () => {
+describe('generated reference pages', () => {
   for (const path of MADE_PAGES)
-    it(`${basename(path)} says of each field what the source declares; \`npm run pages\` writes it`, async () => {
+    it(`${basename(path)} is up to date; \`npm run pages\` regenerates it`, async () => {
       const page = readFileSync(path, 'utf8');
       expect(page).to.equal(await fillPage(page));
     });

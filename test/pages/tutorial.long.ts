@@ -1,4 +1,4 @@
-/** Whoever types docs/tutorial.md from top to end must see what it shows. */
+/** Runs the commands of docs/tutorial.md in order and compares their output with the page. */
 import { expect } from 'chai';
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
@@ -10,7 +10,7 @@ const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 const NUMBER = /\d[\d,]*(?:\.\d+)?/g;
 const END = '=== end of a command ===';
 
-/** Writes and types what the page says, all in one process, since each new one would compile for two seconds. */
+/** Runs all steps in one process, because each new process takes two seconds to start. */
 const TYPIST = `
   import { appendFileSync } from 'node:fs';
   const { program } = await import(process.argv[1]);
@@ -27,7 +27,7 @@ const wordsOf = (line: string): string => line.replace(NUMBER, '#').replace(/\s+
 const numbersOf = (line: string): number[] =>
   (line.match(NUMBER) ?? []).map((text) => Number(text.replaceAll(',', '')));
 
-/** Figures may move a little when the protocol does: the page tells the same story then. */
+/** Tolerates small changes in the figures, so that minor protocol changes need no edit to the page. */
 function isAsShown(said: string, shown: string): boolean {
   const numbers = numbersOf(said);
   return (
