@@ -2,8 +2,8 @@ import { fileURLToPath } from 'node:url';
 import { buildSync } from 'esbuild';
 
 /**
- * Joins what a thread of `fuzz` runs into one file of a build. V8 reads each imported name through a cell of its own, and a run uses
- * thousands; in one file they lie side by side, and constants are folded. bench/README.md says what it gains.
+ * Bundles the fuzz worker into one file for speed. V8 reads each imported name through a separate cell, and a run uses
+ * thousands of them. In a bundle they are adjacent, and constants are folded. See bench/README.md for the gain.
  */
 export function bundleSeeds(dist: URL): void {
   buildSync({

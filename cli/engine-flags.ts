@@ -1,12 +1,12 @@
-/** Tells V8 what suits a simulation. Imported before anything of it runs; threads that are begun later go by it, too. */
+/** Tunes V8 for simulation. Import this first. The flags also apply to worker threads started later. */
 import { setFlagsFromString } from 'node:v8';
 
-// What nodes allocate while they find one another survives, so V8 would allocate all later messages in the old generation, where they stay until
-// that is collected: with four thousand nodes this takes 600 MB instead of 420, and a tenth more time.
+// Objects allocated during discovery are long-lived, so V8 would pretenure all later messages into the old generation.
+// With 4,000 nodes, that takes 600 MB instead of 420 MB, and 10 % more time.
 setFlagsFromString('--no-allocation-site-pretenuring');
 
-// Thousands of functions are warm and none is hot, and each new kind of fault has some of them compiled again, with all that was inlined in them.
-// So only small functions are inlined, and the smallest wherever they are called.
+// A run has thousands of warm functions and no hot one. Each new kind of fault deoptimises some of them, along with
+// everything inlined into them. These flags therefore inline only small functions, and always inline the smallest.
 setFlagsFromString('--max-inlined-bytecode-size=120');
 setFlagsFromString('--max-inlined-bytecode-size-cumulative=200');
 setFlagsFromString('--max-inlined-bytecode-size-small=100');

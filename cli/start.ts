@@ -1,19 +1,20 @@
-/** Does what the command line says. */
+/** Entry point: parses the command line and runs the command. */
 import './engine-flags.ts';
 import { CommanderError } from 'commander';
 import { complain, guardConsole } from './terminal/lines.ts';
 import { program } from './main.ts';
 import { isOutside, USAGE } from './terminal/usage.ts';
 
-/** They do not end by themselves. */
+/** Commands that run until they are stopped. */
 const SERVERS = ['live', 'view', 'worker'];
 
 guardConsole();
 process.stdout.on('error', (error: NodeJS.ErrnoException) => {
-  // Whoever runs on without a terminal has nobody to tell.
+  // The terminal has closed, and the process continues without output.
   if (error.code === 'EIO') return;
   if (error.code !== 'EPIPE') throw error;
-  // A reader that has seen enough, as `head`, closes the pipe. That is no failure, nor may it hide one: the verdict is still to come.
+  // A reader such as `head` closed the pipe. Servers exit. Other commands finish, so that their exit code still shows
+  // the verdict.
   if (SERVERS.includes(program.args[0])) process.exit(0);
 });
 

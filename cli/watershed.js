@@ -1,5 +1,6 @@
 #!/usr/bin/env node
-// Runs the built command line. In a checkout that has not been built yet, it builds first; an installed package has nothing to build from.
+// Runs the compiled CLI. A checkout that has not been built is built first. An installed package has no sources to
+// build.
 import { existsSync } from 'node:fs';
 import { spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';

@@ -49,7 +49,7 @@ export function writeRunTables(names: readonly string[], options: TablesOptions)
     return reportFailure(error);
   }
   say(`${counted(sources.length, 'run')} written to ${folder}/`);
-  say('columns.csv says what each column means; Perfetto opens .timeline.json, and Gephi .graphml');
+  say('columns.csv describes each column. Open .timeline.json in Perfetto, and .graphml in Gephi.');
   return 0;
 }
 

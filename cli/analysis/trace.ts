@@ -4,7 +4,7 @@ import { at } from '../../viz/why/words.ts';
 import { complain, say } from '../terminal/lines.ts';
 import { USAGE } from '../terminal/usage.ts';
 
-/** `watershed trace`: what led to an event, from its beginning on. Returns the exit code. */
+/** `watershed trace`: prints the chain of messages that caused an event. Returns the exit code. */
 export async function traceEvent(run: string, event: number, options: { json?: boolean }): Promise<number> {
   let chain: Traced[];
   try {
@@ -19,7 +19,7 @@ export async function traceEvent(run: string, event: number, options: { json?: b
     return 0;
   }
   const [first] = chain;
-  say(`${first.from} acts by itself, in event ${first.cause}: nothing that it was told made it.`);
+  say(`The chain starts at ${first.from}, in event ${first.cause}, which no message caused.`);
   for (const { event: number, timeUs, kind, from, to, account } of chain)
     say(
       `  ${at(timeUs)}  event ${number}  ${kind}  ${from} → ${to}${(account ?? null) === null ? '' : `, ${account}`}`,

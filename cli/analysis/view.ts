@@ -10,7 +10,7 @@ const RUNS = 'runs';
 
 export interface ViewRunOptions {
   readonly port: number;
-  /** Open the page in the user's browser. */
+  /** Open the dashboard in the user's browser. */
   readonly open?: boolean;
 }
 
@@ -18,7 +18,7 @@ export interface ViewRunOptions {
 export async function viewRun(run: string | undefined, options: ViewRunOptions): Promise<number> {
   const folder = run ?? findNewestRun(RUNS);
   if (folder === null) {
-    complain(`${RUNS}/ holds no run; watershed run <file> makes one`);
+    complain(`there is no run in ${RUNS}/; create one with watershed run <file>`);
     return USAGE;
   }
   let served: ServedView;
@@ -26,17 +26,17 @@ export async function viewRun(run: string | undefined, options: ViewRunOptions):
     served = await serveView({ source: folder, port: options.port });
   } catch (error) {
     if (!(error instanceof ViewError)) throw error;
-    complain(error.message + (error instanceof PortTaken ? '; --port 0 takes any that is free' : ''));
+    complain(error.message + (error instanceof PortTaken ? '; use --port 0 to pick a free port' : ''));
     return USAGE;
   }
-  console.log(`${folder} is shown at ${served.url}   (Ctrl-C ends)`);
+  console.log(`Dashboard for ${folder}: ${served.url}   (Ctrl-C to stop)`);
   if (options.open === true) openBrowser(served.url);
   await untilStopped();
   await served.close();
   return 0;
 }
 
-/** The folder whose frames were written last, or null. */
+/** Returns the most recently written run folder, or null. */
 function findNewestRun(parent: string): string | null {
   if (!existsSync(parent)) return null;
   const runs = readdirSync(parent)
@@ -55,7 +55,7 @@ function openBrowser(url: string): void {
         ? ['cmd', '/c', 'start', '']
         : ['xdg-open'];
   const child = spawn(command, [...rest, url], { stdio: 'ignore', detached: true });
-  // A machine without a desktop has nothing to open it with; the address was printed.
+  // Ignore failure on machines without a desktop: the URL has already been printed.
   child.on('error', () => undefined);
   child.unref();
 }

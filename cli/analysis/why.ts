@@ -5,10 +5,10 @@ import { explain, SUBJECTS, type Reasons, type Subject } from '../../viz/why/why
 import { complain, say } from '../terminal/lines.ts';
 import { USAGE } from '../terminal/usage.ts';
 
-/** So many names are listed where none is near. */
+/** Maximum number of names to list when none resembles the typed one. */
 const MOST_LISTED = 12;
 
-/** `watershed why`: says in sentences why a pod, a model, a node, a request or an agent of a run is as it is. Returns the exit code. */
+/** `watershed why`: explains the state of a pod, model, node, request or agent in a run. Returns the exit code. */
 export async function whyRun(
   run: string,
   subject: string,
@@ -18,15 +18,15 @@ export async function whyRun(
   if (!(SUBJECTS as readonly string[]).includes(subject)) {
     const near = nearestSpelling(subject, SUBJECTS);
     return refuse(
-      `${subject}: a pod, a model, a node, a request or an agent is expected${near === null ? '' : `; ${near}?`}`,
+      `${subject}: expected pod, model, node, request or agent${near === null ? '' : `; did you mean ${near}?`}`,
     );
   }
   const atUs = options.at === undefined ? null : parseDuration(options.at);
   if (options.at !== undefined && atUs === null)
-    return refuse(`--at ${options.at}: a time with its unit is expected, as in 90s or 5min`);
+    return refuse(`--at ${options.at}: expected a time with a unit, e.g. 90s or 5min`);
   const { setting } = options;
   if (setting !== undefined && subject !== 'node')
-    return refuse(`--setting ${setting}: only nodes have settings, as in \`why RUN node france/gateway-1\``);
+    return refuse(`--setting ${setting}: only nodes have settings, e.g. \`why RUN node france/gateway-1\``);
   let reasons: Reasons;
   try {
     reasons = await explain({
@@ -45,15 +45,15 @@ export async function whyRun(
   say(`${title}\n`);
   for (const line of lines) say(line);
   const { asked = [] } = reasons;
-  if (asked.length > 0) say('Asked of it last; `why RUN request NAME` tells more:');
+  if (asked.length > 0) say('Recent requests (for details, use `why RUN request NAME`):');
   for (const { id, text } of asked) say(`  ${id}  ${text}`);
   return 0;
 }
 
 function suggest(name: string, names: readonly string[]): string {
-  if (names.length === 0) return ', and no others';
+  if (names.length === 0) return ', and none of that kind';
   const near = nearestSpelling(name, names);
-  if (near !== null) return `; ${near}?`;
+  if (near !== null) return `; did you mean ${near}?`;
   const rest = names.length - MOST_LISTED;
   return `; it has ${names.slice(0, MOST_LISTED).join(', ')}${rest > 0 ? ` and ${rest} more` : ''}`;
 }

@@ -1,4 +1,4 @@
-/** What whoever has an account types: to ask, and to see what that has cost. */
+/** The commands for account holders: `ask`, `account`, `bill` and `receipts`. */
 import { randomUUID } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import type { Bill } from '../../core/economy/billing/bill.ts';
@@ -39,7 +39,7 @@ export interface AccountWhere {
 const PATIENCE_MS = 10_000;
 const DEADLINE_MS = 30_000;
 const REFUSED = 1;
-/** EX_TEMPFAIL */
+/** EX_TEMPFAIL in sysexits.h. */
 const AGAIN = 75;
 
 const VERBS = { ask, account: showAccount, bill: showBill, receipts: showReceipts };
@@ -62,7 +62,7 @@ export async function runAccountVerb(verb: AccountVerb, ...words: readonly unkno
   }
 }
 
-/** Why a gateway is not to be asked, or null. */
+/** Returns the reason why a gateway must not be contacted, or null. */
 type GatewayFault = (gateway: Gateway) => string | null;
 
 class Subscriber {
@@ -80,7 +80,7 @@ class Subscriber {
     return fieldsOf(JSON.parse(Buffer.from(answer).toString('utf8')), 'answer');
   }
 
-  /** Where its account is; null: it has none, or none of these gateways keeps it. */
+  /** Returns the cluster that holds the user's account, or null if none of these gateways has the account. */
   async home(): Promise<ToldMoney | null> {
     try {
       return readToldMoney(await this.read('/v1/account'), this.ids, 'answer');
@@ -90,15 +90,15 @@ class Subscriber {
     }
   }
 
-  /** The cluster of the gateway that has signed a receipt. */
+  /** Returns the cluster of the gateway that signed a receipt. */
   async issuerOf({ gateway }: Use): Promise<ToldMoney> {
     const told = await this.read('/v1/ledger', ({ id }) =>
-      id === this.ids.idOf(gateway) ? null : 'another gateway has signed the receipt',
+      id === this.ids.idOf(gateway) ? null : 'a different gateway signed the receipt',
     );
     return readToldMoney(told, this.ids, 'answer');
   }
 
-  /** A gateway sees the text even if it refuses. So only those are asked that the person has allowed. */
+  /** A gateway sees the prompt even if it rejects the request, so only gateways that the user allows are contacted. */
   async limitGateways(
     home: ToldMoney | null,
     { at = '', region: regions = [] }: AskOptions,
@@ -111,10 +111,10 @@ class Subscriber {
         isRegionAllowed(regions, region) ? null : `--region does not allow a gateway in ${region}`;
     const first = await this.calls.first(PATIENCE_MS);
     return ({ cluster }) =>
-      cluster === first.cluster ? null : `without --region only ${first.cluster} is asked`;
+      cluster === first.cluster ? null : `without --region, only gateways of ${first.cluster} are used`;
   }
 
-  /** Under one key and until one time, so that it is one use, whichever gateway answers in the end (R2-7). */
+  /** All retries share one idempotency key and deadline, so the request is billed once, whichever gateway answers (R2-7). */
   ask(
     question: object,
     findFault: GatewayFault,
@@ -152,7 +152,7 @@ async function ask(text: string, options: AskOptions): Promise<number> {
   printer.finish(fieldsOf(answer, 'answer'));
   if (receipt === undefined) {
     const why =
-      home === null ? 'you have no account in that cluster' : 'no tariff or account of yours is in force';
+      home === null ? 'you have no account in that cluster' : 'you have no active account or tariff';
     complain(`Computed in ${quoted(String(cluster))}. There is no receipt: ${why}.`);
     return 0;
   }
@@ -160,7 +160,7 @@ async function ask(text: string, options: AskOptions): Promise<number> {
   const { genesis } = home ?? (await subscriber.issuerOf(use));
   new Receipts(options.owner, genesis, subscriber.ids).keep([use]);
   complain(
-    `${counted(tokensOf(use), 'token')}, computed in ${quoted(String(cluster))}; the receipt lies beside your key.`,
+    `${counted(tokensOf(use), 'token')}, computed in ${quoted(String(cluster))}. The receipt is saved with your key.`,
   );
   return 0;
 }
@@ -175,15 +175,15 @@ async function showAccount(options: AccountWhere): Promise<number> {
   say(`${quoted(cluster)} at ${sayTime(wallUs)}, account ${subscriber.identity.id.slice(0, 8)}`);
   const tariff = findTariff(tariffs, wallUs);
   const balance =
-    typeof balanceMicros === 'number' ? sayAmount(balanceMicros, currency) : 'cannot be counted';
-  say(`  balance    ${balance}${isInArrears === true ? '; others go first until it is paid' : ''}`);
-  if (subscription === null) say('  Your account has ended, or has yet to begin.');
+    typeof balanceMicros === 'number' ? sayAmount(balanceMicros, currency) : 'too large to compute';
+  say(`  balance    ${balance}${isInArrears === true ? '; overdue, so others go first until you pay' : ''}`);
+  if (subscription === null) say('  Your account has ended, or has not started yet.');
   else if (tariff !== null)
     say(
-      `  free       ${String(lifelinesLeft)} of ${tariff.lifelineRequests} answers today; new ones at ${sayTime(Number(nextDayWallUs), wallUs)}`,
+      `  free       ${String(lifelinesLeft)} of ${tariff.lifelineRequests} answers left today; resets at ${sayTime(Number(nextDayWallUs), wallUs)}`,
     );
   const prepaid = subscription === null ? 0 : Number(fieldsOf(subscription, 'answer')['prepaidTokens']);
-  if (prepaid > 0) say(`  paid for   ${counted(prepaid, 'token')} a month`);
+  if (prepaid > 0) say(`  prepaid    ${counted(prepaid, 'token')} a month`);
   describePrices(money);
   return 0;
 }
@@ -194,13 +194,13 @@ export interface BillOptions extends AccountWhere {
   readonly lines?: boolean;
 }
 
-/** With files nobody is asked. */
+/** With `--receipts`, the bill is verified offline. */
 async function showBill(word: string | undefined, options: BillOptions): Promise<number> {
   const { receipts: file, tariff } = options;
-  if (file === undefined && tariff !== undefined) throw new Misused('--tariff goes with --receipts');
+  if (file === undefined && tariff !== undefined) throw new Misused('--tariff requires --receipts');
   if (file !== undefined && /receipts-[0-9a-f]{8}\.jsonl$/.test(file))
     throw new Misused(
-      `${file} lacks the terms of your account; watershed receipts --export FILE writes them with the receipts`,
+      `${file} does not contain your account's terms; create a complete file with watershed receipts --export FILE`,
     );
   const ids = new LiveIds([]);
   let account: ToldAccount;
@@ -216,15 +216,17 @@ async function showBill(word: string | undefined, options: BillOptions): Promise
     account = readToldAccount(readJsonInput(file), ids, file);
     told = tariff === undefined ? account : readToldMoney(readJsonInput(tariff), ids, tariff);
     if (told.genesis !== account.genesis)
-      throw new Misused(`${tariff} is of ${told.cluster}, and ${file} of ${account.cluster}`);
+      throw new Misused(
+        `${tariff} belongs to cluster ${told.cluster}, but ${file} belongs to ${account.cluster}`,
+      );
     receipts = account.receipts;
   }
   const { billing, wallUs } = account;
   const month = word === undefined ? monthOf(billing, wallUs) : readMonth(billing, word);
   if (month === null)
-    throw new Misused(`${word}: a month is expected, as ${sayMonth(billing, monthOf(billing, wallUs))}`);
+    throw new Misused(`${word}: expected a month, e.g. ${sayMonth(billing, monthOf(billing, wallUs))}`);
   const checked = checkBill(ids, account, told.tariffs, receipts, month);
-  if (checked.own === null) throw new Misused('the sums are beyond what can be counted exactly');
+  if (checked.own === null) throw new Misused('the totals are too large to compute exactly');
   say(
     `${quoted(account.cluster)}, ${sayMonth(billing, month)}, account ${ids.idOf(account.subscriber).slice(0, 8)}`,
   );
@@ -248,12 +250,14 @@ function describeBill({ lines, fixedMicros, micros }: Bill, currency: string, is
     for (const line of alignColumns(rows, COLUMNS - 2)) say(`  ${line}`);
   }
   const rows = [
-    ['a month', sayAmount(fixedMicros, '')],
+    ['monthly fee', sayAmount(fixedMicros, '')],
     [`${counted(free, 'free answer')}`, sayAmount(0, '')],
-    [`${counted(sumOf('prepaidTokens'), 'token')} paid for with that`, sayAmount(0, '')],
+    [`${counted(sumOf('prepaidTokens'), 'token')} prepaid`, sayAmount(0, '')],
     [`${counted(sumOf('meteredTokens'), 'token')} more`, sayAmount(sumOf('micros') - storedMicros, '')],
-    ...(mibHours === 0 ? [] : [[`${counted(mibHours, 'MiB-hour')} of pods`, sayAmount(storedMicros, '')]]),
-    [currency === '' ? 'all' : `all, in ${currency}`, sayAmount(micros, '')],
+    ...(mibHours === 0
+      ? []
+      : [[`${counted(mibHours, 'MiB-hour')} of pod storage`, sayAmount(storedMicros, '')]]),
+    [currency === '' ? 'all' : `total, in ${currency}`, sayAmount(micros, '')],
   ];
   for (const line of alignColumns(rows, COLUMNS - 2)) say(`  ${line}`);
 }
@@ -266,28 +270,28 @@ const WHAT: Readonly<Record<Difference['what'], (difference: Difference, currenc
   tokens: ({ own, told }) =>
     `${counted(told!.tokens, 'token')} billed, ${formatNumber(own!.tokens)} on your receipt`,
   price: ({ own, told }, currency) =>
-    `billed ${sayAmount(told!.micros, currency)}, and ${sayAmount(own!.micros, currency)} by the tariff`,
+    `billed ${sayAmount(told!.micros, currency)}, but the tariff gives ${sayAmount(own!.micros, currency)}`,
 };
 
-/** Returns the exit code: 1 if a person has to show something else than the cluster says. */
+/** Returns the exit code, which is 1 if the user's receipts disagree with the cluster's bill. */
 function describeCheck({ own, told, differences }: CheckedBill, currency: string): number {
   if (told === null) {
     say('The cluster has no bill for that month.');
     return own!.micros === 0 ? 0 : REFUSED;
   }
   if (differences.length === 0 && own!.micros === told.micros) {
-    say('The cluster says the same, answer by answer.');
+    say("The cluster's bill matches, item by item.");
     return 0;
   }
-  say(`The cluster says ${sayAmount(told.micros, currency)}. What differs:`);
+  say(`The cluster billed ${sayAmount(told.micros, currency)}. Differences:`);
   if (own!.fixedMicros !== told.fixedMicros)
     say(
-      `  ${sayAmount(told.fixedMicros, currency)} a month, and ${sayAmount(own!.fixedMicros, currency)} by the tariff`,
+      `  monthly fee: billed ${sayAmount(told.fixedMicros, currency)}, but the tariff gives ${sayAmount(own!.fixedMicros, currency)}`,
     );
   for (const difference of differences)
     say(`  ${sayTime(difference.wallUs)}  ${WHAT[difference.what](difference, currency)}`);
   if (differences.some(({ what }) => what === 'no receipt'))
-    say('Receipts for agents, pods and other machines of yours: watershed receipts --take');
+    say('To fetch receipts from agents, pods and your other devices: watershed receipts --fetch');
   return REFUSED;
 }
 
@@ -313,13 +317,13 @@ async function showReceipts(options: ReceiptsOptions): Promise<number> {
     own = receipts.all();
   }
   say(
-    `You have ${counted(own.length, 'receipt')}; ${quoted(told.cluster)} knows of ${counted(answers.length, 'answer')}.`,
+    `You have ${counted(own.length, 'receipt')}; ${quoted(told.cluster)} has recorded ${counted(answers.length, 'answer')}.`,
   );
   if (missing.length > 0)
     say(
       take === true
-        ? `${counted(missing.length, 'receipt')} taken over from it.`
-        : `${counted(missing.length, 'receipt')} are missing here: --take takes them over, if you have asked that elsewhere.`,
+        ? `Fetched ${counted(missing.length, 'receipt')}.`
+        : `Missing on this device: ${counted(missing.length, 'receipt')}. If you sent those requests from elsewhere, use --fetch.`,
     );
   if (file === undefined) return 0;
   const idOf = (peer: number): string => ids.idOf(peer);
@@ -328,6 +332,8 @@ async function showReceipts(options: ReceiptsOptions): Promise<number> {
     receipts: [...own, ...told.receipts.filter(isOfPod)].map((use) => toJson(useShape, use, idOf)),
   };
   writeOutput(file, Buffer.from(`${JSON.stringify(json, null, 1)}\n`), force);
-  say(`They are in ${file}, with what the cluster says: watershed bill --receipts ${file}`);
+  say(
+    `Your receipts and the cluster's bills are in ${file}. To verify them: watershed bill --receipts ${file}`,
+  );
   return 0;
 }

@@ -1,4 +1,4 @@
-/** Date and reference of money that came in or went out, as an operator types them. */
+/** Reads the date and bank reference of a payment from the command line. */
 import { HOUR_US } from '../../core/kernel/time.ts';
 import { readDate } from '../../live/client/times.ts';
 import { Misused } from '../terminal/usage.ts';
@@ -13,7 +13,7 @@ export interface BankLine {
   readonly reference: string;
 }
 
-/** Of a reference or a payee (core/economy/ledger/documents.ts): a node drops a message with more. */
+/** Size limit of a reference or payee. Nodes drop messages that exceed it. */
 const MAX_TEXT_BYTES = 128;
 const DAY_US = 24 * HOUR_US;
 
@@ -21,12 +21,12 @@ const DAY_US = 24 * HOUR_US;
 export function readBankLine({ on, reference = '' }: BankOptions, nowUs: number): BankLine {
   checkLength('--reference', reference);
   const wallUs = on === undefined ? nowUs : readDate(on, nowUs);
-  // Books leave out what lies ahead. East of Greenwich, today may be tomorrow in UTC.
-  if (wallUs > nowUs + DAY_US) throw new Misused(`--on ${on}: that day is yet to come`);
+  // The books omit future entries. One day of slack allows for time zones ahead of UTC.
+  if (wallUs > nowUs + DAY_US) throw new Misused(`--on ${on}: the date is in the future`);
   return { wallUs, reference };
 }
 
-/** In UTC. */
+/** Compares dates in UTC. */
 export function isSameDay(one: BankLine, other: BankLine): boolean {
   return Math.floor(one.wallUs / DAY_US) === Math.floor(other.wallUs / DAY_US);
 }
@@ -34,5 +34,5 @@ export function isSameDay(one: BankLine, other: BankLine): boolean {
 export function checkLength(option: string, text: string): void {
   const bytes = Buffer.byteLength(text);
   if (bytes > MAX_TEXT_BYTES)
-    throw new Misused(`${option}: ${MAX_TEXT_BYTES} bytes at most, and it has ${bytes}`);
+    throw new Misused(`${option}: the limit is ${MAX_TEXT_BYTES} bytes, but the text has ${bytes}`);
 }

@@ -1,4 +1,4 @@
-/** `watershed ledger`: what use costs in a cluster, and its books; as tables for spreadsheets, too. */
+/** `watershed ledger`: prints a cluster's prices and books, or exports them as CSV. */
 import { dirname, join, parse as parsePath } from 'node:path';
 import {
   keepBooks,
@@ -32,7 +32,7 @@ export interface BooksOptions extends ClusterWhere {
 
 export async function showBooks(options: BooksOptions): Promise<number> {
   const { csv, export: priceFile, force, excel = false } = options;
-  if (excel && csv === undefined) throw new Misused('--excel goes with --csv FILE');
+  if (excel && csv === undefined) throw new Misused('--excel requires --csv FILE');
   const files = csv === undefined ? [] : [csv, accountsFileOf(csv)];
   for (const file of [...files, priceFile ?? []].flat()) checkOutput(file, force);
   const ids = new LiveIds([]);
@@ -43,12 +43,14 @@ export async function showBooks(options: BooksOptions): Promise<number> {
   const { records, bills, billing, wallUs } = ledger;
   if (priceFile !== undefined) {
     writeOutput(priceFile, Buffer.from(`${JSON.stringify(ledger.prices, null, 1)}\n`), force);
-    say(`What use costs in ${ledger.cluster} is in ${priceFile}.`);
+    say(`Tariffs of ${ledger.cluster} written to ${priceFile}.`);
     if (csv === undefined) return 0;
   }
   if (csv !== undefined && records === null)
-    throw new Misused(`the journal of ${ledger.cluster} is told to its operators: --key says who you are`);
-  // A node that is named by its URL stands for its cluster.
+    throw new Misused(
+      `only operators may read the journal of ${ledger.cluster}; pass an operator's key with --key`,
+    );
+  // If --node was a URL, query the bridges of that node's whole cluster.
   const whole = at.clusters.includes(ledger.cluster)
     ? new ClusterAt({ ...options, node: ledger.cluster })
     : at;
@@ -58,22 +60,21 @@ export async function showBooks(options: BooksOptions): Promise<number> {
   const others = [...bills, ...transfers.map(transactionOf), ...reversed];
   const books = records && keepBooks(ids, { ...records, subscriptions: new Map() }, billing, wallUs, others);
   if (ledger.silent.length > 0)
-    complain(`Not all is known: ${quoted(ledger.silent.join(', '))} did not answer.`);
-  if (books === null && records !== null)
-    throw new Misused('the sums are beyond what can be counted exactly');
+    complain(`The books may be incomplete: ${quoted(ledger.silent.join(', '))} did not answer.`);
+  if (books === null && records !== null) throw new Misused('the totals are too large to compute exactly');
   if (csv !== undefined) {
     const [journal = '', accounts = ''] = files;
     const texts = textsOf(ledger, records!, transfers, ids);
     writeOutput(journal, toCsv(journalOf(ledger, books!, texts), excel), force);
     writeOutput(accounts, toCsv(accountsOf(ledger, books!), excel), force);
     say(
-      `${counted(books!.transactions.length, 'transaction')} written to ${journal}, and what is on each account to ${accounts}`,
+      `${counted(books!.transactions.length, 'transaction')} written to ${journal}, and account balances to ${accounts}`,
     );
     return 0;
   }
-  say(`${ledger.cluster}, as ${quoted(ledger.node)} knows it at ${sayTime(wallUs)}`);
+  say(`${ledger.cluster}, as reported by ${quoted(ledger.node)} at ${sayTime(wallUs)}`);
   if (ledger.tariffs.length === 0) {
-    say('Nobody pays for anything yet: watershed ledger tariff enters what use costs.');
+    say('There is no tariff yet, so use is free. To set prices: watershed ledger tariff');
     return 0;
   }
   describePrices(ledger);
@@ -82,13 +83,13 @@ export async function showBooks(options: BooksOptions): Promise<number> {
   return 0;
 }
 
-/** Bridges know what clusters have paid one another, and gateways do not. */
+/** Reads payments between clusters, which only bridges record. */
 async function findTransfers(at: ClusterAt, reader: Identity, ledger: ToldLedger): Promise<Transfer[]> {
   try {
     return await readTransfers(at.findNodes('bridge'), reader, currencyOf(ledger));
   } catch (error) {
     if (!(error instanceof CallFailed)) throw error;
-    complain(`What was settled with other clusters is left out: ${quoted(error.message)}`);
+    complain(`Payments between clusters are omitted: ${quoted(error.message)}`);
     return [];
   }
 }
@@ -101,7 +102,7 @@ function transactionOf({ cluster, statement, micros, wallUs }: Transfer): Transa
   return { wallUs, about: `statement ${cluster} ${statement}`, entries };
 }
 
-/** What strangers are told. */
+/** Prints the totals that anyone may see, without individual accounts. */
 function describeSums({ balances, tariffs }: ToldLedger): void {
   const rows = Object.entries(balances ?? {}).map(([account, micros]) => [account, sayAmount(micros, '')]);
   if (rows.length === 0) return;
@@ -147,7 +148,7 @@ function describeBooks(ledger: ToldLedger, books: Books, records: Records, ids: 
   ))
     say(line);
   if (records.subscriptions.size === 0) {
-    say('\nNobody has an account yet: watershed ledger subscribe ID');
+    say('\nThere are no accounts yet. To open one: watershed ledger subscribe ID');
     return;
   }
   const people = [...records.subscriptions.keys()].map((subscriber) => {
@@ -156,11 +157,11 @@ function describeBooks(ledger: ToldLedger, books: Books, records: Records, ids: 
     return [id.slice(0, 8), sayAmount(credit, ''), sayAmount(debit, ''), sayAmount(credit - debit, '')];
   });
   say();
-  for (const line of alignColumns([['Subscriber', 'has paid', 'was charged', 'balance'], ...people], COLUMNS))
+  for (const line of alignColumns([['Subscriber', 'paid', 'charged', 'balance'], ...people], COLUMNS))
     say(line);
 }
 
-/** What a transaction is about, for people. */
+/** Returns a function that gives the readable description of a transaction. */
 function textsOf(
   { billing }: ToldLedger,
   { payments, spendings, reversed }: Records,
@@ -209,17 +210,17 @@ function accountsOf(ledger: ToldLedger, books: Books): Rows {
   return [['account', 'debit', 'credit', 'balance', 'currency'], ...rows];
 }
 
-/** A number to a spreadsheet, which keeps fifteen digits of it. */
+/** Converts to a number for spreadsheets, which keep 15 significant digits. */
 function amountOf(micros: number): number {
   return Number(decimalOf(micros));
 }
 
-/** In UTC, as spreadsheets read it. */
+/** Formats a UTC time in a form that spreadsheets parse. */
 function dateOf(wallUs: number): string {
   return new Date(wallUs / 1_000).toISOString().slice(0, 19).replace('T', ' ');
 }
 
-/** With the mark by which spreadsheets know UTF-8. */
+/** Adds a byte order mark, so that spreadsheets detect UTF-8. */
 function toCsv(rows: Rows, isExcel: boolean): Buffer {
   return Buffer.from(`\uFEFF${rows.map((row) => (isExcel ? semicolonLineOf(row) : lineOf(row))).join('')}`);
 }
@@ -234,7 +235,7 @@ function semicolonLineOf(row: Rows[number]): string {
   return `${cells.join(';')}\n`;
 }
 
-/** `books.csv` and `books-accounts.csv`. */
+/** Turns `books.csv` into `books-accounts.csv`. */
 function accountsFileOf(file: string): string {
   const { name, ext } = parsePath(file);
   return join(dirname(file), `${name}-accounts${ext}`);

@@ -1,4 +1,4 @@
-/** `watershed ledger settle`: what a cluster and its neighbours owe one another, and what one of them has paid (R2-9). */
+/** `watershed ledger settle`: shows the debts between a cluster and its peers, and records payments (R2-9). */
 import {
   REMITTANCE,
   REMITTANCE_TAKEN,
@@ -17,16 +17,16 @@ import { sayTime } from '../governance/format.ts';
 import { quoted, say } from '../terminal/lines.ts';
 import { Misused } from '../terminal/usage.ts';
 
-/** With an amount: so much came in from another cluster. */
+/** With an amount, records a payment from the other cluster. Without one, prints the debts. */
 export async function settleDebts(
   cluster: string | undefined,
   amount: string | undefined,
   options: ClusterWhere & BankOptions & { readonly reverse?: boolean },
 ): Promise<number> {
   if (amount === undefined && (options.reference ?? options.on ?? options.reverse) !== undefined)
-    throw new Misused('how much came in? as watershed ledger settle CLUSTER 12.50EUR');
+    throw new Misused('the amount is missing, e.g. watershed ledger settle CLUSTER 12.50EUR');
   if (options.reverse === true && options.on !== undefined)
-    throw new Misused('--on does not go with --reverse, which keeps the date of the payment');
+    throw new Misused('--on cannot be used with --reverse, which keeps the date of the payment');
   const at = new ClusterAt(options);
   const ids = new LiveIds([]);
   const { log } = await at.read(ids);
@@ -37,14 +37,14 @@ export async function settleDebts(
   const wallUs = told.wallMs * 1_000;
   const settlements = told.settlements.filter((one) => cluster === undefined || one.cluster === cluster);
   if (cluster !== undefined && settlements.length === 0)
-    throw new Misused(`${own} has no account with ${cluster}: a peering with a price begins one`);
+    throw new Misused(`${own} has no account with ${cluster}; only a peering with a price creates one`);
   if (amount === undefined) {
-    say(`What ${quoted(own)} and its neighbours owe one another, at ${sayTime(wallUs)}`);
-    if (settlements.length === 0) say('No peering has a price: nobody owes anything.');
+    say(`Debts between ${quoted(own)} and its peers at ${sayTime(wallUs)}`);
+    if (settlements.length === 0) say('There are no debts, because no peering has a price.');
     for (const one of settlements) describeSettlement(one, wallUs);
     return 0;
   }
-  // There is an account for each currency that peerings with the cluster have named.
+  // Two clusters have one account for each currency that their peerings have used.
   const settlement =
     settlements.find((one) => amount.toUpperCase().includes(one.currency)) ?? settlements[0]!;
   const { left, right, currency } = settlement;
@@ -65,12 +65,12 @@ export async function settleDebts(
       const signature = signHash(identity, nameOf(ids, 'remittance', terms));
       const remittance: Remittance = { ...terms, operator: ids.peerOf(identity.id), signature };
       const { fault } = await caller.ask<RemittanceTaken>(REMITTANCE, remittance, REMITTANCE_TAKEN);
-      if (fault !== '') throw new CallFailed(`${caller.card.name} does not take it: ${fault}`);
+      if (fault !== '') throw new CallFailed(`${caller.card.name} rejected the payment: ${fault}`);
     }
   } finally {
     caller.close();
   }
-  const what = isReversal ? 'is taken back from the payments of' : 'came in from';
+  const what = isReversal ? 'reversed from the payments of' : 'received from';
   say(`${sayAmount(micros, currency)} ${what} ${quoted(settlement.cluster)}: entered in ${quoted(own)}.`);
   return 0;
 }
@@ -88,12 +88,12 @@ export function takeBackPayment(
   const owed = statements.filter((one) => one.givenMicros > one.takenMicros);
   if (owed.some(({ lastPaid }) => lastPaid?.reference === reference))
     throw new Misused(
-      'this reversal is already entered, so nothing has changed. To take back more, give another --reference',
+      'this reversal is already entered, so nothing has changed. To reverse more, use a different --reference',
     );
   const paid = owed.reduce((sum, one) => sum + one.paidMicros, 0);
   if (micros === 0 || micros > paid)
     throw new Misused(
-      `${sayAmount(paid, currency)} from ${cluster} is entered, and no more can be taken back`,
+      `only ${sayAmount(paid, currency)} from ${cluster} is entered; the amount to reverse must be positive and no larger`,
     );
   let left = micros;
   return owed.toReversed().flatMap(({ number, paidMicros, lastPaid, revision = 0 }) => {
@@ -129,17 +129,17 @@ export function checkIsNew(settlement: ToldSettlement, came: BankLine, isDated: 
   );
   if (known !== undefined)
     throw new Misused(
-      `a payment with the same reference is already entered for ${sayTime(known.wallUs)}: if more has come, say so with another --reference`,
+      `a payment with the same reference is already entered for ${sayTime(known.wallUs)}; for a new payment, use a different --reference`,
     );
 }
 
-/** What the other cluster has yet to pay; less than 0: the other way round. */
+/** Returns the amount that the other cluster still owes. It is negative if this cluster is the debtor. */
 function openOf({ givenMicros, takenMicros, paidMicros }: ToldStatement): number {
   const debt = givenMicros - takenMicros;
   return debt - Math.sign(debt) * paidMicros;
 }
 
-/** What has come in, as the sums that have been paid by now of each statement: the oldest is paid first. */
+/** Allocates a payment to open statements, oldest first. Returns the new total paid for each affected statement. */
 export function spreadPayment(
   { cluster, currency, statements }: ToldSettlement,
   micros: number,
@@ -147,7 +147,9 @@ export function spreadPayment(
   const owed = statements.filter((one) => openOf(one) > 0);
   const all = owed.reduce((sum, one) => sum + openOf(one), 0);
   if (micros === 0 || micros > all)
-    throw new Misused(`${cluster} owes ${sayAmount(all, currency)} that both have signed, and no more`);
+    throw new Misused(
+      `${cluster} owes ${sayAmount(all, currency)} under jointly signed statements; the payment must be positive and no larger`,
+    );
   let left = micros;
   return owed.flatMap((one): [number, number][] => {
     const part = Math.min(left, openOf(one));
@@ -164,22 +166,27 @@ function describeSettlement(told: ToldSettlement, nowUs: number): void {
   for (const one of open) {
     const owed = openOf(one);
     const who = owed > 0 ? 'owes' : 'is owed';
-    say(`  ${who} ${amountOf(Math.abs(owed))} for the time until ${sayTime(one.wallUs, nowUs)}`);
+    say(`  ${who} ${amountOf(Math.abs(owed))} for the period ending ${sayTime(one.wallUs, nowUs)}`);
   }
-  if (open.length === 0) say('  owes nothing, and is owed nothing');
+  if (open.length === 0) say('  no open debts');
   for (const { micros, wallUs, reference } of transfersOf(told).slice(-1)) {
     const note = reference === '' ? '' : ` (${quoted(reference)})`;
     say(`  ${micros > 0 ? 'paid' : 'was paid'} last at ${sayTime(wallUs, nowUs)}${note}`);
   }
   const { givenMicros, takenMicros } = disputed;
-  if (givenMicros > 0) say(`  does not know of ${amountOf(givenMicros)} that it was served`);
-  if (takenMicros > 0) say(`  does not ask for ${amountOf(takenMicros)} that it has served`);
-  const both = `${amountOf(running.givenMicros)}, and has served ${amountOf(running.takenMicros)}`;
-  say(`  since then it was served ${both}`);
+  if (givenMicros > 0)
+    say(`  disputed: it has no record of ${amountOf(givenMicros)} of usage that we served`);
+  if (takenMicros > 0) say(`  disputed: it has not billed ${amountOf(takenMicros)} of usage that it served`);
+  const both = `${amountOf(running.givenMicros)} and served ${amountOf(running.takenMicros)}`;
+  say(`  since the last statement, it used ${both}`);
   const limit = ({ limitedWallUs }: { limitedWallUs: number }): string =>
-    limitedWallUs <= nowUs ? 'until that is paid' : `from ${sayTime(limitedWallUs, nowUs)} on`;
+    limitedWallUs <= nowUs ? 'until the debt is paid' : `from ${sayTime(limitedWallUs, nowUs)}`;
   if (arrears !== null)
-    say(`  It is late with ${amountOf(arrears.micros)}, and is served lifelines only ${limit(arrears)}.`);
+    say(
+      `  It is overdue with ${amountOf(arrears.micros)}, so it gets only lifeline requests served ${limit(arrears)}.`,
+    );
   if (notice !== null)
-    say(`  It waits for ${amountOf(notice.micros)}, and serves lifelines only ${limit(notice)}.`);
+    say(
+      `  We are overdue with ${amountOf(notice.micros)}, so it serves only our lifeline requests ${limit(notice)}.`,
+    );
 }

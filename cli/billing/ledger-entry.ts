@@ -1,4 +1,4 @@
-/** How a document about money gets from an operator to the cluster: signed, told in words, and brought or passed on. */
+/** Signs a ledger document, then submits it to the cluster or saves it for other operators to sign. */
 import { findReversalFault, findSpendingFault } from '../../core/economy/ledger/validation.ts';
 import { ledgerDocumentShape, type LedgerDocument } from '../../core/economy/ledger/documents.ts';
 import { nameOf } from '../../core/economy/ledger/names.ts';
@@ -38,7 +38,7 @@ export async function speak(where: ClusterWhere, act: (session: Session) => Prom
   const caller = await Caller.open(url, identity, ids);
   const treasurer = new Treasurer(caller, log, ledger.genesis);
   try {
-    // Who is no operator hears that first.
+    // The getter throws if the key is not an operator's. That error should come before any other.
     void treasurer.operator;
     await act({ log, ids, caller, ledger, treasurer, parameters: told['inForce'] as Parameters });
     return 0;
@@ -82,7 +82,7 @@ export async function enter(
   writeOutput(path, Buffer.from(`${JSON.stringify({ format: 1, document: json }, null, 1)}\n`), force);
   say(`Not entered yet in ${quoted(ledger.cluster)}:`);
   for (const line of describeDocument(session, document)) say(`  ${line}`);
-  say(`It takes ${counted(lacking, 'more operator')} to sign it: watershed ledger sign ${path} --key KEY`);
+  say(`${counted(lacking, 'more operator')} must sign it: watershed ledger sign ${path} --key KEY`);
 }
 
 /** Returns true, and says so, if the ledger already has this document. Throws Misused if it has the document but has reversed it. */
@@ -121,19 +121,19 @@ function checkReversal({ ledger, log }: Session, { reversal }: LedgerDocument): 
   )
     throw new CallFailed('this tariff has not been adopted; to stop it, vote no on its proposal');
   const fault = findReversalFault(reversal, ledger.records!, null, log.wallUs);
-  if (fault !== null) throw new CallFailed(`no node would take it: ${fault}`);
+  if (fault !== null) throw new CallFailed(`nodes would reject this entry: ${fault}`);
 }
 
-/** Others are not asked to sign what a node will refuse in the end. */
+/** Validates a draft, so that other operators are not asked to sign a document that nodes will reject. */
 function checkDraft(session: Session, { tariff, spending }: LedgerDocument): void {
   const fault =
     tariff === null
       ? spending && findSpendingFault(spending)
       : findTariffFault(tariff, session.ledger.tariffs, session.parameters);
-  if (fault !== null) throw new CallFailed(`no node would take it: ${inAmounts(session, fault)}`);
+  if (fault !== null) throw new CallFailed(`nodes would reject this entry: ${inAmounts(session, fault)}`);
 }
 
-/** Nodes count in millionths. */
+/** Replaces amounts in millionths, as nodes report them, with amounts in the currency. */
 function inAmounts({ ledger }: Session, text: string): string {
   return text.replaceAll(/(\d+) micros/g, (_, micros) => sayAmount(Number(micros), currencyOf(ledger)));
 }
@@ -143,5 +143,5 @@ async function proposeTariff({ caller, log }: Session, document: LedgerDocument)
   const change = { what: numberOfChange('tariff'), name, value: 1, subject: null, teller: null };
   const title = `Tariff from ${new Date(document.tariff!.fromWallUs / 1_000).toISOString().slice(0, 10)}`;
   const proposed = await new Operator(caller, log).propose(title, [change]);
-  say(`Operators decide on it: watershed vote ${log.shortNameOf(proposed.name)} yes`);
+  say(`Operators must now vote on it: watershed vote ${log.shortNameOf(proposed.name)} yes`);
 }

@@ -31,24 +31,21 @@ export function describeDocument(session: Reader, document: LedgerDocument): str
   const whom = (peer: Peer): string => ids.idOf(peer).slice(0, 8);
   const when = (wallUs: number): string => sayTime(wallUs, ledger.wallUs);
   if (tariff !== null)
-    return [
-      `A tariff from ${when(tariff.fromWallUs)} on:`,
-      ...describeTariff(tariff).map((one) => `  ${one}`),
-    ];
+    return [`Tariff from ${when(tariff.fromWallUs)}:`, ...describeTariff(tariff).map((one) => `  ${one}`)];
   if (subscription !== null) {
     const { subscriber, fromWallUs, untilWallUs, prepaidTokens } = subscription;
     if (isEnding(subscription)) return [`The account of ${whom(subscriber)} ends ${when(untilWallUs)}.`];
     const until = untilWallUs === NEVER_US ? '' : ` until ${when(untilWallUs)}`;
     return [
-      `${whom(subscriber)} has an account from ${when(fromWallUs)} on${until}, with ${counted(prepaidTokens, 'token')} a month.`,
+      `${whom(subscriber)} has an account from ${when(fromWallUs)}${until}, with ${counted(prepaidTokens, 'token')} a month.`,
     ];
   }
   const { micros, reference, wallUs } = (payment ?? spending)!;
   const amount = sayAmount(micros, currencyOf(ledger));
   const note = ` at ${when(wallUs)}${reference === '' ? '' : ` (${quoted(reference)})`}`;
-  if (payment !== null) return [`${amount} came in from ${whom(payment.subscriber)}${note}.`];
+  if (payment !== null) return [`${amount} received from ${whom(payment.subscriber)}${note}.`];
   const { purpose, payee, subscriber, isImport } = spending!;
   const to = subscriber === null ? quoted(payee) : whom(subscriber);
-  const away = isImport ? ', which leaves the region' : '';
-  return [`${amount} went to ${to} for ${PURPOSES[purpose]}${note}${away}.`];
+  const away = isImport ? ', outside the region' : '';
+  return [`${amount} paid to ${to} for ${PURPOSES[purpose]}${note}${away}.`];
 }

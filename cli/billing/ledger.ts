@@ -1,4 +1,4 @@
-/** `watershed ledger VERB`: what operators enter about the money of their cluster. */
+/** The `watershed ledger` subcommands that enter tariffs, subscriptions, payments and expenses. */
 import { monthOf, startOfMonth } from '../../core/economy/billing/calendar.ts';
 import { PURPOSES, type Subscription, type Tariff } from '../../core/economy/ledger/documents.ts';
 import { nameOf } from '../../core/economy/ledger/names.ts';
@@ -37,12 +37,14 @@ import { Misused } from '../terminal/usage.ts';
 
 export type TariffOptions = ClusterWhere & WantedTariff & OutOptions;
 
-/** Prices that nobody names stay; a first tariff has those of scenarios. */
+/** Prices that are not named keep their values. A first tariff starts from the scenario defaults. */
 export function enterTariff(file: string | undefined, options: TariffOptions): Promise<number> {
   const written = file === undefined ? {} : readTariffFile(readText(file), file);
   const wanted = mergeWanted(written, options);
   if (TERMS.every((term) => wanted[term] === undefined))
-    throw new Misused('what is use to cost? as --fixed 3.50EUR; watershed ledger shows what it costs now');
+    throw new Misused(
+      'no price given; pass one, e.g. --fixed 3.50EUR. To see the current prices: watershed ledger',
+    );
   return speak(options, async (session) => {
     const { ledger, log, treasurer, parameters } = session;
     const last = ledger.tariffs.at(-1)?.tariff;
@@ -121,10 +123,10 @@ export function enterSubscription(who: string, options: SubscribeOptions): Promi
     const isRival = (one: Subscription): boolean =>
       one.fromWallUs === fromWallUs &&
       (one.untilWallUs !== untilWallUs || one.prepaidTokens !== prepaidTokens);
-    // Which of two with one date counts is decided by their hashes.
+    // Between two subscriptions with the same start, the hash decides, so the new one might not win.
     if (known.some(isRival))
       throw new Misused(
-        `other terms were entered from ${from} on: to replace them, begin a minute later, or undo them with watershed ledger reverse`,
+        `different terms already start at ${from}; start a minute later, or undo them with watershed ledger reverse`,
       );
     await enter(
       session,
@@ -135,12 +137,12 @@ export function enterSubscription(who: string, options: SubscribeOptions): Promi
   });
 }
 
-/** The subscription that begins last counts, whichever was entered last. */
+/** Warns about a subscription that starts later. It takes precedence, even though it was entered earlier. */
 function describeSuccessor(next: Subscription, nowUs: number): string {
   const what = isEnding(next)
     ? `the account ends ${sayTime(next.untilWallUs, nowUs)}`
-    : `it has ${counted(next.prepaidTokens, 'token')} a month from ${sayTime(next.fromWallUs, nowUs)} on`;
-  return `But ${what}, as was entered before. To change that, subscribe with a --from after it.`;
+    : `the account has ${counted(next.prepaidTokens, 'token')} a month from ${sayTime(next.fromWallUs, nowUs)}`;
+  return `An earlier entry still applies: ${what}. To override it, subscribe with a later --from.`;
 }
 
 /** Ends an account by a subscription that covers only its last microsecond, and so replaces the one in force. */
@@ -164,8 +166,7 @@ async function endSubscription(session: Session, who: string, date: string | und
   const next = ledger
     .records!.subscriptions.get(subscriber)!
     .find((one) => one.fromWallUs >= untilWallUs && !isEnding(one));
-  if (next !== undefined)
-    say(`It has an account again from ${when(next.fromWallUs)} on, as was entered before.`);
+  if (next !== undefined) say(`An earlier entry reopens the account at ${when(next.fromWallUs)}.`);
 }
 
 export function enterPayment(
@@ -193,9 +194,9 @@ export interface SpendOptions extends ClusterWhere, BankOptions, OutOptions {
 
 export function enterSpending(amount: string, purpose: string, options: SpendOptions): Promise<number> {
   const place = (PURPOSES as readonly string[]).indexOf(purpose);
-  if (place < 0) throw new Misused(`money is not spent on ${purpose}${hintOf(purpose, PURPOSES)}`);
+  if (place < 0) throw new Misused(`unknown purpose ${purpose}${hintOf(purpose, PURPOSES)}`);
   const { to } = options;
-  if (to === undefined) throw new Misused('--to: who is paid?');
+  if (to === undefined) throw new Misused('--to is required: name the payee');
   checkLength('--to', to);
   return speak(options, async (session) => {
     const { ledger, log, treasurer } = session;
@@ -232,12 +233,12 @@ function checkIsNew<T extends BankLine>(
     );
 }
 
-/** Another operator signs what lies in a file. */
+/** `ledger sign`: adds this operator's signature to the document in a file. */
 export function signDocument(file: string, options: ClusterWhere): Promise<number> {
   const { document } = fieldsOf(readJsonInput(file), file);
   return speak(options, async (session) => {
     const read = readLedgerDocument(document, session.caller.ids, `${file}: document`);
-    if (statedIn(read) === undefined) throw new Misused(`${file}: nothing is to be signed in it`);
+    if (statedIn(read) === undefined) throw new Misused(`${file} contains no entry to sign`);
     const { ids, ledger } = session;
     if (read.spending !== null && !ledger.documents.has(nameOf(ids, 'spending', read.spending)))
       checkIsNew(ledger.records!.spendings, read.spending, true, (one) => nameOf(ids, 'spending', one));
@@ -247,15 +248,18 @@ export function signDocument(file: string, options: ClusterWhere): Promise<numbe
 
 function readPositive(amount: string, ledger: ToldLedger): number {
   const currency = currencyOf(ledger);
-  if (currency === '') throw new Misused('the cluster has no tariff yet: watershed ledger tariff enters one');
+  if (currency === '')
+    throw new Misused('the cluster has no tariff yet; enter one with watershed ledger tariff');
   if (/^\s*[-−]/.test(amount))
-    throw new Misused(`${amount}: amounts are positive; to correct an entry, use watershed ledger reverse`);
+    throw new Misused(
+      `${amount}: the amount must be positive; to correct an entry, use watershed ledger reverse`,
+    );
   const micros = readAmount(amount, currency);
-  if (micros === 0) throw new Misused(`${amount}: that is nothing`);
+  if (micros === 0) throw new Misused(`${amount}: the amount must be greater than zero`);
   return micros;
 }
 
-/** By an id, or the first letters of one that has an account. Throws Misused. */
+/** Finds an account holder by id prefix. With `isNew`, also accepts a full id that has no account. Throws Misused. */
 function findSubscriber({ ledger, caller }: Session, word: string, isNew = false): Peer {
   const { ids } = caller;
   const known = [...(ledger.records?.subscriptions.keys() ?? [])];
@@ -263,7 +267,9 @@ function findSubscriber({ ledger, caller }: Session, word: string, isNew = false
   if (found.length === 1 && word.length >= 4) return found[0]!;
   if (isNew && /^[0-9a-f]{64}$/.test(word)) return ids.peerOf(word);
   const hint = isNew
-    ? 'the id of a key is expected, 64 hexadecimal digits: watershed pod key prints it'
-    : 'nobody with an account has such an id: watershed ledger lists them';
-  throw new Misused(`${word}: ${found.length > 1 ? 'several ids begin like that' : hint}`);
+    ? 'expected a user id of 64 hexadecimal digits, as printed by watershed pod key'
+    : 'no account has this id; watershed ledger lists the accounts';
+  throw new Misused(
+    `${word}: ${found.length > 1 ? 'several ids start with this prefix; type more of the id' : hint}`,
+  );
 }

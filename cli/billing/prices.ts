@@ -1,10 +1,9 @@
-/** What use costs in a cluster, for whoever reads books, accounts and bills. */
 import { describeTariff } from '../../live/client/tariff-text.ts';
 import type { ToldMoney } from '../../live/client/ledger-client.ts';
 import { sayTime } from '../governance/format.ts';
 import { say } from '../terminal/lines.ts';
 
-/** By the tariff that holds, and by those that have been announced. */
+/** Prints the current tariff and any announced ones. */
 export function describePrices({ tariffs, wallUs }: ToldMoney): void {
   const now = tariffs.findLastIndex(({ fromWallUs }) => fromWallUs <= wallUs);
   for (const { tariff, fromWallUs } of tariffs.slice(Math.max(0, now))) {

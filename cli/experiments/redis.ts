@@ -5,7 +5,7 @@ import { parseRedisUrl } from '../../sim/queue/redis.ts';
 import { complain } from '../terminal/lines.ts';
 import { USAGE } from '../terminal/usage.ts';
 
-/** Where `--redis` finds workers; null: it is not given. A number: it is wrong, that was said, and this is to exit with. */
+/** Parses `--redis`. Returns null if it is absent. If it is invalid, prints the error and returns the exit code. */
 export function exchangeOf({
   redis,
   jobs,
@@ -15,20 +15,21 @@ export function exchangeOf({
 }): Exchange | number | null {
   if (redis === undefined) return null;
   try {
-    if (jobs !== undefined) throw new QueueFault('--jobs is said to each worker, where runs go by --redis');
+    if (jobs !== undefined)
+      throw new QueueFault('--jobs cannot be used with --redis; pass it to each worker instead');
     return { place: parseRedisUrl(redis), tell };
   } catch (error) {
     return tellFault(error);
   }
 }
 
-/** Above the line that shows the progress. */
+/** Prints a message above the progress line. */
 function tell(news: string): void {
   if (process.stderr.isTTY) process.stderr.write('\r\x1b[K');
   complain(news);
 }
 
-/** Says why workers could not do it, and gives what to exit with. */
+/** Prints a queue error and returns the exit code. Rethrows any other error. */
 export function tellFault(error: unknown): number {
   if (!(error instanceof QueueFault)) throw error;
   tell(error.message);

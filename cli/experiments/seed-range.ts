@@ -1,4 +1,4 @@
-/** Reads `7` or `1..20`; null: it is neither. */
+/** Parses `7` or `1..20`. Returns null for anything else. */
 export function parseSeeds(text: string): { readonly from: number; readonly to: number } | null {
   const match = /^(\d{1,15})(?:\.\.(\d{1,15}))?$/.exec(text);
   if (match === null) return null;

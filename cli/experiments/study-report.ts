@@ -9,7 +9,7 @@ import { alignColumns, COLUMNS, counted, formatNumber, say } from '../terminal/l
 
 type Parts = Progress['parts'];
 
-/** Names of figures that any run of a study has, in the order in which they were first told. */
+/** Returns the names of all metrics that any run reported, in order of first appearance. */
 function namesOf(parts: Parts): string[] {
   const names = new Set<string>();
   for (const part of parts.flat())
@@ -17,7 +17,7 @@ function namesOf(parts: Parts): string[] {
   return [...names];
 }
 
-/** Of one variant by seed; null: not run, or nothing to measure. */
+/** Returns a variant's values by seed. A value is null if the seed has not run or had nothing to measure. */
 function valuesOf(parts: readonly (RunResult | null)[], name: string): (number | null)[] {
   return parts.map((part) => (part === null ? null : valueOf(part.measures, name)));
 }
@@ -29,7 +29,7 @@ function estimateOf(parts: readonly (RunResult | null)[], name: string): Estimat
   );
 }
 
-/** What `--json` prints. */
+/** Returns the object that `--json` prints. */
 export function describeStudy(
   variants: readonly Variant[],
   seeds: Seeds,
@@ -59,15 +59,12 @@ export function describeStudy(
   };
 }
 
-/** Against the first variant, seed by seed. */
+/** Estimates the paired difference from the first variant. */
 function differenceOf(parts: Parts, i: number, name: string): Estimate | null {
   return estimateDifference(valuesOf(parts[0], name), valuesOf(parts[i], name), rangeOf(name));
 }
 
-/**
- * A table for people, in 80 columns.
- * @param show words: only figures that have one of them in their name; none: as is usual
- */
+/** Prints the results in 80 columns. If `show` has words, only metrics whose names contain one of them are printed. */
 export function printStudy(
   variants: readonly Variant[],
   { from, to }: Seeds,
@@ -77,10 +74,11 @@ export function printStudy(
   const { parts } = progress;
   const all = namesOf(parts);
   const chosen = all.filter((name) => show.some((word) => name.includes(word)));
-  if (show.length > 0 && chosen.length === 0) say(`nothing is called ${show.join(', ')}: ${all.join('; ')}`);
+  if (show.length > 0 && chosen.length === 0)
+    say(`no metric matches ${show.join(', ')}; the metrics are: ${all.join('; ')}`);
   const names = chosen.length > 0 ? chosen : variants.length > 2 ? usualOf(all) : all;
   say();
-  say(`${variants[0].scenario.name}, seeds ${from} to ${to}: means and their 95 % intervals`);
+  say(`${variants[0].scenario.name}, seeds ${from} to ${to}: means with 95 % confidence intervals`);
   say();
   const [tables, note] =
     variants.length === 1
@@ -110,13 +108,13 @@ function oneOf(parts: Parts, names: readonly string[]): Told {
     if (told?.isAlike === true) return [name, tell(told.mean), '', `all runs ${ALIKE}`];
     return [name, ...tellEstimate(told), told === null ? '' : `${tell(told.least)} – ${tell(told.most)}`];
   });
-  return [[[['', 'mean', '', 'least – most'], ...rows]], []];
+  return [[[['', 'mean', '', 'min – max'], ...rows]], []];
 }
 
-const BY_CHANCE = '* more than chance explains; of twenty such marks one may be wrong all the same';
+const BY_CHANCE = '* significant at the 5 % level; about 1 in 20 comparisons gets a star by chance';
 
 const ALIKE = 'alike';
-const ALIKE_NOTE = `${ALIKE}: all runs alike, so there is no interval; other seeds may still differ`;
+const ALIKE_NOTE = `${ALIKE}: all runs agree, so there is no interval; other seeds may still differ`;
 const CLIPPED_NOTE = '[low, high]: an interval clipped to the possible values; use more seeds';
 
 function twoOf(variants: readonly Variant[], parts: Parts, names: readonly string[]): Told {
@@ -129,7 +127,7 @@ function twoOf(variants: readonly Variant[], parts: Parts, names: readonly strin
   return [[[['', 'A', 'B', 'B − A', ''], ...rows]], [...legend, BY_CHANCE]];
 }
 
-/** What most people ask first; other figures are in the tables. */
+/** The default metrics when there are more than two variants. The CSV tables have all the others. */
 const FIRST = ['answered, %', 'half answered within, s', '95 % answered within, s'];
 
 function usualOf(names: readonly string[]): readonly string[] {
@@ -137,7 +135,7 @@ function usualOf(names: readonly string[]): readonly string[] {
   return asked.length > 0 ? asked : names.slice(0, 3);
 }
 
-/** As many figures beside one another as there is room for, and the others below. */
+/** Puts as many metrics side by side as fit, and the rest in further tables. */
 function manyOf(variants: readonly Variant[], parts: Parts, names: readonly string[]): Told {
   const tables: Rows[] = [];
   let beside: string[] = [];
@@ -172,17 +170,17 @@ function besideOneAnother(variants: readonly Variant[], parts: Parts, shown: rea
   return [heading, ...means, [''], ...differences];
 }
 
-/** With what a variant is compared: what was set first has its first value there, and all else is the same. */
+/** Returns a variant's baseline: the variant with the first value of the first `--set`, and otherwise equal settings. */
 function baseOf(variants: readonly Variant[], i: number): number {
   const [, ...others] = Object.entries(variants[i].settings);
   return variants.findIndex(({ settings }) => others.every(([path, text]) => settings[path] === text));
 }
 
-/** Longer values have a letter in the legend, and are written out below. */
+/** Values longer than this are replaced by a letter in the legend, and spelled out below it. */
 const LONG = 16;
 const letterAt = (i: number): string => (10 + i).toString(36);
 
-/** What the numbers of variants mean: a column for each place that was set, if there is room. */
+/** Maps variant numbers to their settings, with one column per `--set` path if they fit. */
 function legendOf(variants: readonly Variant[]): string[] {
   const paths = Object.keys(variants[0].settings);
   const heading = ['', ...paths.map((path) => path.split('.').at(-1)!)];
@@ -207,7 +205,7 @@ const SHORT: Readonly<Record<string, string>> = {
   '95 % answered within, s': '95 % in, s',
 };
 
-/** The mean, and how far it may be off; of a difference with its sign, and a star where it is none by chance. */
+/** Formats a mean and its margin of error. A difference gets a sign, and a star if it is significant. */
 function tellEstimate(told: Estimate | null, isDifference = false): [string, string] {
   if (told === null) return ['–', ''];
   const { mean, margin } = told;
@@ -237,7 +235,10 @@ function tell(value: number): string {
   return size >= 1_000 ? formatNumber(rounded).replace('-', '−') : String(rounded).replace('-', '−');
 }
 
-/** No difference at all is rather a setting that never came into play than a finding. Messages vary with any hash, so they are let off. */
+/**
+ * Warns about variants with identical outcomes, which usually means that the setting had no effect. Message counts
+ * change with any hash, so they only need to agree within their margin of error.
+ */
 function printTwins(variants: readonly Variant[], parts: Parts): void {
   const isTwin = (i: number): boolean => {
     const pair = [parts[baseOf(variants, i)], parts[i]];
@@ -251,18 +252,18 @@ function printTwins(variants: readonly Variant[], parts: Parts): void {
   if (twins.length > 0)
     say(
       `${twins[0].name}${twins.length > 1 ? `, and ${twins.length - 1} more` : ''}: no outcome differs under any seed. ` +
-        'Does it come into play, or has a cluster or a track a value of its own?',
+        'The setting may be unused here, or overridden by a cluster or a voting track.',
     );
 }
 
-/** People pay early in a month and operators spend late, so a stub of one bends the figures of money. */
+/** Warns if the run ends mid-month. Users pay early in a month and operators spend late, so that skews money metrics. */
 function describeCutMonth({ clusters, parameters, durationUs }: Variant['scenario']): string[] {
   if (clusters.every(({ economy }) => economy === undefined)) return [];
   const month = monthOf(parameters, WALL_EPOCH_US + durationUs - 1);
   const [fromUs, untilUs] = [month, month + 1].map((one) => startOfMonth(parameters, one) - WALL_EPOCH_US);
   if (untilUs - durationUs < (untilUs - fromUs) / 10) return [];
   return [
-    `The last month is cut short, which bends “pay” and “costs covered”: it ends at ${Math.floor(untilUs / 1_000_000)} s.`,
+    `The last month is incomplete, which skews “pay” and “costs covered”. It would end at ${Math.floor(untilUs / 1_000_000)} s.`,
   ];
 }
 

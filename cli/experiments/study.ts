@@ -26,16 +26,16 @@ import { describeStudy, printStudy, showProgress } from './study-report.ts';
 import { isOutside } from '../terminal/usage.ts';
 
 export interface StudyOptions extends TableOptions {
-  /** `1..20`. */
+  /** A range such as `1..20`. */
   readonly seeds?: string;
-  /** Values instead of those of the file: `PATH=VALUE`, or several for `sweep`. */
+  /** Overrides, each written `PATH=VALUE`. `sweep` accepts several values per path. */
   readonly set?: readonly string[];
   readonly jobs?: number;
-  /** Where workers are found; runs are done here otherwise. */
+  /** URL of the job queue. Without it, the runs are local. */
   readonly redis?: string;
   readonly out?: string;
   readonly json?: boolean;
-  /** Words of the figures that are to be printed, between commas. */
+  /** Comma-separated words that select the metrics to print. */
   readonly show?: string;
 }
 
@@ -116,7 +116,7 @@ function loadVariants(requests: Iterable<Request>, seeds: Seeds): Variant[] | nu
   return null;
 }
 
-/** So that a seed of a study is the run that `run --seed` shows. */
+/** Reloads a scenario with random faults for each seed, so that each run equals the one from `run --seed`. */
 function seedable(
   scenario: ResolvedScenario,
   file: string,
@@ -130,7 +130,7 @@ function seedable(
 async function study(count: number, requests: Iterable<Request>, options: StudyOptions): Promise<number> {
   const seeds = parseSeeds(options.seeds ?? '1..10');
   if (seeds === null) {
-    complain(`--seeds ${options.seeds}: a range as 1..20 is expected`);
+    complain(`--seeds ${options.seeds}: expected a range, e.g. 1..20`);
     return USAGE;
   }
   if (count * (seeds.to - seeds.from + 1) > MAX_RUNS) {
@@ -195,7 +195,7 @@ function writeStudyTables(runs: Study, folder: string, options: StudyOptions): b
     return false;
   }
   showStatus('');
-  if (options.json !== true) say(`written  ${folder}/: runs.csv and others; columns.csv says what they mean`);
+  if (options.json !== true) say(`written  ${folder}/: runs.csv and other tables, described in columns.csv`);
   return true;
 }
 
@@ -214,7 +214,7 @@ export function reportFailure(error: unknown): number {
   return USAGE;
 }
 
-/** Whether tables can be written there without replacing another file; prints which one if not. */
+/** Returns true if writing tables would overwrite no unrelated file. Otherwise prints that file's name. */
 export function isFreeForTables(folder: string): boolean {
   const foreign = findForeignTable(folder);
   if (foreign !== null)
@@ -229,13 +229,13 @@ function wordsOf(show = ''): string[] {
     .filter((word) => word !== '');
 }
 
-/** Whoever runs one scenario asks whether it passes; whoever compares some, how they differ. */
+/** A single scenario exits with its worst verdict. A comparison exits with 0, because variants may be meant to fail. */
 function worstOf(variants: readonly Variant[], { parts }: Progress): number {
   if (variants.length > 1) return 0;
   return parts[0].reduce((worst, part) => Math.max(worst, EXIT_CODES[part!.verdict as Verdict]), 0);
 }
 
-/** The same for the same variants, whatever the seeds: more of them go on from those that are there. */
+/** The default folder does not depend on the seeds, so a study with more seeds reuses the stored runs. */
 function folderOf(variants: readonly Variant[]): string {
   const plain = variants.map(({ scenario }) => ({ ...scenario, seed: 0 }));
   const hash = hashScenario({ variants: plain } as unknown as ResolvedScenario).slice(0, 8);

@@ -8,7 +8,7 @@ export interface WorkerOptions extends Partial<ServeOptions> {
   readonly redis: string;
 }
 
-/** `watershed worker`: does runs for whoever asks for them, until it is stopped. */
+/** `watershed worker`: runs jobs from the queue until it is stopped. */
 export async function work({
   redis,
   jobs = availableParallelism(),

@@ -80,12 +80,10 @@ function parsePairs(
   for (const pair of pairs) {
     const [, name, source] = /^([^=]+)=(.+)$/s.exec(pair) ?? [];
     if (name === undefined || source === undefined)
-      throw new Misused(
-        `--model ${pair}: a name and a path are expected, as lifeos/sense-maker-v1=model.onnx`,
-      );
+      throw new Misused(`--model ${pair}: expected NAME=SOURCE, e.g. lifeos/sense-maker-v1=model.onnx`);
     if (!models.some((model) => model.name === name)) {
       const known = models.map((model) => model.name).join(', ');
-      throw new Misused(`--model ${pair}: ${scenario} knows no model ${name}; it knows ${known}`);
+      throw new Misused(`--model ${pair}: ${scenario} has no model ${name}; its models are ${known}`);
     }
     // Shells do not expand a tilde after NAME= if the name contains a slash.
     sources.set(

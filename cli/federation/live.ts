@@ -18,7 +18,7 @@ import { sayCommand } from './models/hints.ts';
 import { Misused, USAGE } from '../terminal/usage.ts';
 
 export interface RunLiveOptions {
-  /** Of the page. Absent: the usual one, or any if that is taken. */
+  /** Dashboard port. Defaults to 4173, or to a free port if that is in use. */
   readonly port?: number;
   readonly provider?: string;
   readonly dir?: string;
@@ -30,11 +30,11 @@ export interface RunLiveOptions {
   readonly yes?: boolean;
   /** CPU threads for models, per compute node. */
   readonly threads?: number;
-  /** A node whose process has ended is started again. */
+  /** Restart a node when its process exits. */
   readonly restart?: boolean;
-  /** What the journals of each node may take, in MB; 0: it keeps none. */
+  /** Disk space for each node's journals, in MB. 0 disables journals. */
   readonly journals?: number;
-  /** False: no page. */
+  /** Set to false to run without the dashboard. */
   readonly page?: boolean;
 }
 
@@ -52,7 +52,7 @@ export async function runLive(file: string, options: RunLiveOptions): Promise<nu
   if (scenario === null) return USAGE;
   const provider = options.provider ?? 'cpu';
   if (!PROVIDERS.includes(provider)) {
-    complain(`--provider ${provider}: one of ${PROVIDERS.join(', ')} is expected`);
+    complain(`--provider ${provider}: expected one of ${PROVIDERS.join(', ')}`);
     return USAGE;
   }
   const folder = options.dir ?? join('runs', `live-${scenario.name}`);
@@ -74,7 +74,7 @@ export async function runLive(file: string, options: RunLiveOptions): Promise<nu
     complain((error as Error).message);
     return isMisuse ? USAGE : UNAVAILABLE;
   }
-  // The terminal may go: the nodes run on.
+  // Keep the nodes running if the terminal closes.
   process.on('SIGHUP', () => undefined);
   for (const line of findLeftBehind(scenario, folder)) complain(`warning: ${line}`);
   say(`starting ${counted(scenario.nodes.length, 'node')} of ${scenario.name} …`);
@@ -89,7 +89,7 @@ export async function runLive(file: string, options: RunLiveOptions): Promise<nu
       ...(options.journals === undefined
         ? {}
         : { journals: { ...JOURNAL_ROOM, bytes: options.journals * 1_000_000 } }),
-      onLost: (name, reason) => complain(`${name} is gone: ${reason}`),
+      onLost: (name, reason) => complain(`${name} is down: ${reason}`),
       onBack: (name) => complain(`${name} is back`),
       ...(options.restart === true ? { restartAfterMs: RESTART_MS } : {}),
     });
@@ -109,20 +109,20 @@ export async function runLive(file: string, options: RunLiveOptions): Promise<nu
   return 0;
 }
 
-/** The nodes run without a page too: why there is none is told. */
+/** Starts the dashboard. If that fails, prints the reason and returns null, and the nodes keep running. */
 async function openPage(federation: Federation, port?: number): Promise<ServedView | null> {
   try {
     return await serveView({ source: federation.source, port: port ?? DEFAULT_PORT });
   } catch (error) {
-    // To get a page later, all nodes would have to be stopped.
+    // Fall back to a free port, because getting a dashboard later would mean restarting all nodes.
     if (error instanceof PortTaken && port === undefined) return openPage(federation, 0);
     if (!(error instanceof ViewError)) throw error;
-    complain(`no page: ${error.message}`);
+    complain(`the dashboard could not start: ${error.message}`);
     return null;
   }
 }
 
-/** Tells what the nodes say of their clusters whenever that has changed. Returns how to end it. */
+/** Prints changes in the cluster state that the nodes report. Returns a function that stops watching. */
 function watch(federation: Federation): () => void {
   const clusters = new ClusterWatch();
   const tell = (): void => clusters.takeNews(federation.nodes).forEach((line) => say(`  ${line}`));
@@ -153,12 +153,12 @@ function report(
     const { name: model } = installed ?? scenario.models[0]!;
     const question = { model, text: 'Where does the water go?', regions };
     console.log('  Ask:');
-    const flags = { model, region: regions, at: dir };
+    const flags = { model, region: regions, federation: dir };
     sayCommand(['watershed ask', `"${question.text}"`], flags);
     console.log();
     console.log(`  curl -s ${gateway}/v1/ask -H 'content-type: application/json' \\`);
     const fields = Object.entries(question).map(([key, value]) => `"${key}": ${JSON.stringify(value)}`);
-    // A field a line fits a narrow window, and can be pasted as it is.
+    // One field per line fits a narrow terminal, and can still be pasted.
     console.log(`    -d '{${fields.join(',\n         ')}}'`);
     console.log();
     console.log(`  OpenAI base URL   ${gateway}/openai/v1`);
@@ -167,16 +167,16 @@ function report(
     console.log();
   }
   if (nodes.some(({ types }) => types.includes('pod-host'))) {
-    console.log('  Keep something:   watershed pod create NAME --home REGION');
+    console.log('  Store data:       watershed pod create NAME --home REGION');
     console.log('                    watershed pod --help');
     console.log();
   }
   const singlePoints = findSinglePoints(scenario);
   if (singlePoints.length > 0) console.log('  Single points of failure:');
   for (const point of singlePoints) say(`    ${point}`);
-  if (page !== null) console.log(`  Page      ${page.url}`);
+  if (page !== null) console.log(`  Page      ${page.url}   (dashboard)`);
   console.log(`  Journals  ${folder}`);
   if (scenario.workloads.length + scenario.faults.length > 0)
-    console.log('  Users and faults are for the simulator: here you ask, and kill.');
+    console.log("  The scenario's workloads and faults apply only in the simulator.");
   console.log('  Ctrl-C stops all nodes.');
 }

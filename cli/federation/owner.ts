@@ -1,4 +1,4 @@
-/** Who acts at the terminal, which gateways are asked, and what a pod may be called. */
+/** Resolves the user's identity and the gateways to contact, and validates pod names. */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import {
@@ -14,25 +14,25 @@ import { complain } from '../terminal/lines.ts';
 import { Misused } from '../terminal/usage.ts';
 
 const RUNS = 'runs';
-/** As http://10.0.0.1:4000, or without what every such one begins with; or several. */
+/** Matches a URL or `host:port`, or a comma-separated list of them. */
 export const AN_ADDRESS = /^(https?:|[\w.-]+:\d+(,|$))/;
-/** Verbs that make a key where there is none; and those that need none. */
+/** Subcommands that create a missing key, and subcommands that need no key. */
 const MAKING: readonly string[] = ['key', 'create'];
 const KEYLESS: readonly string[] = ['pack', 'show', 'carry', 'fetch'];
-/** As a name of a file, too. */
+/** Pod names must also be valid file names. */
 const NAME = /^[\p{L}\p{N}][\p{L}\p{N}._-]{0,63}$/u;
 
-/** A folder that was mistyped is not to become somebody new. */
+/** Only some commands create a key, so that a mistyped --owner does not silently become a new identity. */
 export function identityFor(verb: string, folder: string): Identity {
   if (hasIdentity(folder)) return openIdentity(folder);
   if (KEYLESS.includes(verb)) return passingIdentity();
-  const hint = `${folder}: no key is there`;
+  const hint = `${folder}: no key found`;
   if (existsSync(join(folder, RECORDS_FILE)))
-    throw new Misused(`${hint}, only a book of pods: whose they are, only their key can say`);
+    throw new Misused(`${hint}, only a pod list; restore the key that owns these pods`);
   if (!MAKING.includes(verb))
-    throw new Misused(`${hint}; --owner says where yours is, and pod key or pod create makes one`);
+    throw new Misused(`${hint}; give your key folder with --owner, or create a key with watershed pod key`);
   const made = openIdentity(folder);
-  console.error(`Your key was made in ${folder}: whoever has it is you.`);
+  console.error(`Created your key in ${folder}. Keep it private: anyone who has it can act as you.`);
   return made;
 }
 
@@ -40,7 +40,7 @@ export function gatewaysAt(at: string | undefined): string[] {
   if (at !== undefined && AN_ADDRESS.test(at)) {
     const named = at.split(',').map((one) => (/^https?:/.test(one) ? one : `http://${one}`));
     if (named.every((url) => URL.canParse(url))) return named;
-    throw new Misused(`--at ${at}: addresses are expected, as http://10.0.0.1:4000`);
+    throw new Misused(`--federation ${at}: expected URLs, e.g. http://10.0.0.1:4000`);
   }
   const folder = at ?? findRunningFederation(RUNS);
   const urls = folder === null ? null : readGatewayUrls(folder);
@@ -48,11 +48,14 @@ export function gatewaysAt(at: string | undefined): string[] {
   const place = at === undefined ? `${RUNS}/ holds no live federation` : `no live federation runs in ${at}`;
   throw GatewayRefused.definitely(
     'NO_GATEWAY',
-    `${place}; watershed live <file> starts one, or name one with --at`,
+    `${place}; start one with watershed live <file>, or name one with --federation`,
   );
 }
 
-/** Hosts of any cluster confirm a deletion or a policy, also of a pod that lies at another. Throws GatewayRefused if that is so here. */
+/**
+ * Throws GatewayRefused if this cluster does not know the pod. Without this check, its hosts would confirm a deletion
+ * or a policy for a pod that is stored in another cluster.
+ */
 export function checkIsHere(
   { name, isBegun }: RecordedPod,
   places: readonly PodPlace[],
@@ -62,7 +65,7 @@ export function checkIsHere(
   if (!isBegun || heard.length === 0 || heard.some(isKnownAt)) return;
   const retryable = heard.length < places.length;
   const hosts = `no pod host of ${heard[0]!.host.split('/')[0]}${retryable ? ' that answers' : ''}`;
-  const detail = `${hosts} has heard of ${name}; name a gateway of its cluster with --at${otherwise}`;
+  const detail = `${hosts} knows ${name}; name a gateway of the pod's cluster with --federation${otherwise}`;
   throw new GatewayRefused({ code: 'UNKNOWN_POD', definite: true, retryable, retryAfterMs: 0, detail });
 }
 
@@ -71,9 +74,11 @@ function isKnownAt({ isDeleted, policyVersion }: PodPlace): boolean {
 }
 
 /**
- * Where a federation with several clusters is meant, the gateways of the one that knows a pod: the first would take a write of it, too, and
- * begin a second pod. Null: there is no choice, or no cluster knows it.
- * @param isEnding a deletion that is repeated stays with its cluster, and does not go on to the one to which the pod has moved
+ * In a federation with several clusters, returns the gateways of the cluster that knows the pod. Any other cluster
+ * would accept a write too, and start a second pod. Returns null if there is only one cluster, or if none knows the
+ * pod.
+ * @param isEnding true for a deletion, which must stay with its original cluster when it is repeated after the pod has
+ * moved
  */
 export async function findGatewaysOf(
   { name, number }: RecordedPod,
@@ -98,13 +103,13 @@ export async function findGatewaysOf(
   const living = knowing.filter(({ places }) => !places.some(({ isDeleted }) => isDeleted));
   const chosen = (isEnding ? undefined : living[0]) ?? knowing[0];
   for (const { cluster, urls } of living.filter((one) => one !== chosen))
-    complain(`This is about ${name} at ${chosen!.cluster}. It lies at ${cluster} as well: --at ${urls[0]}`);
+    complain(`Using ${name} in ${chosen!.cluster}. It is also stored in ${cluster}: --federation ${urls[0]}`);
   return chosen?.urls ?? null;
 }
 
 export function checkName(name: string): void {
   if (!NAME.test(name))
     throw new Misused(
-      `${JSON.stringify(name)} is no name for a pod: up to 64 letters, digits and . _ - are, a letter or digit first`,
+      `${JSON.stringify(name)} is not a valid pod name; use up to 64 letters, digits and . _ -, starting with a letter or digit`,
     );
 }

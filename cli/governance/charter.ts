@@ -1,4 +1,4 @@
-/** `watershed charter`: operators agree on how they decide from then on. */
+/** `watershed charter`: drafts, signs and submits a cluster's voting rules. */
 import { existsSync } from 'node:fs';
 import { LiveIds, passingIdentity, readIdentity } from '../../live/base/identity.ts';
 import { Caller, type NodeCard } from '../../live/client/caller.ts';
@@ -19,18 +19,23 @@ export interface CharterOptions extends ClusterWhere {
   readonly sign?: boolean;
 }
 
-/** Drafts the first file if it is not there, adds what the others hold, signs it if it is to, and brings it once all have signed. */
+/**
+ * Drafts the first file if it is missing, merges signatures from the other files, and submits the charter once all
+ * operators have signed.
+ */
 export async function signCharter(files: readonly string[], options: CharterOptions): Promise<number> {
   const [file = '', ...others] = files;
   const ids = new LiveIds([]);
   const isNew = !existsSync(file);
   const { ballot, rule, teller } = options;
   const isDrafting = [ballot, rule, teller].some((one) => one !== undefined);
-  // With one operator a mistyped name would bring the usual rules into force, for good.
+  // Otherwise a sole operator who mistypes the file name would put the default rules into force permanently.
   if (isNew && !isDrafting && (options.sign === true || others.length > 0))
-    throw new Misused(`${file}: there is no such file; watershed charter ${file} drafts one`);
+    throw new Misused(`${file}: no such file; to draft a charter, run watershed charter ${file}`);
   if (!isNew && isDrafting)
-    throw new Misused(`${file} is drafted, and its rules are what others sign: draft another file`);
+    throw new Misused(
+      `${file} already exists, and changing its rules would invalidate signatures; draft a new file instead`,
+    );
   let draft = isNew ? await draftCharter(ids, options) : new CharterDraft(readJsonInput(file), ids, file);
   const { cluster } = draft.log.genesis;
   for (const other of others) draft = draft.join(new CharterDraft(readJsonInput(other), ids, other), other);
@@ -43,7 +48,7 @@ export async function signCharter(files: readonly string[], options: CharterOpti
     say('You had already signed this charter.');
   if (draft.isSigned && isReachable(options)) await bring(draft, { node: cluster, ...options });
   else if (draft.isSigned)
-    say(`All have signed. Once the nodes run again, bring it: watershed charter ${file}`);
+    say(`All operators have signed. When the nodes are running, submit it: watershed charter ${file}`);
   return 0;
 }
 
@@ -51,25 +56,26 @@ async function draftCharter(ids: LiveIds, options: CharterOptions): Promise<Char
   const at = new ClusterAt(options);
   const { log, told } = await at.read(ids);
   const { cluster, operators } = log.genesis;
-  if (log.archive !== null) throw new Misused(`${cluster} has a charter: its tracks say how that is changed`);
+  if (log.archive !== null)
+    throw new Misused(`${cluster} already has a charter; to change its rules, use watershed propose --rule`);
   const tracks = tracksWith(options.ballot, options.rule ?? []);
   const named = options.teller;
   const tellers: NodeCard[] =
     named === undefined ? await at.cards(cluster) : await Promise.all(named.map((one) => at.card(one)));
   if (tellers.length < operators.length)
     throw new Misused(
-      `${operators.length} operators need a node each that counts for them: ${tellers.length} of ${cluster} ${named === undefined ? 'answer' : 'are named'}`,
+      `${operators.length} operators need one validator node each, but only ${tellers.length} in ${cluster} ${named === undefined ? 'answer' : 'are named'}`,
     );
   const stranger = tellers.find(
     (one, i) => one.cluster !== cluster || tellers.findIndex(({ id }) => id === one.id) < i,
   );
   if (stranger !== undefined)
-    throw new Misused(`--teller ${stranger.name}: each operator needs a node of its own, in ${cluster}`);
+    throw new Misused(`--validator ${stranger.name}: each operator needs a separate node in ${cluster}`);
   return CharterDraft.draft(told, log, tellers, tracks);
 }
 
 function describeCharter({ log, charter, signers, isSigned }: CharterDraft, file: string): void {
-  say(`${log.genesis.cluster} is to decide by ballots of its operators:`);
+  say(`Voting rules for the operators of ${log.genesis.cluster}:`);
   for (const track of charter.tracks) {
     say(`  ${track.name}: ${describeTrack(track)}`);
     say(`    ${describeVotesNeeded(track, charter.tellers.length)}`);
@@ -77,9 +83,10 @@ function describeCharter({ log, charter, signers, isSigned }: CharterDraft, file
   }
   for (const { operator, teller } of charter.tellers)
     say(
-      `  ${log.callOperator(operator)}${signers.includes(operator) ? ' has signed' : ' has yet to sign'}; ${quoted(log.callNode(teller))} counts for it`,
+      `  ${log.callOperator(operator)}${signers.includes(operator) ? ' has signed' : ' has not signed'}; validator ${quoted(log.callNode(teller))}`,
     );
-  if (!isSigned) say(`Each signs this file, or a copy of it: watershed charter ${file} --sign --key KEY`);
+  if (!isSigned)
+    say(`Each operator must sign this file or a copy: watershed charter ${file} --sign --key KEY`);
 }
 
 async function bring({ charter, log: { ids } }: CharterDraft, options: CharterOptions): Promise<void> {
@@ -89,7 +96,7 @@ async function bring({ charter, log: { ids } }: CharterDraft, options: CharterOp
     const isNew = await bringDocument(caller, { charter });
     say(
       isNew
-        ? `All have signed. It is in force: ${quoted(log.node)} has it, and tells the others.`
+        ? `All operators have signed. The charter is in force, and ${quoted(log.node)} is sending it to the other nodes.`
         : `This charter is already in force at ${quoted(log.node)}.`,
     );
   } finally {

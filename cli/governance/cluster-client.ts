@@ -1,4 +1,4 @@
-/** Which cluster an operator speaks with, through which of its nodes, and with which key. */
+/** Resolves the cluster, node and key that an operator command uses. */
 import { join } from 'node:path';
 import {
   hasIdentity,
@@ -28,10 +28,10 @@ const AN_ADDRESS = /^(https?:\/\/|[\w.-]+:\d+$)/;
 
 export class ClusterAt {
   private readonly nodes: readonly ListedNode[];
-  /** Those that are asked, in this order, until one answers. */
+  /** The nodes to try, in order, until one answers. */
   private readonly asked: readonly ListedNode[];
 
-  /** Throws Misused if there is no such node, or no federation. */
+  /** Throws Misused if the node or the federation does not exist. */
   constructor({ dir, node }: ClusterWhere) {
     const folder = folderOf(dir);
     const nodes = folder === null ? null : readNodes(folder);
@@ -42,14 +42,14 @@ export class ClusterAt {
     }
     if (nodes === null)
       throw new Misused(
-        `no live federation runs in ${dir ?? `${RUNS}/`}; watershed live <file> starts one, or name a node by its URL with --node`,
+        `no live federation runs in ${dir ?? `${RUNS}/`}; start one with watershed live <file>, or give a node's URL with --node`,
       );
     const cluster = node ?? clusterOf(nodes[0]!);
     this.nodes = nodes;
     this.asked = nodes.filter((one) => one.name === node || clusterOf(one) === cluster);
     if (this.asked.length === 0)
       throw new Misused(
-        `no node or cluster is called ${node}; there are ${nodes.map(({ name }) => name).join(', ')}`,
+        `unknown node or cluster ${node}; the nodes are ${nodes.map(({ name }) => name).join(', ')}`,
       );
   }
 
@@ -58,7 +58,7 @@ export class ClusterAt {
     return [...new Set(this.nodes.map(clusterOf))];
   }
 
-  /** What the first node says that answers, and where that is. */
+  /** Reads the decision log from the first node that answers. */
   async read(ids: LiveIds): Promise<{ url: string; log: DecisionLog; told: Record<string, unknown> }> {
     let last: unknown;
     for (const { name, url } of this.asked) {
@@ -73,7 +73,7 @@ export class ClusterAt {
     throw last;
   }
 
-  /** Where nodes of a type listen in the cluster, the named one first; whoever is named by its URL is taken for one. */
+  /** Returns the URLs of the cluster's nodes of a type, starting with --node. A node given by URL is assumed to have the type. */
   findNodes(type: 'gateway' | 'bridge'): readonly string[] {
     const others = this.nodes.filter((one) => clusterOf(one) === clusterOf(this.asked[0]!));
     return [...new Set([...this.asked, ...others])]
@@ -81,15 +81,15 @@ export class ClusterAt {
       .map(({ url }) => url);
   }
 
-  /** The same; throws Misused if there is none. */
+  /** Like `findNodes`, but throws Misused if there is none. */
   nodesOf(type: 'gateway' | 'bridge'): readonly string[] {
     const found = this.findNodes(type);
     if (found.length === 0)
-      throw new Misused(`${clusterOf(this.asked[0]!)} has no ${type}, which would know`);
+      throw new Misused(`${clusterOf(this.asked[0]!)} has no ${type}, which this command needs`);
     return found;
   }
 
-  /** Nodes of a cluster that answer, as they describe themselves, in the order in which they are listed. */
+  /** Returns the self-descriptions of the cluster's reachable nodes, in listing order. */
   async cards(cluster: string): Promise<NodeCard[]> {
     const all = [...this.nodes, ...this.asked.filter((one) => !this.nodes.includes(one))];
     const answers = await Promise.allSettled(all.map(({ url }) => readCard(url)));
@@ -97,13 +97,11 @@ export class ClusterAt {
     return found.filter((card) => card.cluster === cluster);
   }
 
-  /** A node by its name or URL. */
+  /** Reads a node's self-description, by name or URL. */
   async card(word: string): Promise<NodeCard> {
     const url = AN_ADDRESS.test(word) ? word : this.nodes.find(({ name }) => name === word)?.url;
     if (url !== undefined) return readCard(url);
-    throw new Misused(
-      `no node is called ${word}; there are ${this.nodes.map(({ name }) => name).join(', ')}`,
-    );
+    throw new Misused(`unknown node ${word}; the nodes are ${this.nodes.map(({ name }) => name).join(', ')}`);
   }
 }
 
@@ -111,18 +109,18 @@ function folderOf(dir: string | undefined): string | null {
   return dir ?? findRunningFederation(RUNS);
 }
 
-/** Whether there is a federation to speak with, or a node is named. */
+/** Returns true if a local federation is running or --node was given. */
 export function isReachable({ dir, node }: ClusterWhere): boolean {
   const folder = folderOf(dir);
   return node !== undefined || (folder !== null && readNodes(folder) !== null);
 }
 
-/** The folder of a key: as named; or, by its number, of an operator of a federation whose keys lie on this machine, though it may be stopped. */
+/** Resolves --key to a folder. A number selects an operator's key in the local federation, which need not be running. */
 export function keyFolder(where: ClusterWhere, cluster: string): string {
   const folder = findKeyFolder(where, cluster);
   if (folder !== null) return folder;
   throw new Misused(
-    `--key ${where.key ?? 1}: no operator of ${cluster} has this key in ${RUNS}/; name the folder of yours`,
+    `--key ${where.key ?? 1}: no such operator key for ${cluster} in ${RUNS}/; give the folder of your key`,
   );
 }
 
@@ -133,13 +131,13 @@ function findKeyFolder({ dir, key = '1' }: ClusterWhere, cluster: string): strin
   return folder === null ? null : join(folder, own);
 }
 
-/** Whoever reads what anybody may read needs no key; one that is there says who asks all the same. */
+/** Public data needs no key, so this falls back to a temporary identity if the operator's key is missing. */
 export function readerOf(where: ClusterWhere, cluster: string): Identity {
   const folder = findKeyFolder(where, cluster);
   return folder !== null && hasIdentity(folder) ? readIdentity(folder) : passingIdentity();
 }
 
-/** Nodes are called by their cluster, and by a name within it. */
+/** Node names have the form `cluster/node`. */
 function clusterOf({ name }: ListedNode): string {
   return name.split('/')[0]!;
 }

@@ -1,4 +1,4 @@
-/** `watershed decisions`: what operators have decided and are to decide, from a node or a file. */
+/** `watershed decisions`: shows decisions and open proposals from a node, or verifies an exported log. */
 import { openOf } from '../../core/governance/documents/archive.ts';
 import { trackOf } from '../../core/governance/log/chain.ts';
 import type { Proposal } from '../../core/governance/documents/documents.ts';
@@ -22,14 +22,14 @@ export interface DecisionsOptions extends ClusterWhere {
   readonly force?: boolean;
 }
 
-/** It was refused, or does not hold. */
+/** Exit code when verification fails. */
 const REFUSED = 1;
 
 export async function showDecisions(which: string | undefined, options: DecisionsOptions): Promise<number> {
   if ([which, options.export, options.verify].filter((one) => one !== undefined).length > 1)
-    throw new Misused('one at a time: a decision, --export or --verify');
+    throw new Misused('give only one of: a decision, --export or --verify');
   if (options.genesis !== undefined && options.verify === undefined)
-    throw new Misused('--genesis goes with --verify');
+    throw new Misused('--genesis requires --verify');
   if (options.verify !== undefined) return verifyDecisions(options.verify, options.genesis);
   const { log, told } = await new ClusterAt(options).read(new LiveIds([]));
   if (options.export !== undefined) {
@@ -38,31 +38,31 @@ export async function showDecisions(which: string | undefined, options: Decision
     return 0;
   }
   if (which !== undefined) return showOne(log, which);
-  say(`${log.genesis.cluster}, as ${quoted(log.node)} knows it at ${sayTime(log.wallUs)}`);
+  say(`${log.genesis.cluster}, as reported by ${quoted(log.node)} at ${sayTime(log.wallUs)}`);
   if (log.archive === null && log.faults.length > 0) {
     say(
-      `The node has a charter that does not hold: ${log.faults[0]!.reason}. Were its operators changed in the scenario?`,
+      `The node's charter is invalid: ${log.faults[0]!.reason}. Were the operators changed in the scenario?`,
     );
     return REFUSED;
   }
   if (log.archive === null) {
-    say('Its operators have no charter yet: watershed charter FILE drafts one.');
+    say('The cluster has no charter yet. To draft one: watershed charter FILE');
     return 0;
   }
   const { proposals } = log;
-  if (proposals.length > 0) say('\nTo be decided');
+  if (proposals.length > 0) say('\nOpen proposals');
   for (const [name, proposal] of proposals) tell(describeOpen(log, name, proposal));
   if (log.steps.length > 0) say('\nDecided');
   for (const step of log.steps) say(`  ${describeDecision(log, step)}`);
   const rivals = describeRivals(log);
   if (rivals.length > 0)
-    say('\nThese contradict each other: somebody has signed both. Choose: watershed settle LETTERS');
+    say('\nThese decisions conflict, because a validator signed both. To choose one: watershed settle ID');
   for (const line of rivals) say(`  ${line}`);
   if (proposals.length + log.steps.length === 0) say('Nothing has been proposed yet.');
   return 0;
 }
 
-/** What the node itself goes by is left out. */
+/** Omits the node's own settings from an export. */
 function ofCluster(told: Record<string, unknown>): unknown {
   return Object.fromEntries(
     Object.entries(told).filter(([name]) => !['configured', 'inForce', 'divergences'].includes(name)),
@@ -75,7 +75,7 @@ function showOne(log: DecisionLog, which: string): number {
     tell([describeDecision(log, step), ...describeCounted(log, step)]);
     return 0;
   }
-  // Names of proposals are longer, and may begin with any digit.
+  // A short number means a decision. Proposal ids may also start with digits, but are longer.
   if (/^\d{1,3}$/.test(which)) throw new Misused(`there is no decision ${which} yet`);
   const [name, proposal] = findProposal(log, which);
   tell(describeOpen(log, name, proposal));
@@ -104,7 +104,7 @@ function tell([head = '', ...more]: readonly string[]): void {
   for (const line of more) say(`      ${line}`);
 }
 
-/** Nobody is asked: all that it takes lies in the file. */
+/** Verifies an exported log offline. */
 function verifyDecisions(file: string, genesisFile: string | undefined): number {
   const log = new DecisionLog(readJsonInput(file), new LiveIds([]), file);
   const { cluster, region, operators } = log.genesis;
@@ -113,19 +113,19 @@ function verifyDecisions(file: string, genesisFile: string | undefined): number 
     genesisFile !== undefined &&
     genesisHash(log.ids, readGenesis(genesisFile, log)) !== genesisHash(log.ids, log.genesis)
   ) {
-    complain(`That is not the cluster of ${genesisFile}: others have founded it.`);
+    complain(`This is not the cluster in ${genesisFile}: the genesis records differ.`);
     return REFUSED;
   }
   for (const step of log.steps)
-    tell([`${describeDecision(log, step)}: holds`, ...describeCounted(log, step)]);
-  for (const { what, reason } of log.faults) complain(`${what} does not hold: ${reason}`);
-  if (log.archive === null && log.faults.length === 0) say('Its operators have no charter yet.');
+    tell([`${describeDecision(log, step)}: valid`, ...describeCounted(log, step)]);
+  for (const { what, reason } of log.faults) complain(`${what} is invalid: ${reason}`);
+  if (log.archive === null && log.faults.length === 0) say('The cluster has no charter yet.');
   if (log.faults.length > 0) return REFUSED;
-  say(`All of it is signed as it says, and counted right: ${counted(log.steps.length, 'decision')}.`);
+  say(`All signatures and vote counts are valid: ${counted(log.steps.length, 'decision')}.`);
   return 0;
 }
 
-/** The genesis record in another file of decisions, or in the configuration of a node. */
+/** Reads the genesis record from another export, or from a node's configuration. */
 function readGenesis(file: string, { ids }: DecisionLog): Genesis {
   const fields = fieldsOf(readJsonInput(file), file);
   const { genesis } = 'genesis' in fields ? fields : fieldsOf(fields['node'], `${file}: node`);

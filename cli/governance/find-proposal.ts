@@ -1,4 +1,4 @@
-/** Which proposal somebody means: by its title, the first letters of its name, or the number of its decision. */
+/** Finds a proposal by its title, its id prefix or its decision number. */
 import { nameOf } from '../../core/governance/documents/hashes.ts';
 import type { DecidedStep, DecisionLog } from '../../live/client/decision-log.ts';
 import { isSameText } from '../../live/client/name-matching.ts';
@@ -7,26 +7,27 @@ import { Misused } from '../terminal/usage.ts';
 
 type Named = DecisionLog['proposals'][number];
 
-/** An empty word or a short number is never taken for the start of a name: a vote cast by mistake is final. */
+/** An empty word or a short number never matches as an id prefix, because a mistaken vote cannot be changed. */
 const NO_PREFIX = /^\d{0,3}$/;
 
-/** The open proposal that the word names. Throws Misused if there is none, or several. */
+/** Returns the open proposal that `word` names. Throws Misused unless exactly one matches. */
 export function findProposal(log: DecisionLog, word: string): Named {
   const meant = meantBy(log, word);
   if (meant.open.length === 1) return meant.open[0]!;
   const list = (some: readonly Named[]): string =>
     some.map(([name, { title }]) => `${log.shortNameOf(name)} (${quoted(title)})`).join(', ');
   if (meant.open.length > 1)
-    throw new Misused(`${word} could be any of these; name one by its letters: ${list(meant.open)}`);
-  if (meant.decided.length > 0) throw new Misused(`${word} has been decided: watershed decisions`);
+    throw new Misused(`${word} matches several proposals; choose one by id: ${list(meant.open)}`);
+  if (meant.decided.length > 0)
+    throw new Misused(`${word} has already been decided; see watershed decisions`);
   throw new Misused(
     log.proposals.length === 0
-      ? 'nothing is to be decided'
-      : `${word || 'an empty word'} is none of what is to be decided: ${list(log.proposals)}`,
+      ? 'there are no open proposals'
+      : `${word || 'an empty word'} matches no open proposal: ${list(log.proposals)}`,
   );
 }
 
-/** The decision that the word names; undefined if it names none, or an open proposal. Throws Misused if several. */
+/** Returns undefined if `word` names no decision, or names an open proposal. Throws Misused if several decisions match. */
 export function findDecision(log: DecisionLog, word: string): DecidedStep | undefined {
   const numbered = log.steps.find(({ height }) => String(height) === word);
   if (numbered !== undefined) return numbered;
@@ -34,10 +35,10 @@ export function findDecision(log: DecisionLog, word: string): DecidedStep | unde
   if (open.length > 0) return undefined;
   if (decided.length < 2) return decided[0];
   const numbers = decided.map(({ height }) => height).join(', ');
-  throw new Misused(`${word} could be any of these decisions; name one by its number: ${numbers}`);
+  throw new Misused(`${word} matches several decisions; choose one by number: ${numbers}`);
 }
 
-/** Titles come before letters: a proposal may be called "add" or "2027". */
+/** Titles take precedence over id prefixes, because a title such as "add" or "2027" is also valid hexadecimal. */
 function meantBy(log: DecisionLog, word: string): { open: Named[]; decided: DecidedStep[] } {
   const select = (isMeant: (one: Named) => boolean) => ({
     open: log.proposals.filter(isMeant),

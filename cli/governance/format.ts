@@ -1,4 +1,4 @@
-/** What operators of a cluster have decided, and what they have yet to decide, in lines for people. */
+/** Formats proposals, votes and decisions for the terminal. */
 import { openOf } from '../../core/governance/documents/archive.ts';
 import { timesOf, trackOf, quorumOfChain, type Chain } from '../../core/governance/log/chain.ts';
 import { CHANGES } from '../../core/governance/rules/changes.ts';
@@ -29,7 +29,7 @@ const MINUTE_S = 60;
 const HOUR_S = 60 * MINUTE_S;
 const DAY_S = 24 * HOUR_S;
 
-/** `in 12 s`, `3 min ago`. */
+/** Formats a relative time, e.g. `in 12 s` or `3 min ago`. */
 function sayDistance(wallUs: number, nowUs: number): string {
   const seconds = Math.round(Math.abs(wallUs - nowUs) / 1_000_000);
   const [unit, name] =
@@ -52,18 +52,18 @@ function sayShare(ppm: number): string {
   return SHARE_NAMES[ppm] ?? sayNumber(ppm, 'ppm');
 }
 
-/** How a kind of question is decided. */
+/** Summarises the voting rules of a track. */
 export function describeTrack(track: Track): string {
   const { discussionUs, ballotUs, quorumPpm, yesPpm, passPpm, passUnheardPpm, timelockUs, lastsUs } = track;
   const said = [
-    discussionUs > 0 ? `discussed for ${sayDuration(discussionUs)}` : '',
-    `votes for ${sayDuration(ballotUs)}${track.endsEarly ? ', or until it cannot fail any more' : ''}`,
+    discussionUs > 0 ? `discussion lasts ${sayDuration(discussionUs)}` : '',
+    `voting lasts ${sayDuration(ballotUs)}${track.endsEarly ? ', or until the proposal is certain to pass' : ''}`,
     `${sayShare(quorumPpm)} must vote`,
-    yesPpm > 0 ? `${sayShare(yesPpm)} of all must say yes` : '',
-    `${sayShare(passPpm)} of yes and no passes`,
-    passUnheardPpm === passPpm ? '' : `${sayShare(passUnheardPpm)} where hardly anybody votes`,
+    yesPpm > 0 ? `${sayShare(yesPpm)} of all operators must vote yes` : '',
+    `${sayShare(passPpm)} of the yes and no votes must be yes`,
+    passUnheardPpm === passPpm ? '' : `${sayShare(passUnheardPpm)} if turnout is very low`,
     timelockUs > 0 ? `in force ${sayDuration(timelockUs)} after the count` : '',
-    lastsUs === NEVER_US ? '' : `ends after ${sayDuration(lastsUs)} unless it is confirmed`,
+    lastsUs === NEVER_US ? '' : `expires after ${sayDuration(lastsUs)} unless confirmed`,
     track.probationUs > 0 ? `new operators vote after ${sayDuration(track.probationUs)}` : '',
   ];
   return said.filter((one) => one !== '').join('; ');
@@ -72,7 +72,7 @@ export function describeTrack(track: Track): string {
 type SaidBallots = readonly Pick<Ballot, 'operator' | 'choice'>[];
 type SaidDelegations = readonly Pick<Delegation, 'operator' | 'to' | 'version'>[];
 
-/** Who has voted how, a line for each answer, and whom it waits for. */
+/** Returns one line per choice, with the operators who made it, and a line for those who have not voted. */
 export function describeVoters(
   { electorate }: Chain,
   ballots: SaidBallots,
@@ -93,14 +93,14 @@ export function describeVoters(
       );
     const word =
       choices.size > 1
-        ? 'twice, differently: it counts for nobody'
+        ? 'conflicting votes, not counted'
         : choices.size === 0
           ? isOpen
-            ? 'not yet'
-            : 'has not voted'
+            ? 'not voted yet'
+            : 'did not vote'
           : (SAID[[...choices][0]!] ?? 'a preference');
     const isThrough = choices.size === 0 && delegate !== null && delegate.to !== null;
-    const who = `${quoted(log.callOperator(operator))}${isThrough ? ` (${quoted(log.callOperator(delegate.to!))} votes for it)` : ''}`;
+    const who = `${quoted(log.callOperator(operator))}${isThrough ? ` (delegated to ${quoted(log.callOperator(delegate.to!))})` : ''}`;
     heard.set(word, [...(heard.get(word) ?? []), who]);
   }
   return [...heard]
@@ -115,7 +115,7 @@ function placeOf(word: string): number {
   return place < 0 ? 3 : place;
 }
 
-/** What is to be decided: what it would do, until when, who has voted, and what it waits for. */
+/** Describes an open proposal: its changes, deadline, votes and comments. */
 export function describeProposal(log: DecisionLog, name: string, proposal: Proposal): string[] {
   const { chain, open } = log.archive!;
   const { wallUs: nowUs } = log;
@@ -126,15 +126,15 @@ export function describeProposal(log: DecisionLog, name: string, proposal: Propo
   const head = `${log.shortNameOf(name)}  ${quoted(proposal.title)}`;
   const by = `proposed by ${quoted(log.callOperator(proposal.author))}, track ${proposal.track}`;
   const changes = describeChanges(log, proposal);
-  if (track === undefined) return [head, by, ...changes, 'its track is gone: nobody decides it'];
+  if (track === undefined) return [head, by, ...changes, 'its track was removed, so it cannot be decided'];
   const { opensWallUs, closesWallUs } = timesOf(chain, name, proposal, track);
-  const extended = chain.outcomes.get(name) === EXTENDED ? ', extended since others lead than before' : '';
+  const extended = chain.outcomes.get(name) === EXTENDED ? ', extended because the lead changed' : '';
   const window =
     nowUs < opensWallUs
-      ? `discussed until ${saySpan(opensWallUs, nowUs)}, then votes until ${sayTime(closesWallUs, nowUs)}`
+      ? `discussion until ${saySpan(opensWallUs, nowUs)}, then voting until ${sayTime(closesWallUs, nowUs)}`
       : nowUs < closesWallUs
-        ? `votes until ${saySpan(closesWallUs, nowUs)}${extended}`
-        : `votes ended ${saySpan(closesWallUs, nowUs)}; ${describeCount(log, name)}`;
+        ? `voting until ${saySpan(closesWallUs, nowUs)}${extended}`
+        : `voting ended ${saySpan(closesWallUs, nowUs)}; ${describeCount(log, name)}`;
   return [
     head,
     by,
@@ -152,7 +152,7 @@ function describeChanges(log: DecisionLog, { changes }: Proposal): string[] {
   ]);
 }
 
-/** What operators have said about a proposal, in their order. */
+/** Lists the comments on a proposal, oldest first. */
 function describeComments(log: DecisionLog, proposal: string): string[] {
   return openOf(log.archive!, 'comment')
     .filter((one) => one.proposal === proposal)
@@ -163,7 +163,7 @@ function describeComments(log: DecisionLog, proposal: string): string[] {
     );
 }
 
-/** Whom the count of a ballot that is over waits for. */
+/** After voting has closed, says which validators have not reported their count. */
 function describeCount(log: DecisionLog, name: string): string {
   const { chain, open } = log.archive!;
   const told = new Set(
@@ -173,12 +173,11 @@ function describeCount(log: DecisionLog, name: string): string {
   );
   const quorum = quorumOfChain(chain);
   const silent = chain.electorate.filter(({ operator }) => !told.has(operator));
-  if (told.size >= quorum) return 'it is being counted';
+  if (told.size >= quorum) return 'the votes are being counted';
   const names = silent.map(({ teller }) => quoted(log.callNode(teller))).join(', ');
-  return `${told.size} of the ${quorum} nodes that it takes have counted; it waits for ${names}`;
+  return `${told.size} of the ${quorum} required validators have counted; waiting for ${names}`;
 }
 
-/** One line for a decision. */
 export function describeDecision(log: DecisionLog, { height, decision }: DecidedStep): string {
   const { entry } = decision;
   const outcome = entry.proposal === null ? sayAppointments(log, entry) : describeOutcome(entry);
@@ -187,7 +186,7 @@ export function describeDecision(log: DecisionLog, { height, decision }: Decided
 
 function sayAppointments(log: DecisionLog, { appointments }: Entry): string {
   const said = appointments.map(
-    ({ operator, teller }) => `${log.callNode(teller)} counts for ${log.callOperator(operator)}`,
+    ({ operator, teller }) => `${log.callNode(teller)} is the validator for ${log.callOperator(operator)}`,
   );
   return quoted(said.join('; '));
 }
@@ -198,7 +197,7 @@ function describeOutcome({ proposal, count }: Entry): string {
   return `${OUTCOMES[outcome]}  ${quoted(proposal!.title)}  (${yes} yes, ${no} no${abstentions}, of ${electorate})`;
 }
 
-/** Two entries after one: what each says, and who has chosen it. */
+/** Describes conflicting entries at a fork in the log, and which operators have chosen each. */
 export function describeRivals(log: DecisionLog): string[] {
   const chosen = [...log.archive!.open.values()].flatMap(({ resolution }) => resolution ?? []);
   return log.rivals.map(([name, { entry }]) => {
@@ -208,7 +207,7 @@ export function describeRivals(log: DecisionLog): string[] {
   });
 }
 
-/** All that an entry holds, in words. */
+/** Describes a decision in full: its rules, changes, votes, effect and comments. */
 export function describeEntry(log: DecisionLog, { decision, before }: DecidedStep): string[] {
   const { proposal, ballots, delegations, count } = decision.entry;
   if (proposal === null || count === null) return [];
@@ -225,7 +224,7 @@ export function describeEntry(log: DecisionLog, { decision, before }: DecidedSte
 function describeEffect(log: DecisionLog, height: number): string[] {
   const effects = log.archive!.chain.effects.filter((effect) => effect.height === height);
   const [first] = effects;
-  if (first === undefined) return ['another decision had made it impossible: nothing has changed'];
+  if (first === undefined) return ['no effect, because it conflicts with an earlier decision'];
   const { fromWallUs, untilWallUs } = first;
   const until = untilWallUs === NEVER_US ? '' : ` until ${sayTime(untilWallUs, log.wallUs)}`;
   return [`in force from ${sayTime(fromWallUs, log.wallUs)}${until}`];

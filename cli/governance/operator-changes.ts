@@ -1,4 +1,4 @@
-/** Proposals about who is an operator that would pass, and then not do what was meant. */
+/** Rejects proposals to admit or remove operators that would pass without having the intended effect. */
 import { CHANGES, type Change } from '../../core/governance/rules/changes.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import type { DecisionLog } from '../../live/client/decision-log.ts';
@@ -8,22 +8,21 @@ import { Misused } from '../terminal/usage.ts';
 const admissionsIn = (changes: readonly Change[]): Change[] =>
   changes.filter(({ what }) => CHANGES[what] === 'admit-operator');
 
-/** Those that are still to be decided. */
 function openAdmissions(log: DecisionLog): Change[] {
   return log.proposals.flatMap(([, { changes }]) => admissionsIn(changes));
 }
 
-/** Nodes that count for an operator, or will if a proposal passes: of two admissions with one node the later is dropped, with its votes. */
+/** Returns the validators of current and proposed operators. If two admissions share one, the later is dropped with its votes. */
 export function takenTellers(log: DecisionLog): Peer[] {
   const seats = log.archive?.chain.rules.seats ?? [];
   return [...seats, ...openAdmissions(log)].map(({ teller }) => teller!);
 }
 
-/** Operators are named by number or name wherever one is removed or trusted with a vote. Throws Misused. */
+/** Throws Misused if the name is ambiguous, because `--remove` and `delegate` identify operators by name or number. */
 export function checkNewName(log: DecisionLog, name: string, operator?: Peer): void {
   const isTaken = log.operators.some((one) => one !== operator && isSameText(log.callOperator(one), name));
   if (isTaken || /^((operator )?\d+|nobody)$/.test(name))
-    throw new Misused(`${name}: that name would be taken for somebody else`);
+    throw new Misused(`${name}: this name is taken or reserved; choose another`);
 }
 
 /** Throws Misused. */
@@ -36,11 +35,11 @@ export function checkSeats(log: DecisionLog, changes: readonly Change[]): void {
     );
     if (rival !== undefined)
       throw new Misused(
-        `${log.callNode(teller!)} is to count for ${rival.name}: ${name} has to apply again, with another node`,
+        `${log.callNode(teller!)} is already proposed as the validator for ${rival.name}; ${name} must apply again with another node`,
       );
   }
   const isRemoved = (operator: Peer): boolean =>
     changes.some(({ what, subject }) => CHANGES[what] === 'remove-operator' && subject === operator);
   if (admitted.length === 0 && log.authority.operators.every(isRemoved))
-    throw new Misused('one operator has to stay');
+    throw new Misused('at least one operator must remain');
 }

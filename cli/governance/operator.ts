@@ -1,4 +1,4 @@
-/** What an operator of a live cluster signs at the terminal: proposals, votes, delegations, and who counts for it. */
+/** Dispatches the operator commands, and implements proposals, votes, delegations and validator appointments. */
 import { existsSync } from 'node:fs';
 import { isDeepStrictEqual } from 'node:util';
 import { openOf } from '../../core/governance/documents/archive.ts';
@@ -111,14 +111,15 @@ function propose(title: string, options: ProposeOptions): Promise<number> {
   const bytes = Buffer.byteLength(title);
   if (title.trim() === '' || bytes > MAX_TITLE_BYTES)
     throw new Misused(
-      `a title of 1 to ${MAX_TITLE_BYTES} bytes is expected; discuss takes what else there is to say`,
+      `the title must have 1 to ${MAX_TITLE_BYTES} bytes; add details with watershed discuss`,
     );
   const admit = options.admit?.map(readCandidate);
   return speak(options, async ({ at, url, log, operator }) => {
     const { chain } = operator;
     const model = (await Promise.all((options.model ?? []).map((one) => withHashes(one, url)))).flat();
     const changes = readChanges({ ...options, model, admit: admit ?? [] }, log);
-    if (changes.length === 0) throw new Misused('what is to change? watershed propose --help lists what can');
+    if (changes.length === 0)
+      throw new Misused('the proposal changes nothing; watershed propose --help lists the possible changes');
     const known = log.proposals.find(
       ([, one]) =>
         isSameText(one.title, title) &&
@@ -135,24 +136,24 @@ function propose(title: string, options: ProposeOptions): Promise<number> {
     say(`${short}  ${quoted(title)}`);
     for (const change of changes) say(`  ${quoted(sayChange(change, log))}`);
     for (const track of changedTracks(chain, changes)) {
-      say(`  then, on ${track.name}: ${describeVotesNeeded(track, chain.electorate.length)}`);
+      say(`  new rule for ${track.name}: ${describeVotesNeeded(track, chain.electorate.length)}`);
       for (const warning of findShareWarnings(track)) complain(`warning: ${warning}`);
     }
     if (known !== undefined) say('This has already been proposed, so no second proposal was made.');
-    say(`Operators vote until ${sayTime(closesWallUs, log.wallUs)}: watershed vote ${short} yes`);
+    say(`Voting is open until ${sayTime(closesWallUs, log.wallUs)}: watershed vote ${short} yes`);
     for (const warning of await findUnknownNames(changes, at, log.genesis.cluster)) complain(quoted(warning));
   });
 }
 
-/** `my/model-v1@2=off`, once for each version of that number, with its hash in place of it. */
+/** Expands `my/model-v1@2=off` to one entry per version with that number, each identified by its hash. */
 async function withHashes(text: string, url: string): Promise<string[]> {
   const [, name, version, value] = /^(.+)@(\d+)(=.*)$/.exec(text) ?? [];
   if (/@sha256:[0-9a-f]{64}=/.test(text)) return [text];
   if (name === undefined)
-    throw new Misused(`--model ${text}: decisions are about one version, as my/model-v1@2=off`);
+    throw new Misused(`--model-version ${text}: name one version, e.g. my/model-v1@2=off`);
   const model = (await listModelsAt(url)).find((one) => one.name === name);
   const found = model?.versions.filter((one) => String(one.version) === version) ?? [];
-  if (found.length === 0) throw new Misused(`no version ${version} of ${name} is known here`);
+  if (found.length === 0) throw new Misused(`this node knows no version ${version} of ${name}`);
   return found.map(({ id }) => `${name}@sha256:${id}${value}`);
 }
 
@@ -160,7 +161,7 @@ function readCandidate(file: string): Candidate {
   const { name, operator, teller, boot } = fieldsOf(readJsonInput(file), file);
   const isId = (id: unknown): id is string => typeof id === 'string' && /^[0-9a-f]{64}$/.test(id);
   if (typeof name !== 'string' || !isId(operator) || !isId(teller) || !Number.isSafeInteger(boot))
-    throw new Misused(`${file}: an application is expected, as watershed apply writes it`);
+    throw new Misused(`${file}: expected an application written by watershed apply`);
   return { name, operator, teller, boot: boot as number };
 }
 
@@ -168,37 +169,38 @@ const CHOICES: Readonly<Record<string, number[]>> = { yes: [YES], no: [NO], abst
 
 function vote(word: string, choice: string, where: ClusterWhere): Promise<number> {
   const chosen = Object.hasOwn(CHOICES, choice) ? CHOICES[choice] : undefined;
-  if (chosen === undefined) throw new Misused(`${choice}: yes, no or abstain is expected`);
+  if (chosen === undefined) throw new Misused(`${choice}: expected yes, no or abstain`);
   return speak(where, async ({ log, operator }) => {
     const { chain } = operator;
     const [name, proposal] = findProposal(log, word);
     const track = trackOf(chain, proposal);
-    if (track === undefined) throw new CallFailed('the track of this proposal is gone: nobody decides it');
+    if (track === undefined)
+      throw new CallFailed("this proposal's track was removed, so it cannot be decided");
     const { opensWallUs, closesWallUs } = timesOf(chain, name, proposal, track);
     if (log.wallUs < opensWallUs)
       throw new CallFailed(
-        `it is discussed until ${sayTime(opensWallUs, log.wallUs)}; votes are cast from then on`,
+        `the proposal is under discussion; voting opens at ${sayTime(opensWallUs, log.wallUs)}`,
       );
     const seat = chain.rules.seats.find((one) => one.operator === operator.peer)!;
     if (seat.votesFromWallUs === NEVER_US)
       throw new CallFailed(
-        'the node that counted for you counts for another by now: appoint one of your own',
+        'your validator now belongs to another operator; choose a new one with watershed appoint',
       );
     if (!chain.electorate.includes(seat))
       throw new CallFailed(
-        `you are new here: you vote once something has been decided after ${sayTime(seat.votesFromWallUs, log.wallUs)}`,
+        `as a new operator, you can vote only after a decision has been made later than ${sayTime(seat.votesFromWallUs, log.wallUs)}`,
       );
     const cast = [...log.archive!.open.values()].find(
       ({ ballot }) => ballot?.proposal === name && ballot.operator === operator.peer,
     )?.ballot;
     if (cast && cast.choice.join() !== chosen.join())
-      throw new CallFailed('you have voted otherwise: two different votes would count for nobody');
+      throw new CallFailed('you have already voted differently; a second vote would invalidate both');
     const isNew = await operator.vote(name, chosen);
     say(`${log.shortNameOf(name)}  ${quoted(proposal.title)}: ${choice}`);
     if (!isNew) say('You had already cast this vote. It counts once.');
     else if (log.wallUs >= closesWallUs)
       say(
-        `Votes ended at ${sayTime(closesWallUs, log.wallUs)}: yours counts only if nobody has counted yet.`,
+        `Voting ended at ${sayTime(closesWallUs, log.wallUs)}. Your vote counts only if counting has not started.`,
       );
   });
 }
@@ -206,7 +208,9 @@ function vote(word: string, choice: string, where: ClusterWhere): Promise<number
 function discuss(word: string, text: string, where: ClusterWhere): Promise<number> {
   const bytes = Buffer.byteLength(text);
   if (bytes > MAX_COMMENT_BYTES)
-    throw new Misused(`a comment has at most ${MAX_COMMENT_BYTES} bytes, and this one ${bytes}: make it two`);
+    throw new Misused(
+      `a comment may have at most ${MAX_COMMENT_BYTES} bytes, but this one has ${bytes}; split it in two`,
+    );
   return speak(where, async ({ log, operator }) => {
     const decided = findDecision(log, word)?.decision.entry.proposal;
     const [name, { title }] = decided
@@ -217,23 +221,29 @@ function discuss(word: string, text: string, where: ClusterWhere): Promise<numbe
     );
     if (isKnown) return say(`You have already made this comment on “${quoted(title)}”.`);
     await operator.comment(name, text);
-    say(`All operators can read it beside “${quoted(title)}”: watershed decisions`);
+    say(`Comment added to “${quoted(title)}”. Operators can read it with watershed decisions`);
   });
 }
 
 function delegate(word: string, where: ClusterWhere): Promise<number> {
   return speak(where, async ({ log, operator }) => {
     const to = word === 'nobody' ? null : findOperator(log, word);
-    if (to === operator.peer) throw new Misused('you vote for yourself: watershed delegate nobody');
+    if (to === operator.peer)
+      throw new Misused(
+        'you cannot delegate to yourself; to end a delegation, use watershed delegate nobody',
+      );
     if (to !== null && !log.authority.operators.includes(to))
-      throw new Misused(`${word} is no operator by now`);
+      throw new Misused(`${word} is no longer an operator`);
     const { chain } = operator;
     const isKnown = (currentDelegates(log, chain).get(operator.peer) ?? null) === to;
     const notes = to === null ? [] : checkDelegation(log, chain, operator.peer, to);
     // Sign it even if it is known: this node may not have received a different delegation yet.
     await operator.delegate(to);
-    if (to === null) say(isKnown ? 'You already have no delegate.' : 'Nobody votes for you any more.');
-    else say(`${quoted(log.callOperator(to))} ${isKnown ? 'already ' : ''}votes for you where you do not.`);
+    if (to === null) say(isKnown ? 'You already have no delegate.' : 'Your delegation has ended.');
+    else
+      say(
+        `${quoted(log.callOperator(to))} ${isKnown ? 'already ' : ''}votes for you whenever you do not vote.`,
+      );
     for (const note of notes) say(note);
   });
 }
@@ -241,10 +251,13 @@ function delegate(word: string, where: ClusterWhere): Promise<number> {
 function settle(word: string, where: ClusterWhere): Promise<number> {
   return speak(where, async ({ log, operator }) => {
     const found = log.rivals.filter(([name]) => name.startsWith(word));
-    if (log.rivals.length === 0) throw new Misused('no decisions contradict each other');
-    if (found.length !== 1) throw new Misused(`${word} is none of them: watershed decisions shows which`);
+    if (log.rivals.length === 0) throw new Misused('there are no conflicting decisions');
+    if (found.length !== 1)
+      throw new Misused(`${word} does not identify a conflicting decision; watershed decisions lists them`);
     if (!(await operator.settle(found[0]![0]))) say('You had already chosen this decision.');
-    say('It stands once all operators have chosen it but those who are proved to have signed both.');
+    say(
+      'The choice takes effect once all operators have made it, except those proven to have signed both decisions.',
+    );
   });
 }
 
@@ -252,27 +265,27 @@ function appoint(node: string, where: ClusterWhere): Promise<number> {
   return speak(where, async ({ at, log, operator }) => {
     const card = await at.card(node);
     if (card.cluster !== log.genesis.cluster)
-      throw new Misused(`${card.name} is of another cluster: ${card.cluster}`);
+      throw new Misused(`${card.name} belongs to another cluster: ${card.cluster}`);
     const other = operator.chain.rules.seats.find(({ teller }) => log.ids.idOf(teller) === card.id);
     if (other !== undefined && other.operator !== operator.peer)
       throw new Misused(
-        `${card.name} counts for ${log.callOperator(other.operator)}: each needs a node of its own`,
+        `${card.name} is already the validator for ${log.callOperator(other.operator)}; each operator needs a separate node`,
       );
     if (operator.hasAppointed(card)) return say(`You have already appointed ${quoted(card.name)}.`);
     await operator.appoint(card);
-    say(`${quoted(card.name)} counts for you as soon as the others have noted it.`);
+    say(`${quoted(card.name)} becomes your validator once the other validators have recorded the change.`);
   });
 }
 
-/** Writes down who somebody is, so that operators can admit them. */
+/** Writes an application, which existing operators need in order to admit a new one. */
 async function apply(
   file: string,
   options: ClusterWhere & { name: string; teller?: string },
 ): Promise<number> {
   const { key } = options;
   if (key === undefined || /^\d+$/.test(key))
-    throw new Misused('--key: in which folder is your key, or is one to be made?');
-  if (existsSync(file)) throw new Misused(`${file} is there already`);
+    throw new Misused('--key must be a folder; a key is created there if it has none');
+  if (existsSync(file)) throw new Misused(`${file} already exists`);
   const at = new ClusterAt(options);
   const { log } = await at.read(new LiveIds([]));
   checkNewName(log, options.name);
@@ -280,13 +293,12 @@ async function apply(
   const cards =
     options.teller === undefined ? await at.cards(log.genesis.cluster) : [await at.card(options.teller)];
   const card = cards.find(({ id }) => !taken.includes(id));
-  if (card === undefined)
-    throw new Misused('each node counts for an operator: a new one needs a node of its own');
+  if (card === undefined) throw new Misused('no free validator node; each operator needs a separate node');
   if (card.cluster !== log.genesis.cluster)
-    throw new Misused(`${card.name} is of another cluster: ${card.cluster}`);
+    throw new Misused(`${card.name} belongs to another cluster: ${card.cluster}`);
   const isNew = !hasIdentity(key);
   const { id } = openIdentity(key);
-  if (isNew) complain(`Your key was made in ${key}: whoever has it is you.`);
+  if (isNew) complain(`Created your key in ${key}. Keep it private: anyone who has it can act as you.`);
   const application = {
     format: 1,
     name: options.name,
@@ -297,7 +309,7 @@ async function apply(
   };
   writeOutput(file, Buffer.from(`${JSON.stringify(application, null, 1)}\n`));
   say(
-    `${file} says who you are, and that ${quoted(card.name)} counts for you. An operator proposes you: watershed propose "Admit ${options.name}" --admit ${file}`,
+    `Application written to ${file}, with ${quoted(card.name)} as your validator. Ask an operator to run: watershed propose "Admit ${options.name}" --admit ${file}`,
   );
   return 0;
 }

@@ -1,4 +1,4 @@
-/** `watershed settings`: what is in force at a node, by which decision, since when, and what it was before. */
+/** `watershed settings`: prints a node's effective settings, with the decision, date and previous value of each change. */
 import { keyOf, rulesAt, type Effect } from '../../core/governance/rules/rules.ts';
 import { CHANGES } from '../../core/governance/rules/changes.ts';
 import type { Divergence } from '../../core/governance/councils/guidance.ts';
@@ -31,19 +31,18 @@ export async function showSettings(
     const isOwn = inForce[name] === configured[name];
     const why = isOwn
       ? 'as configured'
-      : `set by whoever runs it; configured ${sayParameter(name, configured[name])}`;
+      : `overridden by the node's operator; configured ${sayParameter(name, configured[name])}`;
     say(`  ${wordOfParameter(name)} is ${sayParameter(name, inForce[name])}: ${why}`);
   }
   for (const { council, own } of (told['divergences'] ?? []) as Divergence[])
     say(
-      `  the council has decided: ${sayThat(council)}; this cluster has not accepted that: ${sayThat(own)}`,
+      `  the council decided: ${sayThat(council)}; this cluster has not accepted that, and uses: ${sayThat(own)}`,
     );
-  if (log.archive === null && others.length === 0)
-    say('  goes by all that it was configured with; --all lists that');
+  if (log.archive === null && others.length === 0) say('  all settings are as configured; --all lists them');
   return 0;
 }
 
-/** Who decides, and what has been decided. Returns the parameters that are among it. */
+/** Prints the operators and the decided settings. Returns the names of the decided parameters. */
 function describeDecided(log: DecisionLog, configured: Parameters, inForce: Parameters): string[] {
   const { chain } = log.archive!;
   const { effects, seats, threshold } = rulesAt(chain, chain.effects, log.wallUs);
@@ -58,24 +57,25 @@ function describeDecided(log: DecisionLog, configured: Parameters, inForce: Para
     const { change, height, fromWallUs } = effect;
     const name = change.name as ParameterName;
     if (change.subject !== null || CHANGES[change.what] === 'confirm') continue;
-    const by = `by decision ${height} since ${sayTime(fromWallUs, log.wallUs)}; ${sayBefore(log, effect, configured)} before`;
+    const by = `by decision ${height} since ${sayTime(fromWallUs, log.wallUs)}; previously ${sayBefore(log, effect, configured)}`;
     say(`  ${quoted(sayChange(change, log))}: ${by}`);
     if (CHANGES[change.what] !== 'parameter') continue;
     names.push(name);
     if (inForce[name] !== (change.value ?? configured[name]))
-      say(`    this node still goes by ${sayParameter(name, inForce[name])}`);
+      say(`    this node still uses ${sayParameter(name, inForce[name])}`);
   }
   return names;
 }
 
-/** Which node counts for an operator, and whether it may vote yet. */
+/** Describes an operator's validator, and says so if the operator cannot vote. */
 export function sayVote(teller: string, votesFromWallUs: number, nowUs: number): string {
-  if (votesFromWallUs === NEVER_US) return `${teller} counts for another by now, so it has no vote`;
+  if (votesFromWallUs === NEVER_US)
+    return `no vote, because validator ${teller} now belongs to another operator`;
   const isNew = votesFromWallUs > nowUs;
-  return `${teller} counts for it${isNew ? `; it votes from ${sayTime(votesFromWallUs, nowUs)} on` : ''}`;
+  return `validator ${teller}${isNew ? `; may vote from ${sayTime(votesFromWallUs, nowUs)}` : ''}`;
 }
 
-/** What held when a change took effect. */
+/** Formats the value that a change replaced. */
 function sayBefore(log: DecisionLog, effect: Effect, configured: Parameters): string {
   const { effects, charter } = log.archive!.chain;
   const { change, fromWallUs } = effect;

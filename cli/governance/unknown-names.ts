@@ -1,12 +1,12 @@
 /**
- * A proposal to export a model no more, or to suspend a peering, passes with a mistyped name as well, and stops nothing.
- * It is not refused: what it names may be yet to come, or lie on another machine.
+ * Warns about unknown model and cluster names in a proposal. With a mistyped name, the proposal would pass and have no
+ * effect. This is not an error, because the model or cluster may be added later, or may run on another machine.
  */
 import { CHANGES, type Change } from '../../core/governance/rules/changes.ts';
 import { hintOf } from '../../live/client/change-text.ts';
 import type { ClusterAt } from './cluster-client.ts';
 
-/** A warning for each unknown name. None without a federation on this machine: a single node knows too little. */
+/** Returns no warnings without a local federation, because a single node does not know all the names. */
 export async function findUnknownNames(
   changes: readonly Change[],
   at: ClusterAt,
@@ -20,13 +20,13 @@ export async function findUnknownNames(
   const models = [...new Set(cards.flatMap((card) => card.models))];
   const others = at.clusters.filter((one) => one !== cluster);
   return [
-    ...warningsFor(exported, models, `no node of ${cluster} that answers has a model`),
-    ...warningsFor(namesOf('peering'), others, 'no other cluster on this machine is called'),
+    ...warningsFor(exported, models, `no reachable node of ${cluster} has the model`),
+    ...warningsFor(namesOf('peering'), others, 'no other cluster on this machine is named'),
   ];
 }
 
 function warningsFor(names: readonly string[], known: readonly string[], lack: string): string[] {
   return names
     .filter((name) => !known.includes(name))
-    .map((name) => `Before anybody votes: ${lack} ${name}${known.length > 0 ? hintOf(name, known) : ''}`);
+    .map((name) => `warning: ${lack} ${name}${known.length > 0 ? hintOf(name, known) : ''}`);
 }

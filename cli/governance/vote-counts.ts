@@ -26,7 +26,7 @@ export function describeVotesNeeded(track: Track, electorate: number): string {
     abstained: 0,
     electorate,
   });
-  return `${Math.max(1, votes)} of ${counted(electorate, 'operator')} must vote; if all vote yes or no, it takes ${yes} yes`;
+  return `${Math.max(1, votes)} of ${counted(electorate, 'operator')} must vote; with no abstentions, it needs ${yes} yes`;
 }
 
 /** The tracks that a proposal changes, as they would be afterwards. */

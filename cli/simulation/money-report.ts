@@ -2,11 +2,10 @@ import { paidOut, type MoneyTold } from '../../sim/checks/money.ts';
 import type { Summary } from '../../sim/record/summary.ts';
 import { alignColumns, formatNumber } from '../terminal/lines.ts';
 
-/** So many clusters are told here. */
 const MOST_CLUSTERS = 12;
 const MILLION = 1_000_000;
 
-/** What became of money in each cluster over the run, and of people by income. */
+/** Prints each cluster's totals over the run, and usage by income quintile. */
 export function printMoney({ money, fifths = [] }: Summary, say: (line?: string) => void): void {
   if (money === undefined) return;
   const clusters = [...new Set(money.map(({ cluster }) => cluster))];
@@ -25,7 +24,7 @@ export function printMoney({ money, fifths = [] }: Summary, say: (line?: string)
       whole(months.at(-1)!.cashMicros),
     ];
   });
-  const heads = ['', 'paid in', 'spent', 'of it abroad', 'overdue', 'from peers', 'cash'];
+  const heads = ['', 'income', 'spent', 'leakage', 'overdue', 'from peers', 'cash'];
   for (const line of alignColumns([heads, ...rows], 78)) say(`  ${line}`);
   if (clusters.length > MOST_CLUSTERS) say(`  and ${clusters.length - MOST_CLUSTERS} more, in summary.json`);
   if (fifths.length > 0) printFifths(fifths, say);
@@ -38,9 +37,9 @@ function printFifths(fifths: NonNullable<Summary['fifths']>, say: (line?: string
       formatNumber(fifths.reduce((sum, one) => (one.fifth === which ? sum + of(one) : sum), 0)),
     );
   const rows = [
-    ['by income, in fifths', 'least', '', '', '', 'most'],
+    ['by income quintile', 'lowest', '', '', '', 'highest'],
     ['answers', ...countsOf(({ answered }) => answered)],
-    ['not asked for: too dear', ...countsOf(({ forgone }) => forgone)],
+    ['forgone because of price', ...countsOf(({ forgone }) => forgone)],
   ];
   for (const line of alignColumns(rows, 78)) say(`  ${line}`);
 }

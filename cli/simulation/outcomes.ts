@@ -2,36 +2,32 @@ import type { StatusView, PodRow } from '../../viz/data/status-view.ts';
 import { clip, wrap } from '../terminal/lines.ts';
 
 const LEVELS = ['', 'experimental', 'peer', 'community', 'verified'];
-/** So many pods, nodes and versions are told one by one. */
+/** Maximum number of pods, nodes or clusters to list by name. */
 const MOST_TOLD = 6;
 const WIDTH = 76;
 
-/** What a run came to besides its requests, in numbers; lists name what is not well. */
+/** The state of pods, models and trust at the end of a run. Healthy items are counted, and problems are listed by name. */
 export interface Standing {
-  /** Where pods are when the run ends. */
   readonly pods: {
-    /** Pods that have all their copies. */
+    /** Fully replicated pods. */
     readonly kept: number;
-    /** Pods that lack copies. */
     readonly underReplicated: readonly string[];
-    /** Pods that were written and not deleted, and of which no copy is left. */
+    /** Pods that were written and not deleted, but have no replica left. */
     readonly lost: readonly string[];
-    /** By pod, the hosts that have not confirmed its deletion. */
+    /** For each pod, the hosts that have not confirmed its deletion. */
     readonly deletionsPending: Readonly<Record<string, readonly string[]>>;
-    /** Pods that are gone from every host. */
+    /** Pods erased from every host. */
     readonly deleted: number;
-    /** Copies by the region in which they lie. */
     readonly copiesByRegion: Readonly<Record<string, number>>;
-    /** Copies that lie where the policy of their pod does not allow them. */
+    /** Replicas in a region that their pod's policy forbids. */
     readonly misplaced: number;
   };
-  /** By model, cluster and version (`-`: one that does not move), on how many nodes. */
+  /** Node counts by model, cluster and version. Version `-` is a preinstalled model. */
   readonly models: Readonly<Record<string, Readonly<Record<string, Readonly<Record<string, number>>>>>>;
-  /** How far nodes are trusted when the run ends. */
   readonly trust: {
-    /** Nodes by level. */
+    /** Node counts by trust level. */
     readonly levels: Readonly<Record<string, number>>;
-    /** Nodes that are not worth what they claim, and why. */
+    /** For each node whose trust level differs from its claim, the reason. */
     readonly notAsClaimed: Readonly<Record<string, string>>;
   };
 }
@@ -73,7 +69,7 @@ function countBy<T>(items: readonly T[], keyOf: (item: T) => string): Record<str
   return counts;
 }
 
-/** In 80 columns; nothing of what a run has nothing of. */
+/** Omits sections that do not apply to the run. */
 export function printStanding({ pods, models, trust }: Standing, say: (line?: string) => void): void {
   printPods(pods, say);
   printModels(models, say);
@@ -84,16 +80,19 @@ function printPods(pods: Standing['pods'], say: (line?: string) => void): void {
   const { kept, underReplicated, lost, deletionsPending, deleted, copiesByRegion, misplaced } = pods;
   const pending = Object.entries(deletionsPending);
   if (kept + deleted + underReplicated.length + lost.length + pending.length === 0) return;
-  say('Where pods are at the end');
+  say('Pods at the end');
   const copies = Object.entries(copiesByRegion).map(([region, count]) => `${count} in ${region}`);
-  tell(say, `${kept} kept, ${deleted} deleted${copies.length === 0 ? '' : `; copies: ${copies.join(', ')}`}`);
-  if (misplaced > 0) tell(say, `${misplaced} copies where their policy does not allow them`);
-  tellSome(say, 'no copy left', lost);
+  tell(
+    say,
+    `${kept} fully replicated, ${deleted} deleted${copies.length === 0 ? '' : `; replicas: ${copies.join(', ')}`}`,
+  );
+  if (misplaced > 0) tell(say, `${misplaced} replicas in regions that their policy forbids`);
+  tellSome(say, 'no replica left', lost);
   tellSome(say, 'under-replicated', underReplicated);
   tellSome(
     say,
-    'deletion waits',
-    pending.map(([name, missing]) => `${name} for ${missing.join(', ')}`),
+    'deletion pending',
+    pending.map(([name, missing]) => `${name} at ${missing.join(', ')}`),
   );
   say();
 }
@@ -103,22 +102,22 @@ function printModels(models: Standing['models'], say: (line?: string) => void): 
     Object.values(byCluster).some((versions) => Object.keys(versions).some((version) => version !== '-')),
   );
   if (moving.length === 0) return;
-  say('Which versions run at the end');
+  say('Model versions at the end, with node counts');
   for (const [model, byCluster] of moving)
     for (const [cluster, versions] of Object.entries(byCluster).slice(0, MOST_TOLD)) {
       const told = Object.entries(versions).map(([version, count]) =>
-        version === '-' ? `for good on ${count}` : `version ${version} on ${count}`,
+        version === '-' ? `preinstalled on ${count}` : `version ${version} on ${count}`,
       );
       tell(say, `${model}, ${cluster}: ${told.join(', ')}`);
     }
   say();
 }
 
-/** Where all are worth what they claim there is nothing to tell. */
+/** Prints nothing if every node has the trust level that it claims. */
 function printTrust({ levels, notAsClaimed }: Standing['trust'], say: (line?: string) => void): void {
   const others = Object.entries(notAsClaimed);
   if (others.length === 0) return;
-  say('How far nodes are trusted at the end');
+  say('Trust levels at the end');
   const told = Object.entries(levels).map(([level, count]) => `${count} ${level}`);
   tell(say, told.join(', '));
   for (const [node, why] of others.slice(0, MOST_TOLD)) tell(say, `${node} ${why}`);

@@ -2,7 +2,7 @@ import { parseChoice, type Choice, type Setting } from '../../sim/scenario/setti
 import { tellProblems } from '../terminal/load-scenario.ts';
 import { complain } from '../terminal/lines.ts';
 
-/** What `--set` says, or null where it says nothing that can be read, which is told then. */
+/** Parses the `--set` options. If one is invalid, prints the problem and returns null. */
 export function choicesOf(set: readonly string[] = []): Choice[] | null {
   return tellProblems('--set', () => set.map(parseChoice)) ?? null;
 }
@@ -15,6 +15,6 @@ export function settingsOf(set?: readonly string[]): TypedSetting[] | null {
   const choices = choicesOf(set);
   const many = choices?.find(({ values }) => values.length > 1);
   if (many === undefined) return choices?.map(({ path, values }) => ({ path, ...values[0] })) ?? null;
-  complain(`--set ${many.path}: one value is expected here; \`sweep\` compares several`);
+  complain(`--set ${many.path}: expected one value; to compare several, use \`sweep\``);
   return null;
 }

@@ -8,15 +8,15 @@ import { printMoney } from './money-report.ts';
 import { printStanding, type Standing } from './outcomes.ts';
 import type { Latencies, Summary } from '../../sim/record/summary.ts';
 
-/** With where pods are, which versions run and how far nodes are trusted when it ends. */
+/** The contents of summary.json. */
 export interface ToldSummary extends Summary {
-  /** What the run came to besides its requests. */
+  /** The final state of pods, models and trust. */
   readonly standing?: Standing;
-  /** Lines that were written: whoever reads them sees whether any are missing. */
+  /** Line counts of the output files, so that readers can detect truncation. */
   readonly written?: Written;
 }
 
-/** Prints a summary for people, in 80 columns. */
+/** Prints a run's summary in 80 columns. */
 export function printSummary(
   summary: ToldSummary,
   { about, durationUs, expectations }: Pick<ResolvedScenario, 'about' | 'durationUs' | 'expectations'>,
@@ -43,12 +43,14 @@ export function printSummary(
   printMembership(summary, say);
   printDiscovery(summary, say);
   printMessages(summary, say);
-  const rate = `${formatNumber(summary.eventsPerSecond)} a second`;
+  const rate = `${formatNumber(summary.eventsPerSecond)} per second`;
   say(`${formatNumber(summary.events)} events in ${(summary.wallMs / 1000).toFixed(1)} s, ${rate}`);
   say();
   const isUnasked = summary.verdict === 'pass' && hasRequests && expectsNothing(expectations);
-  say(`verdict  ${summary.verdict}${isUnasked ? '   (nothing was expected of answers: see `expect`)' : ''}`);
-  say(`promises ${describeInvariants(summary)}`);
+  say(
+    `verdict  ${summary.verdict}${isUnasked ? '   (no expectations for requests are set; see `expect`)' : ''}`,
+  );
+  say(`checks   ${describeInvariants(summary)}`);
   for (const reason of summary.reasons.slice(0, MOST_REASONS)) {
     wrap(reason, 69).forEach((line, i) => say(`       ${i === 0 ? '· ' : '  '}${clip(line, 71)}`));
   }
@@ -63,28 +65,27 @@ export function printSummary(
   const upTo = isWhole ? '' : `up to ${formatDuration(summary.simulatedUs)}: `;
   say(`digest   ${summary.digest}   (${upTo}the same on every machine)`);
   say(`written  ${path}/`);
-  say(`see it   npx watershed view ${path}`);
+  say(`view     npx watershed view ${path}`);
 }
 
-/** Whether requests may end in any way but INTERNAL. */
+/** Returns true if the scenario accepts any request outcome except INTERNAL. */
 function expectsNothing({ okAtLeastPpm, levels = [], never, sometimes }: ResolvedExpectations): boolean {
   return (
     okAtLeastPpm === 0 && levels.length + sometimes.length === 0 && never.every((one) => one === 'INTERNAL')
   );
 }
 
-/** So many reasons are told here. */
 const MOST_REASONS = 5;
 
-/** How many promises were put to the test, how often, and which did not hold. */
+/** Says how many invariants were exercised, how often, and which were violated. */
 function describeInvariants({ invariants }: Summary): string {
   const all = Object.entries(invariants);
   const tested = all.filter(([, { checked }]) => checked > 0);
   const checks = tested.reduce((sum, [, { checked }]) => sum + checked, 0);
   const broken = all.filter(([, { violated }]) => violated > 0).map(([name]) => name);
-  const kept = broken.length === 0 ? 'all kept' : `not kept: ${broken.join(', ')}`;
+  const kept = broken.length === 0 ? 'no violations' : `violated: ${broken.join(', ')}`;
   return clip(
-    `${tested.length} of ${all.length} put to the test, ${formatNumber(checks)} times; ${kept}`,
+    `${tested.length} of ${all.length} invariants, checked ${formatNumber(checks)} times; ${kept}`,
     70,
   );
 }
@@ -99,7 +100,7 @@ export function printRequests(
   say(`Requests ${pad(formatNumber(total), 11)}`);
   say(row('answered', ok, total));
   for (const [stage, where] of [
-    ['local', 'by the gateway asked'],
+    ['local', 'by the gateway itself'],
     ['cluster', 'in the home cluster'],
     ['federation', 'by another cluster'],
   ] as const) {
@@ -107,7 +108,7 @@ export function printRequests(
   }
   const span = (code: string): string => {
     const during = outcomesByPhase?.during[code] ?? 0;
-    return during > 0 ? `   ${formatNumber(during)} of them while faults acted` : '';
+    return during > 0 ? `   ${formatNumber(during)} of them during faults` : '';
   };
   for (const code of Object.keys(errors).sort((left, right) => errors[right] - errors[left])) {
     say(row(code, errors[code], total) + span(code));
@@ -123,7 +124,7 @@ function printPods({ pods }: Summary, say: Say): void {
   for (const how of Object.keys(ended).sort((left, right) => ended[right] - ended[left]))
     say(row(how, ended[how], total));
   if (certified > 0) say(`  ${certified} deletions certified`);
-  if (astray > 0) say(`  ${astray} copies where they may not be, for longer than moving may take`);
+  if (astray > 0) say(`  ${astray} replicas stayed in a forbidden region beyond the grace period`);
   say();
 }
 
@@ -147,7 +148,6 @@ function printDecisions({ decisions, proposals = [] }: Summary, say: Say): void 
   say();
 }
 
-/** So many are told here. */
 const MOST_DECISIONS = 12;
 
 function printAgents({ agents }: Summary, say: Say): void {
@@ -156,7 +156,7 @@ function printAgents({ agents }: Summary, say: Say): void {
   say(`Agents   ${pad(formatNumber(total), 11)}`);
   for (const how of Object.keys(ended).sort((left, right) => ended[right] - ended[left]))
     say(row(how, ended[how], total));
-  if (open > 0) say(row('still at work', open, total));
+  if (open > 0) say(row('still running', open, total));
   say();
 }
 
@@ -167,8 +167,8 @@ function printLatencies(summary: Summary, say: Say): void {
     ...(hasFaults ? SHOWN_PHASES : SHOWN_PHASES.slice(0, 1)).map(([phase]) => threeOf(byPhase[phase])),
   ]);
   if (hasFaults) rows.unshift(['', ...SHOWN_PHASES.map(([, heading]) => heading)]);
-  rows.push(['everywhere, always', threeOf(summary.latencyMs)]);
-  say('Time to the answer, seconds: p50 / p95 / p99, by home region of the user');
+  rows.push(['all requests', threeOf(summary.latencyMs)]);
+  say("Latency, seconds: p50 / p95 / p99, by the user's home region");
   for (const line of alignColumns(rows, 78)) say(`  ${line}`);
   say();
   if (summary.firstTokenMs === undefined) return;
@@ -177,7 +177,7 @@ function printLatencies(summary: Summary, say: Say): void {
   say();
 }
 
-/** Requests asked between two faults are in summary.json, too. */
+/** Requests sent between two faults appear only in summary.json. */
 const SHOWN_PHASES = [
   ['before', 'before'],
   ['during', 'during faults'],
@@ -194,39 +194,39 @@ function printFaults({ faults }: Summary, say: Say): void {
   if (faults.length === 0) return;
   say('Faults');
   for (const { label, fired, affected } of faults) {
-    const became = fired === 0 ? 'never came' : `touched ${formatNumber(affected)}`;
+    const became = fired === 0 ? 'never fired' : `affected ${formatNumber(affected)}`;
     say(`  ${clip(label, 56).padEnd(57)}${became}`);
   }
   say();
 }
 
-/** Nothing where nobody was ever missed. */
+/** Prints nothing if no node crashed, left or was suspected. */
 function printMembership({ membership }: Summary, say: Say): void {
   const { suspected, refuted, dead, left, crashes, suspicionMs, deathMs } = membership;
   const givenUp = dead.rightly + dead['cut-off'] + dead.falsely;
   if (suspected + givenUp + left + crashes === 0) return;
-  say('Members of clusters, as they saw one another');
+  say('Failure detection');
   if (suspected > 0)
-    say(`  suspected ${formatNumber(suspected)} times, denied ${formatNumber(refuted)} times`);
+    say(`  suspected ${formatNumber(suspected)} times, refuted ${formatNumber(refuted)} times`);
   if (givenUp > 0) {
     const truths = [
-      [dead.rightly, 'of those who were gone'],
-      [dead['cut-off'], 'cut off'],
+      [dead.rightly, 'correctly'],
+      [dead['cut-off'], 'partitioned'],
       [dead.falsely, 'falsely'],
     ] as const;
     const told = truths.flatMap(([count, what]) => (count > 0 ? [`${formatNumber(count)} ${what}`] : []));
-    say(`  given up  ${formatNumber(givenUp)} times: ${told.join(', ')}`);
+    say(`  declared dead ${formatNumber(givenUp)} times: ${told.join(', ')}`);
   }
-  if (left > 0) say(`  seen to leave ${formatNumber(left)} times`);
+  if (left > 0) say(`  graceful leaves observed: ${formatNumber(left)}`);
   if (crashes > 0) {
     const found = `${formatNumber(suspicionMs.count)} suspected${spanOf(suspicionMs)}`;
-    const lost = `${formatNumber(deathMs.count)} given up${spanOf(deathMs)}`;
+    const lost = `${formatNumber(deathMs.count)} declared dead${spanOf(deathMs)}`;
     say(`  ${formatNumber(crashes)} ${crashes === 1 ? 'crash' : 'crashes'}: ${found}, ${lost}`);
   }
   say();
 }
 
-/** Half of them within the first time, 99 in a hundred within the second. */
+/** Formats the range from p50 to p99. */
 function spanOf({ p50, p99 }: Delays): string {
   if (p50 === null || p99 === null) return '';
   return p50 === p99 ? ` after ${inSeconds(p50)} s` : ` after ${inSeconds(p50)} – ${inSeconds(p99)} s`;
@@ -245,18 +245,18 @@ function printDiscovery({ discovery, borders }: Summary, say: Say): void {
   };
   add('directories', [
     [joined, 'listed'],
-    [removed, 'taken off'],
-    [quarantined, 'shunned'],
+    [removed, 'removed'],
+    [quarantined, 'quarantined'],
   ]);
   add('sessions', [
-    [sessionsUp, 'came up'],
-    [sessionsDown, 'went down'],
-    [borders.sessionsUp, 'up at the end'],
+    [sessionsUp, 'opened'],
+    [sessionsDown, 'closed'],
+    [borders.sessionsUp, 'open at the end'],
   ]);
-  add('clusters', [[clusters, 'heard of by bridges']]);
-  add('breakers', [[ejected, 'peers passed over for a while']]);
+  add('clusters', [[clusters, 'discovered by bridges']]);
+  add('breakers', [[ejected, 'peers temporarily ejected']]);
   if (lines.length === 0) return;
-  say('Who was found');
+  say('Discovery');
   for (const line of lines) say(line);
   say();
 }
@@ -279,7 +279,7 @@ function printMessages({ messages, dropped, duplicated }: Summary, say: Say): vo
   const lost = Object.entries(dropped)
     .filter(([, count]) => count > 0)
     .map(([fate, count]) => `${formatNumber(count)} ${fate}`);
-  if (duplicated > 0) lost.push(`${formatNumber(duplicated)} doubled`);
+  if (duplicated > 0) lost.push(`${formatNumber(duplicated)} duplicated`);
   if (lost.length > 0) say(`  of these: ${lost.join(', ')}`);
   say();
 }

@@ -2,7 +2,7 @@ import { canonicalJson } from '../../sim/scenario/hash.ts';
 import { wrapResolved } from '../../sim/scenario/resolved-file.ts';
 import { loadForCli, USAGE } from '../terminal/load-scenario.ts';
 
-/** `watershed resolve`: prints what a scenario comes to as JSON with sorted keys, and its hash. */
+/** `watershed resolve`: prints the resolved scenario and its hash, as JSON with sorted keys. */
 export function resolveFile(file: string): Promise<number> {
   const scenario = loadForCli(file);
   if (scenario === null) return Promise.resolve(USAGE);

@@ -1,6 +1,6 @@
 /**
- * Where the results of a run go. A folder has those of one run: what an earlier one has left there is set aside first, and goes only when the
- * new results are whole and are the same, or were to replace it.
+ * The output folder of a run. Earlier results in it are moved aside first. They are deleted only after the new results
+ * are complete, and only if they are identical or the user named the folder with --out.
  */
 import {
   existsSync,
@@ -20,18 +20,18 @@ import { isOutside } from '../terminal/usage.ts';
 
 export class RunPlace {
   readonly path: string;
-  /** Where the results of the run lie that had the folder before; null: there are none. */
+  /** The folder to which earlier results were moved, or null if there were none. */
   private readonly earlier: string | null;
   private readonly isNamed: boolean;
   private readonly release: () => void;
 
   /**
-   * Takes a folder until `release`. One that was asked for by name may be in use, which is an error; otherwise the run gets one beside it then.
-   * Throws an error that says why there is no writing there.
+   * Locks the folder. If another run holds the lock, a default folder is replaced by a numbered sibling, and a folder
+   * named with --out is an error. Also throws if the folder cannot be written.
    */
   constructor(wanted: string, isNamed: boolean) {
     if (existsSync(wanted) && statSync(wanted).isDirectory() && !isRunOrEmpty(wanted))
-      throw new Error('something else than a run lies there');
+      throw new Error('the folder contains files that are not from a run');
     const release = tryLock(wanted);
     if (release === null && isNamed) throw new Error('another run is being written there');
     this.isNamed = isNamed;
@@ -47,30 +47,30 @@ export class RunPlace {
     }
   }
 
-  /** The new results are whole. Says what became of those before; null: they were the same, or there were none. */
+  /** Call when the new results are complete. Reports what happened to earlier results, or null if they were identical or absent. */
   settle(): { readonly told: string; readonly isLost: boolean } | null {
     this.release();
     if (this.earlier === null) return null;
     const isSame = isSameRun(this.earlier, this.path);
     if (!isSame && !this.isNamed) {
-      const told = `${this.path}: the run that was there is another one, and is kept in ${this.earlier}`;
+      const told = `${this.path} held a different run, which was moved to ${this.earlier}`;
       return { told, isLost: false };
     }
     const what = describeRun(this.earlier);
     for (const name of RUN_FILES) rmSync(join(this.earlier, name), { force: true });
     rmdirSync(this.earlier);
-    const stale = existsSync(join(this.path, 'tables')) ? '; tables/ is still of that one' : '';
-    return isSame ? null : { told: `${this.path}: ${what} was there, and is replaced${stale}`, isLost: true };
+    const stale = existsSync(join(this.path, 'tables')) ? '; tables/ still belongs to the old run' : '';
+    return isSame ? null : { told: `${this.path}: replaced ${what}${stale}`, isLost: true };
   }
 
-  /** The new results could not be written to their end. Says where those before are, if there are any. */
+  /** Call when writing has failed. Returns a note on where the earlier results are, or an empty string. */
   giveUp(): string {
     this.release();
-    return this.earlier === null ? '' : `; the run that was there before is in ${this.earlier}`;
+    return this.earlier === null ? '' : `; the previous run is in ${this.earlier}`;
   }
 }
 
-/** Null: a process that is alive has the folder. */
+/** Returns null if a running process holds the lock. */
 function tryLock(folder: string): (() => void) | null {
   try {
     return lockFolder(folder);
@@ -80,7 +80,7 @@ function tryLock(folder: string): (() => void) | null {
   }
 }
 
-/** A new folder, under the first number that is free. */
+/** Creates a folder named `beginning` plus the first free number. */
 function makeNext(beginning: string): string {
   for (let n = 1; ; n++) {
     try {
@@ -92,7 +92,7 @@ function makeNext(beginning: string): string {
   }
 }
 
-/** Moves what is in a folder into a new one, or some of it: whatever else somebody has put there stays. */
+/** Moves a folder's files, or only those in `which`, into a new folder. Returns null if there is nothing to move. */
 function setAside(folder: string, beginning: string, which?: readonly string[]): string | null {
   const files = readdirSync(folder).filter((name) => name !== LOCK && (which?.includes(name) ?? true));
   if (files.length === 0) return null;
@@ -101,7 +101,7 @@ function setAside(folder: string, beginning: string, which?: readonly string[]):
   return aside;
 }
 
-/** Whether nothing of the earlier run is missing in the later one. */
+/** Returns true if the later run contains everything that the earlier one did. */
 function isSameRun(earlier: string, later: string): boolean {
   const read = (folder: string, name: string): string => readFileSync(join(folder, name), 'utf8');
   const sizeOf = (folder: string, name: string): number =>
@@ -109,7 +109,7 @@ function isSameRun(earlier: string, later: string): boolean {
   const hasMore = readdirSync(earlier).some((name) => !(RUN_FILES as readonly string[]).includes(name));
   if (hasMore || read(earlier, 'scenario.json') !== read(later, 'scenario.json')) return false;
   const [before, after] = [readSummary(earlier), readSummary(later)];
-  // What was broken off is the beginning of what has come to its end.
+  // An interrupted run is a prefix of the complete run of the same scenario.
   if (before === null) return sizeOf(earlier, 'trace.jsonl') <= sizeOf(later, 'trace.jsonl');
   const timeless = (summary: Summary | null): string =>
     JSON.stringify({ ...summary, wallMs: 0, eventsPerSecond: 0 });
@@ -119,7 +119,7 @@ function isSameRun(earlier: string, later: string): boolean {
   );
 }
 
-/** Null: there is none, or it is not whole. */
+/** Returns null if summary.json is missing or incomplete. */
 export function readSummary(folder: string): Summary | null {
   try {
     return JSON.parse(readFileSync(join(folder, 'summary.json'), 'utf8')) as Summary;
@@ -130,7 +130,5 @@ export function readSummary(folder: string): Summary | null {
 
 function describeRun(folder: string): string {
   const summary = readSummary(folder);
-  return summary === null
-    ? 'a run that was broken off'
-    : `the run of ${summary.scenario} with seed ${summary.seed}`;
+  return summary === null ? 'an interrupted run' : `the run of ${summary.scenario} with seed ${summary.seed}`;
 }

@@ -7,11 +7,11 @@ import { complain, counted, formatNumber } from '../terminal/lines.ts';
 import { printRequests } from './report.ts';
 import { readRun, type RunOptions } from './run.ts';
 
-/** `watershed run FILE --jobs 2`: one run in so many event loops. Returns the exit code: nobody has judged it. */
+/** `watershed run FILE --jobs 2`: splits one run across threads. No invariants are checked, so the verdict is unknown. */
 export async function runOnCores(file: string, jobs: number, options: RunOptions): Promise<number> {
   if (options.out !== undefined || options.trace === true) {
     const flag = options.trace === true ? '--trace' : '--out';
-    complain(`${flag}: a run on several cores writes nothing; leave out --jobs`);
+    complain(`${flag}: a run on several cores writes no files; omit --jobs`);
     return USAGE;
   }
   const wanted = readRun(file, options);
@@ -25,7 +25,7 @@ export async function runOnCores(file: string, jobs: number, options: RunOptions
     run = await runInThreads(scenario, partOf, Math.min(untilUs, scenario.durationUs));
   } catch (error) {
     if (!(error instanceof RangeError)) throw error;
-    complain(`--jobs ${jobs}: ${error.message}; leave it out to run the scenario on one core`);
+    complain(`--jobs ${jobs}: ${error.message}; omit it to run the scenario on one core`);
     return USAGE;
   }
   const wallMs = Math.round(performance.now() - beganMs);
@@ -41,7 +41,7 @@ export async function runOnCores(file: string, jobs: number, options: RunOptions
     console.log(`\n${name}, seed ${seed}: ${where}, on ${counted(cores, 'core')}\n`);
     if (requests.total > 0) printRequests({ requests }, console.log);
     console.log(`${formatNumber(events)} events in ${(wallMs / 1_000).toFixed(1)} s\n`);
-    console.log('verdict  unknown   (a run on several cores is not judged, and writes nothing)');
+    console.log('verdict  unknown   (a run on several cores has no checks and writes no files)');
     console.log(`digest   ${digest}   (the same on one core)`);
   }
   return EXIT_CODES.unknown;

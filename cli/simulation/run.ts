@@ -30,7 +30,7 @@ export interface RunOptions {
   readonly set?: readonly string[];
 }
 
-/** What is to be run, and until when, if not to its end; null: it cannot be read, which is told then. */
+/** Loads the scenario and parses `--until`. If either is invalid, prints the problem and returns null. */
 export function readRun(
   file: string,
   { set, seed, until, storm }: RunOptions,
@@ -40,7 +40,7 @@ export function readRun(
   if (seeded === null) return null;
   const untilUs = until === undefined ? undefined : parseDuration(until);
   if (untilUs === null) {
-    complain(`--until ${until}: a time with its unit is expected, as in 90s or 5min`);
+    complain(`--until ${until}: expected a time with a unit, e.g. 90s or 5min`);
     return null;
   }
   return { scenario: storm === true ? underStorm(seeded, drawStorm(seeded, seeded.seed)) : seeded, untilUs };
@@ -65,14 +65,14 @@ export async function runScenario(file: string, options: RunOptions): Promise<nu
   } catch (error) {
     const before = place.giveUp();
     if (!isOutside(error)) throw error;
-    complain(`${error.message}: what is in ${place.path} is not the whole run${before}`);
+    complain(`${error.message}: the results in ${place.path} are incomplete${before}`);
     return USAGE;
   } finally {
     interrupt.end();
   }
 }
 
-/** Runs a scenario, and writes all that comes of it. */
+/** Runs a scenario and writes its output files. */
 async function record(
   scenario: ResolvedScenario,
   folder: RunFolder,
@@ -107,13 +107,13 @@ async function record(
   return summary;
 }
 
-/** A run that is cut short or under a storm is another one: it leaves the folder of the plain run alone. */
+/** A run with --until or random faults gets its own folder, so that it does not displace the plain run. */
 function nameRun({ name, seed }: ResolvedScenario, { storm, until }: RunOptions): string {
   const special = [storm === true ? '-storm' : '', until === undefined ? '' : `-until-${until}`];
   return `${name}-${seed}${special.join('')}`;
 }
 
-/** Opens the folder of the run, or says why it cannot be written and gives null. */
+/** Opens the output folder. If that fails, prints the reason and returns null. */
 function openFolder(
   wanted: string,
   scenario: ResolvedScenario,
@@ -127,7 +127,7 @@ function openFolder(
   } catch (error) {
     const before = place?.giveUp() ?? '';
     const why = (error as Error).message;
-    complain(`the run cannot be written to ${wanted}: ${why}; name another folder by --out${before}`);
+    complain(`the run cannot be written to ${wanted}: ${why}; choose another folder with --out${before}`);
     return null;
   }
 }
@@ -138,10 +138,10 @@ function report(summary: ToldSummary, scenario: ResolvedScenario, path: string, 
   else printSummary(summary, scenario, path);
 }
 
-/** Between two looks at the clock, the terminal and Ctrl-C. */
+/** How often the simulation yields to update the progress line and handle Ctrl-C. */
 const TURN_MS = 50;
 const TURN_EVENTS = 2_000;
-/** Advances until the end or Ctrl-C, with a line of progress on a terminal. Returns the wall time it took, ms. */
+/** Simulates until the end or Ctrl-C, showing progress on a terminal. Returns the elapsed wall time in ms. */
 async function runToEnd(
   simulation: Simulation,
   interrupt: Interrupt,
@@ -158,7 +158,7 @@ async function runToEnd(
     turnMs = performance.now();
   }
   if (showsProgress) process.stderr.write('\r\x1b[K');
-  if (!simulation.isDone) console.error('stopped: what was simulated so far is kept');
+  if (!simulation.isDone) console.error('stopped; the results so far are saved');
   return performance.now() - startMs;
 }
 

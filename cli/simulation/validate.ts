@@ -7,7 +7,7 @@ import { counted } from '../terminal/lines.ts';
 import { tellProblems, USAGE } from '../terminal/load-scenario.ts';
 import { findWantOfRoom } from '../terminal/memory-check.ts';
 
-/** `watershed validate`: 0 if all files are scenarios that can be run, 64 if not; a line for each, or its problems. */
+/** `watershed validate`: prints a summary or the problems of each file. Returns 0 if all are valid, and 64 otherwise. */
 export function validateFiles(files: string[]): Promise<number> {
   let wrong = 0;
   for (const file of files) {

@@ -1,59 +1,59 @@
-/** Files that `watershed pod` is given or asked for; what is wrong with one is said in a line. */
+/** Reads and writes files named on the command line, and turns file system errors into one-line messages. */
 import { readFileSync, realpathSync, statSync, writeFileSync } from 'node:fs';
 import { writeDurably } from '../../live/base/durable-file.ts';
 import { decodeText, SAVE_AS_UTF8 } from '../../sim/scenario/text-encoding.ts';
 import { Misused } from './usage.ts';
 
 const WHY: Readonly<Record<string, string>> = {
-  ENOENT: 'there is no such file or folder',
+  ENOENT: 'no such file or folder',
   ENOTDIR: 'part of the path is a file, not a folder',
-  EISDIR: 'it is a folder, and a file is expected',
-  EEXIST: 'it is there already, and no folder',
-  EACCES: 'you may not open it',
-  EPERM: 'you may not open it',
+  EISDIR: 'expected a file, but this is a folder',
+  EEXIST: 'it already exists and is not a folder',
+  EACCES: 'permission denied',
+  EPERM: 'permission denied',
   EROFS: 'the disk is read-only',
   ENOSPC: 'the disk is full',
-  EDQUOT: 'the disk is full: your share of it is used up',
-  EFBIG: 'a file may not be as large there',
+  EDQUOT: 'your disk quota is used up',
+  EFBIG: 'the file is too large for this file system',
 };
 
 export function readInput(file: string): Buffer {
   return telling(file, () => readFileSync(file));
 }
 
-/** JSON in whatever encoding a file is marked with. Throws Misused. */
+/** Reads JSON, in the encoding given by the file's byte order mark. Throws Misused. */
 export function readJsonInput(file: string): unknown {
   const decoded = decodeText(readInput(file));
   if ('fault' in decoded) throw new Misused(`${file}: ${decoded.fault}: ${SAVE_AS_UTF8}`);
   try {
     return JSON.parse(decoded.text);
   } catch (error) {
-    throw new Misused(`${file} is no JSON: ${(error as Error).message}`);
+    throw new Misused(`${file} is not valid JSON: ${(error as Error).message}`);
   }
 }
 
-/** Throws Misused if there is a file already that is not to be replaced: before anybody is asked for what goes there. */
+/** Throws Misused if the file exists and may not be overwritten. Call this before doing the work that produces the file. */
 export function checkOutput(file: string, isForced = false): void {
   const there = telling(file, () => statSync(file, { throwIfNoEntry: false }));
   if (there?.isFile() === true && !isForced)
-    throw new Misused(`${file}: there is such a file; --force replaces it`);
+    throw new Misused(`${file} already exists; use --force to overwrite it`);
   if (there?.isDirectory() === true) throw new Misused(`${file}: ${WHY['EISDIR']}`);
 }
 
-/** What lies there already is replaced once the new bytes are on the disk beside it, and stays if they find no room. */
+/** Replaces the file atomically, so the old contents survive a failed write. */
 export function writeOutput(file: string, bytes: Uint8Array, isForced = false, mode = 0o666): void {
   checkOutput(file, isForced);
   telling(file, () => {
     const there = statSync(file, { throwIfNoEntry: false });
     if (there === undefined) writeDurably(file, bytes, mode);
-    // A link goes on pointing to what it did.
+    // Write through a symbolic link instead of replacing it.
     else if (there.isFile()) writeDurably(realpathSync(file), bytes, there.mode & 0o777);
-    // A pipe or a device has nothing that could be lost.
+    // Pipes and devices have no contents to preserve.
     else writeFileSync(file, bytes);
   });
 }
 
-/** What the file system says of a file, in words; null if it is not the file system that says it. */
+/** Returns a message for a file system error, or null for any other error. */
 export function describeFileFault(error: unknown): string | null {
   const { syscall, code = '', path } = error as NodeJS.ErrnoException;
   if (syscall === undefined || path === undefined) return null;

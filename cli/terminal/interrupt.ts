@@ -1,10 +1,10 @@
-/** Of one Ctrl-C more than one process tells us: the terminal, and npm, which passes it on. */
+/** Signals within this window count as one Ctrl-C, because both the terminal and npm deliver it. */
 const ONE_PRESS_MS = 1_000;
 const SIGNALS = ['SIGINT', 'SIGTERM'] as const;
 
 /**
- * Ctrl-C ends what is simulated, and what came of it is written all the same; another one, later on, ends that too. In the end the process
- * dies of the signal, as if it had never been heard: by that a shell knows that its loop is to end as well.
+ * Handles Ctrl-C. The first press stops the simulation and lets it write its results. A second press exits at once. The
+ * signal is raised again on exit, so that a shell loop around the command also stops.
  */
 export class Interrupt {
   private firstMs: number | null = null;

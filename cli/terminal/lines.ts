@@ -1,14 +1,13 @@
-/** What is printed for people, in lines that fit a narrow window. */
+/** Formats and prints terminal output in 80 columns. */
 
-/** Columns of a line. */
 export const COLUMNS = 80;
 
-/** Lines of at most `width` characters, broken at spaces; a word that is longer has a line of its own. */
+/** Wraps text at spaces. A word longer than `width` gets its own line. */
 export function wrap(text: string, width: number): string[] {
   const lines = [''];
   for (const [, before, word] of text.matchAll(/(\s*)(\S+)/g)) {
     const last = lines[lines.length - 1];
-    // Two spaces set a column apart.
+    // Keep double spaces, which separate columns.
     const gap = before === '  ' ? before : ' ';
     if (last !== '' && last.length + gap.length + word.length > width) lines.push(word);
     else lines[lines.length - 1] = last === '' ? word : `${last}${gap}${word}`;
@@ -16,13 +15,10 @@ export function wrap(text: string, width: number): string[] {
   return lines;
 }
 
-/**
- * What a terminal obeys instead of showing it: control characters, and marks that break lines or turn the direction of writing. Line
- * breaks and tabs are left to whoever lays out lines.
- */
+/** Characters that a terminal interprets: control characters, Unicode line separators and bidirectional overrides. */
 const COMMANDS = /[\p{Cc}\u2028-\u202e\u2066-\u2069]/gu;
 
-/** A text of somebody else's, to be shown within a line: nothing in it is obeyed. */
+/** Escapes control characters in untrusted text, including line breaks. */
 export function quoted(text: string): string {
   return text.replace(COMMANDS, escaped);
 }
@@ -31,7 +27,10 @@ function escaped(character: string): string {
   return `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`;
 }
 
-/** Whatever any command prints from now on, nothing in it is obeyed by the terminal but line breaks and tabs. JSON means the same as before. */
+/**
+ * Makes `console.log` and `console.error` escape all control characters except line feeds and tabs. JSON output keeps
+ * its meaning.
+ */
 export function guardConsole(): void {
   const guard = (told: unknown): unknown =>
     typeof told === 'string'
@@ -47,7 +46,7 @@ export function clip(text: string, width: number): string {
   return text.length <= width ? text : `${text.slice(0, width - 1)}…`;
 }
 
-/** Rows as columns, at least two spaces apart: the first to the left, and cut off where the others leave no room for it, the others to the right. */
+/** Aligns rows in columns. The first column is left-aligned and truncated to fit `width`, and the others are right-aligned. */
 export function alignColumns(rows: readonly (readonly string[])[], width: number): string[] {
   const columns = Math.max(0, ...rows.map((row) => row.length));
   const widths = Array.from({ length: columns }, (_, i) =>
@@ -61,10 +60,7 @@ export function alignColumns(rows: readonly (readonly string[])[], width: number
   });
 }
 
-/**
- * Lines of at most 80 columns; those that fit stay as they are. What a line begins with is kept, and what follows of it stands two
- * columns further to the right.
- */
+/** Wraps lines longer than 80 columns. Continuation lines are indented two columns more than the original. */
 export function fit(text: string): string[] {
   return text.split('\n').flatMap((line) => {
     if (line.length <= COLUMNS) return [line];
@@ -74,22 +70,22 @@ export function fit(text: string): string[] {
   });
 }
 
-/** Prints what was asked for. */
+/** Prints wrapped text to stdout. */
 export function say(text = ''): void {
   for (const line of fit(text)) console.log(line);
 }
 
-/** Prints why something is not done. */
+/** Prints wrapped text to stderr. */
 export function complain(text: string): void {
   for (const line of fit(text)) console.error(line);
 }
 
-/** `1 chunk`, `2 chunks`. */
+/** Formats a count with its noun, e.g. `1 chunk` or `2 chunks`. */
 export function counted(count: number, what: string, many = `${what}s`): string {
   return `${formatNumber(count)} ${count === 1 ? what : many}`;
 }
 
-/** 1234567 as 1,234,567. */
+/** Formats 1234567 as 1,234,567. */
 export function formatNumber(value: number): string {
   const whole = Number.isInteger(value) ? String(value) : value.toFixed(1);
   return whole.replace(/\B(?=(\d{3})+(?!\d))/g, ',');

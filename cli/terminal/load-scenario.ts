@@ -9,8 +9,8 @@ import { findWantOfRoom } from './memory-check.ts';
 export { USAGE };
 
 /**
- * Loads a scenario, as YAML or as a resolved one in JSON, or prints what is wrong with it and gives null. A swarm is drawn by
- * `seed`, if one is given; harm that is resolved stays what it is.
+ * Loads a YAML or resolved JSON scenario, or prints its problems and returns null. `seed` selects the random faults of
+ * a `swarm` section. Faults that are already resolved do not change.
  */
 export function loadForCli(
   file: string,
@@ -21,7 +21,7 @@ export function loadForCli(
   return tellProblems(file, () => loadScenario(file, options)) ?? null;
 }
 
-/** The same of a scenario that is to be simulated here: null as well if there is no room for it. */
+/** Like `loadForCli`, but also returns null if this machine has too little memory to simulate the scenario. */
 export function loadToRun(
   file: string,
   seed?: number,
@@ -34,7 +34,7 @@ export function loadToRun(
   return null;
 }
 
-/** What `load` gives, or undefined if it found mistakes, which are printed then. */
+/** Returns the result of `load`. If the scenario is invalid, prints its problems and returns undefined. */
 export function tellProblems<T>(file: string, load: () => T): T | undefined {
   try {
     return load();

@@ -2,17 +2,17 @@ import { totalmem } from 'node:os';
 import { getHeapStatistics } from 'node:v8';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
 
-/** What a node takes to know another of its cluster: 1.3 GB were measured with eight clusters of 1,250, and some is to spare. */
+/** Memory per membership entry, with some headroom. Eight clusters of 1,250 nodes were measured at 1.3 GB. */
 const BYTES_TO_KNOW_ONE = 120;
-/** At most so much of it is in the heap, for which Node has a limit of its own. */
+/** The part of an entry that is on the V8 heap, which has its own limit. */
 const HEAP_BYTES = 50;
 
-/** Why there is no room to run a scenario, or null. Members know one another, so memory grows with the square of a cluster. */
+/** Returns an error message if the scenario needs too much memory, or null. Memory is quadratic in cluster size. */
 export function findWantOfRoom(
   { clusters, nodes }: Pick<ResolvedScenario, 'clusters' | 'nodes'>,
   machineBytes = Math.min(totalmem(), process.constrainedMemory() || Infinity),
 ): string | null {
-  // Who only sends heartbeats knows nobody but index nodes.
+  // With the heartbeat detector, a node tracks only the index nodes.
   const swim = clusters.filter(({ detector }) => detector !== 'heartbeat');
   const sizes = new Map(swim.map(({ name }) => [name, 0]));
   for (const { cluster } of nodes) {
@@ -28,7 +28,7 @@ export function findWantOfRoom(
   const gigabytes = (bytes: number): string => `${Math.ceil(bytes / 1e9)} GB`;
   const advice =
     neededBytes > machineBytes
-      ? `and this machine has ${gigabytes(machineBytes)}: make smaller clusters`
-      : `${gigabytes(heapBytes)} of it in the heap, where Node may use ${gigabytes(mostHeapBytes)}: make smaller clusters, or allow more by NODE_OPTIONS=--max-old-space-size=${Math.ceil(heapBytes / 1e6)}`;
-  return `the nodes of a cluster know one another, and with ${size.toLocaleString('en')} in ${largest} that takes about ${gigabytes(neededBytes)} of memory, ${advice}`;
+      ? `but this machine has ${gigabytes(machineBytes)}; use smaller clusters`
+      : `including ${gigabytes(heapBytes)} of heap, but Node allows ${gigabytes(mostHeapBytes)}; use smaller clusters, or set NODE_OPTIONS=--max-old-space-size=${Math.ceil(heapBytes / 1e6)}`;
+  return `each node tracks every member of its cluster, so with ${size.toLocaleString('en')} nodes in ${largest} the run needs about ${gigabytes(neededBytes)} of memory, ${advice}`;
 }

@@ -1,17 +1,17 @@
-/** What the process exits with when the command line or a file it names is wrong (EX_USAGE of BSD's sysexits). */
+/** Exit code for an invalid command line or input file (EX_USAGE in sysexits.h). */
 export const USAGE = 64;
 
-/** Whether a file or a folder could not be read or written: nobody is helped by where in the program that was. */
+/** Returns true for a failed system call, which is reported without a stack trace. */
 export function isOutside(error: unknown): error is Error {
   return error instanceof Error && typeof (error as NodeJS.ErrnoException).syscall === 'string';
 }
 
-/** The command line, or a file that it names, is wrong: said in one line. */
+/** An invalid command line or input file. Only the message is printed. */
 export class Misused extends Error {
   override readonly name = 'Misused';
 }
 
-/** The exit code of what may succeed another time (EX_TEMPFAIL). */
+/** Exit code for a failure that a retry may fix (EX_TEMPFAIL). */
 export const AGAIN = 75;
 
 /** The default folder of a user's key and receipts. */

@@ -7,12 +7,12 @@ import { hashScenario } from '../../sim/scenario/hash.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
 import type { Usual } from '../../sim/explore/baseline.ts';
 
-/** Where it is kept what is usual for a scenario: beside it, in `usual/`. */
+/** A scenario's fuzzing baseline is stored next to it, in `usual/`. */
 export function usualPath(file: string): string {
   return join(dirname(file), 'usual', `${basename(file).replace(/\.\w+$/, '')}.json`);
 }
 
-/** What is kept beside a scenario; null: nothing. Throws SyntaxError. */
+/** Returns null if the scenario has no baseline. Throws SyntaxError. */
 export function readUsual(file: string): Usual | null {
   let text;
   try {
@@ -26,7 +26,7 @@ export function readUsual(file: string): Usual | null {
 export function writeUsual(file: string, { print, seeds, figures }: Usual): string {
   const path = usualPath(file);
   mkdirSync(dirname(path), { recursive: true });
-  // A line a figure, so that a change of one is a change of one line.
+  // One metric per line keeps diffs small.
   const lines = Object.entries(figures).map(
     ([name, bounds]) => `  ${JSON.stringify(name)}: ${JSON.stringify(bounds)}`,
   );
@@ -37,12 +37,12 @@ export function writeUsual(file: string, { print, seeds, figures }: Usual): stri
   return path;
 }
 
-/** Seeds whose storms stand for all of a scenario. */
+/** The fault schedules of these seeds represent the scenario in its fingerprint. */
 const SOME_SEEDS = [1, 2, 3];
 
 /**
- * Tells campaigns apart that cannot be compared: other demand, other harm, other parameters than the usual ones. What the protocol
- * takes for usual is a part of what is judged.
+ * Identifies the workload, faults and non-default parameters, which must match for a baseline to apply. Default
+ * parameters are excluded, so that the effect of changing a default is compared with the baseline.
  */
 export function stormFingerprint(scenario: ResolvedScenario): string {
   const stormy = SOME_SEEDS.map((seed) => {

@@ -3,7 +3,7 @@ import { compareRuns } from '../../sim/record/compare.ts';
 import { loadToRun, USAGE } from '../terminal/load-scenario.ts';
 import { say } from '../terminal/lines.ts';
 
-/** `watershed check`: exit 0 if two runs are equal, 5 if not. */
+/** `watershed check`: returns 0 if two runs are identical, and 5 if not. */
 export async function checkScenario(
   file: string,
   options: { seed?: number; json?: boolean },
@@ -18,7 +18,7 @@ export async function checkScenario(
   } else {
     say(`not equal: two runs of ${scenario.name}, seed ${scenario.seed}`);
     say(`digests ${finding.digests.join(' and ')}`);
-    say(`they part at ${finding.parting}`);
+    say(`first difference at ${finding.parting}`);
   }
   return finding.isEqual ? 0 : EXIT_CODES.nondeterministic;
 }

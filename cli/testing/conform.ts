@@ -27,21 +27,20 @@ export interface ConformOptions {
   readonly publisher?: string;
 }
 
-/** Not fully tested is never a pass. */
+/** An incomplete test never counts as a pass. */
 const EXIT_CODES: Readonly<Record<ConformanceReport['verdict'], number>> = {
   conforms: 0,
   'does not conform': 1,
   'not fully tested': 2,
 };
 
-/** `watershed conform`: tests a node by the protocol. Returns the exit code. */
+/** `watershed conform`: tests a node's protocol conformance. Returns the exit code. */
 export async function conform(subject: string | undefined, options: ConformOptions): Promise<number> {
   if (options.verify !== undefined) return verifyReport(options.verify);
-  if (subject === undefined)
-    return refuse('name a scenario, or the address of a live node; or a report to --verify');
+  if (subject === undefined) return refuse('give a scenario, the address of a live node, or --verify REPORT');
   const wire: (Wire & Partial<LiveWire>) | null = await openWire(subject, options);
   if (wire === null) return USAGE;
-  // Before all else: nobody waits for a report that cannot be signed or written.
+  // Check the key and the output file first, so that the user does not wait for a report that cannot be saved.
   const tester = openTester(options);
   if (tester === null) {
     await wire.close?.();
@@ -53,8 +52,8 @@ export async function conform(subject: string | undefined, options: ConformOptio
   const obstacle = findObstacle(report, options.host);
   if (obstacle !== null) {
     if (process.stderr.isTTY) process.stderr.write('\r\x1b[K');
-    for (const one of report.left) complain(`left at the node: ${one}`);
-    return refuse(`nothing is signed: ${obstacle}`);
+    for (const one of report.left) complain(`test data left on the node: ${one}`);
+    return refuse(`no report was signed: ${obstacle}`);
   }
   const signed = signReport(report, tester);
   const text = JSON.stringify(signed, null, 1);
@@ -78,13 +77,13 @@ function findObstacle({ suites, driver }: ConformanceReport, host: string): stri
     return 'the node is not ready; test it once it has started and been admitted to a cluster';
   if (failures.length === 0 || driver !== 'live') return null;
   if (failures.every(({ detail }) => detail.includes('NOT_ADMITTED: not reached at the address')))
-    return `the node cannot call back at ${host}; --host names an address of this machine that it can reach`;
+    return `the node cannot connect back to ${host}; use --host to give an address of this machine that it can reach`;
   if (failures.every(({ suite, detail }) => suite === MODELS.name && detail.includes('NOT_ADMITTED')))
-    return 'the node takes no orders from the first --operator; name the key of whoever runs it first';
+    return "the node does not accept orders from the first --operator; list the key of the node's own operator first";
   return null;
 }
 
-/** The key of the tester, which is made if there is none; null if it cannot be had, or the report not be written. That is told. */
+/** Opens or creates the tester's key, and checks that --out is writable. On failure, prints the reason and returns null. */
 function openTester({ key, out }: ConformOptions): Identity | null {
   try {
     if (out !== undefined) closeSync(openSync(out, 'a'));
@@ -96,19 +95,19 @@ function openTester({ key, out }: ConformOptions): Identity | null {
   }
 }
 
-/** A file is a scenario; all else is where a live node listens. */
+/** Treats `subject` as a scenario if the file exists, and otherwise as the address of a live node. */
 async function openWire(subject: string, options: ConformOptions): Promise<Wire | null> {
   if (existsSync(subject)) return openSimulated(subject, options.node);
   const isAddress = /^https?:\/\//.test(subject) || /^[^/]+:\d+$/.test(subject);
   if (!isAddress) {
-    refuse(`${subject}: there is no such file, and an address has a port, as 127.0.0.1:9000`);
+    refuse(`${subject}: no such file; an address needs a port, e.g. 127.0.0.1:9000`);
     return null;
   }
   const { host, operator = [], publisher = null } = options;
   try {
     const wire = await openLiveWire({ address: subject, host, operators: operator, publisher });
     for (const folder of wire.strangers)
-      complain(`warning: ${folder} is the key of no operator of that cluster, and takes no part`);
+      complain(`warning: ignoring ${folder}, which is not the key of an operator of that cluster`);
     return wire;
   } catch (error) {
     if (!(error instanceof ConformError || error instanceof KeyFault)) throw error;
@@ -121,7 +120,7 @@ function showSuite(requirement: string): void {
   if (process.stderr.isTTY) process.stderr.write(`\r${requirement} …\x1b[K`);
 }
 
-/** A world with a tester beside a node: the one that is named, or the one that plays the most roles. */
+/** Adds a tester to a simulated scenario. It tests the named node, or else the node with the most roles. */
 function openSimulated(file: string, name: string | undefined): Wire | null {
   const scenario = loadForCli(file);
   if (scenario === null) return null;
@@ -130,12 +129,12 @@ function openSimulated(file: string, name: string | undefined): Wire | null {
   const wanted = name ?? busiest.name;
   if (names.includes(wanted)) return putTesterBeside(scenario, wanted).wire;
   const near = nearestSpelling(wanted, names);
-  refuse(`${file} has no node ${wanted}${near === null ? '' : `; ${near}?`}`);
+  refuse(`${file} has no node ${wanted}${near === null ? '' : `; did you mean ${near}?`}`);
   return null;
 }
 
 function verifyReport(file: string): number {
-  if (!existsSync(file) || !statSync(file).isFile()) return refuse(`${file}: there is no such file`);
+  if (!existsSync(file) || !statSync(file).isFile()) return refuse(`${file}: no such file`);
   const decoded = decodeText(readFileSync(file));
   if ('fault' in decoded) return refuse(`${file}: ${decoded.fault}: ${SAVE_AS_UTF8}`);
   const read = readSignedReport(decoded.text);
@@ -145,7 +144,7 @@ function verifyReport(file: string): number {
   }
   const { report, tester } = read.signed;
   const found = report.verdict === 'not fully tested' ? 'was not fully tested' : report.verdict;
-  say(`${file}: ${report.node.name} ${found}; as ${tester} has signed it`);
+  say(`${file}: ${report.node.name} ${found}; valid signature by ${tester}`);
   return 0;
 }
 

@@ -16,21 +16,21 @@ import { USAGE } from '../terminal/usage.ts';
 import { readUsual, stormFingerprint, usualPath, writeUsual } from './baseline-file.ts';
 
 export interface FuzzOptions {
-  /** `1..1000`. */
+  /** A range such as `1..1000`. */
   readonly seeds?: string;
   readonly jobs?: number;
-  /** Where workers are found; runs are done here otherwise. */
+  /** URL of the job queue. Without it, the runs are local. */
   readonly redis?: string;
   readonly minutes?: number;
   readonly json?: boolean;
   readonly keep?: boolean;
 }
 
-/** `watershed fuzz`: storms over scenarios, a seed each. Exit 1 if something was found; else 0, or 2 if one has not run at all. */
+/** `watershed fuzz`. Returns 1 if a failure was found, 2 if a scenario did not run at all, and 0 otherwise. */
 export async function fuzzScenarios(files: readonly string[], options: FuzzOptions): Promise<number> {
   const seeds = parseSeeds(options.seeds ?? '1..200');
   if (seeds === null) {
-    complain(`--seeds ${options.seeds}: a range as 1..1000 is expected`);
+    complain(`--seeds ${options.seeds}: expected a range, e.g. 1..1000`);
     return USAGE;
   }
   const exchange = exchangeOf(options);
@@ -66,9 +66,9 @@ export async function fuzzScenarios(files: readonly string[], options: FuzzOptio
     if (process.stderr.isTTY) process.stderr.write('\r\x1b[K');
     const completed = done === 0 ? null : `${seeds.from}..${seeds.from + done - 1}`;
     isAnyUnrun ||= done === 0;
-    const told = compareWithUsual(file, scenario!, campaign, options.keep === true);
+    const [told, usual] = compareWithUsual(file, scenario!, campaign, options.keep === true);
     findings.push(...campaign.findings);
-    campaigns.push({ ...describe(campaign, completed), usual: told });
+    campaigns.push({ ...describe(campaign, completed), usual });
     const { kinds } = swarmOf(scenario!);
     if (options.json !== true) report(campaign, kinds.length, completed, performance.now() - startMs, told);
   }
@@ -77,30 +77,56 @@ export async function fuzzScenarios(files: readonly string[], options: FuzzOptio
   return exit ?? (findings.length > 0 ? EXIT_CODES.violated : isAnyUnrun ? EXIT_CODES.unknown : 0);
 }
 
-/** Compares a campaign with what is kept beside the scenario, or keeps it there. Returns what is to be said of that. */
+/**
+ * Compares a campaign with the scenario's baseline, or saves it as the baseline. Returns a status for the report, and
+ * the wording that `--json` was released with.
+ */
 function compareWithUsual(
   file: string,
   scenario: ResolvedScenario,
   campaign: Campaign,
   isToKeep: boolean,
-): string {
+): [text: string, json: string] {
   const print = stormFingerprint(scenario);
-  if (isToKeep && campaign.seeds === 0) return 'nothing has run, so what is kept as usual stays';
-  if (isToKeep) return `what is usual is kept in ${writeUsual(file, campaign.figures.keep(print))}`;
+  if (isToKeep && campaign.seeds === 0)
+    return ['baseline unchanged, because nothing ran', 'nothing has run, so what is kept as usual stays'];
+  if (isToKeep) {
+    const path = writeUsual(file, campaign.figures.keep(print));
+    return [`baseline saved in ${path}`, `what is usual is kept in ${path}`];
+  }
   let usual: Usual | null;
   try {
     usual = readUsual(file);
   } catch {
-    return `${usualPath(file)} is no JSON: keep it anew with --keep`;
+    const path = usualPath(file);
+    return [
+      `${path} is not valid JSON; replace it with --save-baseline`,
+      `${path} is no JSON: keep it anew with --keep`,
+    ];
   }
-  if (usual === null || usual.seeds === 0) return 'nothing is kept of what is usual here: see --keep';
-  if (usual.print !== print) return 'what is kept as usual is of other storms: keep it anew with --keep';
-  if (campaign.seeds < LEAST_RUNS) return `not compared with what is usual: that takes ${LEAST_RUNS} seeds`;
+  if (usual === null || usual.seeds === 0)
+    return [
+      'no baseline to compare with; create one with --save-baseline',
+      'nothing is kept of what is usual here: see --keep',
+    ];
+  if (usual.print !== print)
+    return [
+      'the baseline is for a different scenario; replace it with --save-baseline',
+      'what is kept as usual is of other storms: keep it anew with --keep',
+    ];
+  if (campaign.seeds < LEAST_RUNS)
+    return [
+      `not compared with the baseline, which needs ${LEAST_RUNS} seeds`,
+      `not compared with what is usual: that takes ${LEAST_RUNS} seeds`,
+    ];
   campaign.compare(usual);
-  return `compared with what is usual in ${usual.seeds} runs`;
+  return [
+    `compared with a baseline of ${usual.seeds} runs`,
+    `compared with what is usual in ${usual.seeds} runs`,
+  ];
 }
 
-/** When to stop before the end of the range: at Ctrl-C, or after so many minutes. */
+/** Stops a campaign early, on Ctrl-C or at the time limit. */
 class Stop {
   private readonly interrupt = new Interrupt();
   private readonly endMs: number;
@@ -110,7 +136,7 @@ class Stop {
     this.endMs = performance.now() + minutes * 60_000;
   }
 
-  /** The next campaign gets its share of the time that is left. */
+  /** Gives the next campaign an equal share of the remaining time. */
   share(campaigns: number): void {
     this.dueMs = performance.now() + (this.endMs - performance.now()) / campaigns;
   }
@@ -150,10 +176,10 @@ function showProgress(
   if (!process.stderr.isTTY || options.json === true) return;
   const rate = (done * 1000) / Math.max(1, performance.now() - startMs);
   const found = findings.length === 0 ? 'nothing found' : `${findings.length} found`;
-  process.stderr.write(`\r${done} of ${to - from + 1} seeds, ${rate.toFixed(0)} a second, ${found}\x1b[K`);
+  process.stderr.write(`\r${done} of ${to - from + 1} seeds, ${rate.toFixed(0)} per second, ${found}\x1b[K`);
 }
 
-/** For people, in 80 columns: what was found, then what was covered. */
+/** Prints a campaign's failures, then its coverage. */
 function report(
   campaign: Campaign,
   kinds: number,
@@ -167,13 +193,13 @@ function report(
   say(`${file}: seeds ${completed}, ${(wallMs / 1000).toFixed(1)} s, ${found}`);
   for (const finding of findings) tellFinding(finding, seeds);
   if (findings.length > 0) console.log();
-  console.log('covered:');
-  tell('faults that touched something, in so many of the runs', faultKinds, seeds);
+  console.log('Coverage:');
+  tell('faults that had an effect, by share of runs', faultKinds, seeds);
   const touched = Object.keys(faultKinds).length;
   const pairs = Object.keys(faultPairs).length;
   say(`  kinds: ${touched} of ${kinds}; pairs in one run: ${pairs} of ${(kinds * (kinds - 1)) / 2}`);
-  tell('adversaries that touched something', maliciousRoles, seeds);
-  tell('seen', witnesses, seeds);
+  tell('adversaries that had an effect', maliciousRoles, seeds);
+  tell('events observed', witnesses, seeds);
   tellUnseen(campaign.unseen);
   say(`  ${compared}`);
 }
@@ -183,8 +209,8 @@ function tellFinding({ file, failure, seed, count, reasons }: Finding, seeds: nu
   say(`  ${failure}`);
   say(`    ${count} of ${seeds} seeds; first, seed ${seed}: ${reasons[0]}`);
   const verb = failure.startsWith(UNUSUAL) ? 'run' : 'shrink';
-  // A line to paste is never broken.
-  console.log(`    npx watershed ${verb} ${file} --seed ${seed}${verb === 'run' ? ' --storm' : ''}`);
+  // Commands are not wrapped, so that they can be pasted.
+  console.log(`    npx watershed ${verb} ${file} --seed ${seed}${verb === 'run' ? ' --random-faults' : ''}`);
 }
 
 function tell(what: string, counts: Readonly<Record<string, number>>, seeds: number): void {
@@ -194,11 +220,13 @@ function tell(what: string, counts: Readonly<Record<string, number>>, seeds: num
   say(`  ${what}: ${shares || 'none'}`);
 }
 
-/** So many are named; the rest stands in `--json`. */
+/** Maximum number of uncovered branches to list. `--json` has all of them. */
 const MOST_UNSEEN = 6;
 
 function tellUnseen(unseen: readonly string[]): void {
   const some = unseen.slice(0, MOST_UNSEEN).join('; ');
   const rest = unseen.length > MOST_UNSEEN ? `; and ${unseen.length - MOST_UNSEEN} more` : '';
-  say(`  never seen, of ${BRANCHES.length} messages, decisions and orders: ${some || 'none'}${rest}`);
+  say(
+    `  not covered, out of ${BRANCHES.length} message kinds, decisions and orders: ${some || 'none'}${rest}`,
+  );
 }

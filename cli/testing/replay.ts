@@ -8,7 +8,7 @@ import { JournalFault, OtherVersionJournal, replayJournal } from '../../live/nod
 import { complain, quoted, say } from '../terminal/lines.ts';
 import { USAGE } from '../terminal/usage.ts';
 
-/** Whether the journal is the newest of a node that runs: its process has its number in a file beside it. */
+/** Returns true if this is the newest journal of a running node, according to the `pid` file next to it. */
 function isBeingWritten(path: string): boolean {
   const folder = dirname(path);
   if (basename(path) !== listJournals(folder).at(-1)) return false;
@@ -19,7 +19,7 @@ function isBeingWritten(path: string): boolean {
   }
 }
 
-/** The part that follows in the journal of the same boot; null: there is none. */
+/** Returns the name of the next journal part from the same boot, or null. */
 function nextOf(path: string): string | null {
   const place = placeOfJournal(basename(path));
   if (place === null) return null;
@@ -36,8 +36,8 @@ function explainOtherVersion(version: string, detail: string): number {
 }
 
 /**
- * `watershed replay`. Exits with 0 if the node sends what it sent, 5 if it does not or the journal was altered, 2 if only the version that
- * wrote the journal can tell, and 64 if the file is not a journal.
+ * `watershed replay`. Returns 0 if the outputs match, 5 if they differ or the journal was altered, 2 if only the
+ * version that wrote the journal can verify it, and 64 if the file is not a journal.
  */
 export async function replayJournalFile(path: string): Promise<number> {
   try {
@@ -48,14 +48,14 @@ export async function replayJournalFile(path: string): Promise<number> {
         say(`equal: ${compared}`);
         const next = nextOf(path);
         say(
-          next === null ? `${name} sealed it when it stopped` : `${name} sealed it, and went on in ${next}`,
+          next === null ? `${name} sealed it when it stopped` : `${name} sealed it, and continued in ${next}`,
         );
       } else {
-        say(`equal as far as it goes, and cut off after entry ${inputs}: ${compared}`);
+        say(`equal up to entry ${inputs}, where the journal ends: ${compared}`);
         say(
           isBeingWritten(path)
-            ? `not sealed: ${name} is running, and writes on`
-            : `not sealed: ${name} was killed, or what followed is missing`,
+            ? `not sealed: ${name} is still running`
+            : `not sealed: ${name} was killed, or the end of the journal is missing`,
         );
       }
       if (version !== VERSION) say(`Watershed ${quoted(version)} wrote this journal; this is ${VERSION}.`);

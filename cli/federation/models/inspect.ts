@@ -65,34 +65,34 @@ function checkSignature(source: string, { outline: { inputs, outputs } }: ModelF
     );
 }
 
-/** What is wrong with how a model is to be called, or where it may be; or null. */
+/** Returns an error message if the model name or a region is malformed, or null. */
 export function findNameFault(name: string, regions: readonly string[]): string | null {
-  if (!MODEL.test(name)) return `--name ${name}: a name as lifeos/sense-maker-v1 is expected`;
+  if (!MODEL.test(name)) return `--name ${name}: expected a name such as lifeos/sense-maker-v1`;
   const odd = regions.find((region) => !REGION.test(region));
-  return odd === undefined ? null : `${odd}: a region is expected, as eu or eu/fr`;
+  return odd === undefined ? null : `${odd}: expected a region, e.g. eu or eu/fr`;
 }
 
-/** Settings of a release that are allowed, but likely mistakes. `earlier`: the other versions of its model, the newest first. */
+/** Returns warnings about release settings that are probably mistakes. `earlier` lists the other versions, newest first. */
 export function findWarnings(
   { version, regions, keptIn }: Pick<ModelEntry, 'version' | 'regions' | 'keptIn'>,
   earlier: readonly ListedVersion[],
   areRegionsSaid: boolean,
 ): string[] {
-  const where = `it may be in ${regions.join(', ')} only`;
+  const where = `the model is allowed only in ${regions.join(', ')}`;
   const warnings = keptIn
     .filter((one) => !isRegionAllowed(regions, one) && !regions.some((part) => coversRegion(one, part)))
-    .map((one) => `${where}, so no copy can be kept in ${one}`);
+    .map((one) => `${where}, so no replica can be kept in ${one}`);
   const [newest] = earlier;
   if (!areRegionsSaid && newest?.regions.some((one) => !isRegionAllowed(regions, one)))
     warnings.push(
-      `without --regions ${where}, and version ${newest.version} in ${newest.regions.join(', ')}`,
+      `without --regions, ${where}, whereas version ${newest.version} is allowed in ${newest.regions.join(', ')}`,
     );
   if (earlier.some((one) => one.version === version))
-    warnings.push(`there is another version ${version}: revoke withdraws both`);
+    warnings.push(`version ${version} already exists; revoking that number revokes both`);
   return warnings;
 }
 
-/** Regions in which no node is that is known. */
+/** Returns the regions that contain no known node. */
 export function findEmptyRegions(regions: readonly string[], known: readonly string[]): string[] {
   return regions.filter((region) => !known.some((one) => coversRegion(region, one)));
 }

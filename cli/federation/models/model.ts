@@ -26,14 +26,14 @@ export interface ModelWhere {
 }
 
 const RUNS = 'runs';
-/** It was refused (as `watershed pod` says it). */
+/** Exit code when a node rejects the request. */
 const REFUSED = 1;
 const MB = 1_000_000;
-/** A pull of a large model, and a trial, take their time. */
+/** Timeout for an order. It is long because large downloads and trials are slow. */
 const ORDER_MS = 24 * 3_600_000;
 /** How long `pull` and `update` wait for news of a release to reach the node. */
 const NEWS_MS = 30_000;
-/** How long `pull` waits for the node to load the model, and when it says so. */
+/** How long `pull` waits for the node to load the model, and the delay before it prints a notice. */
 const LOAD_MS = 30_000;
 const LOAD_NOTICE_MS = 1_000;
 const POLL_MS = 200;
@@ -66,7 +66,7 @@ export async function runModelVerb(
   }
 }
 
-/** What a publisher or an operator does at the terminal: one method a verb. */
+/** Implements the `model` subcommands, with one method for each. */
 class ModelCommands {
   private readonly where: ModelWhere;
   private readonly folder: string | null;
@@ -79,7 +79,7 @@ class ModelCommands {
     const isElsewhere = where.node?.includes('://') === true;
     if (nodes === null && !isElsewhere)
       throw new Misused(
-        `no live federation runs in ${where.dir ?? `${RUNS}/`}; watershed live <file> starts one, or name a node by its URL with --node`,
+        `no live federation runs in ${where.dir ?? `${RUNS}/`}; start one with watershed live <file>, or give a node's URL with --node`,
       );
     this.nodes = isElsewhere ? [{ name: where.node!, types: ['compute'], url: where.node! }] : nodes!;
   }
@@ -113,13 +113,13 @@ class ModelCommands {
           ...(running === undefined ? [] : [`runs ${describeRun(model!, running)}`]),
           ...(whole.length === 0 ? [] : [`has ${whole.map(({ version }) => version).join(', ')}`]),
           ...parts.map(
-            ({ version, held, chunks }) => `pulls ${version}: ${held} of ${counted(chunks, 'chunk')}`,
+            ({ version, held, chunks }) => `downloading ${version}: ${held} of ${counted(chunks, 'chunk')}`,
           ),
         ];
         if (told.length > 0) say(`  ${node.name.padEnd(24)}${told.join('; ')}`);
       }
     }
-    if (silent.length > 0) say(`without ${silent.join(', ')}: no answer`);
+    if (silent.length > 0) say(`no answer from ${silent.join(', ')}`);
   }
 
   async versions(name: string): Promise<void> {
@@ -127,8 +127,8 @@ class ModelCommands {
     for (const version of model.versions) {
       const marks = [
         ...(model.stable?.id === version.id ? ['stable'] : []),
-        ...(version.verdict === null ? [] : [`found ${version.verdict} where it was tried`]),
-        ...(version.withdrawnFrom === null ? [] : [`withdrawn from ${version.withdrawnFrom}`]),
+        ...(version.verdict === null ? [] : [`trial result: ${version.verdict}`]),
+        ...(version.withdrawnFrom === null ? [] : [`revoked from ${version.withdrawnFrom}`]),
       ];
       console.log(`${version.version}  ${addressOf(name, version.id)}`);
       if (marks.length > 0) say(`   ${marks.join('; ')}`);
@@ -153,9 +153,9 @@ class ModelCommands {
     });
     const effect =
       withdrawnFrom === null
-        ? 'one node of each cluster tries it, then the others follow'
-        : `it is withdrawn, and nobody runs it from ${withdrawnFrom}`;
-    say(`${name} points at version ${version}: ${effect}`);
+        ? 'one node in each cluster tries it first, then the others follow'
+        : `it is revoked, so no node runs it from ${withdrawnFrom}`;
+    say(`The stable version of ${name} is now ${version}: ${effect}`);
   }
 
   async revoke(name: string, version: number, inSeconds: number): Promise<void> {
@@ -166,11 +166,13 @@ class ModelCommands {
       const publisher = new Publisher(caller);
       for (const id of ids) publisher.withdraw(id, untilMs * 1_000);
       const dates = await Promise.all(ids.map((id) => publisher.withdrawn(name, id, untilMs)));
-      say(`Nobody who has heard of it runs version ${version} of ${name} from ${dates.sort().at(-1)}`);
+      say(
+        `Version ${version} of ${name} is revoked. Nodes that receive the revocation stop running it at ${dates.sort().at(-1)}`,
+      );
     });
     if (ids.some((id) => id === model.stable?.id))
       say(
-        `${name} still points at it, and nodes may be left with none: point at another version, or publish one`,
+        `It is still the stable version of ${name}, so nodes may have nothing to run. Promote or publish another version.`,
       );
   }
 
@@ -200,20 +202,18 @@ class ModelCommands {
         state = await caller.ask<ModelState>(MODEL, check, MODEL_STATE);
       }
       const { installed, latest, isLoaded } = state;
-      // What is on the disk and not in the accelerator runs nothing.
+      // A version can be on disk without being loaded, and then serves no requests.
       const what =
         installed === null
-          ? 'runs none'
+          ? 'runs no version'
           : isLoaded
             ? `runs version ${installed.version}, loaded,`
             : `has version ${installed.version}, not loaded yet,`;
       const newest =
-        latest === null
-          ? 'none has been released'
-          : `version ${latest.version} is what its publisher points at`;
+        latest === null ? 'no version has been published' : `the stable version is ${latest.version}`;
       say(`${caller.card.name} ${what} of ${name}; ${newest}`);
       if (installed === null && latest === null)
-        complain('That is about published versions: a model that the scenario installs runs all the same.');
+        complain('This covers only published versions. A model that the scenario installs still runs.');
       if (verb !== 'pull' || installed === null) return;
       if (!isLoaded)
         say("It may still be loading. If it cannot be loaded, the node's node.log gives the reason.");
@@ -223,7 +223,7 @@ class ModelCommands {
       const flags = {
         model: name,
         region: caller.card.region.split('/')[0]!,
-        at: dir,
+        federation: dir,
       };
       sayCommand(['watershed ask', '"Where does the water go?"'], flags);
     });
@@ -268,7 +268,7 @@ class ModelCommands {
     }
   }
 
-  /** Other federations may have nodes there: it is no mistake, but often one. */
+  /** Only warns, because the region may have nodes that run elsewhere. */
   private async warnOfRegions(regions: readonly string[]): Promise<void> {
     if (this.folder === null || regions.length === 0) return;
     const cards = await Promise.allSettled(this.nodes.map(({ url }) => readCard(url)));
@@ -283,7 +283,7 @@ class ModelCommands {
     return found;
   }
 
-  /** What nodes list, and the names of those that do not answer. Rejects if none does. */
+  /** Returns each node's model list, and the names of nodes that did not answer. Rejects if no node answers. */
   private async listAll(): Promise<[{ node: ListedNode; models: readonly ListedModel[] }[], string[]]> {
     const keepers = this.nodes.filter(({ types }) => types.some((type) => KEEPERS.includes(type)));
     const answers = await Promise.allSettled(keepers.map(({ url }) => listModelsAt(url)));
@@ -296,7 +296,7 @@ class ModelCommands {
     return [lists, silent];
   }
 
-  /** The node that is meant: the first compute node, unless one is named. */
+  /** Returns the node given by --node, or else the first compute node. */
   private target(): ListedNode {
     const { node } = this.where;
     const found =
@@ -306,7 +306,9 @@ class ModelCommands {
     if (found !== undefined) return found;
     const names = this.nodes.map(({ name }) => name).join(', ');
     throw new Misused(
-      node === undefined ? 'no node runs models' : `no node is called ${node}; there are ${names}`,
+      node === undefined
+        ? 'the federation has no compute node'
+        : `unknown node ${node}; the nodes are ${names}`,
     );
   }
 
@@ -322,17 +324,18 @@ class ModelCommands {
 
   private async keyFolder(as: 'publisher' | 'operator', url: string): Promise<string> {
     if (this.where.key !== undefined) return this.where.key;
-    if (this.folder === null) throw new Misused('--key: where is the key of whoever speaks?');
+    if (this.folder === null)
+      throw new Misused('--key is required with a URL: name the folder of the signing key');
     if (as === 'publisher') return join(this.folder, PUBLISHER_FOLDER);
     const { cluster } = await readCard(url);
     return join(this.folder, 'operators', cluster, '1');
   }
 }
 
-/** Nodes that keep a registry. */
+/** Node types that hold a model registry. */
 const KEEPERS: readonly string[] = ['compute', 'bridge', 'gateway'];
 
-/** Several, if the number was given twice: by `--version`, or at nodes that had not heard of each other's. */
+/** Several versions can share a number, through `--version` or concurrent publishing at different nodes. */
 function versionsOf(model: ListedModel, version: number): [ListedVersion, ...ListedVersion[]] {
   const [first, ...more] = model.versions.filter((one) => one.version === version);
   if (first !== undefined) return [first, ...more];

@@ -58,10 +58,10 @@ export async function publishModel(source: string, options: PublishOptions, targ
     nameOf(isHubSource(source) ? parseHubSource(source).repository : undefined);
   const { name: node, region } = await readCard(target.url);
   const regions = options.regions ?? [region];
-  // The node would refuse the file but keep the signed entry, and the number would be spent.
+  // The node would reject the files but keep the signed entry, which would use up the version number.
   if (!isRegionAllowed(regions, region))
     throw new CallFailed(
-      `NO_ELIGIBLE_NODE: ${options.name ?? source} may not be in ${region}, where ${node} is: name another with --node`,
+      `NO_ELIGIBLE_NODE: ${options.name ?? source} is not allowed in ${region}, the region of ${node}; choose another node with --node`,
     );
   await target.check(places);
   const { model, name } = await untilInterrupted(async (signal) => {
@@ -107,12 +107,12 @@ async function signAndUpload(
     say(`${addressOf(name, release.id)} is version ${version}, at ${caller.card.name}`);
     const { dir, node, key } = target.where;
     if (!options.point) {
-      say('Nobody runs it yet. To make it the stable version:');
-      return sayCommand(['watershed model point', `${name} ${version}`], { dir, node, key });
+      say('No node runs it yet. To make it the stable version:');
+      return sayCommand(['watershed model promote', `${name} ${version}`], { federation: dir, node, key });
     }
     if (earlier.length > 0) say('Nodes that run the model now try this version, one per cluster first.');
     say(`To run it on a compute node in ${regions.join(', ')}:`);
-    sayCommand(['watershed model pull', name], { node: target.name, dir });
+    sayCommand(['watershed model pull', name], { node: target.name, federation: dir });
   });
 }
 

@@ -1,26 +1,25 @@
-/** Waits for what a node was told to do with a model, and says meanwhile what it waits for. */
+/** Waits for a node to finish a model order, and reports what the node is waiting for. */
 import { CallFailed } from '../../../live/client/caller.ts';
 import type { ListedModel, ListedVersion } from '../../../live/http/models-http.ts';
 
-/** What an order waits for. */
 export interface Wait {
   readonly what: string;
-  /** Changes while something comes of it. */
+  /** Changes whenever the order makes progress. */
   readonly progress: string;
 }
 
 export interface Patience {
   readonly lookMs: number;
-  /** Nothing has changed for so long: it is not waited for any longer. */
+  /** Give up after this long without progress. */
   readonly stallMs: number;
 }
 
-/** Trials last 30 s, and those who wait for chunks look for others who have them every few seconds. */
+/** The stall timeout exceeds a trial (30 s) and the few seconds between a node's searches for chunk holders. */
 export const PATIENCE: Patience = { lookMs: 2_000, stallMs: 60_000 };
 
 const STILL = Symbol('still waiting');
 
-/** What was asked for; rejects with what it waited for if nothing has changed for too long. `tell` is told what it waits for, once each. */
+/** Resolves with the result of `asked`, or rejects if progress stalls. Calls `tell` whenever the reason for waiting changes. */
 export async function awaitOrder<T>(
   asked: Promise<T>,
   look: () => Promise<Wait>,
@@ -38,15 +37,15 @@ export async function awaitOrder<T>(
     if (wait.what !== last.what || wait.progress !== last.progress) sinceMs = performance.now();
     else if (performance.now() - sinceMs >= stallMs)
       throw new CallFailed(
-        `nothing has changed for ${Math.round(stallMs / 1_000)} s, and the node goes on trying: ${wait.what}`,
+        `no progress for ${Math.round(stallMs / 1_000)} s (the node keeps trying): ${wait.what}`,
       );
     last = wait;
   }
 }
 
 /**
- * The version that a node is to have next: what its publisher points at, or, where nothing runs and nobody has tried that yet, what it
- * pointed at before.
+ * Returns the version that a node will fetch next. That is normally the stable version. A node that runs nothing starts
+ * with the previous stable version, unless the current one has passed a trial.
  */
 export function awaitedOf({ stable, versions, runs }: ListedModel): ListedVersion | null {
   const target = versions.find(({ id }) => id === stable?.id) ?? null;
@@ -55,26 +54,27 @@ export function awaitedOf({ stable, versions, runs }: ListedModel): ListedVersio
   return isToBeginBefore ? before : target;
 }
 
-/** What a node waits for that is to have a model. `holders`: how many others have all of the version that is awaited; null: not known. */
+/** `holders` is the number of other nodes that have the whole awaited version, or null if that is unknown. */
 export function describeWait(model: ListedModel | undefined, holders: number | null): Wait {
   const target = model === undefined ? null : awaitedOf(model);
   if (model === undefined || target === null)
-    return { what: 'the node does not know what to run', progress: '' };
+    return { what: 'the node knows no stable version', progress: '' };
   const { version, held, chunks } = target;
   const isRunning = model.runs?.id === target.id;
   const progress = `${held} of ${chunks}`;
   if (isRunning && model.runs!.isTrial)
     return model.runs!.isLoaded
       ? { what: `version ${version} is on trial, which takes half a minute`, progress }
-      : { what: `version ${version} is to be tried, and is not loaded yet`, progress };
-  if (held === chunks) return { what: `version ${version} is there, and waits for its turn`, progress };
-  const where = holders === 0 ? ', and no other node that answers has all of it' : '';
+      : { what: `version ${version} is loading for its trial`, progress };
+  if (held === chunks)
+    return { what: `version ${version} is downloaded, and is waiting for its turn in the rollout`, progress };
+  const where = holders === 0 ? ', but no other reachable node has all of it' : '';
   if (target.id === model.stable?.id)
     return { what: `version ${version} is being fetched${where}`, progress };
   const newest = model.versions.find(({ id }) => id === model.stable?.id)?.version;
-  const out = holders === 0 ? `; to begin with ${newest}, withdraw ${version} by revoke` : '';
+  const out = holders === 0 ? `; to start with ${newest}, revoke version ${version}` : '';
   return {
-    what: `nobody has tried version ${newest}, so the node begins with version ${version}; that is being fetched${where}${out}`,
+    what: `version ${newest} has not passed a trial, so the node starts with version ${version}, which is being fetched${where}${out}`,
     progress,
   };
 }

@@ -1,4 +1,4 @@
-/** `watershed pod log`: who else has used a pod. What hosts tell of it is kept here from then on, and no longer there. */
+/** `watershed pod log`: prints other users' reads of a pod, and moves those records from the hosts to this device. */
 import { AUTHORISATIONS } from '../../../core/schema/authorisations.ts';
 import type { Receipt } from '../../../core/schema/pod-records.ts';
 import type { PodLog } from '../../../live/client/pod-log.ts';
@@ -13,14 +13,14 @@ export async function showLog(owner: PodOwner, log: PodLog, number: number): Pro
     const kept = log.read(number);
     if (!(error instanceof GatewayRefused) || kept.length === 0) throw error;
     tell(owner, kept);
-    console.error(`${quoted(error.message)}: these are the uses that are known at this device`);
+    console.error(`${quoted(error.message)}; showing only the reads recorded on this device`);
     return 0;
   }
   const uses = log.keep(number, told.receipts);
   tell(owner, uses);
   const elsewhere = log.countElsewhere(number, told);
   if (elsewhere > 0)
-    console.log(`${counted(elsewhere, 'earlier use')} in the log of another device of yours`);
+    console.log(`${counted(elsewhere, 'earlier read')} in the log on another of your devices`);
   if (uses.length + elsewhere === 0) console.log('nobody else has read it');
   await takeOver(owner, number, told);
   return 0;
@@ -39,7 +39,7 @@ async function takeOver(owner: PodOwner, number: number, told: PodDescription): 
   } catch (error) {
     if (!(error instanceof GatewayRefused)) throw error;
     console.error(
-      `Hosts still hold these uses, too: ${quoted(error.message)}. The next \`log\` tries again.`,
+      `The hosts could not clear these records: ${quoted(error.message)}. The next \`pod log\` tries again.`,
     );
   }
 }

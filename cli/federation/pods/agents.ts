@@ -1,4 +1,4 @@
-/** The verbs of `watershed pod` for agents that are given pods. */
+/** The `watershed pod` subcommands that start, list and stop agents. */
 import { fieldsOf } from '../../../live/base/json-shape.ts';
 import type { PodAgents, AgentLook, AgentTold } from '../../../live/client/pod-agents.ts';
 import type { PodRecords } from '../../../live/client/pod-records.ts';
@@ -7,7 +7,7 @@ import type { PodLog } from '../../../live/client/pod-log.ts';
 import { readJsonInput } from '../../terminal/files.ts';
 import { AGAIN, Misused } from '../../terminal/usage.ts';
 
-/** Has an agent begun that does what a file says, in which pods are called as their owner calls them. */
+/** Starts the agent described in a file, which refers to pods by the owner's names for them. */
 export async function beginAgent(
   agents: PodAgents,
   records: PodRecords,
@@ -18,8 +18,8 @@ export async function beginAgent(
   const { order, pods } = readOrder(records, file);
   const begun = await agents.begin(order, key);
   console.log(lineOf(begun));
-  if (begun.consent !== null) console.log(`given your pods under ${begun.consent}`);
-  // Each step leaves a receipt at each of its pods: those of earlier agents make room.
+  if (begun.consent !== null) console.log(`it may read your pods under consent ${begun.consent}`);
+  // Each step adds a receipt to each of its pods, so move older receipts off the hosts to make room.
   for (const number of pods) await log.makeRoom(number);
   return 0;
 }
@@ -36,7 +36,7 @@ export async function showAgents(
   const { agents: found, silent } = await agents.list();
   for (const told of found) console.log(lineOf(told));
   if (silent.length > 0) console.log(`no answer from ${silent.join(', ')}`);
-  else if (found.length === 0) console.log('no agent acts for you');
+  else if (found.length === 0) console.log('you have no agents');
   return silent.length > 0 && found.length === 0 ? AGAIN : 0;
 }
 
@@ -45,17 +45,17 @@ export async function stopAgent(agents: PodAgents, agent: string, isRevoked: boo
   return 0;
 }
 
-/** It becomes part of a path. */
+/** Validates an agent id, which becomes part of a URL path. */
 function checked(agent: string): string {
   if (/^\w[\w.:-]*$/.test(agent)) return agent;
-  throw new Misused(`${JSON.stringify(agent)} is no id of an agent: pod agents lists them`);
+  throw new Misused(`${JSON.stringify(agent)} is not an agent id; watershed pod agents lists them`);
 }
 
 function showAgent(records: PodRecords, look: AgentLook): void {
   console.log(lineOf(look));
   for (const { step, pod, consent } of look.used) {
     const name = records.pods.find(({ number }) => number === pod.number)?.name ?? `pod ${pod.number}`;
-    console.log(`  step ${step} was given ${name} under ${consent}`);
+    console.log(`  step ${step} read ${name} under consent ${consent}`);
   }
   for (const result of look.results) console.log(JSON.stringify(result));
 }
@@ -65,7 +65,7 @@ function lineOf({ agent, state, detail, step, steps, host }: AgentTold): string 
   return `${agent}  ${state}, ${step} of ${steps} steps, at ${host}${why}`;
 }
 
-/** An order with numbers for the names of pods. It may not leave where the first of them is at home, if it does not say so. */
+/** Reads an agent request and replaces pod names with numbers. `regions` defaults to the first pod's home region. */
 function readOrder(
   records: PodRecords,
   file: string,

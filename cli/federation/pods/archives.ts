@@ -1,4 +1,4 @@
-/** `watershed pod` verbs that carry pods: as a file, to other hosts here, to Solid servers and back. */
+/** The `watershed pod` subcommands that export and import archives, and transfer them to and from Solid servers. */
 import { isPatternSigned } from '../../../core/consent/consent-log.ts';
 import type { Pattern } from '../../../core/schema/consent-documents.ts';
 import type { Receipt } from '../../../core/schema/pod-records.ts';
@@ -35,16 +35,16 @@ const FORM_TITLES: Readonly<Record<FormName, string>> = {
   'json-ld': 'JSON-LD',
   'n-quads': 'N-Quads',
 };
-const EXPECTED = 'expected: an address that ends with “/”, --web-id URL, headers "Name: value"';
+const EXPECTED = 'expected a URL that ends with “/”, --web-id URL, and headers written "Name: value"';
 const ENDING = '.pod.zip';
 const COLUMNS = 80;
 const HASH_DIGITS = 12;
 const REFUSED = 1;
-/** So many names are told. */
+/** Maximum number of warnings to list. */
 const MOST_NAMES = 10;
 const PRIVATE_KEY = /^-----BEGIN [A-Z ]*PRIVATE KEY-----/;
 
-/** Says what is wrong with what is carried; throws on what is wrong otherwise. */
+/** Runs `act`, and turns archive and Solid errors into a message and an exit code. */
 export async function refusing(act: () => Promise<number>): Promise<number> {
   try {
     return await act();
@@ -76,9 +76,9 @@ export async function exportArchive(
 ): Promise<number> {
   const to = file ?? `${name.replaceAll(/[^\p{L}\p{N}._-]/gu, '-')}${ENDING}`;
   checkOutput(to, force);
-  // Nobody could read the archive.
+  // An archive with another owner's grant would fail verification on import.
   if (!patterns.every((one) => one.terms.owner === owner.peer && isPatternSigned(owner.ids, one)))
-    throw new Misused('--grant: only grants that you have signed can go along');
+    throw new Misused('--grant: only grants that you signed can be exported');
   const { number } = records.find(name);
   const usesWith = (held: readonly Receipt[]): Receipt[] => log.keep(number, held);
   const archive = await exportPod(owner, number, { form, version, patterns, usesWith, nowMs: Date.now() });
@@ -88,7 +88,7 @@ export async function exportArchive(
   console.log(`${to}: ${counted(bytes.length, 'byte')}, signed by you`);
   if (archive.contents.kind === 'tree') tellLostNames(archive.contents.tree, form);
   if (archive.documents.policy?.terms.policy.encryptionRequired)
-    console.log('It is open: hosts have this pod sealed, and the archive is yours to keep.');
+    console.log('The archive is not encrypted, although the pod is. Store it safely.');
   return 0;
 }
 
@@ -102,19 +102,19 @@ export async function importArchive(
   const archive = await readArchive(readInput(file), owner.ids);
   const known = records.pods.find(({ number }) => number === archive.number);
   if (known?.goneWallUs === 0 && records.living(name) !== known)
-    throw GatewayRefused.definitely('NAME_TAKEN', `your book calls this pod ${known.name}`);
+    throw GatewayRefused.definitely('NAME_TAKEN', `this pod is already in your list as ${known.name}`);
   const namesake = records.living(name);
   const isTaken = namesake !== undefined && namesake !== known;
-  // A deletion needs no name.
+  // An archive of a deleted pod does not take a name, so it cannot conflict.
   if (isTaken && archive.contents.kind !== 'none')
-    throw GatewayRefused.definitely('NAME_TAKEN', `another pod is called ${name} already`);
+    throw GatewayRefused.definitely('NAME_TAKEN', `another pod is already named ${name}`);
   const imported = await importPod(owner, archive, {
     ...{ nowMs: Date.now(), homeRegion: home ?? null },
     noted: known?.policy ?? null,
   });
   if (imported === 'deleted') {
     console.log(
-      `${isTaken ? `an earlier ${name}` : name} is deleted there, too: the archive has its deletion`,
+      `${isTaken ? `an earlier ${name}` : name} is now deleted here too, because the archive records its deletion`,
     );
     return 0;
   }
@@ -124,27 +124,28 @@ export async function importArchive(
     ...{ name, policy: policy as RecordedPod['policy'], vector: [...vector] },
     ...{ isBegun: true, goneWallUs: 0 },
   });
-  console.log(`${name}: ${contentsOf(archive)}, ${wasThere ? 'was there already' : 'written'}`);
-  console.log(`policy ${policy.terms.version}: at home in ${policy.terms.homeRegion}`);
+  console.log(`${name}: ${contentsOf(archive)}, ${wasThere ? 'already present' : 'written'}`);
+  console.log(`policy ${policy.terms.version}: home region ${policy.terms.homeRegion}`);
   for (const line of otherTermsOf(policy.terms.policy)) console.log(line);
-  if (isFragile) console.log('Fragile: one host has it, and its policy lets no second one have it now.');
+  if (isFragile)
+    console.log('Warning: only one replica exists, because no other available host satisfies the policy.');
   if (requestsLeftOut > 0)
-    complain(
-      `Left out: ${counted(requestsLeftOut, 'request')} for consent that you have not answered yourself.`,
-    );
+    complain(`Omitted ${counted(requestsLeftOut, 'request')} for consent that you have not answered.`);
   return 0;
 }
 
-/** Checks an archive, and tells what is in it: nobody need be asked. */
+/** Verifies an archive offline and prints its contents. */
 export async function showArchive(owner: PodOwner, file: string): Promise<number> {
   const archive = await readArchive(readInput(file), owner.ids);
   const { ownerId, number, madeAt, contents, documents } = archive;
   console.log(
     `pod ${number} of ${ownerId === owner.id ? 'yours' : shorten(ownerId, HASH_DIGITS + 1)}: ${contentsOf(archive)}`,
   );
-  console.log(`made ${madeAt.slice(0, 19).replace('T', ' ')}, all checksums and its owner's signature hold`);
+  console.log(
+    `created ${madeAt.slice(0, 19).replace('T', ' ')} UTC; checksums and owner's signature are valid`,
+  );
   if (documents.policy !== null)
-    console.log(`policy ${documents.policy.terms.version}: at home in ${documents.policy.terms.homeRegion}`);
+    console.log(`policy ${documents.policy.terms.version}: home region ${documents.policy.terms.homeRegion}`);
   if (contents.kind === 'tree') showTree(contents.tree);
   return 0;
 }
@@ -155,7 +156,8 @@ export async function packFolder(
   isForced?: boolean,
 ): Promise<number> {
   if (file !== undefined) checkOutput(file, isForced);
-  else if (process.stdout.isTTY) throw new Misused('a tree is no text: name a file, or pipe it to pod write');
+  else if (process.stdout.isTTY)
+    throw new Misused('the output is binary; name a file, or pipe it to watershed pod write');
   const tree = await readFolder(folder, file);
   const bytes = await contentOfTree(tree);
   tellKeys(tree);
@@ -170,7 +172,7 @@ export async function packFolder(
   return 0;
 }
 
-/** To a Solid server, where nothing is yet. */
+/** Uploads an archive to an unused URL on a Solid server. */
 export async function carryArchive(
   owner: PodOwner,
   file: string,
@@ -184,7 +186,7 @@ export async function carryArchive(
   }
   const webIds = new Map((options.reader ?? []).map((pair) => pair.split(/=(.*)/s, 2) as [string, string]));
   if (![options.webId, ...webIds.values()].every((webId) => URL.canParse(webId)))
-    throw new Misused('a WebID is a URL: --web-id https://ann.example/#me, --reader ID=URL');
+    throw new Misused('a WebID must be a URL, e.g. --web-id https://ann.example/#me or --reader ID=URL');
   const packed = readInput(file);
   const archive = await readArchive(packed, owner.ids);
   const consented = consentedIn(
@@ -195,17 +197,19 @@ export async function carryArchive(
   );
   const access = accessOf(consented, options.webId, webIds, Date.now());
   const changed = await putOnSolidServer(packed, archive, place, access);
-  console.log(`${contentsOf(archive)}, carried to`);
+  console.log(`${contentsOf(archive)}, uploaded to`);
   console.log(place.url);
   for (const { id, until } of access.readers)
-    console.log(`${shorten(id, HASH_DIGITS + 1)} reads; its end, ${until.slice(0, 10)}, no server heeds`);
+    console.log(
+      `${shorten(id, HASH_DIGITS + 1)} can read it; the server will not enforce the expiry on ${until.slice(0, 10)}`,
+    );
   for (const { id, reason } of access.notCarried)
-    console.log(`${shorten(id, HASH_DIGITS + 1)} does not read: ${reason}`);
+    console.log(`${shorten(id, HASH_DIGITS + 1)} has no access: ${reason}`);
   for (const line of changed) complain(line);
   return changed.length === 0 ? 0 : REFUSED;
 }
 
-/** From a Solid server: the archive that went there, or, if something was changed since, its resources to be written. */
+/** Downloads a pod from a Solid server: the signed archive if nothing has changed, otherwise the unsigned resources. */
 export async function fetchArchive(
   owner: PodOwner,
   url: string,
@@ -224,8 +228,8 @@ export async function fetchArchive(
   showTree(tree);
   console.log(
     packed === null
-      ? `${file}: ${counted(bytes.length, 'byte')}, not signed: watershed pod write takes it`
-      : `${file}: ${counted(bytes.length, 'byte')}, the archive that was carried there`,
+      ? `${file}: ${counted(bytes.length, 'byte')}, unsigned; store it with watershed pod write`
+      : `${file}: ${counted(bytes.length, 'byte')}, the signed archive that was uploaded`,
   );
   for (const line of notKept) complain(line);
   return 0;
@@ -251,27 +255,27 @@ function showTree({ resources }: ResourceTree): void {
   }
 }
 
-/** Whoever unpacks an archive elsewhere would miss them, and not know it. */
+/** Warns about file names that would be lost when the archive is unpacked on another system. */
 function tellLostNames({ resources }: ResourceTree, form: FormName): void {
   complainOfSome(findLostNames(resources, FORMS[form]));
 }
 
-/** The owner's key lies in runs/ of the working folder, so `pack .` takes it along. */
+/** Warns about private keys. The owner's key is in runs/ by default, so `pack .` would include it. */
 function tellKeys({ resources }: ResourceTree): void {
   const keys = resources.filter(
     (one) => one.kind === 'bytes' && PRIVATE_KEY.test(Buffer.from(one.bytes.subarray(0, 64)).toString()),
   );
-  complainOfSome(keys.map(({ path }) => `${path} is a private key: whoever reads the pod will have it`));
+  complainOfSome(keys.map(({ path }) => `${path} is a private key; anyone who reads the pod will get it`));
 }
 
 function complainOfSome(lines: readonly string[]): void {
   for (const line of lines.slice(0, MOST_NAMES)) complain(line);
-  if (lines.length > MOST_NAMES) complain(`and so with ${lines.length - MOST_NAMES} more`);
+  if (lines.length > MOST_NAMES) complain(`and ${lines.length - MOST_NAMES} more like this`);
 }
 
 function contentsOf({ contents, form }: PodArchive): string {
-  if (contents.kind === 'none') return 'deleted, and nothing left';
-  if (contents.kind === 'bytes') return `${counted(contents.bytes.length, 'byte')} that are no tree`;
+  if (contents.kind === 'none') return 'deleted, no contents';
+  if (contents.kind === 'bytes') return `${counted(contents.bytes.length, 'byte')} of raw data`;
   return `${counted(contents.tree.resources.length, 'resource')} in ${FORM_TITLES[form]}`;
 }
 

@@ -1,4 +1,4 @@
-/** The end of a pod at the terminal: deleting it, asking how far that has come, and a policy that would end it at once. */
+/** Deletes pods, checks deletion certificates, and confirms policies that would delete a pod immediately. */
 import { createInterface } from 'node:readline';
 import type { PolicyTerms } from '../../../core/schema/pod-terms.ts';
 import type { PodOwner } from '../../../live/client/pod-owner.ts';
@@ -10,7 +10,7 @@ import { AGAIN } from '../../terminal/usage.ts';
 
 const REFUSED = 1;
 
-/** Repeated, it tells how far the deletion has come. */
+/** Safe to repeat: it then reports the progress of the deletion. */
 export async function deletePod(
   owner: PodOwner,
   records: PodRecords,
@@ -18,7 +18,8 @@ export async function deletePod(
   isForced: boolean,
 ): Promise<number> {
   const pod = records.find(name);
-  if (!isForced) checkIsHere(pod, await owner.where(pod.number), ', or say --force if that is no more');
+  if (!isForced)
+    checkIsHere(pod, await owner.where(pod.number), ', or use --force if that cluster no longer exists');
   return sendDeletion(owner, records, pod);
 }
 
@@ -30,7 +31,7 @@ async function sendDeletion(
   const { isCertified, missing, by, atWallUs } = await owner.remove(number);
   if (isCertified) {
     records.update(number, { goneWallUs: atWallUs });
-    console.log(`${name} is gone from every pod host`);
+    console.log(`${name} is deleted from every pod host`);
     console.log(`certified by ${by}, ${dateOf(atWallUs)}`);
     return 0;
   }
@@ -38,30 +39,36 @@ async function sendDeletion(
   return AGAIN;
 }
 
-/** Hosts certify only in answer to a deletion, so it is sent again, but only if a host shows that the owner has signed it before. */
+/**
+ * Hosts return a certificate only in reply to a deletion. This resends the deletion, but only if a host proves that the
+ * owner signed one before.
+ */
 export async function showCertificate(owner: PodOwner, records: PodRecords, name: string): Promise<number> {
   const pod = records.find(name);
-  // Asked first: a host that comes back between the two questions must not make "not deleted" certain.
+  // Query the hosts first. Otherwise a host that recovers between the two queries could make "not deleted" look
+  // certain.
   const places = await owner.where(pod.number);
   if (records.heed(await owner.pods()).has(pod.number)) return sendDeletion(owner, records, pod);
   checkIsHere(pod, places);
   const silent = places.filter(({ isSilent }) => isSilent).map(({ host }) => host);
   if (silent.length > 0) {
-    console.error(`no pod host that answers knows of a deletion of ${name}; silent: ${silent.join(', ')}`);
+    console.error(
+      `no reachable pod host knows of a deletion of ${name}; no answer from ${silent.join(', ')}`,
+    );
     return AGAIN;
   }
   const expiry = findExpiry(records.pods.find(({ number }) => number === pod.number)!.policy.terms);
   console.error(
     expiry === null
-      ? `no pod host knows of a deletion of ${name}; pod delete would delete it`
-      : `the days of ${name} ended on ${expiry}; for a certificate, use pod delete`,
+      ? `no pod host knows of a deletion of ${name}; to delete it, use pod delete`
+      : `${name} expired on ${expiry}; for a certificate, use pod delete`,
   );
   return REFUSED;
 }
 
 /**
- * Days count from the beginning of a pod, so `--days 30` deletes an older one. A person is asked first; a program, which cannot answer, is
- * only told. False: the policy is not to be set.
+ * Returns false if the user declines a policy that deletes the pod at once. Retention counts from the pod's creation,
+ * so `--days 30` deletes an older pod. Without a terminal, this only prints a warning.
  */
 export async function confirmEnd(
   name: string,
@@ -70,9 +77,11 @@ export async function confirmEnd(
   output: NodeJS.WritableStream = process.stderr,
 ): Promise<boolean> {
   if (findExpiry(terms) === null) return true;
-  output.write(`${name} began ${dateOf(terms.sinceWallUs)}: this policy deletes it now, for good.\n`);
+  output.write(
+    `${name} was created ${dateOf(terms.sinceWallUs)}, so this policy deletes it now, permanently.\n`,
+  );
   if (input.isTTY !== true) return true;
-  output.write('Go on? [y/N] ');
+  output.write('Continue? [y/N] ');
   for await (const line of createInterface({ input })) return /^y(es)?$/i.test(line.trim());
   return false;
 }

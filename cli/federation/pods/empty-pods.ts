@@ -1,4 +1,4 @@
-/** A host without a copy of a pod sends its owner on to another. Where no host has one, asking again is in vain. */
+/** Explains errors for pods that have no contents. Each host redirects the owner to another, so retrying cannot help. */
 import { GatewayRefused, type PodOwner, type PodPlace } from '../../../live/client/pod-owner.ts';
 import type { PodRecords } from '../../../live/client/pod-records.ts';
 import { checkIsHere } from '../owner.ts';
@@ -7,7 +7,7 @@ function placesOf(owner: PodOwner, number: number): Promise<PodPlace[]> {
   return owner.where(number).catch(() => []);
 }
 
-/** Whether every pod host has answered, and none has a version of it. */
+/** Returns true if every pod host answered and none has a version of the pod. */
 function isUnwritten(places: readonly PodPlace[]): boolean {
   return places.length > 0 && places.every(({ isSilent, sizes }) => !isSilent && sizes.length === 0);
 }
@@ -27,11 +27,14 @@ export async function explainUnwritten(
   const places = await placesOf(owner, pod.number);
   checkIsHere(pod, places);
   if (!isUnwritten(places)) return;
-  const way = verb === 'withdraw' ? '. Grants still hold: write something harmless, and withdraw then' : '';
+  const way =
+    verb === 'withdraw'
+      ? '. Existing grants remain valid; write some harmless contents, then run pod unshare again'
+      : '';
   error.message = `no pod host has contents of ${pod.name}${way}`;
 }
 
-/** Warns of a grant that is worth nothing, or was signed without the consent log (`isTold` false), and says why. */
+/** Warns if the pod is deleted, or if the grant was signed without reading the consent log (`isTold` is false). */
 export async function warnOfGrant(
   owner: PodOwner,
   number: number,
@@ -40,11 +43,11 @@ export async function warnOfGrant(
 ): Promise<void> {
   const places = await placesOf(owner, number);
   if (places.some(({ isDeleted }) => isDeleted))
-    console.error(`${name} has been deleted: there is nothing to read`);
+    console.error(`${name} has been deleted, so there is nothing to read`);
   else if (!isTold)
     console.error(
       isUnwritten(places)
-        ? `${name} has no contents yet: until it has, this grant cannot be withdrawn`
-        : `no pod host has answered: if you have ever withdrawn ${name}, this grant does not hold`,
+        ? `${name} has no contents yet; this grant cannot be revoked until you write some`
+        : `no pod host answered; this grant is invalid if you have ever unshared ${name}`,
     );
 }

@@ -145,7 +145,7 @@ function folderAt(at: string | undefined): string {
   const folder = at ?? findRunningFederation(RUNS);
   if (folder !== null && readNodes(folder) !== null) return folder;
   throw new Misused(
-    `no live federation runs in ${at ?? `${RUNS}/`}; start one with watershed live, or give a node's URL with --at`,
+    `no live federation runs in ${at ?? `${RUNS}/`}; start one with watershed live, or give a node's URL with --federation`,
   );
 }
 

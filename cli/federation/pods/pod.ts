@@ -36,11 +36,11 @@ interface ExportOptions {
 const DAY_US = 86_400_000_000;
 const REFUSED = 1;
 const HASH_DIGITS = 12;
-/** What reads and writes archives takes a third of a second to load: only who carries pods waits for it. */
+/** The archive libraries take 0.3 s to load, so only the subcommands that need them import them. */
 const archives = (): Promise<typeof import('./archives.ts')> => import('./archives.ts');
-/** Verbs for which no gateway of a federation is asked. */
+/** Subcommands that contact no gateway. */
 const ALONE: readonly string[] = ['key', 'pack', 'show', 'carry', 'fetch'];
-/** Verbs whose first word names a pod that lies somewhere. */
+/** Subcommands whose first argument names an existing pod. */
 const OF_A_POD = 'write read history where grant withdraw policy log delete certificate export'.split(' ');
 
 /** `watershed pod VERB`: returns the exit code. */
@@ -71,8 +71,8 @@ export async function runPodVerb(
   } catch (error) {
     if (error instanceof GatewayRefused) {
       console.error(quoted(`${error.code}: ${error.message}`));
-      if (!error.definite) console.error('It may have been done: asking again does no harm.');
-      else if (error.retryable) console.error('Nothing was done; another time it may be.');
+      if (!error.definite) console.error('The outcome is unknown. It is safe to repeat the command.');
+      else if (error.retryable) console.error('Nothing was changed. Try again later.');
       return error.retryable ? AGAIN : error.code === 'NOT_A_NODE' ? USAGE : REFUSED;
     }
     const isOurs = [JsonFault, KeyFault, Misused].some((kind) => error instanceof kind);
@@ -83,7 +83,7 @@ export async function runPodVerb(
   }
 }
 
-/** What a person does at the terminal with pods: one method a verb. */
+/** Implements the `pod` subcommands, with one method for each. */
 class PodCommands {
   private readonly owner: PodOwner;
   private readonly records: PodRecords;
@@ -104,7 +104,7 @@ class PodCommands {
 
   async create(name: string, options: PolicyOptions): Promise<number> {
     if (options.home === undefined) {
-      console.error('--home REGION: where is it at home? as eu/fr');
+      console.error("--home is required: name the pod's home region, e.g. --home eu/fr");
       return USAGE;
     }
     checkName(name);
@@ -112,7 +112,8 @@ class PodCommands {
     const places = policyOf(home, options);
     const { pod, isNew } = this.records.begin(name, (number, before) => {
       if (before === null) return this.owner.signPolicy(number, 1, home, places);
-      // The same again is the very same; another policy comes after what hosts may have heard.
+      // Repeating `create` signs the same policy again. A different policy needs a higher version, because hosts may
+      // have the old one.
       const isSame = JSON.stringify([home, places]) === JSON.stringify([before.homeRegion, before.policy]);
       const version = before.version + (isSame ? 0 : 1);
       return this.owner.signPolicy(number, version, home, places, before.sinceWallUs);
@@ -125,7 +126,7 @@ class PodCommands {
       throw error;
     }
     this.records.update(pod.number, { isBegun: true });
-    tell(`${name} has begun, ${placesOf(home, places)}`, otherTermsOf(places));
+    tell(`${name} created, stored ${placesOf(home, places)}`, otherTermsOf(places));
     return 0;
   }
 
@@ -140,7 +141,8 @@ class PodCommands {
     );
     this.records.update(pod.number, { vector: [...vector] });
     console.log(`${name}: ${counted(bytes.length, 'byte')} written at ${primary}`);
-    if (isFragile) console.log('Fragile: one host has it, and its policy lets no second one have it now.');
+    if (isFragile)
+      console.log('Warning: only one replica exists, because no other available host satisfies the policy.');
     return 0;
   }
 
@@ -155,12 +157,13 @@ class PodCommands {
       const which = versionsBeginning(found, '')
         .map(({ content }) => content.hash.slice(0, HASH_DIGITS))
         .join(', ');
-      console.error(`${chosen.length} versions are meant; choose with --version: ${which}`);
+      console.error(`${chosen.length} versions match; choose one with --version: ${which}`);
       return REFUSED;
     }
     if (options.out === undefined) process.stdout.write(chosen[0]!.bytes);
     else writeOutput(options.out, chosen[0]!.bytes, options.force);
-    // The next write replaces what its writer has seen, so a read that shows nothing must not count.
+    // The next write replaces every version that this device has seen, so record them only after a read that printed
+    // data.
     const isOwn = this.records.lookUp(name) !== undefined;
     const last = new Set(lastOf(found.versions).map(({ content }) => content.hash));
     if (isOwn && last.has(chosen[0]!.content.hash)) {
@@ -168,7 +171,7 @@ class PodCommands {
       if (last.size > 1)
         console.error(`Your next write replaces all ${last.size} versions: read the others first.`);
     }
-    // Others read on while the owner does, and need not wait until somebody looks at the log.
+    // Move receipts off the hosts now, so that a full access log does not block other readers.
     if (found.receiptCount >= MANY_USES) await this.usesOfPods.makeRoom(this.records.find(name).number);
     return 0;
   }
@@ -181,24 +184,25 @@ class PodCommands {
       const { homeRegion, policy: places, version } = policy.terms;
       const expiry = findExpiry(policy.terms);
       if (deleted.has(number)) console.log(`${name}  deleted`);
-      else if (expiry !== null) console.log(`${name}  its days ended on ${expiry}`);
+      else if (expiry !== null) console.log(`${name}  expired on ${expiry}`);
       else tell(`${name}  ${placesOf(homeRegion, places)} (policy ${version})`, otherTermsOf(places));
-      if (!isBegun) console.log('  whether it has begun is not known: create it again');
+      if (!isBegun) console.log('  creation was not confirmed; repeat pod create');
       console.log(`  ${this.owner.id}/${number}`);
     }
-    if (living.length === 0) console.log('none yet: watershed pod create NAME --home REGION');
+    if (living.length === 0)
+      console.log('You have no pods. To create one: watershed pod create NAME --home REGION');
     for (const { name, goneWallUs } of this.records.pods)
-      if (goneWallUs > 0) console.log(`${name}  gone from every pod host, ${dateOf(goneWallUs)}`);
+      if (goneWallUs > 0) console.log(`${name}  deleted from every pod host, ${dateOf(goneWallUs)}`);
     return heard === null ? AGAIN : 0;
   }
 
-  /** What was done at other devices pod hosts know; null: none answers, and there is what was done here. */
+  /** Learns of changes made on other devices. Returns the numbers of deleted pods, or null if no host answers. */
   private async askHosts(): Promise<ReadonlySet<number> | null> {
     try {
       return this.records.heed(await this.owner.pods());
     } catch (error) {
       if (!(error instanceof GatewayRefused)) throw error;
-      console.error(`${quoted(error.message)}: these are the pods that are known at this device`);
+      console.error(`${quoted(error.message)}; showing only the pods known on this device`);
       return null;
     }
   }
@@ -211,15 +215,13 @@ class PodCommands {
       const { content, wallUs, dot } = version;
       const host = this.owner.ids.idOf(dot.host);
       const at = `${dateOf(wallUs)}  ${names[host] ?? host.slice(0, HASH_DIGITS)}`;
-      const kept = last.includes(version) ? '' : '  written over, kept by the legal hold';
+      const kept = last.includes(version) ? '' : '  overwritten; kept under legal hold';
       console.log(
         `${content.hash.slice(0, HASH_DIGITS)}  ${counted(content.sizeBytes, 'byte')}  ${at}${kept}`,
       );
     }
     if (last.length > 1)
-      console.log(
-        'They were written without knowledge of each other; read each with --version, and write what is to follow them.',
-      );
+      console.log('These versions are concurrent. Read each with --version, then write the merge.');
     return 0;
   }
 
@@ -242,7 +244,7 @@ class PodCommands {
     console.error(
       places.length === 0
         ? 'The gateway knows of no pod host yet.'
-        : `What ${silent.join(', ')} ${silent.length === 1 ? 'has' : 'have'} is not known.`,
+        : `The list is incomplete: ${silent.join(', ')} ${silent.length === 1 ? 'has' : 'have'} not answered.`,
     );
     return AGAIN;
   }
@@ -250,7 +252,7 @@ class PodCommands {
   async grant(name: string, reader: string, days: number, purpose: string): Promise<number> {
     if (!/^[0-9a-f]{64}$/.test(reader)) {
       console.error(
-        'reader: an id of 64 hexadecimal digits is expected, as `watershed pod key` shows theirs',
+        'reader: expected an id of 64 hexadecimal digits, as printed by their `watershed pod key`',
       );
       return USAGE;
     }
@@ -278,7 +280,7 @@ class PodCommands {
 
   async withdraw(name: string): Promise<number> {
     await this.owner.withdraw(this.records.find(name).number);
-    console.log(`nobody else may read ${name} any more: no pod host gives it to others`);
+    console.log(`all grants for ${name} are revoked; pod hosts now serve it only to you`);
     return 0;
   }
 
@@ -347,7 +349,7 @@ class PodCommands {
   private async contentsOf(name: string, which: 'last' | 'all'): Promise<PodContents> {
     if (this.records.lookUp(name) !== undefined)
       return this.owner.read(this.records.find(name).number, this.owner.id, null, which);
-    // A grant is long, and no name of a pod is like one.
+    // A grant is much longer than any pod name.
     const grant = name.length > 256 ? readGrant(name) : null;
     if (grant === null) return this.owner.read(this.records.find(name).number);
     const { owner, number, regions } = grant;
@@ -361,11 +363,11 @@ function readGrant(text: string): Record<string, unknown> {
   try {
     return fieldsOf(JSON.parse(Buffer.from(text, 'base64url').toString('utf8')), 'grant');
   } catch {
-    throw new JsonFault('grant: what `watershed pod grant` has printed is expected');
+    throw new JsonFault('grant: expected the text that `watershed pod grant` printed');
   }
 }
 
-/** Whoever asks for the same once more, as nobody knows what came of it, asks under the same key. */
+/** Derives the default idempotency key, so that repeating a write after an unknown outcome applies it once. */
 function keyOf({ policy, vector }: RecordedPod, bytes: Uint8Array): string {
   return hashBytes(JSON.stringify([policy.signature, vector, hashBytes(bytes)]));
 }

@@ -1,8 +1,8 @@
-/** Policies of pods at the terminal: what is asked for of one, on top of what is in force, and how it is told. */
+/** Applies command-line options to a pod policy, and formats policies. */
 import { expiryOf, withHome, type DataLocationPolicy } from '../../../core/schema/location-policy.ts';
 import type { PolicyTerms } from '../../../core/schema/pod-terms.ts';
 
-/** False: the term is dropped. Undefined: it stays as it is. */
+/** False removes a term. Undefined leaves it unchanged. */
 export interface PolicyOptions {
   readonly home?: string;
   readonly allow?: readonly string[] | false;
@@ -12,7 +12,7 @@ export interface PolicyOptions {
   readonly hold?: boolean;
 }
 
-/** Of a pod of which nothing is said but where it is at home. */
+/** The default policy: plaintext, in the home region only, kept until deleted. */
 const PLAIN: DataLocationPolicy = {
   allowedRegions: [],
   requiredRegion: null,
@@ -22,7 +22,7 @@ const PLAIN: DataLocationPolicy = {
 };
 const DAY_US = 86_400_000_000;
 
-/** The terms in force with those that are named in their place. */
+/** Returns `before` with the given options applied. */
 export function policyOf(
   home: string,
   { allow, require, encrypt, days, hold }: PolicyOptions,
@@ -43,7 +43,6 @@ export function policyOf(
   };
 }
 
-/** Whether anything is asked of a policy, or it is only to be shown. */
 export function asksForChange({ home, allow, require, encrypt, days, hold }: PolicyOptions): boolean {
   return [home, allow, require, encrypt, days, hold].some((option) => option !== undefined);
 }
@@ -52,44 +51,43 @@ export function placesOf(
   home: string,
   { allowedRegions, requiredRegion, crossBorderAllowed }: DataLocationPolicy,
 ): string {
-  if (!crossBorderAllowed) return `in ${requiredRegion ?? home} and nowhere else`;
+  if (!crossBorderAllowed) return `only in ${requiredRegion ?? home}`;
   const required = requiredRegion === null ? '' : `, and always in ${requiredRegion}`;
   return `anywhere in ${allowedRegions.join(', ')}${required}`;
 }
 
-/** What it says besides places, as a line to be set under them; none if it says nothing. */
+/** Returns an indented line about encryption and retention, or no line if both have their defaults. */
 export function otherTermsOf({ encryptionRequired, retention }: DataLocationPolicy): string[] {
   const { maxDays, legalHold } = retention;
   const terms = [
-    ...(encryptionRequired ? ['sealed on every disk'] : []),
-    ...(legalHold ? ['legal hold: nothing is deleted'] : []),
-    ...(maxDays === null ? [] : [`deleted ${maxDays === 1 ? 'a day' : `${maxDays} days`} after it began`]),
+    ...(encryptionRequired ? ['encrypted on disk'] : []),
+    ...(legalHold ? ['legal hold: deletion is blocked'] : []),
+    ...(maxDays === null ? [] : [`deleted ${maxDays === 1 ? 'a day' : `${maxDays} days`} after creation`]),
   ];
   return terms.length === 0 ? [] : [`  ${terms.join('; ')}`];
 }
 
-/** The day on which its days were over, so that hosts have deleted it; null if they are not, or a legal hold keeps it. */
+/** Returns the date on which the pod expired, or null if it has not expired or is under legal hold. */
 export function findExpiry({ policy, sinceWallUs }: PolicyTerms): string | null {
   const endMs = (expiryOf(policy, sinceWallUs) ?? Infinity) / 1_000;
   return endMs > Date.now() ? null : new Date(endMs).toISOString().slice(0, 10);
 }
 
-/** All that a policy says, and what it does not. */
+/** Lists every term of a policy, including defaults. */
 export function describeTerms({ homeRegion, policy, sinceWallUs }: PolicyTerms): string[] {
   const { allowedRegions, crossBorderAllowed, encryptionRequired, requiredRegion, retention } = policy;
   const { maxDays, legalHold } = retention;
   const end = maxDays === null ? null : new Date((sinceWallUs + maxDays * DAY_US) / 1_000);
   return [
     `  home      ${homeRegion}`,
-    `  crossing  ${crossBorderAllowed ? `into ${allowedRegions.join(', ')}` : 'no border'}`,
+    `  crossing  ${crossBorderAllowed ? `into ${allowedRegions.join(', ')}` : 'not allowed'}`,
     ...(requiredRegion === null ? [] : [`  required  ${requiredRegion}`]),
-    `  contents  ${encryptionRequired ? 'sealed on every disk' : 'open on every disk'}`,
+    `  contents  ${encryptionRequired ? 'encrypted on disk' : 'plaintext on disk'}`,
     `  kept      ${end === null ? 'until you delete it' : `until ${end.toISOString().slice(0, 10)}`}`,
-    `  hold      ${legalHold ? 'legal hold: nothing is deleted' : 'none'}`,
+    `  hold      ${legalHold ? 'legal hold: deletion is blocked' : 'none'}`,
   ];
 }
 
-/** Prints a line, and terms under it. */
 export function tell(first: string, more: readonly string[]): void {
   console.log([first, ...more].join('\n'));
 }

@@ -17,10 +17,10 @@ import { checkIsHere } from '../owner.ts';
 import { AGAIN } from '../../terminal/usage.ts';
 
 const REFUSED = 1;
-/** A machine that starts again has confirmed a policy by then. */
+/** Long enough for a restarting host to confirm a policy. */
 const CONFIRM_MS = 8_000;
 
-/** Shows the policy, or changes the terms that are named. */
+/** Shows the policy, or changes the terms given in `options`. */
 export async function rulePod(
   owner: PodOwner,
   records: PodRecords,
@@ -35,10 +35,10 @@ export async function rulePod(
   const { terms } = await inForce(owner, records, pod, placed);
   if (!asksForChange(options)) {
     const { homeRegion, policy, version } = terms;
-    tell(`${name} lies ${placesOf(homeRegion, policy)} (policy ${version})`, describeTerms(terms));
+    tell(`${name} is stored ${placesOf(homeRegion, policy)} (policy ${version})`, describeTerms(terms));
     const known = Math.max(0, ...placed.map(({ policyVersion }) => policyVersion));
     if (known > 0 && known < version)
-      console.error(`That was set elsewhere: hosts here go by policy ${known}.`);
+      console.error(`This policy was set in another cluster. The hosts here use policy ${known}.`);
     return 0;
   }
   const home = options.home ?? terms.homeRegion;
@@ -48,24 +48,26 @@ export async function rulePod(
   let open = placed.filter(({ isOpen }) => isOpen).map(({ host }) => host);
   const isHolding = places.retention.legalHold && !terms.policy.retention.legalHold;
   if (open.length > 0 && isHolding && places.encryptionRequired && terms.policy.encryptionRequired) {
-    console.error(`waiting for ${open.join(', ')} to let go of an open copy …`);
+    console.error(`waiting for ${open.join(', ')} to erase a plaintext replica …`);
     open = await awaitSealed(owner, pod.number);
-    if (open.length > 0) console.error(`${open.join(', ')} still has it, and keeps it while a hold lasts`);
+    if (open.length > 0)
+      console.error(`${open.join(', ')} still has the plaintext, and keeps it until the hold is lifted`);
   }
   if (options.encrypt === true && open.length > 0)
     records.update(pod.number, { vector: [...(await sealContents(owner, next))] });
   const missing = await setPolicy(owner, next);
   records.update(pod.number, { policy: next as RecordedPod['policy'], isBegun: true });
   const where = placesOf(home, places);
-  if (missing.length === 0) tell(`${name} lies ${where}: in force at every pod host`, otherTermsOf(places));
+  if (missing.length === 0)
+    tell(`${name} is stored ${where}: confirmed by every pod host`, otherTermsOf(places));
   else {
-    tell(`${name} is to lie ${where}: ${missing.join(', ')} has not confirmed`, otherTermsOf(places));
-    console.log('What may still lie there is given to nobody.');
+    tell(`${name} will be stored ${where}: ${missing.join(', ')} has not confirmed`, otherTermsOf(places));
+    console.log('Any replica that remains there will not be served.');
   }
   return missing.length === 0 ? 0 : AGAIN;
 }
 
-/** Sets a policy, and waits a little for pod hosts that are away. Returns who has not confirmed it. */
+/** Sets a policy, and waits briefly for unreachable hosts. Returns the hosts that have not confirmed it. */
 async function setPolicy(owner: PodOwner, policy: RecordedPod['policy']): Promise<readonly string[]> {
   const untilMs = performance.now() + CONFIRM_MS;
   for (;;) {
@@ -75,7 +77,7 @@ async function setPolicy(owner: PodOwner, policy: RecordedPod['policy']): Promis
   }
 }
 
-/** A policy that hosts know of and the records do not, as it was set from elsewhere, is the one that counts. */
+/** Returns the current policy. Hosts may have a newer one than this device, if it was set from another device. */
 async function inForce(
   owner: PodOwner,
   records: PodRecords,
