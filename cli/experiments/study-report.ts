@@ -284,7 +284,7 @@ function printVerdicts(variants: readonly Variant[], parts: Parts): void {
   }
 }
 
-/** On a terminal: how far it is, how long it will take, and what is known so far. */
+/** Shows the number of finished runs, the elapsed time and a first estimate, if stderr is a terminal. */
 export function showProgress(
   variants: readonly Variant[],
   { done, total, parts }: Progress,

@@ -12,7 +12,7 @@ describe('the key of an operator, by its number', () => {
       const own = join('runs', 'live-story', 'operators', 'france', '2');
       mkdirSync(own, { recursive: true });
       expect([isReachable({}), keyFolder({ key: '2' }, 'france')]).to.deep.equal([false, own]);
-      expect(() => keyFolder({ key: '4' }, 'france')).to.throw('no operator of france has this key in runs/');
+      expect(() => keyFolder({ key: '4' }, 'france')).to.throw('no such operator key for france in runs/');
       writeFileSync(join('runs', 'live-story', 'federation.json'), '{ "nodes": [] }');
       expect([isReachable({}), keyFolder({ key: '2' }, 'france')]).to.deep.equal([true, own]);
     } finally {

@@ -60,15 +60,15 @@ describe('watershed conform', function () {
       'france/early-1',
     );
     expect([code, out]).to.deep.equal([64, '']);
-    expect(err).to.include('nothing is signed: the node is not ready');
+    expect(err).to.include('no report was signed: the node is not ready');
   });
 
   it('exits with 64 for what is no scenario, no node of it and no address', async () => {
-    expect(conform().err).to.include('name a scenario, or the address of a live node');
+    expect(conform().err).to.include('give a scenario, the address of a live node');
     const absent = conform('absent.yaml');
     expect([absent.code, absent.err]).to.deep.equal([
       64,
-      'absent.yaml: there is no such file, and an address has a port, as 127.0.0.1:9000\n',
+      'absent.yaml: no such file; an address needs a port, e.g. 127.0.0.1:9000\n',
     ]);
     expect(unwrapped(conform(SCENARIO, '--node', 'france/frnt-1').err)).to.include(
       'has no node france/frnt-1; france/front-1?',

@@ -98,7 +98,7 @@ describe('watershed fuzz', function () {
     expect(line, fuzzed.stdout).not.to.equal(null);
     const shrunk = sick.watershed(...line![1].split(' '));
     expect(shrunk.status, shrunk.stderr).to.equal(1);
-    expect(shrunk.stdout).to.match(/the smallest story in \d+ runs?: 1 cluster, \d nodes?, 1 person/);
+    expect(shrunk.stdout).to.match(/smallest scenario after \d+ runs?: 1 cluster, \d nodes?, 1 user/);
     expect(shrunk.stdout.replace(/\s+/g, ' ')).to.include(' 0 faults, 0 adversaries, 0 orders');
     const file = /npx watershed run (\S+)/.exec(shrunk.stdout)![1];
     expect(sick.watershed('run', file, '--quiet').status).to.equal(1);

@@ -6,10 +6,10 @@ describe('what is said of an operator', () => {
   it('is who counts for it, and from when it votes, if ever', () => {
     const noonUs = new Date(2026, 0, 31, 12).getTime() * 1_000;
     const say = (votesFromWallUs: number): string => sayVote('france/one', votesFromWallUs, noonUs);
-    expect(say(noonUs)).to.equal('france/one counts for it');
+    expect(say(noonUs)).to.equal('validator france/one');
     expect(say(noonUs + 60_000_000)).to.match(
-      /^france\/one counts for it; it votes from 12:01:00 UTC\S* on$/,
+      /^validator france\/one; may vote from 12:01:00 UTC\S*$/,
     );
-    expect(say(NEVER_US)).to.equal('france/one counts for another by now, so it has no vote');
+    expect(say(NEVER_US)).to.equal('no vote, because validator france/one now belongs to another operator');
   });
 });

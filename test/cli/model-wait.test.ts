@@ -19,7 +19,7 @@ describe('waiting for what a node was told to do with a model', () => {
       (error: unknown) => error,
     );
     expect(end).to.be.instanceOf(CallFailed);
-    expect((end as Error).message).to.match(/^nothing has changed for 0 s, .*: it is being fetched$/);
+    expect((end as Error).message).to.match(/^no progress for 0 s .*: it is being fetched$/);
     expect(told).to.deep.equal(['it is being fetched']);
     expect(looks).to.be.greaterThan(30);
   });
@@ -43,11 +43,11 @@ describe('waiting for what a node was told to do with a model', () => {
       describeWait(one, holders).what;
     expect(whatOf(model, 1)).to.equal('version 2 is being fetched');
     expect(whatOf(model, 0)).to.equal(
-      'version 2 is being fetched, and no other node that answers has all of it',
+      'version 2 is being fetched, but no other reachable node has all of it',
     );
     const onTrial = { ...model, runs: { id: 'b', isTrial: true, isLoaded: true } };
     expect(whatOf(onTrial, 1)).to.match(/^version 2 is on trial/);
-    expect(whatOf({ ...model, versions: [{ ...version, held: 3 }] }, 0)).to.match(/waits for its turn$/);
+    expect(whatOf({ ...model, versions: [{ ...version, held: 3 }] }, 0)).to.match(/waiting for its turn in the rollout$/);
     // Nobody has tried it: the one before is what is waited for, unless that is withdrawn.
     const before = { ...version, id: 'a', version: 1, held: 0, verdict: null, withdrawnFrom: null };
     const untried = {
@@ -55,9 +55,9 @@ describe('waiting for what a node was told to do with a model', () => {
       stable: { ...stable, previous: 'a' },
       versions: [{ ...version, held: 3 }, before],
     };
-    expect(whatOf(untried, 0)).to.match(/begins with version 1; that is .* to begin with 2, withdraw 1/);
+    expect(whatOf(untried, 0)).to.match(/starts with version 1, which is .* to start with 2, revoke version 1/);
     const versions = [untried.versions[0]!, { ...before, withdrawnFrom: 'now' }];
     expect(whatOf({ ...untried, versions }, 0)).to.match(/^version 2 is there/);
-    expect(whatOf(undefined, null)).to.equal('the node does not know what to run');
+    expect(whatOf(undefined, null)).to.equal('the node knows no stable version');
   });
 });

@@ -59,10 +59,10 @@ describe('watershed pod, where pods come and go', function () {
       /^diary: 2 resources in JSON-LD\ndiary\.pod\.zip: [\d,]+ bytes, signed by you\n$/,
     );
     expect(run('show', 'diary.pod.zip').out).to.match(
-      /: 2 resources in JSON-LD\nmade .*hold\npolicy 1: at home in eu\/fr\n/,
+      /: 2 resources in JSON-LD\ncreated .*valid\npolicy 1: home region eu\/fr\n/,
     );
     expect(run('import', 'diary', 'diary.pod.zip', ...at).out).to.equal(
-      'diary: 2 resources in JSON-LD, was there already\npolicy 1: at home in eu/fr\n',
+      'diary: 2 resources in JSON-LD, already present\npolicy 1: home region eu/fr\n',
     );
     run('read', 'diary', '--out', 'back.tree', ...at);
     expect(readFileSync(join(folder, 'back.tree')).equals(readFileSync(join(folder, 'diary.tree')))).to.equal(
@@ -75,7 +75,7 @@ describe('watershed pod, where pods come and go', function () {
     run('write', 'diary', 'mine/profile/a note.txt', ...at);
     expect(run('import', 'diary', 'diary.pod.zip', ...at)).to.deep.include({ status: 1, out: '' });
     expect(run('import', 'other', 'diary.pod.zip', ...at).err).to.equal(
-      'NAME_TAKEN: your book calls this pod diary\n',
+      'NAME_TAKEN: this pod is already in your list as diary\n',
     );
   });
 
@@ -84,9 +84,9 @@ describe('watershed pod, where pods come and go', function () {
     const taken = run('pack', 'mine', 'tree');
     expect([taken.status, taken.err]).to.deep.equal([
       64,
-      'tree: there is such a file; --force replaces it\n',
+      'tree already exists; use --force to overwrite it\n',
     ]);
-    expect(run('pack', 'nowhere').err).to.equal('nowhere: there is no such file or folder\n');
+    expect(run('pack', 'nowhere').err).to.equal('nowhere: no such file or folder\n');
     writeFileSync(join(folder, 'mine', 'profile', 'broken.ttl'), '<#me> <p> .');
     const broken = run('pack', 'mine', 'tree', '--force');
     expect([broken.status, broken.err]).to.deep.equal([
@@ -94,12 +94,14 @@ describe('watershed pod, where pods come and go', function () {
       'mine/profile/broken.ttl: Expected entity but got . on line 1.\n',
     ]);
     const none = run('show', 'nothing.pod.zip');
-    expect([none.status, none.err]).to.deep.equal([64, 'nothing.pod.zip: there is no such file or folder\n']);
-    expect(run('show', 'tree').err).to.equal('archive: is an unsigned tree, not an archive: use pod write\n');
+    expect([none.status, none.err]).to.deep.equal([64, 'nothing.pod.zip: no such file or folder\n']);
+    expect(run('show', 'tree').err).to.equal(
+      'archive: is an unsigned tree, not an archive: use pod write\n',
+    );
     run('key');
     expect(run('pack', 'owner', 'keys.tree')).to.deep.include({
       status: 0,
-      err: 'key.pem is a private key: whoever reads the pod will have it\n',
+      err: 'key.pem is a private key; anyone who reads the pod will get it\n',
     });
     expect(run('carry', 'tree', 'http://localhost/pod', '--web-id', 'https://a/').status).to.equal(64);
     const server = createServer((_, response) => response.writeHead(403).end()).listen(0, '127.0.0.1');

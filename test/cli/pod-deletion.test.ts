@@ -40,12 +40,12 @@ describe('watershed pod certificate', function () {
     expect(await run('certificate', 'diary')).to.deep.equal({
       status: 1,
       out: '',
-      err: 'no pod host knows of a deletion of diary; pod delete would delete it\n',
+      err: 'no pod host knows of a deletion of diary; to delete it, use pod delete\n',
     });
     expect((await run('read', 'diary')).out).to.equal('mine');
     await run('delete', 'diary');
     const { status, out } = await run('certificate', 'diary');
-    expect(out).to.match(/^diary is gone from every pod host\ncertified by europe\/paris/);
+    expect(out).to.match(/^diary is deleted from every pod host\ncertified by europe\/paris/);
     expect(status).to.equal(0);
   });
 });
@@ -61,14 +61,14 @@ describe('a policy whose days are over', () => {
 
   it('is set at a terminal only if the person says yes', async () => {
     const [isSet, said] = await confirm({ days: 30 }, 'Y\n');
-    expect(said).to.match(/^diary began .*: this policy deletes it now, for good\.\nGo on\? /);
+    expect(said).to.match(/^diary was created .*, so this policy deletes it now, permanently\.\nContinue\? /);
     expect(isSet).to.equal(true);
     for (const typed of ['n\n', '\n', '']) expect((await confirm({ days: 30 }, typed))[0]).to.equal(false);
   });
 
   it('is set for a program, with a warning', async () => {
     const [isSet, said] = await confirm({ days: 30 }, null);
-    expect(said).to.match(/deletes it now, for good\.\n$/);
+    expect(said).to.match(/deletes it now, permanently\.\n$/);
     expect(isSet).to.equal(true);
   });
 

@@ -34,7 +34,7 @@ describe('a file that a command writes', () => {
   });
 
   it('leaves the older one alone if it is not told to replace it', () => {
-    expect(() => writeOutput(path, Buffer.from('new'))).to.throw(Misused, /--force replaces it/);
+    expect(() => writeOutput(path, Buffer.from('new'))).to.throw(Misused, /use --force to overwrite it/);
     expect(readFileSync(path, 'utf8')).to.equal('kept for years');
   });
 

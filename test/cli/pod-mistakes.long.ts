@@ -80,7 +80,7 @@ describe('watershed pod, with slips', function () {
     ]) {
       expect(run(`import held held.pod.zip --home ${home} ${at}`)).to.match(/^0/);
       expect(run(`policy held ${at}`))
-        .to.contain(`in ${home} and nowhere else`)
+        .to.contain(`only in ${home}`)
         .and.to.match(/sealed[^]*legal hold/);
     }
   });
@@ -90,7 +90,7 @@ describe('watershed pod, with slips', function () {
     run(`write german ${here}`, 'x');
     run(`export german ${here}`);
     run(`policy german --home eu/fr ${here}`);
-    expect(run(`import german german.pod.zip ${there}`)).to.contain('policy 2: at home in eu/fr');
+    expect(run(`import german german.pod.zip ${there}`)).to.contain('policy 2: home region eu/fr');
 
     const mine = join(folder, 'runs', 'owner');
     const owner = new PodOwner(readIdentity(mine), [federation.nodes[0]!.url]);
@@ -107,7 +107,7 @@ describe('watershed pod, with slips', function () {
     );
     run(`export aged ${here}`);
     expect(run(`policy aged --days 30 ${here}`)).to.contain('deletes it now');
-    expect(run(`list ${here}`)).to.match(/aged {2}its days ended/);
+    expect(run(`list ${here}`)).to.match(/aged {2}expired/);
     expect(run(`import aged aged.pod.zip ${there}`)).to.match(/^0/);
     expect(run(`read aged ${there}`)).to.equal('0 old');
   });
@@ -132,14 +132,14 @@ describe('watershed pod, with slips', function () {
   it('another cluster neither certifies a living pod as gone nor confirms what is said of it', () => {
     begin('only');
     for (const verb of ['delete only', 'certificate only', 'policy only --hold', 'withdraw only'])
-      expect(run(`${verb} ${there}`), verb).to.match(/^1 .*no pod host of other has heard of only/);
+      expect(run(`${verb} ${there}`), verb).to.match(/^1 .*no pod host of other knows only/);
     const { pid } = federation.nodes[1]!;
     run(`create far --home eu/fr ${there}`);
     process.kill(pid!, 'SIGSTOP');
     const doubtful = run(`delete far ${here}`);
     process.kill(pid!, 'SIGCONT');
-    expect(doubtful).to.match(/^75 .*no pod host of europe that answers has heard of far/);
-    expect(run(`delete only --force ${there}`)).to.match(/^0 only is gone/);
+    expect(doubtful).to.match(/^75 .*no pod host of europe that answers knows far/);
+    expect(run(`delete only --force ${there}`)).to.match(/^0 only is deleted from/);
     run(`create only --home eu/fr ${there}`);
     const names = [...run(`list ${here}`).matchAll(/^(?:0 )?(pod-\d+) /gm)].map(([, name]) => name);
     expect(names, 'it is found again, beside the one that has taken its name').to.have.length(1);

@@ -82,7 +82,7 @@ describe('a live federation that was switched off for 45 days', function () {
       ['diary', ''],
       ['brief', ' --days 10'],
     ]) {
-      await until(`create ${name} --home eu/fr${terms}`, /has begun/);
+      await until(`create ${name} --home eu/fr${terms}`, /created, stored/);
       expect(pod(`write ${name}`, name)).to.match(/written/);
     }
     await stop();

@@ -61,7 +61,7 @@ describe('watershed pod, at the terminal', function () {
     expect(granted.err).to.contain('blank has no contents yet');
     const refused = run(['withdraw', 'blank', ...at], '', 'early');
     expect(refused.status).to.equal(75);
-    expect(refused.err).to.contain('write something harmless');
+    expect(refused.err).to.contain('write some harmless contents');
     run(['write', 'blank', ...at], 'harmless', 'early');
     const read = (): Said => run(['read', granted.out.trim(), ...at], '', 'early-reader');
     expect(read().out).to.equal('harmless');
@@ -72,28 +72,28 @@ describe('watershed pod, at the terminal', function () {
   it('a policy keeps the terms that are not named, and what holds is shown', () => {
     const begun = run(['create', 'kept', '--home', 'eu/fr', '--hold', '--encrypt', '--days', '30', ...at]);
     expect(begun.out).to.equal(
-      'kept has begun, in eu/fr and nowhere else\n' +
-        '  sealed on every disk; legal hold: nothing is deleted; deleted 30 days after it began\n',
+      'kept created, stored only in eu/fr\n' +
+        '  encrypted on disk; legal hold: deletion is blocked; deleted 30 days after creation\n',
     );
     run(['write', 'kept', ...at], 'geheimnis');
     const moved = run(['policy', 'kept', '--home', 'eu/de', ...at]);
     expect(moved.out).to.equal(
-      'kept lies in eu/de and nowhere else: in force at every pod host\n' +
-        '  sealed on every disk; legal hold: nothing is deleted; deleted 30 days after it began\n',
+      'kept is stored only in eu/de: confirmed by every pod host\n' +
+        '  encrypted on disk; legal hold: deletion is blocked; deleted 30 days after creation\n',
     );
     expect(run(['delete', 'kept', ...at]).err).to.include('a legal hold keeps the pod');
-    expect(run(['list', ...at]).out).to.include('sealed on every disk; legal hold: nothing is deleted');
+    expect(run(['list', ...at]).out).to.include('encrypted on disk; legal hold: deletion is blocked');
     const shown = run(['policy', 'kept', ...at]).out;
     for (const line of [
-      /^kept lies in eu\/de and nowhere else \(policy 2\)$/m,
-      /^ {2}crossing {2}no border$/m,
-      /^ {2}contents {2}sealed on every disk$/m,
+      /^kept is stored only in eu\/de \(policy 2\)$/m,
+      /^ {2}crossing {2}not allowed$/m,
+      /^ {2}contents {2}encrypted on disk$/m,
       /^ {2}kept {6}until \d{4}-\d\d-\d\d$/m,
-      /^ {2}hold {6}legal hold: nothing is deleted$/m,
+      /^ {2}hold {6}legal hold: deletion is blocked$/m,
     ])
       expect(shown).to.match(line);
     const freed = run(['policy', 'kept', '--no-hold', '--no-days', '--no-encrypt', ...at]);
-    expect(freed.out).to.equal('kept lies in eu/de and nowhere else: in force at every pod host\n');
+    expect(freed.out).to.equal('kept is stored only in eu/de: confirmed by every pod host\n');
     expect(run(['delete', 'kept', ...at]).err).to.equal('');
   });
 
@@ -105,8 +105,8 @@ describe('watershed pod, at the terminal', function () {
     run(['policy', 'twice', '--hold', ...at]);
     writeFileSync(records, old);
     expect(run(['policy', 'twice', '--days', '9', ...at]).out).to.equal(
-      'twice lies in eu/fr and nowhere else: in force at every pod host\n' +
-        '  legal hold: nothing is deleted; deleted 9 days after it began\n',
+      'twice is stored only in eu/fr: confirmed by every pod host\n' +
+        '  legal hold: deletion is blocked; deleted 9 days after creation\n',
     );
   });
 
@@ -118,7 +118,7 @@ describe('watershed pod, at the terminal', function () {
       writeFileSync(records, old);
       run(['write', 'alike', '--key', key, ...at], 'the same');
     }
-    expect(run(['history', 'alike', ...at]).out).to.include('without knowledge of each other');
+    expect(run(['history', 'alike', ...at]).out).to.include('are concurrent');
     expect(run(['read', 'alike', ...at])).to.deep.equal({ status: 0, out: 'the same', err: '' });
     expect(run(['export', 'alike', 'alike.zip', ...at])).to.include({ status: 0, err: '' });
   });
@@ -135,7 +135,7 @@ describe('watershed pod, at the terminal', function () {
     expect(filesWith('words by the river')).to.have.length(2);
     expect(run(['policy', 'opened', '--encrypt', ...at])).to.deep.equal({
       status: 0,
-      out: 'opened lies in eu/fr and nowhere else: in force at every pod host\n  sealed on every disk\n',
+      out: 'opened is stored only in eu/fr: confirmed by every pod host\n  encrypted on disk\n',
       err: '',
     });
     for (let i = 0; i < 50 && filesWith('words by the river').length > 0; i++) await sleep(100);
@@ -149,12 +149,12 @@ describe('watershed pod, at the terminal', function () {
 
   it('what may cross borders may stay at home, too, and stops crossing when it is told to', () => {
     const begun = run(['create', 'abroad', '--home', 'eu/de', '--allow', 'eu/fr', ...at]);
-    expect(begun.out).to.equal('abroad has begun, anywhere in eu/de, eu/fr\n');
+    expect(begun.out).to.equal('abroad created, stored anywhere in eu/de, eu/fr\n');
     expect(run(['create', 'wide', '--home', 'eu/de', '--allow', 'eu', ...at]).out).to.equal(
-      'wide has begun, anywhere in eu\n',
+      'wide created, stored anywhere in eu\n',
     );
     expect(run(['policy', 'abroad', '--no-allow', ...at]).out).to.equal(
-      'abroad lies in eu/de and nowhere else: in force at every pod host\n',
+      'abroad is stored only in eu/de: confirmed by every pod host\n',
     );
   });
 
@@ -186,7 +186,7 @@ describe('watershed pod, at the terminal', function () {
       'later',
     );
     expect([nobody.status, nobody.err]).to.satisfy(
-      ([status, err]: [number, string]) => status === 75 && /Nothing was done; another time/.test(err),
+      ([status, err]: [number, string]) => status === 75 && /Nothing was changed\. Try again/.test(err),
     );
     const { number, isBegun } = noted()[0]!;
     expect(isBegun).to.equal(false);
@@ -206,7 +206,7 @@ describe('watershed pod, at the terminal', function () {
     const again = run(['export', 'there', 'there.zip', ...at]);
     expect([again.status, again.err]).to.deep.equal([
       64,
-      'there.zip: there is such a file; --force replaces it\n',
+      'there.zip already exists; use --force to overwrite it\n',
     ]);
     expect(run(['export', 'there', 'there.zip', '--force', ...at]).status).to.equal(0);
   });
@@ -215,9 +215,9 @@ describe('watershed pod, at the terminal', function () {
     run(['create', 'short', '--home', 'eu/fr', ...at]);
     let deleted = run(['delete', 'short', ...at]);
     for (let i = 0; deleted.status === 75 && i < 10; i++) deleted = run(['certificate', 'short', ...at]);
-    expect(deleted.out).to.match(/^short is gone from every pod host\n/);
-    expect(run(['list', ...at]).out).to.match(/^short {2}gone from every pod host, \d{4}/m);
-    expect(run(['create', 'short', '--home', 'eu/de', ...at]).out).to.include('short has begun');
+    expect(deleted.out).to.match(/^short is deleted from every pod host\n/);
+    expect(run(['list', ...at]).out).to.match(/^short {2}deleted from every pod host, \d{4}/m);
+    expect(run(['create', 'short', '--home', 'eu/de', ...at]).out).to.include('short created');
     expect(run(['list', ...at]).out).to.match(/^short {2}in eu\/de/m);
   });
 
@@ -234,18 +234,18 @@ describe('watershed pod, at the terminal', function () {
     writeFileSync(join(folder, 'new', 'pods.json'), '{"format": 3, "pods": []}');
     writeFileSync(join(folder, 'file'), 'of mine');
     const cases: [string[], RegExp, string?][] = [
-      [['write', 'plain', 'nofile.txt'], /^nofile\.txt: there is no such file/],
-      [['write', 'plain', '.'], /^\.: it is a folder/],
-      [['read', 'plain', '--out', 'nonexist/x'], /^nonexist\/x: there is no such file or folder/],
-      [['read', 'plain', '--out', 'file'], /^file: there is such a file; --force/],
+      [['write', 'plain', 'nofile.txt'], /^nofile\.txt: no such file/],
+      [['write', 'plain', '.'], /^\.: expected a file, but this is a folder/],
+      [['read', 'plain', '--out', 'nonexist/x'], /^nonexist\/x: no such file or folder/],
+      [['read', 'plain', '--out', 'file'], /^file already exists; use --force/],
       [['list'], /bad\/key\.pem: a private Ed25519 key is expected/, 'bad'],
       [['list'], /half\/pods\.json: the file is truncated/, 'half'],
       [['list'], /new\/pods\.json: expected format 2, found 3/, 'new'],
-      [['list'], /mistyped: no key is there/, 'mistyped'],
-      [['create', 'x', '--home', 'eu/fr'], /^.*file: it is there already, and no folder/, 'file'],
-      [['create', '', '--home', 'eu/fr'], /^"" is no name for a pod/],
-      [['create', 'we ird/../x', '--home', 'eu/fr'], /^"we ird\/\.\.\/x" is no name for a pod/],
-      [['create', '--home', 'eu/fr', '--', '-x'], /^"-x" is no name for a pod/],
+      [['list'], /mistyped: no key found/, 'mistyped'],
+      [['create', 'x', '--home', 'eu/fr'], /^.*file: it already exists and is not a folder/, 'file'],
+      [['create', '', '--home', 'eu/fr'], /^"" is not a valid pod name/],
+      [['create', 'we ird/../x', '--home', 'eu/fr'], /^"we ird\/\.\.\/x" is not a valid pod name/],
+      [['create', '--home', 'eu/fr', '--', '-x'], /^"-x" is not a valid pod name/],
     ];
     for (const [words, expected, owner] of cases) {
       const { status, err } = words.includes('--')
@@ -275,7 +275,7 @@ describe('watershed pod, at the terminal', function () {
     );
     const nobody = run(['read', 'plain', '--at', `127.0.0.1:${await freePort()}`]);
     expect(nobody.status).to.equal(75);
-    expect(nobody.err).not.to.include('It may have been done');
+    expect(nobody.err).not.to.include('The outcome is unknown');
     const url = federation.nodes[0]!.url.replace('http://', '');
     expect(run(['read', 'plain', '--at', url]).out).to.equal('x');
   });

@@ -82,6 +82,6 @@ describe('the pod of docs/guides/pods.md', function () {
       expect(isAsShown(said, shown), said.join('\n')).to.equal(true);
       for (const line of said) expect(line.length, line).to.be.at.most(80);
     }
-    expect(complaints).to.match(/europe\/lyon-1 is gone: .*\n+europe\/lyon-1 is back\n/);
+    expect(complaints).to.match(/europe\/lyon-1 is down: .*\n+europe\/lyon-1 is back\n/);
   });
 });

@@ -32,10 +32,10 @@ describe('the report of a run', () => {
     const lines = linesOf({ kind: 'crash', ...at(10, 25) });
     expect(lines.filter((line) => line.length > 80)).to.deep.equal([]);
     const text = lines.join('\n');
-    expect(text).to.match(/Members of clusters, as they saw one another\n {2}suspected \d/);
-    expect(text).to.match(/given up +1 times?: 1 of those who were gone/);
-    expect(text).to.match(/1 crash: 1 suspected after \d\.\d s, 1 given up after \d\.\d s/);
-    expect(text).to.match(/Who was found\n {2}directories +\d+ listed, 1 taken off/);
+    expect(text).to.match(/Failure detection\n {2}suspected \d/);
+    expect(text).to.match(/declared dead 1 times?: 1 correctly/);
+    expect(text).to.match(/1 crash: 1 suspected after \d\.\d s, 1 declared dead after \d\.\d s/);
+    expect(text).to.match(/Discovery\n {2}directories +\d+ listed, 1 removed/);
   });
 
   itLong('tells in 80 columns of a hundred nodes, and of a cut between continents', () => {
@@ -50,12 +50,12 @@ describe('the report of a run', () => {
     const lines = linesOfRun(loadScenario('scenarios/dear-tariff.yaml'));
     expect(lines.filter((line) => line.length > 80)).to.deep.equal([]);
     const text = lines.join('\n');
-    const [, row] = /paid in +spent +of it abroad +overdue +from peers +cash\n +france +(.*)/.exec(text)!;
+    const [, row] = /income +spent +leakage +overdue +from peers +cash\n +france +(.*)/.exec(text)!;
     const [paid, spent, abroad, overdue, settled, cash] = row.replaceAll(',', '').split(/ +/).map(Number);
     expect([abroad, overdue, settled]).to.deep.equal([0, 0, 0]);
     expect(spent).to.be.above(0);
     expect(paid - spent).to.be.closeTo(cash, 1);
-    expect(text).to.match(/by income, in fifths +least +most\n +answers( +\d+){5}\n/);
+    expect(text).to.match(/by income quintile +lowest +highest\n +answers( +\d+){5}\n/);
   });
 
   it('tells in 80 columns where pods lie, which versions run, and who claims too much', () => {
@@ -81,7 +81,7 @@ describe('the report of a run', () => {
     expect(lines.filter((line) => [...line].length > 80)).to.deep.equal([]);
     const text = lines.join('\n');
     expect(text).to.match(/30 kept, 2 deleted; copies: 3 in united-kingdom/);
-    expect(text).to.include('lifeos/sense-maker-v1, france: version 2 on 1, for good on 3');
+    expect(text).to.include('lifeos/sense-maker-v1, france: version 2 on 1, preinstalled on 3');
     expect(text).to.include('united-kingdom/node-0 claims verified, is experimental');
   });
 
@@ -91,12 +91,12 @@ describe('the report of a run', () => {
       linesOfRun({ ...scenario, expectations: { okAtLeastPpm, sometimes: [], never: ['INTERNAL'] } }).find(
         (line) => line.startsWith('verdict'),
       );
-    expect(verdictOf(0)).to.equal('verdict  pass   (nothing was expected of answers: see `expect`)');
+    expect(verdictOf(0)).to.equal('verdict  pass   (no expectations for requests are set; see `expect`)');
     expect(verdictOf(500_000)).to.equal('verdict  pass');
   });
 
   it('says nothing of members where nobody was missed', () => {
-    expect(linesOf().join('\n')).not.to.contain('as they saw one another');
+    expect(linesOf().join('\n')).not.to.contain('Failure detection');
   });
 
   it('counts the users of all clusters of a region together', () => {

@@ -20,7 +20,7 @@ describe('the room that a scenario takes', () => {
 
   it('is not there where members are too many for the machine, or for what Node may use', () => {
     expect(findWantOfRoom(placesOf(8, 1_250), 1e9)).to.match(
-      /with 1,250 in cluster-0 that takes about 2 GB of memory, and this machine has 1 GB: make smaller clusters$/,
+      /with 1,250 nodes in cluster-0 the run needs about 2 GB of memory, but this machine has 1 GB; use smaller clusters$/,
     );
     expect(findWantOfRoom(placesOf(1, 40_000), 1e15)).to.match(/NODE_OPTIONS=--max-old-space-size=80000$/);
   });

@@ -41,7 +41,7 @@ describe('the folder of a run', () => {
   it('has the newest under its name, and keeps what came out otherwise beside it', () => {
     expect(run('first')).to.equal(null);
     expect(run('edited')).to.deep.equal({
-      told: `${wanted}: the run that was there is another one, and is kept in ${wanted}.1`,
+      told: `${wanted} held a different run, which was moved to ${wanted}.1`,
       isLost: false,
     });
     // The scenario is the same, the program is not.
@@ -81,7 +81,7 @@ describe('the folder of a run', () => {
     expect(scenarioIn(join(wanted, 'earlier-1'))).to.equal('first');
     write(place, 'second');
     expect(place.settle()).to.deep.equal({
-      told: `${wanted}: the run of first with seed 1 was there, and is replaced`,
+      told: `${wanted}: replaced the run of first with seed 1`,
       isLost: true,
     });
     expect(existsSync(join(wanted, 'earlier-1'))).to.equal(false);
@@ -91,7 +91,7 @@ describe('the folder of a run', () => {
   it('stays as it is with something else in it', () => {
     mkdirSync(wanted);
     writeFileSync(join(wanted, 'summary.json'), 'my own');
-    expect(() => new RunPlace(wanted, false)).to.throw('something else than a run lies there');
+    expect(() => new RunPlace(wanted, false)).to.throw('files that are not from a run');
     expect(readdirSync(wanted)).to.deep.equal(['summary.json']);
   });
 });

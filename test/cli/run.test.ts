@@ -68,7 +68,7 @@ describe('the command line', function () {
       const refused = watershed('run', PILOT, '--jobs', '2', '--trace');
       expect([refused.status, refused.stderr]).to.deep.equal([
         64,
-        '--trace: a run on several cores writes nothing; leave out --jobs\n',
+        '--trace: a run on several cores writes no files; omit --jobs\n',
       ]);
     },
   );
@@ -273,7 +273,7 @@ describe('the command line', function () {
     const run = () => watershed('run', PILOT, '--until', '1s', '--quiet', '--out', 'mine');
     const { status, stderr } = run();
     expect(status).to.equal(64);
-    expect(stderr).to.match(/mine: something else than a run lies there; name\s+another folder by --out/);
+    expect(stderr).to.match(/mine: the folder contains files that\s+are\s+not\s+from\s+a\s+run;\s+choose\s+another\s+folder\s+with\s+--out/);
     expect(readFileSync(join(folder, 'mine/summary.json'), 'utf8')).to.equal('my own');
     rmSync(join(folder, 'mine/summary.json'));
     expect([run().status, run().status]).to.deep.equal([2, 2]);
@@ -298,7 +298,7 @@ describe('the command line', function () {
     const { status, stdout, stderr } = run(String(Math.floor((Math.max(...files) - 1) / 1024)));
     expect([status, stdout]).to.deep.equal([64, '']);
     expect(stderr.replace(/\s+/g, ' ')).to.match(
-      /^short\/\w+\.json.*: EFBIG.*is not the whole run; the run that was there before is in short\/earlier-1 $/,
+      /^short\/\w+\.json.*: EFBIG.*are incomplete; the previous run is in short\/earlier-1 $/,
     );
     expect(existsSync(join(folder, 'short/earlier-1/summary.json'))).to.equal(true);
   });
@@ -310,7 +310,7 @@ describe('the command line', function () {
       const refused = watershed('run', PILOT, huge(30_000), '--quiet');
       expect(refused.status).to.equal(64);
       expect(refused.stderr.replace(/\s+/g, ' ')).to.contain(
-        '30,002 in france that takes about 109 GB of memory',
+        '30,002 nodes in france the run needs about 109 GB of memory',
       );
 
       const child = spawn(process.execPath, [CLI, 'run', PILOT, huge(1_500), '--out', 'huge'], {

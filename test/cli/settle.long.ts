@@ -76,7 +76,7 @@ describe('watershed ledger settle', function () {
     expect(['france', 'germany'].map(cashOf)).to.deep.equal([500_000, -500_000]);
 
     await ledger('settle germany 0.3EUR --reference wrong');
-    expect(await ledger('settle germany 0.3EUR --reverse')).to.contain('0.30 EUR is taken back');
+    expect(await ledger('settle germany 0.3EUR --reverse')).to.contain('0.30 EUR reversed from');
     expect(await ledger('settle germany 0.3EUR --reverse')).to.contain('already entered');
 
     process.kill(nodeOf('france/bridge').pid!, 'SIGKILL');

@@ -61,7 +61,7 @@ describe('the report of a study', () => {
 
   it('says which figures there are, where none is called so', () => {
     expect(linesOf('sreved').join(' ')).to.match(
-      /nothing is called sreved: answered, %; city: poorest served, %/,
+      /no metric matches sreved; the metrics are: answered, %; city: poorest served, %/,
     );
   });
 });
@@ -94,7 +94,7 @@ describe('what a study must not pass off as a finding', () => {
     expect(textOf(partsOf({ messages: 7 }), pair.slice(0, 1))).to.contain('messages 7 all runs alike');
     expect(textOf(partsOf({ messages: 7 }, { messages: 9 })))
       .to.contain('+2 alike A')
-      .and.contain('all runs alike');
+      .and.contain('all runs agree');
   });
 
   it('keeps the interval of a share within 0 to 100, unless the share can exceed 100', () => {

@@ -170,11 +170,11 @@ for (const language of LANGUAGES)
         return stdout.trimEnd().split('\n');
       };
       const carried = run('carry', archive, url, '--web-id', ANN, '--reader', `${bob.id}=${BOB}`);
-      expect(carried.slice(0, 2)).to.deep.equal(['9 resources in Turtle, carried to', url]);
-      expect(carried[2]).to.match(/^[0-9a-f]{12}… reads; its end, 2027-01-01, no server heeds$/);
+      expect(carried.slice(0, 2)).to.deep.equal(['9 resources in Turtle, uploaded to', url]);
+      expect(carried[2]).to.match(/^[0-9a-f]{12}… can read it; the server will not enforce the expiry on 2027-01-01$/);
       const back = join(owners.folder, `${language}-back.pod.zip`);
       const fetched = run('fetch', url, back);
-      expect(fetched.at(-1)).to.match(/, the archive that was carried there$/);
+      expect(fetched.at(-1)).to.match(/, the signed archive that was uploaded$/);
       expect(readFileSync(back).equals(packed)).to.equal(true);
       for (const line of [...carried.filter((said) => said !== url), ...fetched.slice(0, -1)])
         expect(line.length, line).to.be.at.most(80);

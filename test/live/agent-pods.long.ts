@@ -288,7 +288,7 @@ describe('agents over HTTP that are given pods of whom they act for', function (
     const [begun, [first, second]] = await type('agent', file('order.json', named), undefined);
     expect(begun, first).to.equal(0);
     expect(first).to.match(/^\d+-\d+ {2}begun, 0 of 1 steps, at france\/worker$/);
-    expect(second).to.match(/^given your pods under [0-9a-f]{64}$/);
+    expect(second).to.match(/^it may read your pods under consent [0-9a-f]{64}$/);
     const agent = first!.split(' ')[0]!;
     await lookWhen(agent, ({ state }) => state === 'done');
     const [, shown] = await type('agents', agent);

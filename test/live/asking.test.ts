@@ -131,7 +131,7 @@ describe('questions in a name of one’s own', function () {
   itLong('keeps the receipt of a gateway that does not keep the account', async () => {
     for (const url of (await gateways()).slice(0, 3)) {
       expect(await type(`ask Where? --model near --owner ~/ann --at ${url}`), said).to.equal(0);
-      expect(said).to.contain('the receipt lies beside your key');
+      expect(said).to.contain('The receipt is saved with your key');
     }
     await type('receipts --owner ~/ann --at ~');
     expect(said).to.contain('You have 3 receipts');

@@ -69,7 +69,7 @@ describe('operators of a live cluster', function () {
     for (const slip of slips) expect(await type(`charter ~/charter ${slip}`), slip).to.equal(64);
     for (const line of [`~/charter --rule ${rules}`, '~/charter --sign --key 1', '~/charter --sign --key 2'])
       expect(await type(`charter ${line}`), said).to.equal(0);
-    expect(said).to.contain('operator 3 has yet to sign');
+    expect(said).to.contain('operator 3 has not signed');
     expect(await type('charter ~/charter --rule policy.quorum=1%'), 'others have signed it').to.equal(64);
     expect(await type('charter ~/charter --sign --key 3'), said).to.equal(0);
     expect(said).to.contain('in force');
@@ -81,7 +81,7 @@ describe('operators of a live cluster', function () {
     expect(await type('propose "More of us" --admit ~/lena.json'), said).to.equal(0);
     const admission = said.slice(0, 4);
     expect(await type('propose Ben --admit ~/ben.json'), 'it would be dropped').to.equal(64);
-    expect(said).to.contain('is to count for lena');
+    expect(said).to.contain('proposed as the validator for lena');
     expect(await type('propose "Five tries" --set retries=5 --key 2'), said).to.equal(0);
     const change = said.slice(0, 4);
     expect(await type(`discuss ${change} "Three were too few." --key 2`), said).to.equal(0);
@@ -184,9 +184,9 @@ describe('operators of a live cluster', function () {
       await decide(4);
       expect(said)
         .to.match(/passed .*2 yes, 0 no/)
-        .and.to.match(/twice, differently: it counts for nobody: operator 1/);
+        .and.to.match(/conflicting votes, not counted: operator 1/);
       expect(await faultOf('ballot', ballot(operators[0]!, [YES]), operators[0]!)).to.contain(
-        'has been decided',
+        'has already been decided',
       );
     } finally {
       caller.close();
@@ -198,7 +198,7 @@ describe('operators of a live cluster', function () {
     const told = readFileSync(join(folder, 'false.json'), 'utf8');
     writeFileSync(join(folder, 'false.json'), told.replace(/("choice": \[\s+)0/, '$11'));
     expect(await type('decisions --verify ~/false.json')).to.equal(1);
-    expect(said).to.match(/decision 4 does not hold/);
+    expect(said).to.match(/decision 4 is invalid/);
     expect(
       await type('decisions --verify ~/all.json --genesis ~/nodes/france.one/config.json'),
       said,
@@ -216,7 +216,7 @@ describe('operators of a live cluster', function () {
     expect(await type('decisions "Five tries"'), said).to.equal(0);
     expect(said).to.match(/passed {2}Five tries.*“Three were too few.”/);
     expect(await type('vote "Five tries" yes')).to.equal(64);
-    expect(said).to.contain('Five tries has been decided');
+    expect(said).to.contain('Five tries has already been decided');
   });
 
   it('R5.1-2: nodes are admitted again by those who are operators by then', async () => {
@@ -265,7 +265,7 @@ describe('operators of a live cluster', function () {
         await bringDocument(caller, { decision: { entry, votes } });
       }
       expect(await type('decisions'), said).to.equal(0);
-      expect(said).to.contain('These contradict each other');
+      expect(said).to.contain('These decisions conflict');
       const [chosen] = /[0-9a-f]{8}(?= {2}france.one counts)/.exec(said)!;
       for (const key of ['3', '~/lena']) {
         expect(await type('decisions 7'), 'it does not stand yet').to.equal(64);
@@ -288,26 +288,26 @@ describe('operators of a live cluster', function () {
     }
     expect(await type(`vote ${name[0]} yes`)).to.equal(64);
     expect(await type('vote Again yes')).to.equal(64);
-    expect(said).to.contain('could be any of these').and.to.contain(name);
+    expect(said).to.contain('matches several').and.to.contain(name);
   });
 
   it('warns of a proposal about a model or a cluster that nobody here knows', async () => {
     expect(await type('propose Close --export my/modle=off --peering spian=off --key ~/lena'), said).to.equal(
       0,
     );
-    expect(said).to.contain('has a model my/modle').and.to.contain('is called spian');
+    expect(said).to.contain('has the model my/modle').and.to.contain('is named spian');
   });
 
   it('refuses what would pass and do nothing, or be meant of somebody else', async () => {
     const all = [1, 2, 3, 'lena'].map((one) => `--remove ${one}`).join(' ');
     const refused: [string, RegExp][] = [
-      ['propose Off --model my/model=off --key ~/lena', /about one version/],
-      [`propose Nobody ${all} --key ~/lena`, /has to stay/],
+      ['propose Off --model my/model=off --key ~/lena', /name one version/],
+      [`propose Nobody ${all} --key ~/lena`, /must remain/],
       [`propose ${'x'.repeat(257)} --set retries=1 --key ~/lena`, /1 to 256 bytes/],
-      ['apply ~/two.json --name 2 --key ~/two', /taken for somebody else/],
-      ['apply ~/two.json --name lena --key ~/two', /taken for somebody else/],
+      ['apply ~/two.json --name 2 --key ~/two', /taken or reserved/],
+      ['apply ~/two.json --name lena --key ~/two', /taken or reserved/],
       ['vote Again constructor', /yes, no or abstain/],
-      ['decisions --genesis ~/charter', /goes with --verify/],
+      ['decisions --genesis ~/charter', /requires --verify/],
     ];
     for (const [line, why] of refused) {
       expect(await type(line), line).to.equal(64);

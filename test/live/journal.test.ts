@@ -182,7 +182,7 @@ describe('the journal of a live node', function () {
     for (const n of [1, 2]) copyFileSync(writeLines(lines.slice(0, -1)), join(own, `journal-${n}.jsonl`));
     told.length = 0;
     for (const n of [2, 1]) expect(await codeOf(join(own, `journal-${n}.jsonl`))).to.equal(0);
-    expect(told.join(' ')).to.match(/gateway is running, and writes on .* was killed, or what followed/);
+    expect(told.join(' ')).to.match(/gateway is still running .* was killed, or the end of/);
     told.length = 0;
     expect(await codeOf(path)).to.equal(0);
     expect(await codeOf(writeLines(lines.toSpliced(7, 1)))).to.equal(5);
@@ -191,7 +191,7 @@ describe('the journal of a live node', function () {
     told.length = 0;
     expect(await codeOf(writeLines(lines.slice(0, -1)))).to.equal(0);
     expect(told[0]).to.match(
-      /^equal as far as it goes, and cut off after entry \d+: \d+ inputs, \d+ outputs$/,
+      /^equal up to entry \d+, where the journal ends: \d+ inputs, \d+ outputs$/,
     );
   });
 

@@ -73,22 +73,22 @@ describe('watershed model', function () {
     writeModel(town.path('two.onnx'), 3e6, 2);
     const held = { ...published, point: false };
     expect(await type('publish', 'one', PUBLISHER_FOLDER, town.path('two.onnx'), held)).to.equal(0);
-    expect(said.join(' ')).to.match(/Nobody runs it yet/);
+    expect(said.join(' ')).to.match(/No node runs it yet/);
     expect(await type('check', 'two', OPERATOR, MODEL)).to.equal(0);
-    expect(said.join(' ')).to.match(/version 1 is what its publisher points at/);
+    expect(said.join(' ')).to.match(/the stable version is 1/);
     expect(await type('point', 'one', PUBLISHER_FOLDER, MODEL, 2)).to.equal(0);
     expect(await type('update', 'one', OPERATOR, MODEL)).to.equal(0);
     expect(said.join(' ')).to.match(/france\/one runs version 2, loaded,/);
     // The only copy of the first version, which the region is promised, would not go.
     expect(await type('update', 'two', OPERATOR, MODEL)).to.equal(0);
     expect(await type('remove', 'two', OPERATOR, MODEL)).to.equal(0);
-    expect(said.join(' ')).to.match(/^france\/two runs none/);
+    expect(said.join(' ')).to.match(/^france\/two runs no version/);
   });
 
   it('R7.2-2: revoke withdraws a version; whoever is not its publisher is told that nothing came of it', async () => {
     expect(await type('revoke', 'one', PUBLISHER_FOLDER, MODEL, 1, 60)).to.equal(0);
     expect(await type('versions', 'one', PUBLISHER_FOLDER, MODEL)).to.equal(0);
-    expect(said.join('\n')).to.match(/withdrawn from/);
+    expect(said.join('\n')).to.match(/revoked from/);
     openIdentity(town.path('stranger'));
     expect(await type('revoke', 'one', 'stranger', MODEL, 2, 60)).to.equal(1);
     expect(said.join(' ')).to.match(/is this its publisher\?/);
@@ -117,9 +117,9 @@ describe('watershed model', function () {
     expect(said.join(' ')).to.match(/^text\.onnx is not an ONNX model/);
     writeModel(town.path('own.onnx'), 1e6, 3);
     expect(await publish(town.path('own.onnx'), { name: 'bad name!' })).to.equal(64);
-    expect(said.join(' ')).to.equal('--name bad name!: a name as lifeos/sense-maker-v1 is expected');
+    expect(said.join(' ')).to.equal('--name bad name!: expected a name such as lifeos/sense-maker-v1');
     expect(await publish(town.path('own.onnx'), { regions: ['eu', 'Mars!'] })).to.equal(64);
-    expect(said.join(' ')).to.equal('Mars!: a region is expected, as eu or eu/fr');
+    expect(said.join(' ')).to.equal('Mars!: expected a region, e.g. eu or eu/fr');
     writeFileSync(
       town.path('lfs.onnx'),
       'version https://git-lfs.github.com/spec/v1\noid sha256:0\nsize 9\n',
@@ -140,23 +140,23 @@ describe('watershed model', function () {
       type('publish', 'one', PUBLISHER_FOLDER, town.path('wide.onnx'), { ...wide, ...changes });
     expect(await publish({})).to.equal(0);
     expect(await publish({ regions: undefined, keptIn: ['eu'] })).to.equal(0);
-    expect(said.join(' ')).to.contain('it may be in eu/fr only, and version 1 in eu');
+    expect(said.join(' ')).to.contain('allowed only in eu/fr, whereas version 1 is allowed in eu');
     expect(await publish({ regions: undefined })).to.equal(0);
     expect(said.join(' ')).not.to.contain('warning');
     expect(await publish({ version: 1, keptIn: ['asia-pac'], point: true })).to.equal(0);
-    expect(said.join(' ')).to.contain('no copy can be kept in asia-pac').and.to.contain('another version 1');
+    expect(said.join(' ')).to.contain('no replica can be kept in asia-pac').and.to.contain('version 1 already exists');
   });
 
   it('R7.2-2: revoke withdraws all that have the number, and says if the model points at it', async () => {
     expect(await type('revoke', 'one', PUBLISHER_FOLDER, 'my/wide-v1', 1, 0)).to.equal(0);
-    expect(said.join(' ')).to.contain('still points at it');
+    expect(said.join(' ')).to.contain('still the stable version');
     const model = (await listModelsAt(town.node('one').url)).find(({ name }) => name === 'my/wide-v1')!;
     const withdrawn = model.versions.filter(({ withdrawnFrom }) => withdrawnFrom !== null);
     expect(withdrawn.map(({ version }) => version)).to.deep.equal([1, 1]);
     expect(await type('revoke', 'one', PUBLISHER_FOLDER, 'my/wide-v1', 1, 86_400)).to.equal(0);
     expect(said.join(' '), 'the earlier date holds').to.contain(withdrawn[0]!.withdrawnFrom);
     expect(await type('point', 'one', PUBLISHER_FOLDER, 'my/wide-v1', 1)).to.equal(0);
-    expect(said.join(' ')).to.contain('it is withdrawn');
+    expect(said.join(' ')).to.contain('it is revoked');
   });
 
   it('makes no key for a path that was mistyped, and says in words that nobody answers', async () => {

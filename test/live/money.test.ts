@@ -87,7 +87,7 @@ describe('money in a live cluster', function () {
     for (let i = 0; i < 21; i++) await done(`ask "Question ${i}?" --model near --region eu --owner ~/ann`);
     const isKnown = async (): Promise<boolean> => (await type('bill --owner ~/ann')) === 0;
     expect(await until(isKnown, 30_000), said).to.equal(true);
-    expect(said).to.match(/20 free answers .* The cluster says the same, answer by answer/);
+    expect(said).to.match(/20 free answers .* The cluster's bill matches, item by item/);
 
     await done(`ledger pay ${ann.id.slice(0, 6)} 10EUR --reference =1+1`);
     expect(await type(`ledger pay ${ann.id.slice(0, 6)} 10EUR --reference =1+1`), 'entered twice').to.equal(
@@ -209,7 +209,7 @@ describe('money in a live cluster', function () {
     const ofYear = Date.UTC(year + 1, 0) * 1_000;
     const balance = balanceOf(await recordsOf(3), DEFAULT_PARAMETERS, ids.peerOf(cem.id), ofYear);
     expect(balance, 'January, February and June').to.equal(-3 * 3_500_000);
-    expect(said).to.contain('has an account again');
+    expect(said).to.contain('reopens the account');
     expect(await type(`ledger subscribe ${cem.id} --end --from ${year}-04-15`), 'ended before').to.equal(64);
     await done(`ledger subscribe ${cem.id} --end --until ${year}-02-01`);
     expect(said, 'the end in February is no new beginning').to.match(/again from \d+-06-01 00:00 UTC/);
@@ -222,19 +222,19 @@ describe('money in a live cluster', function () {
     const refused: [string, RegExp][] = [
       ['ledger spend 1 jobs --to Berthe --out ~/again.json', /already entered as/],
       ['ledger sign ~/twin.json --key 2', /already entered as/],
-      ['ledger spend 2 jobs --to Berthe --out ~/books.csv', /there is such a file/],
+      ['ledger spend 2 jobs --to Berthe --out ~/books.csv', /already exists/],
       ['ledger spend 2 jobs --to Carl --import --out ~/away.json', /stays in the region/],
       ['ledger tariff --fixed 8EUR --out ~/dear.json', /can be 4\.0250 EUR at most/],
-      [`${pay} --on ${new Date().getUTCFullYear() + 2}-01-01`, /yet to come/],
+      [`${pay} --on ${new Date().getUTCFullYear() + 2}-01-01`, /in the future/],
       [`${pay} --on 1969-01-01`, /a year from 1970/],
-      [`${pay} --reference ${'é'.repeat(65)}`, /128 bytes at most/],
-      ['ledger settle germany --reference 31', /how much came in/],
+      [`${pay} --reference ${'é'.repeat(65)}`, /the limit is 128 bytes/],
+      ['ledger settle germany --reference 31', /the amount is missing/],
     ];
     for (const [line, why] of refused) {
       expect(await type(line), line).not.to.equal(0);
       expect(said, line)
         .to.match(why)
-        .and.not.match(/came in from|went to/);
+        .and.not.match(/received from|paid to/);
     }
     await done('ledger --csv ~/both.csv --export ~/both.json');
     expect(readFileSync(join(folder, 'both.csv'), 'utf8')).to.contain('Berthe');

@@ -55,7 +55,7 @@ describe('what a bridge tells of debts between clusters (R2-9)', () => {
     ]);
     expect(told!.running).to.deep.equal({ givenMicros: REQUEST_MICROS, takenMicros: 0 });
     expect(spreadPayment(told!, REQUEST_MICROS)).to.deep.equal([[1, REQUEST_MICROS]]);
-    expect(() => spreadPayment(told!, 4 * REQUEST_MICROS)).to.throw(/owes 0.33 EUR that both have signed/);
+    expect(() => spreadPayment(told!, 4 * REQUEST_MICROS)).to.throw(/owes 0.33 EUR under jointly signed statements/);
   });
 
   it('has what came in paid for the oldest months first, together with what was paid before', () => {
@@ -86,7 +86,7 @@ describe('what a bridge tells of debts between clusters (R2-9)', () => {
       { number: 1, micros: 3, revision: 3, wallUs: 7, reference: 'reversal b' },
     ]);
     expect(() => takeBackPayment(told, 3, 'a')).to.throw(/already entered/);
-    expect(() => takeBackPayment(told, 7, 'b')).to.throw(/no more can be taken back/);
+    expect(() => takeBackPayment(told, 7, 'b')).to.throw(/must be positive and no larger/);
   });
 
   it('takes no payment again that has the reference of the last', () => {

@@ -99,7 +99,7 @@ describe('pods, models and trust, as they are shown', function () {
     expect(status.pods[0].state).to.equal('lost');
     const lines: string[] = [];
     printStanding(standingFrom(status), (line = '') => lines.push(line));
-    expect(lines).to.include(`  no copy left: ${name}`);
+    expect(lines).to.include(`  no replica left: ${name}`);
   });
 
   it('a model that was removed runs no more, and one whose earlier version was erased does', () => {

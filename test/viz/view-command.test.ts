@@ -36,7 +36,7 @@ describe('watershed view', function () {
   it('exits with 64 where there is no run, and says what makes one', async () => {
     const { child, errors } = view();
     expect(await exitCode(child)).to.equal(64);
-    expect(errors()).to.equal('runs/ holds no run; watershed run <file> makes one\n');
+    expect(errors()).to.equal('there is no run in runs/; create one with watershed run <file>\n');
   });
 
   it('exits with 64 for a folder that is not there', async () => {
@@ -66,7 +66,7 @@ describe('watershed view', function () {
     running = child;
     expect(await exitCode(second.child)).to.equal(64);
     expect(second.errors()).to.equal(
-      `127.0.0.1:${port}: something else listens there; --port 0 takes any that is free\n`,
+      `127.0.0.1:${port}: something else listens there; use --port 0 to pick a free port\n`,
     );
     child.kill('SIGINT');
     expect(await exitCode(child), errors()).to.equal(0);

@@ -160,9 +160,9 @@ describe('why things are as they are', function () {
     }
     expect(said).to.deep.equal([
       `${pods} has no node france/hots-1; france/host-1?`,
-      'pud: a pod, a model, a node, a request or an agent is expected; pod?',
+      'pud: expected pod, model, node, request or agent; did you mean pod?',
       `${pods} has no model nothing-like-it; it has a, b`,
-      '--at 9: a time with its unit is expected, as in 90s or 5min',
+      '--at 9: expected a time with a unit, e.g. 90s or 5min',
     ]);
   });
 
