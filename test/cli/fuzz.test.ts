@@ -91,7 +91,7 @@ describe('watershed fuzz', function () {
     const fuzzed = sick.watershed('fuzz', story, '--seeds', '1..3', '--jobs', '1');
     expect(fuzzed.status, fuzzed.stderr).to.equal(1);
     expect(fuzzed.stdout).to.match(/\d distinct failures?$/m);
-    expect(fuzzed.stdout.indexOf('npx watershed shrink')).to.be.lessThan(fuzzed.stdout.indexOf('covered:'));
+    expect(fuzzed.stdout.indexOf('npx watershed shrink')).to.be.lessThan(fuzzed.stdout.indexOf('Coverage:'));
     for (const line of fuzzed.stdout.split('\n'))
       if (!line.includes('npx ')) expect(line.length, line).to.be.at.most(80);
     const line = /npx watershed (shrink .*)/.exec(fuzzed.stdout);

@@ -237,7 +237,7 @@ describe('the command line', function () {
 
   for (const [what, args, says] of [
     ['an unknown option', ['run', PILOT, '--sed', '3'], /--seed/],
-    ['a seed that is no number', ['run', PILOT, '--seed', 'x'], /whole number/],
+    ['a seed that is no number', ['run', PILOT, '--seed', 'x'], /whole\s+number/],
     ['a time without unit', ['run', PILOT, '--until', '20'], /unit/],
     ['a port that there is not', ['view', '--port', '65536'], /0\s+to\s+65535/],
     ['a port of the page that there is not', ['live', PILOT, '--port', '99999'], /0\s+to\s+65535/],
