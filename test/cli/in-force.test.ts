@@ -7,9 +7,7 @@ describe('what is said of an operator', () => {
     const noonUs = new Date(2026, 0, 31, 12).getTime() * 1_000;
     const say = (votesFromWallUs: number): string => sayVote('france/one', votesFromWallUs, noonUs);
     expect(say(noonUs)).to.equal('validator france/one');
-    expect(say(noonUs + 60_000_000)).to.match(
-      /^validator france\/one; may vote from 12:01:00 UTC\S*$/,
-    );
+    expect(say(noonUs + 60_000_000)).to.match(/^validator france\/one; may vote from 12:01:00 UTC\S*$/);
     expect(say(NEVER_US)).to.equal('no vote, because validator france/one now belongs to another operator');
   });
 });

@@ -47,7 +47,9 @@ describe('waiting for what a node was told to do with a model', () => {
     );
     const onTrial = { ...model, runs: { id: 'b', isTrial: true, isLoaded: true } };
     expect(whatOf(onTrial, 1)).to.match(/^version 2 is on trial/);
-    expect(whatOf({ ...model, versions: [{ ...version, held: 3 }] }, 0)).to.match(/waiting for its turn in the rollout$/);
+    expect(whatOf({ ...model, versions: [{ ...version, held: 3 }] }, 0)).to.match(
+      /waiting for its turn in the rollout$/,
+    );
     // Nobody has tried it: the one before is what is waited for, unless that is withdrawn.
     const before = { ...version, id: 'a', version: 1, held: 0, verdict: null, withdrawnFrom: null };
     const untried = {
@@ -55,9 +57,11 @@ describe('waiting for what a node was told to do with a model', () => {
       stable: { ...stable, previous: 'a' },
       versions: [{ ...version, held: 3 }, before],
     };
-    expect(whatOf(untried, 0)).to.match(/starts with version 1, which is .* to start with 2, revoke version 1/);
+    expect(whatOf(untried, 0)).to.match(
+      /starts with version 1, which is .* to start with 2, revoke version 1/,
+    );
     const versions = [untried.versions[0]!, { ...before, withdrawnFrom: 'now' }];
-    expect(whatOf({ ...untried, versions }, 0)).to.match(/^version 2 is there/);
+    expect(whatOf({ ...untried, versions }, 0)).to.match(/^version 2 is downloaded/);
     expect(whatOf(undefined, null)).to.equal('the node knows no stable version');
   });
 });

@@ -95,9 +95,7 @@ describe('watershed pod, where pods come and go', function () {
     ]);
     const none = run('show', 'nothing.pod.zip');
     expect([none.status, none.err]).to.deep.equal([64, 'nothing.pod.zip: no such file or folder\n']);
-    expect(run('show', 'tree').err).to.equal(
-      'archive: is an unsigned tree, not an archive: use pod write\n',
-    );
+    expect(run('show', 'tree').err).to.equal('archive: is an unsigned tree, not an archive: use pod write\n');
     run('key');
     expect(run('pack', 'owner', 'keys.tree')).to.deep.include({
       status: 0,

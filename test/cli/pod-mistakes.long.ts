@@ -124,7 +124,7 @@ describe('watershed pod, with slips', function () {
     run(`import wandering wandering.pod.zip ${there}`);
     for (const verb of ['delete', 'delete', 'certificate'])
       expect(run(`${verb} wandering --at federation`)).to.match(
-        /certified by europe[^]*lies at other as well/,
+        /certified by europe[^]*also stored in other/,
       );
     expect(run('read wandering --at federation')).to.equal('0 wandering');
   });

@@ -80,7 +80,7 @@ describe('the report of a run', () => {
     printStanding(standing, (line = '') => lines.push(line));
     expect(lines.filter((line) => [...line].length > 80)).to.deep.equal([]);
     const text = lines.join('\n');
-    expect(text).to.match(/30 kept, 2 deleted; copies: 3 in united-kingdom/);
+    expect(text).to.match(/30 fully replicated, 2 deleted; replicas: 3 in\s+united-kingdom/);
     expect(text).to.include('lifeos/sense-maker-v1, france: version 2 on 1, preinstalled on 3');
     expect(text).to.include('united-kingdom/node-0 claims verified, is experimental');
   });

@@ -273,7 +273,9 @@ describe('the command line', function () {
     const run = () => watershed('run', PILOT, '--until', '1s', '--quiet', '--out', 'mine');
     const { status, stderr } = run();
     expect(status).to.equal(64);
-    expect(stderr).to.match(/mine: the folder contains files that\s+are\s+not\s+from\s+a\s+run;\s+choose\s+another\s+folder\s+with\s+--out/);
+    expect(stderr).to.match(
+      /mine: the folder contains files that\s+are\s+not\s+from\s+a\s+run;\s+choose\s+another\s+folder\s+with\s+--out/,
+    );
     expect(readFileSync(join(folder, 'mine/summary.json'), 'utf8')).to.equal('my own');
     rmSync(join(folder, 'mine/summary.json'));
     expect([run().status, run().status]).to.deep.equal([2, 2]);

@@ -65,7 +65,7 @@ describe('watershed ledger settle', function () {
     expect(await until(isServed, 60_000), 'served').to.equal(true);
     expect(await says('settle', /owes \d/), 'owed').to.equal(true);
 
-    expect(await ledger('settle germany 0.5EUR --reference 31')).to.contain('0.50 EUR came in');
+    expect(await ledger('settle germany 0.5EUR --reference 31')).to.contain('0.50 EUR received from');
     expect(await ledger('settle germany 0.5EUR --reference 31')).to.contain('is already entered');
     expect(await says('--node france', /settlement germany +0\.00 +0\.50 +-0\.50/)).to.equal(true);
     expect(await says('--node germany', /settlement france +0\.50 +0\.00 +0\.50/)).to.equal(true);
@@ -80,7 +80,7 @@ describe('watershed ledger settle', function () {
     expect(await ledger('settle germany 0.3EUR --reverse')).to.contain('already entered');
 
     process.kill(nodeOf('france/bridge').pid!, 'SIGKILL');
-    expect(await ledger('settle germany 0.25EUR --reference 32')).to.contain('0.25 EUR came in');
+    expect(await ledger('settle germany 0.25EUR --reference 32')).to.contain('0.25 EUR received from');
     // Germany may not hear of it yet: only one bridge of a side speaks with the other.
     expect(await says('--node france', /settlement germany +0\.00 +0\.75/)).to.equal(true);
   });

@@ -71,6 +71,8 @@ describe('the simulator at the terminal, with slips', function () {
       .and.to.match(/^drawn.yaml: seeds 1\.\.\d+/m);
     expect(run('fuzz calm.yaml --seeds 1..2').said).to.contain('not compared with the baseline');
     write('usual/calm.json', `<<<<<<< ours\n${read('usual/calm.json')}`);
-    expect(run('fuzz calm.yaml --seeds 1..2').said).to.contain('nothing found').and.to.contain('is not valid JSON');
+    expect(run('fuzz calm.yaml --seeds 1..2').said)
+      .to.contain('nothing found')
+      .and.to.contain('is not valid JSON');
   });
 });

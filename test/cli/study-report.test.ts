@@ -60,7 +60,7 @@ describe('the report of a study', () => {
   });
 
   it('says which figures there are, where none is called so', () => {
-    expect(linesOf('sreved').join(' ')).to.match(
+    expect(linesOf('sreved').join(' ').replace(/\s+/g, ' ')).to.match(
       /no metric matches sreved; the metrics are: answered, %; city: poorest served, %/,
     );
   });
@@ -115,8 +115,8 @@ describe('what a study must not pass off as a finding', () => {
       textOf(partsOf({ messages: 7 }), [
         { name: '', settings: {}, scenario: { ...paid, durationUs: seconds * 1e6 } },
       ]);
-    expect(textAt(400)).to.match(/cut short.* ends at 488 s/);
-    expect(textAt(388)).not.to.contain('cut short');
+    expect(textAt(400)).to.match(/is incomplete.* end at\s+488\s+s/);
+    expect(textAt(388)).not.to.contain('is incomplete');
   });
 
   it('compares the same variants in JSON as in the table', () => {

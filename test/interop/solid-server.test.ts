@@ -171,7 +171,9 @@ for (const language of LANGUAGES)
       };
       const carried = run('carry', archive, url, '--web-id', ANN, '--reader', `${bob.id}=${BOB}`);
       expect(carried.slice(0, 2)).to.deep.equal(['9 resources in Turtle, uploaded to', url]);
-      expect(carried[2]).to.match(/^[0-9a-f]{12}… can read it; the server will not enforce the expiry on 2027-01-01$/);
+      expect(carried[2]).to.match(
+        /^[0-9a-f]{12}… can read it; the server will not enforce the expiry on 2027-01-01$/,
+      );
       const back = join(owners.folder, `${language}-back.pod.zip`);
       const fetched = run('fetch', url, back);
       expect(fetched.at(-1)).to.match(/, the signed archive that was uploaded$/);

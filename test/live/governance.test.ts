@@ -104,7 +104,7 @@ describe('operators of a live cluster', function () {
       ),
       said,
     ).to.equal(true);
-    expect(said).to.match(/by decision 3 since \S+ \S+; 5 before/);
+    expect(said).to.match(/by decision 3 since \S+ \S+; previously 5/);
 
     const shown = (): string =>
       federation.source.decisions.proposals

@@ -190,9 +190,7 @@ describe('the journal of a live node', function () {
     expect(await codeOf(join(folder, 'nothing'))).to.equal(64);
     told.length = 0;
     expect(await codeOf(writeLines(lines.slice(0, -1)))).to.equal(0);
-    expect(told[0]).to.match(
-      /^equal up to entry \d+, where the journal ends: \d+ inputs, \d+ outputs$/,
-    );
+    expect(told[0]).to.match(/^equal up to entry \d+, where the journal ends: \d+ inputs, \d+ outputs$/);
   });
 
   it('`replay` names another version instead of reporting a difference, but still detects changes', async () => {

@@ -65,7 +65,7 @@ describe('corrections and repeats in a live ledger', function () {
   it('reverses a payment once, and keeps both entries in the journal', async () => {
     const pay = `ledger pay ${ann} 350.25EUR --on 2020-01-03 --reference a;b`;
     const undo = undoOf(await type(pay));
-    expect(await type(`${undo} --reason typo`)).to.match(/Reversal of entry .* 350\.25 EUR came in/);
+    expect(await type(`${undo} --reason typo`)).to.match(/Reversal of entry .* 350\.25 EUR received from/);
     expect(await type(undo)).to.contain('Already entered');
     expect(await type(pay, 64)).to.contain('and then reversed');
     expect(await type('ledger reverse 0123456789', 64)).to.contain('no entry has the id');

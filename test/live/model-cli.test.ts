@@ -144,7 +144,9 @@ describe('watershed model', function () {
     expect(await publish({ regions: undefined })).to.equal(0);
     expect(said.join(' ')).not.to.contain('warning');
     expect(await publish({ version: 1, keptIn: ['asia-pac'], point: true })).to.equal(0);
-    expect(said.join(' ')).to.contain('no replica can be kept in asia-pac').and.to.contain('version 1 already exists');
+    expect(said.join(' '))
+      .to.contain('no replica can be kept in asia-pac')
+      .and.to.contain('version 1 already exists');
   });
 
   it('R7.2-2: revoke withdraws all that have the number, and says if the model points at it', async () => {

@@ -79,7 +79,7 @@ describe('money in a live cluster', function () {
   it('R2-8: two operators sign a tariff, people ask and pay, and a bill is worked out from receipts alone', async () => {
     expect(await type('ledger tariff'), 'no price is named').to.equal(64);
     await done('ledger tariff --fixed 3,50EUR --lifeline 20 --block 0.004EUR --out ~/tariff.json');
-    expect(said).to.contain('1 more operator to sign');
+    expect(said).to.contain('1 more operator must sign');
     await done('ledger sign ~/tariff.json --key 2');
     await done(`ledger subscribe ${ann.id} --prepaid 0`);
     const isOpen = async (): Promise<boolean> => (await type('account --owner ~/ann')) === 0;
@@ -113,7 +113,7 @@ describe('money in a live cluster', function () {
       JSON.stringify({ ...file, receipts: file['receipts'].slice(0, -1) }),
     );
     expect(await type('bill --receipts ~/fewer.json')).to.equal(1);
-    expect(said).to.contain('you have no receipt').and.to.contain('receipts --take');
+    expect(said).to.contain('you have no receipt').and.to.contain('receipts --fetch');
   });
 
   it('of an account its subscriber and operators are told, and strangers of sums only', async () => {
@@ -212,7 +212,9 @@ describe('money in a live cluster', function () {
     expect(said).to.contain('reopens the account');
     expect(await type(`ledger subscribe ${cem.id} --end --from ${year}-04-15`), 'ended before').to.equal(64);
     await done(`ledger subscribe ${cem.id} --end --until ${year}-02-01`);
-    expect(said, 'the end in February is no new beginning').to.match(/again from \d+-06-01 00:00 UTC/);
+    expect(said, 'the end in February is no new beginning').to.match(
+      /reopens the account at \d+-06-01 00:00 UTC/,
+    );
     const less = balanceOf(await recordsOf(4), DEFAULT_PARAMETERS, ids.peerOf(cem.id), ofYear);
     expect(less, 'an end that is brought forward').to.equal(-2 * 3_500_000);
   });
@@ -251,6 +253,6 @@ describe('money in a live cluster', function () {
     await done(`${from}-04-01`);
     expect(said).to.contain('with 500 tokens');
     await done(`${from}-02-01 --prepaid 900`);
-    expect(said).to.contain('But it has 500 tokens a month from');
+    expect(said).to.contain('the account has 500 tokens a month from');
   });
 });

@@ -67,6 +67,6 @@ describe('answers to operators', function () {
 
   it('say how many votes a proposed rule would take', async () => {
     const said = await type('propose Stricter --rule policy.passes=66.67%');
-    expect(said).to.contain('it takes 3 yes').and.to.contain('write 2/3');
+    expect(said).to.contain('it needs 3 yes').and.to.contain('write 2/3');
   });
 });

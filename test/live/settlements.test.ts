@@ -55,7 +55,9 @@ describe('what a bridge tells of debts between clusters (R2-9)', () => {
     ]);
     expect(told!.running).to.deep.equal({ givenMicros: REQUEST_MICROS, takenMicros: 0 });
     expect(spreadPayment(told!, REQUEST_MICROS)).to.deep.equal([[1, REQUEST_MICROS]]);
-    expect(() => spreadPayment(told!, 4 * REQUEST_MICROS)).to.throw(/owes 0.33 EUR under jointly signed statements/);
+    expect(() => spreadPayment(told!, 4 * REQUEST_MICROS)).to.throw(
+      /owes 0.33 EUR under jointly signed statements/,
+    );
   });
 
   it('has what came in paid for the oldest months first, together with what was paid before', () => {
