@@ -16,13 +16,13 @@ import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
 import { flatMap } from '../invariants/support/lists.ts';
 
-/** R8.2-5: that members hold the same decisions, and that ballots are counted when they are over. */
+/** Checks that members have the same decisions and that closed ballots are counted (R8.2-5). */
 export function missingDecisions(world: World, members: readonly Machine[]): string[] {
   return flatMap(world.scopes, (scope) => {
     if (world.nowUs < scope.governance.fromUs) return [];
     const own = members.filter((machine) => world.settlements.isFollowed(machine, scope, world.nowUs));
     if (scope.cluster !== null) return missingOf(world, scope, own);
-    // What is decided together comes over peerings: clusters without one, or without a bridge, are on their own.
+    // Joint decisions spread over peerings, so check each connected group of clusters separately.
     const clusters = [...new Set(own.map(({ spec }) => spec.cluster))];
     const linked = clusters.filter((name) =>
       own.some(({ spec, node }) => spec.cluster === name && node.bridge !== null),
@@ -40,7 +40,7 @@ export function missingDecisions(world: World, members: readonly Machine[]): str
   });
 }
 
-/** So long tellers take to agree once a ballot is over; where they lie in several clusters, news takes longer. */
+/** Time allowed for validators (tellers) to agree after a ballot closes, within a cluster and across clusters. */
 const AGREED_US = 10_000_000;
 const AGREED_AFAR_US = 30_000_000;
 
@@ -48,16 +48,16 @@ function missingOf(world: World, scope: Scope, own: readonly Machine[]): string[
   const { cluster, name: of } = scope;
   const most = Math.max(0, ...own.map((one) => decisionsOf(one, scope)?.archive.chain.height ?? 0));
   const ahead = own.find((one) => decisionsOf(one, scope)?.archive.chain.height === most);
-  // Those who have founded it may have left it: nobody tells others of it then.
+  // If the founding validators have left the cluster, no node remains to spread the charter.
   const { tellers } = scope.governance;
   const isWithOutsider = (one: Machine): boolean =>
     one.node.membership === null && decisionsOf(one, scope) !== null;
   const isGone = !own.some(({ spec }) => tellers.includes(spec.name)) || world.machines.some(isWithOutsider);
   if (ahead === undefined && isGone) return [];
-  // All disks on which it lay are lost: only its operators have it still.
+  // Every disk that stored the decision log has been lost.
   const isLost = own.every((one) => decisionsOf(one, scope) === null && one.diskLostUs >= 0);
   if (isLost) return [];
-  // Those who count may have decided twice, and nobody gives way.
+  // With too many faulty validators, the log may have forked permanently.
   const isOther = (one: Machine): boolean => {
     const { head, height } = decisionsOf(one, scope)?.archive.chain ?? { head: '', height: -1 };
     return height >= 0 && decisionsOf(ahead!, scope)!.archive.chain.names[height] !== head;
@@ -66,7 +66,7 @@ function missingOf(world: World, scope: Scope, own: readonly Machine[]): string[
   const isQuorum = ahead !== undefined && canCount(world, scope, ahead, own);
   const agreedUs = cluster === null ? AGREED_AFAR_US : AGREED_US;
   return flatMap(own, (machine) => {
-    // Requests are served before what other members tell.
+    // An overloaded node serves requests before governance messages, so it may lag.
     if (isSwamped(machine)) return [];
     const { name } = machine.spec;
     const held = decisionsOf(machine, scope);
@@ -80,22 +80,23 @@ function missingOf(world: World, scope: Scope, own: readonly Machine[]): string[
           ? [`${name} waits until the node counts in ${of} that an operator has appointed`]
           : [];
       const track = chain.rules.tracks.find((one) => one.name === proposal?.track);
-      // A cluster may be ready for what somebody still objects to.
+      // A cluster's readiness declaration may stay open while an objection is pending.
       const isEarly = cluster === null && proposal?.changes[0].what === IS_READY;
       if (proposal === null || track === undefined || isEarly) return [];
       if (!canCount(world, scope, ahead, ableToCheck(world, scope, own, proposal))) return [];
       const { discussionUs, ballotUs, extensionUs } = track;
-      // It is open for as long from when others hear of it.
+      // The voting period is timed from when this node first received the proposal.
       const openedUs = Math.max(proposal.wallUs, heard.get(id)!) - WALL_EPOCH_US;
       const overUs = openedUs + discussionUs + ballotUs + extensionUs + agreedUs;
-      // Each decision before it has its own time: tellers that have lost their memory sit out its first rounds.
+      // The count in the text restarts the timer after each decision, because validators that lost state skip its first
+      // rounds.
       const waits = `${name} waits for the count of “${proposal.title}” of ${of}, after ${chain.height} decisions`;
       return world.nowUs <= overUs ? [] : [waits];
     });
   });
 }
 
-/** Whom a region has seated only those can see who follow it: a council may have voted against that. */
+/** Returns the nodes that can validate a proposal. Only followers of a region can validate its council seats. */
 function ableToCheck(
   world: World,
   scope: Scope,
@@ -108,10 +109,10 @@ function ableToCheck(
   return own.filter((one) => region !== undefined && world.settlements.isFollowed(one, region, world.nowUs));
 }
 
-/** Whether a teller may have forgotten what it has signed. Where there were more than three it asks after each start. */
+/** Returns true if a validator may have forgotten what it signed. With more than three, any restart counts. */
 function isUnsure(world: World, scope: Scope, machine: Machine): boolean {
   const { name } = machine.spec;
-  // Whoever leaves takes nothing along, and may come back.
+  // A node discards its state when it leaves, and it may rejoin.
   const hasLeft = (world.scenario.orders ?? []).some(
     (order) => order.kind === 'leave' && order.nodes.includes(name),
   );
@@ -123,7 +124,7 @@ function isUnsure(world: World, scope: Scope, machine: Machine): boolean {
   return machine.lives > 1 && heights.some((at) => world.settlements.votersOn(machine, scope, at).length > 3);
 }
 
-/** Whether it was appointed before its disk was told of the chain: it cannot tell that from having forgotten all. */
+/** Returns true if the node was appointed before it first stored the log, which it cannot distinguish from data loss. */
 function isChosenBefore({ node }: Machine, { archive, closing, sinceBoot }: Governance): boolean {
   const seats = [...archive.chain.appointed.values()];
   const isBefore = (boot: number): boolean => sinceBoot === null || boot < sinceBoot;
@@ -132,7 +133,7 @@ function isChosenBefore({ node }: Machine, { archive, closing, sinceBoot }: Gove
   );
 }
 
-/** Whether a quorum of the nodes that count is among these, as one of them knows it. */
+/** Returns true if `own` contains a quorum of the validators that `ahead` knows. */
 function canCount(world: World, scope: Scope, ahead: Machine, own: readonly Machine[]): boolean {
   const { identities } = world;
   const { electorate } = decisionsOf(ahead, scope)?.archive.chain ?? { electorate: [] };
@@ -142,13 +143,13 @@ function canCount(world: World, scope: Scope, ahead: Machine, own: readonly Mach
     ({ teller }) => own.find(({ peer }) => peer === identities.peerOf(pure.idOf(teller))) ?? [],
   ).filter((machine) => !isSwamped(machine));
   if (electorate.length > 3) return 3 * there.length > 2 * electorate.length;
-  // Of up to three, whoever may have forgotten something has to hear all others first.
+  // With up to three validators, one that may have lost state must first hear from all the others.
   const areAll = there.length === electorate.length;
   const able = there.filter((machine) => areAll || !isUnsure(world, scope, machine));
   return 2 * able.length > electorate.length;
 }
 
-/** So many messages wait where nodes share a computer that is too small for what is asked of them. */
+/** Inbox length at which a node on a shared computer counts as overloaded. */
 const SWAMPED = 64;
 
 function isSwamped({ computer, inbox }: Machine): boolean {

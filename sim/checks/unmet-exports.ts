@@ -5,7 +5,7 @@ import { isLive, isMember } from './unmet.ts';
 import type { World } from '../world/world.ts';
 import { flatMap } from '../invariants/support/lists.ts';
 
-/** R5.2-4: that each bridge knows what the bridges of peered clusters export by now; what was lost on its way is told again. */
+/** Checks that each bridge knows the current exports of the bridges of peered clusters (R5.2-4). */
 export function missingExports(world: World, machines: readonly Machine[]): string[] {
   const live = machines.filter(
     (machine) => isLive(machine) && isMember(world, machine) && machine.node.bridge !== null,

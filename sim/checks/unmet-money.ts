@@ -10,12 +10,12 @@ import { arePeered } from './peered.ts';
 import { isLive, isMember } from './unmet.ts';
 import { flatMap, flatten } from '../invariants/support/lists.ts';
 
-/** Of what a node lacks so much is told: more comes with it. */
+/** Maximum number of missing documents reported per node. */
 const MOST_TOLD = 3;
-/** Operators turn to another node after so long. */
+/** Timeout after which operators try another node. */
 const HEARD_US = 5 * SECOND_US;
 
-/** R2-10: that what operators have signed about money is taken, and reaches all members. */
+/** Checks that signed billing documents are accepted and reach all members (R2-10). */
 export function unspreadMoney(world: World, machines: readonly Machine[]): string[] {
   return flatMap(world.treasurers.list, ({ cluster, courier }) => {
     const own = machines.filter((one) => one.cluster === cluster && isThere(world, one));
@@ -40,7 +40,7 @@ export function unspreadMoney(world: World, machines: readonly Machine[]): strin
   });
 }
 
-/** R2-9: that what two clusters have served one another is settled with the month in which both have heard of it, and known to all of their bridges. */
+/** Checks that usage known to both clusters is settled, and that all their bridges have the statements and payments (R2-9). */
 export function unsettledMonths(world: World, machines: readonly Machine[]): string[] {
   return flatMap(accountsThere(world, machines), (account) => {
     const { between, all, held } = account;
@@ -63,7 +63,7 @@ export function unsettledMonths(world: World, machines: readonly Machine[]): str
   });
 }
 
-/** R2-9: that two clusters make a statement soon after the end of each month. */
+/** Checks that two clusters sign a statement soon after each month ends (R2-9). */
 export function unsignedMonths(world: World, machines: readonly Machine[]): string[] {
   return flatMap(accountsThere(world, machines), (account) => {
     const { between, held, monthUs } = account;
@@ -74,12 +74,12 @@ export function unsignedMonths(world: World, machines: readonly Machine[]): stri
   });
 }
 
-/** What bridges have of an account that two clusters may settle now. */
+/** Each bridge's copy of an inter-cluster account that can be settled now. */
 interface AccountThere {
   readonly between: readonly string[];
   readonly all: readonly Machine[];
   readonly held: readonly (Held | undefined)[];
-  /** When this month has begun. */
+  /** Wall-clock start of the current month. */
   readonly monthUs: number;
 }
 
@@ -92,13 +92,13 @@ function accountsThere(world: World, machines: readonly Machine[]): AccountThere
     const all = world.machines.filter(
       ({ spec }) => between.includes(spec.cluster) && spec.types.includes('bridge'),
     );
-    // A signer that is away holds up the others.
+    // Settlement needs every signer to be available.
     if (!all.every((one) => machines.includes(one) && isThere(world, one))) return [];
     return [{ between, all, held: all.map((one) => heldBy(one, between, all)), monthUs }];
   });
 }
 
-/** Whether both sides have entered something that they can settle. */
+/** Returns true if both sides have recorded the same unsettled entry. */
 function isOpen({ between, all, held, monthUs }: AccountThere): boolean {
   const [left, right] = between.map((name) =>
     openIn(
@@ -109,7 +109,7 @@ function isOpen({ between, all, held, monthUs }: AccountThere): boolean {
   return [...left].some((id) => right.has(id));
 }
 
-/** Whether a signer has lost an entry after telling of it. It does not sign then, and the offer has to run out. */
+/** Returns true if a signer has lost an offered entry. It then refuses to sign, and the offer must expire. */
 function isOfferedInVain({ held }: AccountThere): boolean {
   const offered = flatMap(held, (one) => one?.offer?.pages.flat() ?? []);
   return held.some((one) => {
@@ -119,7 +119,7 @@ function isOfferedInVain({ held }: AccountThere): boolean {
   });
 }
 
-/** Clusters that a bridge serves less since they have not paid. */
+/** Returns the clusters that a bridge throttles because of unpaid debts. */
 export function debtorsOf({ machines }: World, { node }: Machine): string[] {
   const state = node.features['settlement'] as Settlement | null;
   return flatMap(
@@ -131,7 +131,7 @@ export function debtorsOf({ machines }: World, { node }: Machine): string[] {
   );
 }
 
-/** What a bridge has of the account of two clusters. */
+/** Returns a bridge's copy of the account between two clusters. */
 function heldBy(
   { node }: Machine,
   between: readonly string[],
@@ -144,14 +144,14 @@ function heldBy(
   );
 }
 
-/** What has crossed before that and is in no statement, by the id and what it cost. */
+/** Returns the unsettled entries older than `beforeWallUs`, as `"<id> <price>"`. */
 function openIn(held: readonly Held[], beforeWallUs: number): Set<string> {
   const settled = new Set(flatMap(held, (one) => flatten(flatten(one.settled.values())).map(({ id }) => id)));
   const sinceWallUs = Math.max(0, ...held.map(({ statements }) => statements.at(-3)?.wallUs ?? 0));
   const open = flatMap(held, ({ batches }) => flatten(batches.values())).filter(
     ({ id, wallUs }) => !settled.has(id) && wallUs < beforeWallUs && wallUs > sinceWallUs,
   );
-  // Where two bridges have had one request answered what costs less counts.
+  // If two bridges recorded the same request, the lower price counts.
   const prices = new Map<string, number>();
   for (const { id, micros } of open) prices.set(id, Math.min(micros, prices.get(id) ?? Infinity));
   return new Set([...prices].map(([id, micros]) => `${id} ${micros}`));

@@ -13,15 +13,15 @@ import { hasKey } from '../invariants/pods/policy/stored-data.ts';
 import { isTight, isDurable, mayLead, bytesOf } from '../invariants/pods/replication/replica-counts.ts';
 import { trustOf } from '../invariants/trust/attested-trust.ts';
 
-/** What a host is worth that may have keys (R8.1-2). */
+/** The minimum trust level for holding keys (R8.1-2). */
 const COMMUNITY = 3;
 
-/** R6.2-2: deletions are certified, where every pod host of the cluster is there to confirm them. */
+/** Checks that deletions are certified if all pod hosts of the cluster are available (R6.2-2). */
 export function uncertifiedDeletions(world: World, machines: readonly Machine[]): string[] {
   return (
     world.podOwners.pods
       .filter(({ deletedUs, certifiedUs }) => deletedUs < Infinity && certifiedUs === Infinity)
-      // R6.1-5: a legal hold that was in force when somebody asked for the deletion blocks it, and says so.
+      // A legal hold blocks the deletion (R6.1-5).
       .filter(({ policies }) => !policies.some(({ document }) => document.terms.policy.retention.legalHold))
       .filter((pod) => gatewaysOf(world, pod, machines).length > 0)
       .filter((pod) => hostsOf(world, pod).every((host) => isThere(world, host, machines)))
@@ -29,22 +29,22 @@ export function uncertifiedDeletions(world: World, machines: readonly Machine[])
   );
 }
 
-/** R6.1-3: what an owner has decided comes into force, where most pod hosts of the cluster are there. */
+/** Checks that an owner's latest policy takes effect if a majority of pod hosts is available (R6.1-3). */
 export function pendingPolicies(world: World, machines: readonly Machine[]): string[] {
   return world.podOwners.pods.flatMap((pod) => {
     const { document, inForceUs } = pod.policies[pod.policies.length - 1];
     const last = pod.requests.findLast(({ act, toward }) => toward > 0 && act !== 'read');
-    // What no host takes its owner has been told.
+    // Skip policies that no host can satisfy. The owner has received an error for those.
     if (inForceUs < Infinity || pod.deletedUs < Infinity || last?.code === NO_ELIGIBLE_NODE) return [];
     if (mayBeOver(world, pod) || isOutOfReach(world, pod, machines)) return [];
     const hosts = hostsOf(world, pod);
-    // What is lost with all its disks nobody can seal.
+    // A pod whose replicas are all lost cannot be encrypted.
     const isLost = hosts.every((host) => copyOn(host, pod.id) === null);
     if (isLost && document.terms.policy.encryptionRequired && hosts.some(({ diskLostUs }) => diskLostUs >= 0))
       return [];
     const there = hosts.filter((host) => isThere(world, host, machines));
     if (2 * there.length <= hosts.length || !hosts.some((host) => mayHold(host, pod))) return [];
-    // Who has lost its disk may still wait for one that is not there to tell it the policies.
+    // A host that lost its disk may still be waiting for the policies from an unavailable host.
     const knowing = there.filter(({ diskLostUs }) => diskLostUs < 0);
     if (2 * knowing.length <= hosts.length && mayLackPolicies(world, hosts[0].cluster, there)) return [];
     const isPrimary = (host: Machine): boolean => mayHold(host, pod) && mayLead(pod.policies.at(-1)!, host);
@@ -55,7 +55,7 @@ export function pendingPolicies(world: World, machines: readonly Machine[]): str
   });
 }
 
-/** Whether there is no gateway, or an owner has to read a pod in order to seal it and every gateway lies where it may not be read. */
+/** Returns true if the owner has no usable gateway. To encrypt a pod, the owner must read it through one in an allowed region. */
 function isOutOfReach(world: World, pod: OwnedPod, core: readonly Machine[]): boolean {
   const { policies, requests } = pod;
   const isToRead = requests.findLast(({ toward }) => toward === policies.length)?.act === 'read';
@@ -71,7 +71,7 @@ function gatewaysOf(world: World, { owner }: OwnedPod, core: readonly Machine[])
   );
 }
 
-/** Whether a host that does not lie may have a pod by its last policy. */
+/** Returns true if the host is honest and the pod's latest policy allows it. */
 function mayHold({ spec, adversary }: Machine, { policies }: OwnedPod): boolean {
   const policy = policies[policies.length - 1];
   const isFit = spec.podStorage?.encryption === true || !policy.document.terms.policy.encryptionRequired;
@@ -79,8 +79,8 @@ function mayHold({ spec, adversary }: Machine, { policies }: OwnedPod): boolean 
 }
 
 /**
- * Whether what is written anew to seal a pod finds a second holder among those that are there, or none beside them that would be
- * waited for: others may live, and be full, lie or be harmed still. Where copies are required in one region it takes two there.
+ * Returns true if the write that encrypts a pod can complete. It needs two usable holders, unless there is no other
+ * live host to wait for. A policy that requires replicas in one region always needs two there.
  */
 function mayBeSafe(
   world: World,
@@ -103,7 +103,7 @@ function mayBeSafe(
   return able.length > 1 || !hosts.some(isAwaited);
 }
 
-/** Whether writes of a pod were refused for lack of room, and a host that may be its primary is small, or harmed still. */
+/** Returns true if writes were rejected for lack of space and a possible primary is small or still faulty. */
 function mayMeetFullPrimary(
   world: World,
   hosts: readonly Machine[],
@@ -119,7 +119,7 @@ function mayMeetFullPrimary(
   );
 }
 
-/** R6.1-3: pod hosts that are there have leases from one another. */
+/** Checks that the available pod hosts hold leases from each other (R6.1-3). */
 export function missingLeases(world: World, machines: readonly Machine[]): string[] {
   const there = machines.filter((machine) => isThere(world, machine, machines));
   const hosts = there.filter(
@@ -142,27 +142,27 @@ export function missingLeases(world: World, machines: readonly Machine[]): strin
   });
 }
 
-/** R6.1-6: a pod lies on no more disks than it is to, where nobody is away for whom another might hold it. */
+/** Checks that a pod has no surplus replicas once all hosts are available (R6.1-6). */
 export function excessCopies(world: World, machines: readonly Machine[]): string[] {
   return world.podOwners.pods.flatMap((pod) => {
     const hosts = hostsOf(world, pod);
     if (!hosts.every((host) => isThere(world, host, machines))) return [];
     const holders = hosts.filter(({ node }) => (node.pods?.entries.get(pod.id)?.copy ?? null) !== null);
-    // What was to be sealed only after it was written nobody else takes, so nobody can let go of it either.
+    // No host accepts plaintext versions once the policy requires encryption, so their holders cannot hand them off.
     const isStuck = holders.some(({ node }) => {
       const { copy, law } = node.pods!.entries.get(pod.id)!;
       const isToSeal = law.policy?.terms.policy.encryptionRequired === true;
       return isToSeal && copy!.versions.some(({ content }) => content.keyId === 0);
     });
     if (isStuck || isKeyLost(holders, pod)) return [];
-    // One that is full keeps what it has, and another stands in for it.
+    // A full host keeps its replica while another host substitutes for it.
     if (isTooLarge(world, holders, pod) || hosts.some((host) => isTight(world, host))) return [];
     const [, { podCopies: most }] = rangesOf(world);
     return holders.length > most ? [`pod ${pod.name} lies on ${holders.length} disks, of ${most}`] : [];
   });
 }
 
-/** R6.1-4, R6.1-6: copies and keys are gone from where a new policy forbids them, and who may have the keys to a copy has them. */
+/** Checks that replicas and keys have left forbidden regions, and that eligible holders have the keys (R6.1-4, R6.1-6). */
 export function misplacedCopies(world: World, machines: readonly Machine[]): string[] {
   return world.podOwners.pods.flatMap((pod) => {
     const { policies, deletedUs, id, name } = pod;
@@ -192,20 +192,20 @@ export function misplacedCopies(world: World, machines: readonly Machine[]): str
 
     const places = hosts.filter((host) => mayHold(host, pod) && trustOf(world, host.peer) >= COMMUNITY);
     const fit = places.filter((host) => !isTooLarge(world, [host], pod));
-    // Where a host is too small for it, a copy stays until two others have it.
+    // If some host is too small for the pod, a misplaced replica stays until two other hosts have the pod.
     const hasPlace = fit.length > 1 || (fit.length === 1 && places.length === 1);
     return hasPlace && !isKeyLost(holders, pod) && !isTooLarge(world, holders, pod) ? wrong : [];
   });
 }
 
-/** Whether a version is sealed with a key that no holder has: nobody can hand that over, and nobody lets go while the others lack it. */
+/** Returns true if no holder has the key to some version. The key cannot be handed over, so no holder drops its replica. */
 function isKeyLost(holders: readonly Machine[], { id }: OwnedPod): boolean {
   const isKept = (keyId: number): boolean =>
     keyId === 0 || holders.some(({ platter }) => platter.keys.has(keyId));
   return holders.some((host) => copyOn(host, id)?.versions.some(({ content }) => !isKept(content.keyId)));
 }
 
-/** Whether what lies on several disks, as a legal hold keeps it all, is too much for one: then these cannot become alike. */
+/** Returns true if the pod's versions, e.g. under a legal hold, exceed a holder's size limit. Its replicas cannot converge. */
 function isTooLarge(world: World, holders: readonly Machine[], pod: OwnedPod): boolean {
   const bytes = bytesOf(world, pod);
   return holders.some(({ spec }) => spec.podStorage!.maxPodBytes < bytes);

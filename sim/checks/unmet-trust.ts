@@ -6,7 +6,7 @@ import type { World } from '../world/world.ts';
 import { isLive, isMember } from './unmet.ts';
 import { flatMap } from '../invariants/support/lists.ts';
 
-/** R8.1-3, R3-2: that index nodes have heard the last word of each member on trust, and whatever another of them has heard or can prove. */
+/** Checks that every index node has each member's latest vouches and audits, and the other index nodes' evidence (R8.1-3, R3-2). */
 export function unheardTestimony(world: World, machines: readonly Machine[]): string[] {
   const { vouches, audits, malice } = world.scenario;
   if (vouches === undefined && audits === undefined && malice === undefined) return [];
@@ -22,7 +22,7 @@ export function unheardTestimony(world: World, machines: readonly Machine[]): st
   );
 }
 
-/** What an index node has of somebody; null: it has no room for it. */
+/** Returns the testimony that an index node has from a peer, or null if its table is full. */
 function spokenBy(world: World, machine: Machine, speaker: number) {
   const { index, config } = machine.node;
   const spoken = index!.book?.speakers.get(ownPeerOf(world, machine, speaker));

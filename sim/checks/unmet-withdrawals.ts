@@ -2,7 +2,7 @@ import type { Machine } from '../world/machine.ts';
 import { hasFirstPeerings, isLive, isMember } from './unmet.ts';
 import type { World } from '../world/world.ts';
 
-/** R7.2-2: that whoever may have a version knows when it is withdrawn, in whichever cluster that was said. */
+/** Checks that every node that knows a model version learns of its withdrawal, across clusters (R7.2-2). */
 export function untoldWithdrawals(world: World, machines: readonly Machine[]): string[] {
   const { library, rollouts } = world;
   if (library === null) return [];
@@ -11,7 +11,7 @@ export function untoldWithdrawals(world: World, machines: readonly Machine[]): s
   );
   return [...rollouts.withdrawn.keys()].flatMap((id) => {
     const { model, version } = library.find(id)!;
-    // Those that the publisher has told may have crashed before they could pass it on.
+    // The nodes that the publisher notified may have crashed before forwarding the withdrawal.
     const told = hosts.filter(({ node }) => node.models!.registry.withdrawals.has(id));
     return hosts
       .filter(({ cluster, node }) => {

@@ -26,10 +26,10 @@ import type { World } from '../world/world.ts';
 import { ownPeerOf, worldPeerOf } from '../invariants/support/node-conditions.ts';
 import { flatMap } from '../invariants/support/lists.ts';
 
-/** What is still owed to some nodes, a line each; nothing: the goal is reached. */
+/** Returns one line per unmet condition on these nodes. An empty list means that the goal is reached. */
 export type FindUnmet = (world: World, machines: readonly Machine[]) => string[];
 
-/** What each goal of a scenario comes to. */
+/** The check for each goal that a scenario can name. */
 export const FIND_UNMET: Readonly<Record<GoalName, FindUnmet>> = {
   'nodes-ready': (_world, machines) =>
     flatMap(machines.filter(isLive), ({ node, spec }) =>
@@ -63,10 +63,10 @@ export const FIND_UNMET: Readonly<Record<GoalName, FindUnmet>> = {
   },
 };
 
-/** Users give up so long after the deadline; a second more is for looking at the clock. */
+/** The time past a deadline after which users time out, plus one second of slack. */
 const PATIENCE_US = 9_000_000;
 
-/** Whether a request is open when its user should have given up long ago. A stream may last for ten minutes after its first piece. */
+/** Returns true if a request is still open long after its timeout. A stream may last ten minutes after its first piece. */
 export function isOverdue(world: World, { code, askedUs, want, firstTokenUs }: UserRequest): boolean {
   const dueUs = firstTokenUs === null ? askedUs + want.timeLeftUs : firstTokenUs + MAX_STREAM_US;
   return code < 0 && world.nowUs > dueUs + PATIENCE_US;
@@ -76,7 +76,7 @@ export function isLive({ isUp, pauses }: Machine): boolean {
   return isUp && pauses === 0;
 }
 
-/** Whether a node belongs to its cluster now, and is not on its way out: told to join meanwhile, it goes all the same. */
+/** Returns true if a node is a member and is not leaving. A join order does not cancel a departure in progress. */
 export function isMember({ operators }: World, machine: Machine): boolean {
   return operators.isMember(machine) && (machine.node.affiliation?.leaving ?? null) === null;
 }
@@ -100,7 +100,7 @@ function unmetByIndexNodes(world: World, machines: readonly Machine[]): string[]
   });
 }
 
-/** R5.2-2: that members who are up know one another, and none who is down as live. */
+/** Checks that running members see each other as alive, and do not see crashed nodes as alive (R5.2-2). */
 function unmetByMembers(world: World, machines: readonly Machine[]): string[] {
   const lines: string[] = [];
   for (const machine of membersOf(world, machines)) {
@@ -120,7 +120,7 @@ function unmetByMembers(world: World, machines: readonly Machine[]): string[] {
   return lines;
 }
 
-/** R3-2: of two index nodes of a cluster, that the second lists a node in the version in which the first does. */
+/** Checks that the index nodes of a cluster list the same manifest version for each node (R3-2). */
 function unmetByTwins(world: World, machines: readonly Machine[]): string[] {
   const live = membersOf(world, machines);
   return flatMap(
@@ -140,7 +140,7 @@ function unmetByTwins(world: World, machines: readonly Machine[]): string[] {
   );
 }
 
-/** What an index node lists, by the world's numbers. */
+/** Returns an index node's manifest versions, keyed by the world's peer numbers. */
 function versionsOf({ identities }: World, { node }: Machine): Map<Peer, string> {
   return new Map(
     node
@@ -169,10 +169,10 @@ function unmetByBridges(world: World, machines: readonly Machine[]): string[] {
   });
 }
 
-/** Records go through so many bridges, by default. */
+/** Default hop limit for cluster records. */
 const HOPS = 3;
 
-/** Each bridge owes its list the clusters that news can reach it from, over bridges that are up. */
+/** Checks that each bridge lists all clusters that are reachable within the hop limit over running bridges. */
 function unmetByDirectories(world: World, machines: readonly Machine[]): string[] {
   const live = membersOf(world, machines).filter(({ node }) => node.bridge !== null);
   const clusters = [...new Set(live.map(({ spec }) => spec.cluster))];
@@ -191,24 +191,27 @@ function unmetByDirectories(world: World, machines: readonly Machine[]): string[
   });
 }
 
-/** R6.1-6: that the last safe write of a pod lies on three disks of hosts that are up, or as many as may have it. */
+/** Checks that a pod's last durable write has three replicas on running hosts, or as many as are allowed (R6.1-6). */
 function unmetByPodHosts(world: World, machines: readonly Machine[]): string[] {
-  // A host in quarantine neither sends nor takes copies. `pods-quarantined` checks that it does not stay there needlessly.
+  // A quarantined host neither sends nor accepts replicas. `pods-quarantined` checks that the quarantine ends.
   const members = membersOf(world, machines).filter(({ node }) => node.pods?.isQuarantined !== true);
   return flatMap(world.podOwners.pods, (pod) => {
     const write = lastSafeWrite(pod);
     if (write === null || pod.deletedUs < Infinity || mayBeOver(world, pod)) return [];
     if (mayLackPolicies(world, world.podOwners.clusterOf(pod.owner), members)) return [];
     const copies = countCopies(world, members, pod, write);
-    // Whether it may be lost is another promise, `writes-survive`: here there is nobody to copy it from.
+    // With no holder left, repair is impossible. `writes-survive` checks whether the loss was acceptable.
     if (copies === null || copies.holders === 0 || copies.holders >= copies.least) return [];
     return [`pod ${pod.name} lies on ${copies.holders} disks of hosts that are up, of ${copies.least}`];
   });
 }
 
 /**
- * R7.2-2: the nodes of a cluster that follow a model and may have it run one version of it, whole and not on trial. Which one the
- * world knows: what the publisher points at last; or, if that one may fail its trial, or is withdrawn by now, any that is not.
+ * Checks that the eligible nodes of a cluster that follow a model run the same complete version, and not on trial
+ * (R7.2-2).
+ *
+ * That version must be the publisher's latest. If the latest may fail its trial or is withdrawn, any version that is
+ * not withdrawn is accepted.
  */
 function unmetByModels(world: World, machines: readonly Machine[]): string[] {
   const { library, scenario, nowUs, rollouts } = world;
@@ -232,24 +235,24 @@ function unmetByModels(world: World, machines: readonly Machine[]): string[] {
         [pointed.id, rollouts.previousOf(name)].every(
           (id) => node.models === null || hasRoomFor(machine, id),
         );
-      // Until then there may be no room for another version in its accelerator.
+      // While old jobs run, the accelerator may lack the memory for another version.
       if (!mayHave || countOldJobs(world, machine) > 0) return [];
-      // Those that the publisher has told may have crashed before they could pass it on.
+      // The nodes that the publisher notified may have crashed before forwarding the release.
       const isTold = (one: Machine): boolean =>
         one.cluster === cluster &&
         one.node.models?.registry.channels.get(name)?.sequence === rollouts.sequenceOf(name);
       if (rollouts.sequenceOf(name) > 1 && !membersOf(world, machines).some(isTold)) return [];
       const current = node.models?.currents.get(name);
-      // A backup may be from between its removal and the order to have it again.
+      // A restored backup may date from between the model's removal and the order to reinstall it.
       if (current?.isWanted === false && mayRegress(world, spec.name)) return [];
       const id = current?.id ?? '';
       const runs = library.find(id);
       const mayRun = world.settlements.mayRun(machine, name, pointed.id, nowUs);
       const verdictOn = (of: string) => node.models?.registry.verdicts.get(of)?.isGood;
-      // Whether whoever found it bad was right is another promise, `versions-tried`: its accelerator may have failed, or the one before was faster.
+      // A node may reject a good version, e.g. if its accelerator failed. `versions-tried` checks those verdicts.
       const isDue = isSound && mayRun && verdictOn(pointed.id) !== false;
       const isToBeHad = isDue && (isInReach(cluster) || isRunBeside(world, machine, name));
-      // A trial waits for the memory of a model that people are asking for.
+      // A trial waits while another model that is in use occupies the memory.
       const isBusy = node.compute?.jobs.some(({ want }) => want.model !== name) === true;
       if (current?.isTrial === true && isBusy && !isLoadedAt(machine, id)) return [];
       if (runs === undefined ? isToBeHad : current?.isTrial === true)
@@ -267,7 +270,7 @@ function unmetByModels(world: World, machines: readonly Machine[]): string[] {
         ];
       }
       if (verdictOn(id) === false) return [`${label}, which was found bad`];
-      // If what is pointed at is bad nodes come to what was there before, and only if they know it to be good.
+      // If the latest version is bad, nodes fall back to the previous one, but only if they know that it is good.
       const due = findDue(world, machine, name, id);
       const isAgreed = due === pointed.id || (due === rollouts.previousOf(name) && verdictOn(due) === true);
       const isComing = isDue && isInReach(cluster);
@@ -280,7 +283,7 @@ function unmetByModels(world: World, machines: readonly Machine[]): string[] {
   });
 }
 
-/** Whether others that run the model are to try the next version first, and may be out of its reach still: each is given long for that. */
+/** Returns true if the node may still be waiting for lower-ranked canary nodes, which may be unreachable, to try a version. */
 function waitsForOthers(world: World, machine: Machine, core: readonly Machine[], model: string): boolean {
   const { scenario, identities, machines, nowUs } = world;
   const waitUs = countAhead(world, machine) * scenario.parameters.canaryWaitUs;
@@ -295,7 +298,7 @@ function waitsForOthers(world: World, machine: Machine, core: readonly Machine[]
   );
 }
 
-/** Jobs that an accelerator has begun before the calm: however slow it was then, it brings them to their end. */
+/** Counts the jobs started before the recovery phase. They run to completion at their original, possibly slow, speed. */
 export function countOldJobs({ scenario, nowUs }: World, { node, clock }: Machine): number {
   const { calm } = scenario;
   if (calm === undefined || calm.fromUs === null) return 0;
@@ -307,18 +310,18 @@ export function countOldJobs({ scenario, nowUs }: World, { node, clock }: Machin
   );
 }
 
-/** How far a pull has come. Bridges have to have all of what comes over a border before they hand it on. */
+/** Describes a download's progress, including at bridges, which fetch a whole version before forwarding it. */
 export function describePull({ machines }: World, machine: Machine, id: string): string {
   const countAt = ({ node }: Machine, of = id): number =>
     node.models?.held.get(of)?.pages.reduce((sum, page) => sum + (page?.count ?? 0), 0) ?? 0;
-  // They fetch one version after the other.
+  // A bridge fetches one version at a time, so progress on another version also counts.
   const passedAt = (one: Machine): number =>
     [...new Set([id, one.node.models?.pull?.id ?? id])].reduce((sum, of) => sum + countAt(one, of), 0);
   const bridges = machines.filter((one) => one !== machine && one.node.bridge !== null);
   return `${countAt(machine)} chunks so far, ${bridges.reduce((sum, one) => sum + passedAt(one), 0)} at bridges`;
 }
 
-/** Whether the peerings of a cluster are as they were from the start. */
+/** Returns true if a cluster's peerings are unchanged since the start. */
 export function hasFirstPeerings(world: World, cluster: number): boolean {
   const { scenario, peerings, nowUs } = world;
   const { name } = scenario.clusters[cluster];
@@ -330,7 +333,7 @@ export function hasFirstPeerings(world: World, cluster: number): boolean {
   );
 }
 
-/** Whether a version can come to a cluster: somebody there may hand it out, or a neighbour that has always exported it. */
+/** Returns true if a cluster can get a version from a member, or from a peered cluster that has always exported it. */
 export function isWithinReach(world: World, cluster: number, id: string): boolean {
   const { scenario, machines, peerings, nowUs } = world;
   const { name } = scenario.clusters[cluster];
@@ -361,12 +364,12 @@ export function isWithinReach(world: World, cluster: number, id: string): boolea
   );
 }
 
-/** Whether another node of its cluster runs a version of a model that is not withdrawn: who runs none can have that. */
+/** Returns true if another node in the cluster runs a version that this node could install. */
 function isRunBeside({ machines, rollouts, nowUs }: World, machine: Machine, name: string): boolean {
   return machines.some((other) => {
     const id = other.node.models?.currents.get(name)?.id ?? '';
     const isBeside = other !== machine && other.cluster === machine.cluster && isLive(other);
-    // A node installs what is pointed at, or what was before.
+    // A node installs only the channel's current or previous version.
     const isNamed =
       id === rollouts.previousOf(name) || id === machine.node.models?.registry.channels.get(name)?.id;
     return isBeside && isNamed && id !== '' && nowUs < (rollouts.withdrawn.get(id) ?? Infinity);
@@ -374,9 +377,8 @@ function isRunBeside({ machines, rollouts, nowUs }: World, machine: Machine, nam
 }
 
 /**
- * Whether an honest member that is up, and after a storm one of the core, has all of a version where it may: a publisher may point at one that everybody
- * has erased.
- * @param within a cluster; else any
+ * Returns true if an honest, running member in an allowed region has a complete copy of a version. All nodes may have
+ * erased it. After random faults only core nodes count. `within` restricts the search to one cluster.
  */
 export function isHeldWhole(world: World, id: string, within: number | null = null): boolean {
   const { machines, scenario, library } = world;

@@ -6,7 +6,7 @@ import { nameRequest } from '../base/names.ts';
 import type { UserRequest } from '../people/users.ts';
 import type { World } from '../world/world.ts';
 
-/** What an open request waits for, as its nodes hold it: who waits for whom, at which stage. For people. */
+/** Describes which node is waiting for which on behalf of an open request. */
 export function describeWait(world: World, request: UserRequest): string {
   const gateway = world.users.gatewayOf(request).spec.name;
   const waits = world.machines.flatMap((machine) => waitsIn(world, machine, request));
@@ -26,7 +26,7 @@ function waitsIn(world: World, machine: Machine, request: UserRequest): string[]
     bridge?.outward ?? null,
     bridge?.inward ?? null,
   ];
-  // A node may have numbers of its own for its peers.
+  // A node may use its own peer numbers.
   const worldPeer = (peer: number): number => world.identities.peerOf(node.pure.idOf(peer));
   const isOf = ({ origin, n }: { origin: number; n: number }): boolean =>
     n === request.n && worldPeer(origin) === request.user;

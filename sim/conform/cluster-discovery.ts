@@ -18,21 +18,21 @@ import { ERROR_CODES, isRetryable } from '../../core/schema/outcomes.ts';
 import { genesisHash } from '../../core/trust/genesis.ts';
 import type { Certificate, Seed } from '../../core/schema/admission-documents.ts';
 
-/** A cluster that was heard of (§5.1): hearing is not trusting. */
+/** A discovered cluster. Discovery does not imply trust. */
 export interface Cluster {
-  /** The hash of its genesis record: two clusters may have one name. */
+  /** Hash of the cluster's genesis record. Names are not unique. */
   readonly id: string;
   readonly name: string;
   readonly region: string;
   readonly exports: readonly string[];
-  /** Since its own bridges spoke for it. */
+  /** Time since the cluster's own bridges last announced it. */
   readonly ageUs: number;
-  /** Whether requests may cross, and whether it is the node's own. */
+  /** True if a peering lets requests cross to this cluster. */
   readonly isPeered: boolean;
   readonly isOwn: boolean;
 }
 
-/** §4.2, as far as it is a node's to say. */
+/** The identifying fields of a node's manifest. */
 export interface NodeManifest {
   readonly id: string;
   readonly type: readonly NodeType[];
@@ -40,10 +40,10 @@ export interface NodeManifest {
   readonly region: string;
 }
 
-/** A type of node, or the name of a model that it offers. */
+/** A node type, or the name of a model that the node offers. */
 export type Capability = string;
 
-/** §5.1 of the specification, as written. */
+/** The cluster discovery API. */
 export interface ClusterDiscovery {
   discoverClusters(): Promise<Cluster[]>;
   joinCluster(clusterId: string, manifest: NodeManifest): Promise<void>;
@@ -51,7 +51,7 @@ export interface ClusterDiscovery {
   announceCapabilities(capabilities: readonly Capability[]): Promise<void>;
 }
 
-/** A node has not done what it was told to, and why. */
+/** A node rejected an operator's order. */
 export class OrderRefused extends Error {
   readonly code: string;
   readonly canBeTriedAgain: boolean;
@@ -67,22 +67,22 @@ export class DiscoveryRefused extends OrderRefused {
   override readonly name = 'DiscoveryRefused';
 }
 
-/** How whoever runs a node speaks with it: orders go in, and answers come back until `hear` says that it was the last. */
+/** An operator's connection to a node. `ask` sends an order and passes each reply to `hear` until `hear` returns true. */
 export interface NodeConsole {
   readonly node: Node;
   ask(kind: number, body: unknown, hear: (kind: number, body: unknown) => boolean): void;
 }
 
 export interface JoinOptions {
-  /** Where to ask, besides where the node is configured to. */
+  /** Seed nodes to contact in addition to the configured ones. */
   readonly seeds?: readonly Seed[];
-  /** In the node's own numbers of peers. */
+  /** An admission certificate, in the node's own peer numbers. */
   readonly certificate?: Certificate | null;
-  /** Told each ticket that operators are to sign, of which only the last counts; the promise goes on waiting. */
+  /** Called with each ticket that operators must sign. Only the latest is valid. The join keeps waiting. */
   readonly onPending?: (pending: Pending) => void;
 }
 
-/** The interface of the specification over a node, simulated or live: the node does it, and this waits for its answers. */
+/** Implements `ClusterDiscovery` by sending orders to a simulated or live node. */
 export class NodeDiscovery implements ClusterDiscovery {
   private readonly console: NodeConsole;
   private readonly options: JoinOptions;
@@ -121,7 +121,7 @@ export class NodeDiscovery implements ClusterDiscovery {
     await this.request(LEAVE, {}, LEFT);
   }
 
-  /** What a node can do it says with its manifest and with each heartbeat: this sees that it says all that is named. */
+  /** Verifies that the node offers these capabilities. Its manifest and heartbeats already announce them. */
   announceCapabilities(capabilities: readonly Capability[]): Promise<void> {
     const { node } = this.console;
     const { manifest, installedModels } = node.config;
@@ -174,7 +174,6 @@ export class NodeDiscovery implements ClusterDiscovery {
   }
 }
 
-/** A node's manifest in the words of §4.2. */
 export function manifestFor({ types, cluster, region }: Manifest, id: string): NodeManifest {
   return { id, type: types as NodeType[], cluster, region };
 }

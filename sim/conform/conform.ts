@@ -1,3 +1,7 @@
+/**
+ * Conformance tests. A test node joins the target's cluster through a `Wire` (simulated or live) and runs one suite of
+ * checks per requirement.
+ */
 import { VERSION } from '../../core/node/version.ts';
 import { DISCOVERY } from './discovery-suite.ts';
 import { Exam, runChecks, type Suite } from './test-session.ts';
@@ -8,13 +12,13 @@ import { outcomeOf, verdictOf, type CheckReport, type ConformanceReport } from '
 import { TRUST } from './trust-suite.ts';
 import type { Wire } from './wire.ts';
 
-/** The five requirements of §9, in their order. */
+/** The five conformance requirements, in report order. */
 const SUITES: readonly Suite[] = [DISCOVERY, REGION, TRUST, MODELS, HEALTH];
 
-/** They are run in this order: health comes first, since what a node says of itself with its heartbeats the others go by. */
+/** Execution order. Health runs early, because later suites use the data from the node's heartbeats. */
 const ORDER: readonly Suite[] = [DISCOVERY, HEALTH, TRUST, REGION, MODELS];
 
-/** Tests a node by the protocol alone, and leaves it as it was. `onSuite` is told of each suite as it begins. */
+/** Tests a node using only the protocol, then cleans up. `onSuite` is called when each suite starts. */
 export async function examine(
   wire: Wire,
   onSuite: (requirement: string) => void = () => undefined,
@@ -26,7 +30,7 @@ export async function examine(
     onSuite(suite.requirement);
     found.set(suite, await runChecks(exam, suite.checks));
   }
-  // In the opposite order, so that the test node leaves last.
+  // Clean up in reverse order, so that the test node leaves last.
   for (const suite of ORDER.toReversed()) found.get(suite)!.push(...(await runChecks(exam, suite.closing)));
   const suites = SUITES.map((suite) => ({
     suite: suite.name,

@@ -30,7 +30,7 @@ import {
 } from './test-session.ts';
 import { codeOf, describeAnswer, until } from './test-client.ts';
 
-/** A dial takes three seconds where nobody answers. */
+/** Leaves time for the dial-back, which takes three seconds to time out. */
 const JOIN_US = 15 * SECOND_US;
 const ANSWER_US = 5 * SECOND_US;
 
@@ -165,7 +165,7 @@ const admits: Check = {
   },
 };
 
-/** What is worth being shown: signed by others than the test node, for the test node. */
+/** Accepts a certificate if it names the test node and all its signatures are valid. */
 function takeCertificate({ node, wire }: Exam, certificate: Certificate): Finding {
   const { genesis, subject, fromWallUs, untilWallUs, signatures } = certificate;
   const terms: AdmissionTerms = { genesis, subject, fromWallUs, untilWallUs };

@@ -27,7 +27,7 @@ const probesMembers: Check = {
   rule: 'R5.2-2',
   isForMembers: true,
   async find({ node, wire }) {
-    // Each round goes once through all members, one a second.
+    // A node probes one member per second, and every member once per round.
     const withinUs = (2 * node.members.size + 5) * SECOND_US;
     const isProbed = await until(wire, () => node.pings > 0, withinUs);
     return isProbed ? passed() : failed(`the test node was not probed in ${withinUs / SECOND_US} s`);
@@ -93,7 +93,7 @@ const announces: Check = {
   },
 };
 
-/** As Prometheus reads them: a name, perhaps labels, and a number. */
+/** A Prometheus sample: a name, optional labels and a number. */
 const SAMPLE = /^[a-zA-Z_:][\w:]*(\{[^}]*\})? [-+]?(\d|NaN|Inf)/;
 
 const hasMetrics: Check = {

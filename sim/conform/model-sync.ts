@@ -10,19 +10,19 @@ import {
 import { ERROR_CODES, isRetryable } from '../../core/schema/outcomes.ts';
 import { OrderRefused, type NodeConsole } from './cluster-discovery.ts';
 
-/** A version of a model: the one that runs on the node, and the newest that its publisher points at. */
+/** The installed and latest versions of a model on a node. */
 export interface ModelVersion {
   readonly modelId: string;
-  /** `lifeos/sense-maker-v1@sha256:…`; null: the node does not run it. */
+  /** For example `lifeos/sense-maker-v1@sha256:…`. Null if the model is not installed. */
   readonly installed: string | null;
-  /** Null: no publisher has released it, as far as the node knows. */
+  /** Null if the node knows of no release. */
   readonly latest: string | null;
   readonly installedVersion: number;
   readonly latestVersion: number;
   readonly isLoaded: boolean;
 }
 
-/** §7.2 of the specification, as written. */
+/** The model synchronization API. */
 export interface ModelSync {
   pullModel(modelId: string): Promise<void>;
   removeModel(modelId: string): Promise<void>;
@@ -34,7 +34,7 @@ export class ModelRefused extends OrderRefused {
   override readonly name = 'ModelRefused';
 }
 
-/** The interface of the specification over a node, simulated or live: the node does it, and this waits for its answers. */
+/** Implements `ModelSync` by sending orders to a simulated or live node. */
 export class NodeModels implements ModelSync {
   private readonly console: NodeConsole;
 
@@ -42,12 +42,12 @@ export class NodeModels implements ModelSync {
     this.console = console;
   }
 
-  /** Resolves when all of it is on the disk. */
+  /** Resolves when the whole model is on disk. */
   async pullModel(modelId: string): Promise<void> {
     await this.order(ORDER_PULL, modelId);
   }
 
-  /** Refused where it would be the last copy that a region is promised. */
+  /** Rejects if this is the last copy that a region must keep. */
   async removeModel(modelId: string): Promise<void> {
     await this.order(ORDER_REMOVE, modelId);
   }
@@ -64,7 +64,7 @@ export class NodeModels implements ModelSync {
     };
   }
 
-  /** Resolves when the newest version has proven itself here; rejects when it was rolled back. */
+  /** Resolves when the latest version passes its trial. Rejects if it is rolled back. */
   async updateModel(modelId: string): Promise<void> {
     await this.order(ORDER_UPDATE, modelId);
   }
@@ -84,7 +84,7 @@ export class NodeModels implements ModelSync {
   }
 }
 
-/** How a version is called outside: by what it is. */
+/** Returns the content address of a model version. */
 export function addressOf(model: string, id: string): string {
   return `${model}@sha256:${id}`;
 }

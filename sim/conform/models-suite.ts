@@ -44,15 +44,15 @@ import type { Heard } from './wire.ts';
 
 const ANSWER_US = 2 * SECOND_US;
 const PULL_US = 60 * SECOND_US;
-/** A version is tried for a while before it is said to be good. */
+/** Includes the trial period of the new version. */
 const UPDATE_US = 180 * SECOND_US;
-/** R7.2-1. */
+/** Time limit for a rollback (R7.2-1). */
 const ROLLBACK_US = 30 * SECOND_US;
 
 interface Course {
   first: TestVersion;
   second: TestVersion | null;
-  /** What the node has said that it has. */
+  /** The version that the node last reported as installed. */
   told: TestVersion | null;
 }
 const courses = new WeakMap<Exam, Course>();
@@ -92,7 +92,7 @@ const pulls: Check = {
     if (codeOf(state) === UNKNOWN_MODEL)
       return untested('it knows nothing of what this publisher has signed: is it one whom the node knows?');
     exam.left.push(`what publishers have signed of ${TEST_MODEL}, in the registry of its cluster`);
-    // Its own models may take all the memory that it may use (R7.2-3).
+    // The node's own models may fill its memory budget (R7.2-3).
     if (codeOf(state) === NO_CAPABLE_NODE) return untested(`it takes none: ${describeAnswer(state)}`);
     courses.set(exam, { first, second: null, told: null });
     return judgeState(exam, state, first);
@@ -165,7 +165,7 @@ const handsOutTheTruth: Check = {
   },
 };
 
-/** Of what the node knows of models, one that it says it has as a whole. */
+/** Returns a registry entry of which the node claims to have a complete copy. */
 async function findHeldEntry(exam: Exam): Promise<ModelEntry | null> {
   const heard = await exam.node.ask(MODEL_ROUND, { sum: '' }, [MODEL_NEWS], ANSWER_US);
   if (heard?.kind !== MODEL_NEWS) return null;
@@ -174,7 +174,7 @@ async function findHeldEntry(exam: Exam): Promise<ModelEntry | null> {
   return null;
 }
 
-/** Whether the node says that it has a version as a whole. */
+/** Returns true if the node claims to have a complete copy of a version. */
 async function holds({ node }: Exam, id: string): Promise<boolean> {
   const question: FindHolders = { id, isToKeep: false, isToPass: false };
   const holder = await node.ask(FIND_HOLDERS, question, [HOLDER], ANSWER_US);
@@ -206,7 +206,7 @@ function tell(
   exam.node.say(MODEL_NEWS, body);
 }
 
-/** Publishes a version and points at it; returns when the node has heard of it, or has had the time to. */
+/** Publishes a version, then waits until the node knows of it or the timeout expires. */
 async function release(exam: Exam, version: TestVersion, previous: string): Promise<void> {
   const { wire } = exam;
   tell(exam, { entries: [version.entry], channels: [pointTo(wire, version, previous)] });

@@ -2,7 +2,7 @@ import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
 import type { NodeConsole } from './cluster-discovery.ts';
 
-/** The console of a simulated node. Promises resolve as the caller lets the world run on. */
+/** Returns the console of a simulated node. Replies arrive only while the caller advances the world. */
 export function consoleOf(world: World, machine: Machine): NodeConsole {
   return {
     node: machine.node,

@@ -2,36 +2,36 @@ import { promisify } from 'node:util';
 import { gunzipSync, gzip, gzipSync } from 'node:zlib';
 import type { Redis } from './packages.ts';
 
-/** What all keys begin with. */
+/** Prefix of all Redis keys. */
 export const PREFIX = 'watershed';
 
-/** Whatever nobody has touched for so long is removed by Redis itself. */
+/** Expiry of keys that are no longer refreshed. */
 const KEPT_MS = 3_600_000;
 
-/** An asker that was silent for so long has gone, and nobody runs on for it. */
+/** Expiry of a submitter's heartbeat key. Workers then abandon its runs. */
 export const ASKER_MS = 60_000;
 
-/** Each version has a queue of its own, by which it is known. */
+/** Each build has its own queue, named with this prefix. */
 const QUEUE = 'runs-';
 
 export function nameQueue(build: string): string {
   return `${QUEUE}${build}`;
 }
 
-/** There as long as the asker is. */
+/** The heartbeat key, which exists while the submitter (asker) is alive. */
 export function askerKey(asker: string): string {
   return `${PREFIX}:asker:${asker}`;
 }
 
-/** Where the asker finds what came of its runs. */
+/** The list to which workers push a submitter's results. */
 export function answersKey(asker: string): string {
   return `${PREFIX}:answers:${asker}`;
 }
 
-/** Keys whose end is what they are there for: as long as `stalled-check` exists, nobody looks for runs whose worker has gone. */
+/** BullMQ uses the expiry of these keys as a timer. Extending `stalled-check` would disable the detection of dead workers. */
 const TIMERS = ['stalled-check', 'limiter'];
 
-/** BullMQ gives no other key an end: all that it keeps for a queue gets one here, and the jobs that are named. */
+/** Refreshes the expiry of a queue's keys and of the given jobs. BullMQ itself never expires them. */
 export async function keepForNow(
   redis: Redis,
   queue: KeysOfQueue,
@@ -49,26 +49,26 @@ interface KeysOfQueue {
   readonly toKey: (name: string) => string;
 }
 
-/** Sends commands together, and throws what was wrong with the first that failed. */
+/** Executes a pipeline and throws the first error. */
 export async function finish(pipeline: ReturnType<Redis['pipeline']>): Promise<void> {
   for (const [error] of (await pipeline.exec()) ?? []) if (error !== null) throw error;
 }
 
 export async function sendAnswer(redis: Redis, asker: string, answer: Answer): Promise<void> {
   const key = answersKey(asker);
-  // Tables can be large, and the worker has to renew its leases meanwhile.
+  // Compress asynchronously, because tables can be large and the worker must keep renewing its leases.
   const bytes = await promisify(gzip)(JSON.stringify(answer));
   await finish(redis.pipeline().rpush(key, bytes).pexpire(key, KEPT_MS));
 }
 
-/** What a worker says of a run. */
+/** A worker's result for one run. */
 export interface Answer {
   readonly at: number;
-  /** Which worker. */
+  /** The worker's name. */
   readonly by: string;
   readonly digest: string;
   readonly result: unknown;
-  /** Why there is no result. */
+  /** The error message, if the run failed. */
   readonly fault?: string;
 }
 

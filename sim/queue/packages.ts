@@ -1,7 +1,4 @@
-/**
- * What speaks with Redis. Both packages are optional: the rest is checked, built and run without them. So their types are
- * imported here only, and are unknown where they are not installed.
- */
+/** Loads the optional Redis packages. Their types are imported only here, so that everything else compiles without them. */
 /* eslint-disable @typescript-eslint/ban-ts-comment */
 // @ts-ignore
 import type * as BullMQ from 'bullmq';
@@ -14,15 +11,15 @@ export type Job = BullMQ.Job<JobData>;
 export type Queue = BullMQ.Queue<JobData>;
 export type Redis = IORedis.Redis;
 
-/** What travels to a worker. */
+/** The payload of a job. */
 export interface JobData {
-  /** Whoever asks, and the place of the run in what was asked for. */
+  /** The submitter's id. `at` is the run's index in its batch. */
   readonly asker: string;
   readonly at: number;
-  /** `part`: a run of a study; `storm`: one of a campaign, under the storm of its seed. */
+  /** `part` is a run of a study. `storm` is a fuzzing run with the fault schedule of its seed. */
   readonly kind: 'part' | 'storm';
   readonly seed: number;
-  /** The resolved scenario, packed. */
+  /** The resolved scenario, encoded by `pack`. */
   readonly scenario: string;
 }
 

@@ -3,9 +3,9 @@ import { QueueFault } from './errors.ts';
 import { PREFIX } from './keys.ts';
 import { loadPackages, type Redis } from './packages.ts';
 
-/** Where a Redis or Valkey listens, and who speaks to it. */
+/** The address and credentials of a Redis or Valkey server. */
 export interface RedisPlace {
-  /** Host and port. The rest holds a password, and is told to nobody. */
+  /** Host and port, for messages. Never print `options`, which may contain a password. */
   readonly name: string;
   readonly options: {
     readonly host: string;
@@ -17,19 +17,19 @@ export interface RedisPlace {
   };
 }
 
-/** What becomes of commands while the server is out of reach. */
+/** How commands behave while the server is unreachable. */
 export interface Patience {
   readonly maxRetriesPerRequest: number | null;
   readonly enableOfflineQueue?: boolean;
   readonly socketTimeout?: number;
 }
 
-/** The password of redis-cli, for whoever does not want it on a command line, where others can read it. */
+/** The password variable of redis-cli. It keeps the password off the command line, where other users could read it. */
 const PASSWORD = 'REDISCLI_AUTH';
 
 const EXPECTED = 'redis://USER:PASSWORD@HOST:PORT is expected, or rediss:// for TLS';
 
-/** Throws a QueueFault, which does not repeat the text. */
+/** Throws a `QueueFault` if the URL is invalid. The message omits the URL, which may contain a password. */
 export function parseRedisUrl(text: string, environment = process.env): RedisPlace {
   let url: URL;
   let username: string;
@@ -62,7 +62,7 @@ export function parseRedisUrl(text: string, environment = process.env): RedisPla
   };
 }
 
-/** Between two attempts to reach a server that was there before. */
+/** Maximum backoff between reconnection attempts. */
 const MOST_DELAY_MS = 5_000;
 
 /** Replies that a server sends during a failover or a restart. Redis 6 prefixes them with other text if they come from a script. */
@@ -160,7 +160,7 @@ export function isDenied({ name, message }: Error): boolean {
   return name === 'ReplyError' && /\bNOPERM\b|ACL failure|user executing the script/.test(message);
 }
 
-/** Several addresses of one name that all failed have no message together. */
+/** The error has no message if every address of a host name failed. */
 function describe(error: Error): string {
   return error.message || (error as NodeJS.ErrnoException).code || error.name;
 }

@@ -5,7 +5,7 @@ import type { MakeParts, Seeds } from '../study/study.ts';
 import { askWorkers, type Exchange } from './submit.ts';
 import { pack } from './keys.ts';
 
-/** Makes parts of a study on workers, wherever they are. */
+/** Executes a study's runs on remote workers. */
 export function partsByWorkers(exchange: Exchange): MakeParts {
   return (scenarios, onPart, shouldStop) =>
     askWorkers(
@@ -23,9 +23,8 @@ export function partsByWorkers(exchange: Exchange): MakeParts {
 }
 
 /**
- * Runs the seeds of a range on workers, each under its storm. Results are given in the order of seeds, so that a prefix of the range has been run
- * whenever it stops.
- * @returns how many seeds of the range were run
+ * Fuzzes a range of seeds on remote workers, and returns the number completed. Results are reported in seed order, so
+ * an interrupted call always covers a prefix of the range.
  */
 export async function seedsByWorkers(
   exchange: Exchange,

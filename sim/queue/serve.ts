@@ -15,28 +15,27 @@ import { loadPackages, type Job, type JobData } from './packages.ts';
 import { connect, explain, isDenied, isOutage } from './redis.ts';
 import { nameWorker } from './workers.ts';
 
-/** After so long without a sign of life from its worker a run is given to another one. */
+/** A run is reassigned if its worker sends no heartbeat for this long. */
 const LEASE_MS = 10_000;
 
-/** A run whose worker has gone so many times is given up: it may be what ends them. */
+/** A run fails after losing this many workers, because it may be what crashes them. */
 const MOST_LOST = 5;
 
-/** Between two looks at whether somebody still waits for a run. */
+/** Interval at which a worker checks that a run's submitter is still alive. */
 const LOOK_MS = 5_000;
 
-/** What is given back when the worker stops, if the server answers, takes less. */
+/** Timeout for returning runs to the queue at shutdown. */
 const GIVING_BACK_MS = 3_000;
 
 export interface ServeOptions {
-  /** Runs at once. */
+  /** Number of concurrent runs. */
   readonly jobs: number;
   readonly leaseMs?: number;
 }
 
 /**
- * Takes runs of this version and does them on threads, so that this one always has time to say that they go on. When `interrupt` is aborted it
- * gives back at once what it does. Throws a QueueFault.
- * @returns how many runs it has done
+ * Executes queued runs for this build, and returns the number completed. Runs use worker threads, so the main thread
+ * can renew their leases. Aborting `interrupt` returns the current runs to the queue. Throws a `QueueFault`.
  */
 export async function serveRuns(
   { place, tell }: Exchange,
@@ -55,7 +54,7 @@ export async function serveRuns(
 
   const work = async (job: Job, token?: string): Promise<void> => {
     const { asker, at } = job.data;
-    // What it was has run out, or whoever asked has gone.
+    // Skip the job if its data has expired or its submitter is gone.
     if (asker === undefined || (await redis.exists(askerKey(asker))) === 0) return;
     const gone = new AbortController();
     const watch = setInterval(() => {
@@ -97,7 +96,7 @@ export async function serveRuns(
   worker.on('error', (error: Error) => {
     const { name, message } = error;
     if (isDenied(error)) return rejected.abort(error);
-    // Others are of runs that were given to somebody else meanwhile, or of a server that is out of reach.
+    // Other errors come from reassigned runs or from outages, which are reported elsewhere.
     if (name === 'ReplyError' && !isOutage(error) && message !== said)
       tell(`Redis at ${place.name}: ${message}`);
     said = message;
@@ -120,7 +119,7 @@ export async function serveRuns(
   return done;
 }
 
-/** Threads by what they do. */
+/** One lazily created thread pool per job kind. */
 class Threads {
   private readonly jobs: number;
   private parts: Piscina | null = null;

@@ -1,3 +1,7 @@
+/**
+ * Distributed runs. A submitter adds jobs to a BullMQ queue in Redis, and workers (`serve.ts`) push the results to the
+ * submitter's list.
+ */
 import { randomUUID } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
 import { nameBuild } from '../study/build.ts';
@@ -7,33 +11,36 @@ import { loadPackages, type JobData, type Queue, type Redis } from './packages.t
 import { connect, explain, isOutage, type RedisPlace } from './redis.ts';
 import { seeWorkers } from './workers.ts';
 
-/** Where workers are found, and who is told what happens there. */
+/** The Redis server, and a callback for status messages. */
 export interface Exchange {
   readonly place: RedisPlace;
   readonly tell: (news: string) => void;
 }
 
-/** Runs that are wanted, each by its place. */
+/** A batch of runs, addressed by index. */
 export interface Wanted {
   readonly count: number;
   readonly runAt: (at: number) => Pick<JobData, 'kind' | 'seed' | 'scenario'>;
   readonly onResult: (at: number, result: unknown) => void;
 }
 
-/** So often it is looked whether there are workers, and whether a run was lost. */
+/** Interval for checking on workers and lost runs. */
 const LOOK_MS = 2_000;
 
-/** Runs that are asked for at once: two for each that workers can do at once, so that none waits for the next, and others have their turn. */
+/**
+ * Minimum limit on runs in flight. The limit is twice the workers' slots, which keeps them busy and is fair to other
+ * submitters.
+ */
 const LEAST_OPEN = 8;
-/** The same where the server does not tell who is connected. */
+/** Limit on runs in flight if the server does not list its clients. */
 const USUALLY_OPEN = 64;
 
-/** Digests of so many runs are remembered, to be compared if a run comes back once more. */
+/** Number of digests kept for comparison, in case a run is executed twice. */
 const MOST_DIGESTS = 10_000;
 
 /**
- * Has runs done by workers, and gives each result once, in any order. When `shouldStop` says so, what nobody has begun is taken back, and
- * what is begun is waited for. Throws a QueueFault.
+ * Executes runs on workers and reports each result once, in any order. When `shouldStop` returns true, it cancels the
+ * waiting runs and waits for the started ones. Throws a `QueueFault`.
  */
 export async function askWorkers(
   { place, tell }: Exchange,
@@ -42,10 +49,10 @@ export async function askWorkers(
 ): Promise<void> {
   if (wanted.count === 0) return;
   const { bullmq } = await loadPackages();
-  // No command waits for a server that is out of reach: whoever asks can be stopped at any time.
+  // Fail commands immediately during an outage, so that the user can always interrupt.
   const options = { maxRetriesPerRequest: 0, enableOfflineQueue: false, socketTimeout: 10_000 };
   const redis = await connect(place, options, tell);
-  // This one waits for answers, and so can say nothing else.
+  // A second connection, because waiting for results blocks it.
   const listener = await connect(place, options, () => undefined).catch((error: unknown) => {
     redis.disconnect();
     throw error;
@@ -61,7 +68,7 @@ export async function askWorkers(
   try {
     await asking.finish(shouldStop);
   } catch (error) {
-    // The server refuses a command: it is full, or this user may not say it.
+    // A `ReplyError` means that the server rejected a command, e.g. because it is full or the user lacks permission.
     if ((error as Error).name !== 'ReplyError') throw error;
     throw new QueueFault(`Redis at ${place.name}: ${explain(error as Error)}`);
   } finally {
@@ -81,11 +88,11 @@ class Asking {
   private readonly tell: (news: string) => void;
   private next = 0;
   private mostOpen = LEAST_OPEN;
-  /** Runs that were asked for and have not come back. True: the queue did not know it when it was last asked. */
+  /** Runs in flight. The value is true if the job was missing from the queue at the last poll. */
   private readonly open = new Map<number, boolean>();
   private readonly answered = new Map<number, { readonly digest: string; readonly by: string }>();
   private lookedMs = -Infinity;
-  /** What was last said of workers that are missing. */
+  /** The last message shown about missing workers. */
   private said = '';
 
   constructor(
@@ -127,7 +134,7 @@ class Asking {
     if (isStopping) await this.takeLast();
   }
 
-  /** A run that was taken back may have been done just before. */
+  /** Collects the results of runs that finished just before they were cancelled. */
   private async takeLast(): Promise<void> {
     const pop = (): Promise<Buffer | null> =>
       this.redis.lpopBuffer(answersKey(this.id)).catch((error: Error) => {
@@ -137,7 +144,7 @@ class Asking {
     for (let bytes; (bytes = await pop()) !== null;) this.take(bytes);
   }
 
-  /** Takes back what nobody does yet, and leaves nothing behind. */
+  /** Cancels the waiting runs and deletes this submitter's keys. */
   async leave(): Promise<void> {
     await this.redis.del(askerKey(this.id), answersKey(this.id));
     await this.takeBack();
@@ -160,7 +167,7 @@ class Asking {
   }
 
   private async takeBack(): Promise<void> {
-    // What a worker does now is locked, and stays.
+    // A job that a worker is running is locked, so `remove` leaves it.
     for (const at of this.open.keys())
       if ((await this.queue.remove(this.jobId(at))) === 1) this.open.delete(at);
   }
@@ -192,7 +199,7 @@ class Asking {
     return `there are only workers of Watershed ${workers.others.join(', ')}, and this is ${this.build}: ${start}`;
   }
 
-  /** Asks once more for runs that the queue does not know: the server may have lost what it had. */
+  /** Resubmits the runs that are missing from the queue, because the server may have lost data. */
   private async findLost(): Promise<void> {
     const lost: number[] = [];
     for (const [at, wasMissing] of this.open) {
@@ -203,7 +210,7 @@ class Asking {
         const why = lost > 0 ? `${lost} workers have gone while they did it` : job?.failedReason;
         throw new QueueFault(`seed ${this.wanted.runAt(at).seed} was given up: ${why}`);
       }
-      // The first time its answer may be on the way.
+      // Wait for a second miss, because the result may be in transit.
       const isMissing = state === 'unknown';
       if (isMissing && wasMissing) lost.push(at);
       this.open.set(at, isMissing && !wasMissing);
@@ -244,7 +251,7 @@ class Asking {
     const { at, by, digest, result, fault } = readAnswer(bytes);
     const before = this.answered.get(at);
     if (before !== undefined) {
-      // A worker was thought dead, and its run was done again. A run that had to be stopped has no digest.
+      // The run was repeated after its worker was presumed dead. An aborted run has no digest.
       if (before.digest !== '' && digest !== '' && before.digest !== digest)
         throw new RunsDiffer(
           `seed ${this.wanted.runAt(at).seed} came out in two ways: ${before.digest} at ${before.by}, ${digest} at ${by}`,

@@ -1,29 +1,29 @@
 import { nameQueue, PREFIX } from './keys.ts';
 import type { Redis } from './packages.ts';
 
-/** Who is connected to take runs. */
+/** The connected workers. */
 export interface Workers {
   readonly count: number;
-  /** Runs that they do at once. */
+  /** Total number of concurrent runs. */
   readonly slots: number;
-  /** Versions for which there are workers, besides the one that was asked for. */
+  /** Other builds for which workers are connected. */
   readonly others: readonly string[];
   /** Other databases of the same server in which workers wait. They cannot see this database's runs. */
   readonly otherDatabases: readonly number[];
 }
 
-/** The name under which BullMQ registers a worker tells how many runs it does at once, too. */
+/** Returns the BullMQ worker name, which also encodes the worker's concurrency. */
 export function nameWorker(host: string, pid: number, slots: number): string {
   return `${host.replace(/[^\w.-]/g, '-')}-${pid}-x${slots}`;
 }
 
-/** Workers by the names of their connections; null: the server does not tell. */
+/** Finds workers by their connection names. Returns null if the server refuses to list its clients. */
 export async function seeWorkers(redis: Redis, build: string, database: number): Promise<Workers | null> {
   let list: string;
   try {
     list = (await redis.client('LIST')) as string;
   } catch (error) {
-    // Hosts of Redis for many customers do not allow it.
+    // Managed Redis services often forbid CLIENT LIST.
     if ((error as Error).name === 'ReplyError') return null;
     throw error;
   }

@@ -6,11 +6,11 @@ import type { World } from '../world/world.ts';
 
 const CONSENTS = { open: 'has not answered', permitted: 'consents', refused: 'does not consent' } as const;
 
-/** Tells how agents stand, as far as their owners know: whenever somebody looks, those of which something has changed. */
+/** Polls the agents, as their owners see them, and emits a fact for each change. */
 export class AgentFacts {
   private readonly tell: (fact: Fact) => void;
   private readonly told: string[] = [];
-  /** All before it have ended, and that was told. */
+  /** All agents before this index have ended and been reported. */
   private firstOpen = 0;
 
   constructor(tell: (fact: Fact) => void) {

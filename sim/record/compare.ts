@@ -8,26 +8,26 @@ import { WINDOW_US, World, type Watcher } from '../world/world.ts';
 
 export interface Comparison {
   readonly isEqual: boolean;
-  /** At the end, or at the end of the window in which the runs part. */
+  /** The two digests at the end of the run, or at the end of the window in which the runs diverged. */
   readonly digests: readonly [string, string];
-  /** Events of one of the runs, up to there. */
+  /** Number of events that the first run had processed by then. */
   readonly events: number;
-  /** In words, where the runs part; null if they do not. */
+  /** Description of the first divergence, or null if the runs are equal. */
   readonly parting: string | null;
-  /** Events that were run again, in both runs, to see where. */
+  /** Number of events replayed to locate the divergence. */
   readonly replayed: number;
 }
 
-/** How the two worlds are made: tests pass one that is not deterministic, to see it found. */
+/** Creates a world. Tests inject a nondeterministic one. */
 type MakeWorld = (scenario: ResolvedScenario, watcher: Watcher | null) => World;
 type Pair<T> = readonly [T, T];
 
-/** So many checkpoints are taken at most of a run: each costs about as much as some thousand events. */
+/** Checkpoint limit per run. Each checkpoint costs as much as a few thousand events. */
 const MAX_CHECKPOINTS = 16;
 
 /**
- * Runs a scenario twice, side by side. Where the digests of a window differ, both runs go back to the last checkpoint
- * at which they were equal, and that window is looked at event by event.
+ * Checks determinism by running a scenario twice. If the digests differ, it replays both runs from the last equal
+ * checkpoint to find the first differing event.
  */
 export function compareRuns(
   scenario: ResolvedScenario,
@@ -57,14 +57,14 @@ export function compareRuns(
   return { isEqual: false, digests, events, ...found };
 }
 
-/** Whether they are equal then. */
+/** Advances both worlds and returns true if their digests are equal. */
 function runBoth([left, right]: Pair<World>, untilUs: number): boolean {
   left.run(untilUs);
   right.run(untilUs);
   return left.digest() === right.digest();
 }
 
-/** Steps two worlds side by side through the window in which their digests part, until what they handle differs. */
+/** Steps two worlds through the diverging window until their inputs or states differ. */
 class PartingFinder {
   private readonly fromUs: number;
   private readonly untilUs: number;
@@ -80,7 +80,7 @@ class PartingFinder {
     const before = worlds[0].events;
     let parting: string | null = null;
     for (let atUs = worlds[0].nowUs; parting === null && atUs < this.untilUs;) {
-      // What was equal once may differ when it is run again, if chance comes from outside.
+      // With an external source of randomness, even the previously equal part may differ on replay.
       atUs = Math.min(atUs < this.fromUs ? this.fromUs : atUs + STEP_US, this.untilUs);
       const isEqual = runBoth(worlds, atUs);
       parting = firstDifference(logs) ?? (isEqual ? null : stateDifference(worlds));
@@ -108,7 +108,7 @@ function tell(input: Input | undefined): string {
   return input === undefined ? 'nothing' : `event ${input.event}, ${input.what}`;
 }
 
-/** Some of what differs between nodes that were told the same. */
+/** Maximum number of state differences reported. */
 const MAX_DIFFERENCES = 3;
 
 function stateDifference([left, right]: Pair<World>): string {
@@ -119,7 +119,7 @@ function stateDifference([left, right]: Pair<World>): string {
   return `what no node was told, before ${left.nowUs} µs: the inputs were equal until then${told.join('')}`;
 }
 
-/** What was handled. Its number is told, not compared: an event that concerns nobody shifts it. */
+/** A handled envelope. Event numbers are reported but not compared, because unrelated events shift them. */
 interface Input {
   readonly event: number;
   readonly what: string;

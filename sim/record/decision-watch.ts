@@ -6,12 +6,12 @@ import { DecisionStories } from './proposal-histories.ts';
 import type { Decisions } from './decisions.ts';
 import type { Frame } from './frame.ts';
 
-/** Looks once a frame what nodes hold of the decisions of their clusters. */
+/** Polls the nodes' decision logs once per frame. */
 export class DecisionWatch {
-  /** By the name of the scope. */
+  /** Keyed by scope name. */
   private readonly stories = new Map<string, DecisionStories>();
 
-  /** Nodes that lack entries which others of their cluster have; undefined: nobody decides anything yet. */
+  /** Returns the nodes that lag behind their cluster's log, or undefined if no cluster has a log yet. */
   look(world: World): Frame['behind'] {
     const behind = world.scopes.map((scope) => {
       const lacking = this.lookAt(world, scope);
@@ -45,7 +45,7 @@ export class DecisionWatch {
       tellers.has(machine.peer) && machine.adversary === null ? (archive ?? []) : [],
     );
     stories.look(world.nowUs, WALL_EPOCH_US + world.nowUs, ofTellers);
-    // Who knows of two entries after one goes back behind them.
+    // A node that sees a fork rolls back to before it, so lag is not meaningful.
     if (stories.isContested) return [];
     const most = Math.max(...archives.map(({ chain }) => chain.height));
     return held.flatMap(({ machine, archive }) => {
@@ -60,7 +60,7 @@ function createStories({ identities, scenario }: World, { name }: Scope): Decisi
     cluster: name,
     pure: identities,
     parameters: scenario.parameters,
-    // `operator 2 of france`: where is said already.
+    // Shortens `operator 2 of france` to `operator 2`.
     operatorOf: (peer) => identities.names[peer].replace(` of ${name}`, ''),
     nodeOf: (peer) => identities.names[peer],
     timeOf: (wallUs) => wallUs - WALL_EPOCH_US,

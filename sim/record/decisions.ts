@@ -1,187 +1,190 @@
-/** What operators of clusters have proposed and decided: one type for the files of a run, and for nodes that are alive. */
+/** The governance history of a federation. Run files and live nodes use the same format. */
 export interface Decisions {
   readonly proposals: readonly ProposalStory[];
   readonly rules: readonly RulesStory[];
 }
 
-/** A proposal, and what came of it. */
+/** The history of a proposal. */
 export interface ProposalStory {
-  /** The first letters of its name, which tell it from all others. */
+  /** A unique prefix of the proposal's hash. */
   readonly id: string;
-  /** Whose operators decide on it. */
+  /** The cluster, region or council that decides. */
   readonly cluster: string;
-  /** What its author calls it. */
+  /** The title that the author chose. */
   readonly title: string;
-  /** The operator that proposes it. */
+  /** The proposing operator. */
   readonly author: string;
-  /** By which rule it is decided: a track of `rules.jsonl`. */
+  /** The voting track, as listed in `rules.jsonl`. */
   readonly track: string;
-  /** What it would do. */
+  /** The proposed changes. */
   readonly changes: readonly ToldChange[];
-  /** When, by its date; but no later than a node had it that counts. */
+  /** The proposal's timestamp, or the time at which a validator first had it if that is earlier. */
   readonly proposedUs: number;
-  /** When ballots begin. */
+  /** When voting opens. */
   readonly opensUs: number;
-  /** When they end, if they are not extended. */
+  /** When voting closes, unless it is extended. */
   readonly closesUs: number;
-  /** When they end after all; null: they were not extended. */
+  /** When extended voting closes. Null if voting was not extended. */
   readonly extendedUs: number | null;
-  /** When nobody had it any more, without a count: its author is no operator any more, or has proposed too much; null: that has not happened. */
+  /** When the proposal was dropped uncounted, e.g. because its author was removed or made too many proposals. Otherwise null. */
   readonly droppedUs: number | null;
-  /** What operators have said, in the order in which nodes that count heard it. */
+  /** Ballots and delegations, in the order in which validators received them. */
   readonly said: readonly ToldBallot[];
-  /** What that came to, each time that it changed. */
+  /** The running tally after each change. */
   readonly tallies: readonly ToldTally[];
-  /** Nodes that have said which ballots they have, after the end. */
+  /** The validators' signed lists of the ballots that they received. */
   readonly polls: readonly ToldPoll[];
-  /** What operators have written about it; absent: nothing. */
+  /** Operators' comments. Absent if there are none. */
   readonly comments?: readonly ToldComment[];
-  /** Entries of the cluster's chain that count it: two if it was extended, or if tellers have signed twice. */
+  /** The decision log entries for this proposal. There are two if voting was extended or the log forked. */
   readonly entries: readonly ToldEntry[];
 }
 
-/** A change that operators can decide. */
+/** One change in a proposal. */
 export interface ToldChange {
-  /** What is changed, as `parameter`. */
+  /** The type of change, e.g. `parameter`. */
   readonly what: string;
-  /** Which one, as `retries`; of `confirm`, the proposal that stays in force; empty: there is only one, or it is an operator. */
+  /**
+   * The target, e.g. `retries`. For `confirm`, the proposal being confirmed. Empty if the type has one target or
+   * concerns an operator.
+   */
   readonly name: string;
-  /** To what: of a switch 1 or 0; null: to what each node was configured with. */
+  /** The new value (1 or 0 for a switch). Null restores each node's configured value. */
   readonly value: number | null;
-  /** What it was when the change was proposed, or took effect; null: that differs, or there was nothing. */
+  /** The value when the change was proposed or took effect. Null if it was unset or differed between nodes. */
   readonly before: number | null;
-  /** Who becomes an operator, or is none any more; null: it is about something else. */
+  /** The operator being admitted or removed. Null for other changes. */
   readonly operator: string | null;
 }
 
-/** A ballot, or who votes for an operator that casts none. */
+/** A ballot or a delegation. */
 export interface ToldBallot {
-  /** When. */
+  /** When a validator first had it. */
   readonly atUs: number;
-  /** Whose it is. Who says two things counts for nobody. */
+  /** The voting operator. Conflicting ballots from one operator are not counted. */
   readonly operator: string;
-  /** What it says. */
+  /** The vote. */
   readonly choice: 'yes' | 'no' | 'abstains' | 'delegates';
-  /** To whom it delegates; null: to nobody. */
+  /** The delegate, or null if there is none. */
   readonly to: string | null;
 }
 
-/** What an operator has to say about a proposal. It counts for nothing. */
+/** An operator's comment on a proposal. It does not affect the vote. */
 export interface ToldComment {
-  /** When. */
+  /** When the comment was made. */
   readonly atUs: number;
-  /** Who says it. */
+  /** The comment's author. */
   readonly operator: string;
-  /** In its own words. */
+  /** The comment's text. */
   readonly text: string;
 }
 
-/** Votes at a moment, those of operators that delegate included. */
+/** The vote count at one time, including delegated votes. */
 export interface ToldTally {
-  /** From when on. */
+  /** Time of the count. */
   readonly atUs: number;
-  /** For it. */
+  /** Votes in favour. */
   readonly yes: number;
-  /** Against it. */
+  /** Votes against. */
   readonly no: number;
-  /** Neither. */
+  /** Abstentions. */
   readonly abstained: number;
-  /** Operators that have a ballot. */
+  /** Number of eligible operators. */
   readonly electorate: number;
-  /** So many must vote. */
+  /** Number of votes needed for a quorum. */
   readonly votesNeeded: number;
-  /** So many must say yes, where these have voted. */
+  /** Number of yes votes needed at this turnout. */
   readonly yesNeeded: number;
 }
 
-/** A node has signed which ballots it has. */
+/** A validator's signed list of the ballots that it received. */
 export interface ToldPoll {
-  /** When. */
+  /** When the list was first seen. */
   readonly atUs: number;
-  /** For which operator it counts. */
+  /** The operator that the validator represents. */
   readonly operator: string;
 }
 
-/** An entry of a cluster's chain of decisions. */
+/** An entry in a decision log. */
 export interface ToldEntry extends ToldTally {
-  /** Its place in the chain. */
+  /** Position in the log. */
   readonly height: number;
-  /** What it says. */
+  /** The result of the count. */
   readonly outcome: 'passed' | 'rejected' | 'no quorum' | 'extended';
-  /** When there was another entry in its place, so that neither holds; null: there was none. */
+  /** When a conflicting entry appeared, which suspends both. Null if there was no conflict. */
   readonly contestedUs: number | null;
-  /** When operators had chosen one of them; null: they have not. */
+  /** When operators resolved the conflict. Null if they have not. */
   readonly settledUs: number | null;
-  /** Whether it holds in the end. */
+  /** True if the entry is in the final log. */
   readonly stands: boolean;
 }
 
-/** What is in force in a cluster, from one moment to the next story of the same cluster. */
+/** The rules in force in a cluster, valid until that cluster's next record. */
 export interface RulesStory {
-  /** Where. */
+  /** The cluster, region or council. */
   readonly cluster: string;
-  /** From when on. */
+  /** When these rules took effect. */
   readonly sinceUs: number;
-  /** Who decides. */
+  /** The current operators. */
   readonly operators: readonly ToldOperator[];
-  /** So many of them admit a node. */
+  /** Number of operator signatures needed to admit a node. */
   readonly threshold: number;
-  /** So many nodes that count agree on an entry. */
+  /** Number of validators that must agree on a log entry. */
   readonly quorum: number;
-  /** How each kind of question is decided. */
+  /** The voting rules for each type of proposal. */
   readonly tracks: readonly ToldTrack[];
-  /** What decisions have changed. */
+  /** The decided changes that are in force. */
   readonly settings: readonly ToldSetting[];
 }
 
-/** An operator, and the node that counts for it. */
+/** An operator and its validator. */
 export interface ToldOperator {
-  /** As the cluster calls it. */
+  /** The operator's name in the cluster. */
   readonly name: string;
-  /** Which node counts for it. */
+  /** The operator's validator node. */
   readonly node: string;
-  /** From when on it has a ballot. */
+  /** When the operator becomes eligible to vote. */
   readonly votesFromUs: number;
 }
 
-/** How one kind of question is decided. Shares are of those who have a ballot. */
+/** The voting rules for one type of proposal. Shares are of the electorate unless stated otherwise. */
 export interface ToldTrack {
-  /** As proposals name it. */
+  /** The track name that proposals use. */
   readonly name: string;
-  /** What can be changed by it. */
+  /** The types of change that this track can make. */
   readonly decides: readonly string[];
-  /** From a proposal to the first ballot. */
+  /** Time from the proposal to the start of voting. */
   readonly discussionUs: number;
-  /** From there to the last. */
+  /** Length of the voting period. */
   readonly ballotUs: number;
-  /** The share that must vote. */
+  /** Minimum share that must vote. */
   readonly quorumPpm: number;
-  /** The share that must say yes. */
+  /** Minimum share that must vote yes. */
   readonly yesPpm: number;
-  /** The share of yes among yes and no that passes where all vote. */
+  /** Share of the yes and no votes that must be yes at full turnout. */
   readonly passPpm: number;
-  /** The same where hardly anybody does. */
+  /** Share of the yes and no votes that must be yes at minimal turnout. */
   readonly passUnheardPpm: number;
-  /** Whether ballots end as soon as it cannot fail any more. */
+  /** True if voting ends as soon as the proposal can no longer fail. */
   readonly endsEarly: boolean;
-  /** Who leads so long before the end must lead at the end; 0: nobody looks. */
+  /** Voting is extended if the lead changes within this time before the close. 0 disables extensions. */
   readonly swingUs: number;
-  /** By how much ballots are extended otherwise. */
+  /** Length of such an extension. */
   readonly extensionUs: number;
-  /** From the count to the effect. */
+  /** Delay between the count and the change taking effect. */
   readonly timelockUs: number;
-  /** How long it holds unless it is confirmed; null: for good. */
+  /** How long a change lasts unless it is confirmed. Null if it is permanent. */
   readonly lastsUs: number | null;
-  /** New operators have no ballot for so long. */
+  /** How long a new operator must wait before voting. */
   readonly probationUs: number;
 }
 
-/** A change that is in force. */
+/** A decided change that is in force. */
 export interface ToldSetting extends ToldChange {
-  /** By which proposal. */
+  /** Id of the proposal that made the change. */
   readonly proposal: string;
-  /** Since when. */
+  /** When the change took effect. */
   readonly fromUs: number;
-  /** Until when, unless it is confirmed; null: for good. */
+  /** When the change expires unless it is confirmed. Null if it is permanent. */
   readonly untilUs: number | null;
 }

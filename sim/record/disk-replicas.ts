@@ -5,21 +5,21 @@ import type { Fact } from './frame.ts';
 const POD = 'pod/';
 
 /**
- * Tells of the copies of pods that come and go without a host's noting it: a disk is wiped, has lied or is put back from a
- * backup, or the power goes before the disk has answered.
+ * Emits facts for replica changes that hosts do not report: a wiped disk, lost writes, a restored backup or a crash
+ * during a write.
  */
 export class DiskCopies {
   private readonly tell: (fact: Fact) => void;
-  /** By node: the pods that lie there, as far as facts have told. */
+  /** The pods on each node, according to the facts emitted so far. */
   private readonly told = new Map<string, Set<string>>();
-  /** Of hosts that are down: their last loss of data that has been looked at. */
+  /** For each stopped host, the time of the last data loss already processed. */
   private readonly lookedAt = new Map<Machine, number>();
 
   constructor(tell: (fact: Fact) => void) {
     this.tell = tell;
   }
 
-  /** To be called with each fact of the run. */
+  /** Must be called with every fact of the run. */
   hear({ what, node, subject }: Fact): void {
     if (what === 'pod-kept') this.told.set(node, (this.told.get(node) ?? new Set<string>()).add(subject));
     else if (what === 'pod-gone') this.told.get(node)?.delete(subject);
@@ -31,7 +31,7 @@ export class DiskCopies {
     if (machine.lives > 1) this.compare(world, machine);
   }
 
-  /** To be called once a period. */
+  /** Must be called once per frame period. */
   look(world: World): void {
     for (const machine of world.machines) {
       if (machine.isUp || this.lookedAt.get(machine) === machine.diskLostUs) continue;

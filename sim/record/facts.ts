@@ -35,7 +35,7 @@ import type { Fact } from './frame.ts';
 import type { WorldEvent } from '../base/world-events.ts';
 import type { World } from '../world/world.ts';
 
-/** What members think of one member at one time many of them note: so many are told in so long. */
+/** Many members report the same event, so at most `MOST_ALIKE` similar facts are emitted per `ALIKE_US`. */
 const MOST_ALIKE = 4;
 const ALIKE_US = 10_000_000;
 
@@ -44,13 +44,13 @@ const OF_NODES: readonly number[] = [
   ...[NOTE_REFUTED, NOTE_EJECTED, NOTE_QUARANTINED, NOTE_LIED, NOTE_LEVEL, NOTE_EXPIRED],
   ...[NOTE_JOINED, NOTE_REMOVED],
 ];
-/** They are noted again and again: they are told when they are other than the last time. */
+/** Nodes repeat these notes, so they are emitted only when they change. */
 const REPEATED: readonly number[] = [NOTE_POD_DECLINED, NOTE_POD_PENDING, NOTE_UNSTORED];
 
-/** In the order of PLACEMENTS. */
+/** In the order of `PLACEMENTS`. */
 const PLACEMENT_CODES = ['holder', 'region', 'away', 'left', 'later', 'unfit', 'idle'] as const;
 
-/** Makes facts of what nodes note and of what befalls them. */
+/** Converts nodes' notes and their up and down events into facts. */
 export class Facts {
   private readonly tell: (fact: Fact) => void;
   private readonly last = new Map<string, string>();
@@ -72,7 +72,7 @@ export class Facts {
 
   onAnnounced(world: World, event: WorldEvent, subject: string): void {
     if (event !== 'node.down' && event !== 'node.ready') return;
-    // Only who is down has been touched by anything: to ask others would make room for it.
+    // Read `offBy` only for a stopped node, because reading it allocates state.
     const machine = event === 'node.down' ? world.machines.find(({ spec }) => spec.name === subject) : null;
     const causes = [...(machine?.offBy ?? [])].map(({ fault }) => labelOfFault(fault));
     this.tell({
@@ -89,9 +89,9 @@ export class Facts {
   }
 
   private isOneOfMany(nowUs: number, { sort, what, subject, why }: Fact): boolean {
-    // Each of these is the word of one node about its own list or reckoning.
+    // These facts are specific to the reporting index node, so they are never throttled.
     if (what === 'level' || what === 'joined' || what === 'removed') return false;
-    // A proposal whose ballot is extended is counted twice.
+    // The key includes the outcome, because an extended proposal is counted twice.
     const key = `${what} ${subject} ${sort === 'decision' ? why : ''}`;
     const known = this.alike.get(key);
     if (known === undefined || nowUs - known.sinceUs >= ALIKE_US) {
@@ -130,7 +130,7 @@ function factOf(world: World, from: Peer, noted: Noted, sort: Fact['sort']): Fac
     subject: sort === 'node' ? nameOf(chosen) : sort === 'pod' ? nameOfPod(world, model) : model,
     about: sort === 'node' || chosen === from ? null : nameOf(chosen),
     level: note === NOTE_LEVEL || note === NOTE_DECIDED ? code : 0,
-    // The reasons of a level stand where other notes name a model.
+    // These notes carry their reason in the `model` field.
     why: note === NOTE_LEVEL || note === NOTE_ALONE ? model : why,
     others: struck.map(({ peer, cluster, reason }) => ({
       node: nameOf(peer),

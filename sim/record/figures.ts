@@ -5,10 +5,10 @@ import { OK } from '../../core/schema/outcomes.ts';
 import { endedOf } from '../checks/service-levels.ts';
 import type { World } from '../world/world.ts';
 
-/** Figures that tell how a run went, by name; what is absent is 0. */
+/** A run's metrics by name. A missing metric is 0. */
 export type Figures = Readonly<Record<string, number>>;
 
-/** What was said, seen and kept in a run, and how long people waited: counts and milliseconds. */
+/** Collects message counts, witness counts, state sizes and latencies in ms. */
 export function takeFigures(world: World, witnesses: Readonly<Record<string, number>>): Figures {
   const figures: Record<string, number> = {};
   const add = (name: string, count: number): void => {
@@ -51,7 +51,7 @@ function addTimes(
   add(`ms until nine tenths of the ${what}`, Math.ceil(times[Math.floor(times.length * 0.9)] / 1_000));
 }
 
-/** How much each table of a node holds, by its place in the state: what is never cleaned up is seen here. */
+/** Counts the entries of each table in a node's state, which exposes leaks. */
 function countEntries(shape: Shape, value: unknown, path: string, add: Add): void {
   if (value === null || value === undefined) return;
   if (shape.tag === 'optional') countEntries(shape.item, value, path, add);

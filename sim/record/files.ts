@@ -24,25 +24,25 @@ import { wrapResolved } from '../scenario/resolved-file.ts';
 import type { Summary } from './summary.ts';
 import type { Fate, Watcher, World } from '../world/world.ts';
 
-/** Lines are gathered up to so many characters before they are written. */
+/** Size at which buffered lines are flushed. */
 const BUFFER_CHARACTERS = 1 << 16;
 
-/** Lines of requests.jsonl and facts.jsonl. */
+/** Line counts of a run's files, so that readers can detect truncation. */
 export interface Written {
-  /** Of requests.jsonl. */
+  /** Number of lines in requests.jsonl. */
   readonly requests: number;
-  /** Of facts.jsonl. */
+  /** Number of lines in facts.jsonl. */
   readonly facts: number;
 }
 
-/** What a run leaves in its folder; the summary last. */
+/** The files of a run. The summary is written last. */
 export const RUN_FILES = [
   ...['scenario.json', 'frames.jsonl', 'requests.jsonl', 'pod-requests.jsonl', 'facts.jsonl', 'trace.jsonl'],
   ...['proposals.jsonl', 'rules.jsonl', 'metrics.csv'],
   'summary.json',
 ] as const;
 
-/** A file of one JSON text a line. */
+/** A buffered JSON Lines writer. */
 class LineFile {
   private readonly path: string;
   private readonly file: number;
@@ -60,12 +60,12 @@ class LineFile {
     if (this.buffer.length >= BUFFER_CHARACTERS) this.flush();
   }
 
-  /** Throws an error of the file system that names the file, if not all of it finds room. */
+  /** Throws a file system error that includes the path if the write fails. */
   flush(): void {
     const bytes = Buffer.from(this.buffer);
     this.buffer = '';
     try {
-      // Where there is room for a part only, so much is written, and the rest fails by itself.
+      // On a nearly full disk a write can be partial. The next write then throws.
       for (let at = 0; at < bytes.length;) at += writeSync(this.file, bytes, at);
     } catch (error) {
       throw Object.assign(error as Error, { message: `${this.path}: ${(error as Error).message}` });
@@ -79,10 +79,11 @@ class LineFile {
 }
 
 /**
- * The folder of a run: scenario.json (which `run` takes), frames.jsonl, requests.jsonl, facts.jsonl, metrics.csv, summary.json,
- * pod-requests.jsonl if there are pods, proposals.jsonl and rules.jsonl if operators decide together, and trace.jsonl if asked for. What an
- * earlier run left there is replaced; a folder with anything else is left alone. summary.json is written last: where it is absent, the run
- * did not come to its end.
+ * Writes a run's files to a folder. Pass it to a simulation as its `reel`, and call `close` with the summary at the
+ * end.
+ *
+ * An earlier run in the folder is replaced. The constructor throws if the folder contains something other than a run.
+ * `summary.json` is written last, so its absence marks an incomplete run.
  */
 export class RunFolder implements Reel {
   readonly path: string;
@@ -90,7 +91,7 @@ export class RunFolder implements Reel {
   private readonly frames: LineFile;
   private readonly stories: LineFile;
   private readonly facts: LineFile;
-  /** Null: there are no pods. */
+  /** Null if the scenario has no pods. */
   private readonly podStories: LineFile | null;
   private readonly rows: string[] = [METRICS.map(({ name }) => name).join(',')];
 
@@ -137,7 +138,7 @@ export class RunFolder implements Reel {
     }
   }
 
-  /** So many lines are in the files: whoever reads them sees whether any are missing. */
+  /** The number of request and fact lines written so far. */
   get written(): Written {
     return { requests: this.stories.lines, facts: this.facts.lines };
   }
@@ -155,12 +156,12 @@ export class RunFolder implements Reel {
   }
 }
 
-/** The file that says which process writes into a folder. */
+/** The lock file, which names the process that is writing to the folder. */
 export const LOCK = 'lock';
-/** What names of folders begin with in which the results of an earlier run wait until those of the next are whole. */
+/** Prefix of the subfolder that keeps the previous results until the new ones are complete. */
 export const EARLIER = 'earlier-';
 
-/** Whether nothing is in a folder but perhaps the lock of whoever writes there, or a run: one that was broken off, too. */
+/** Returns true if a folder is empty apart from the lock file, or contains a complete or interrupted run. */
 export function isRunOrEmpty(path: string): boolean {
   const names = readdirSync(path).filter((name) => name !== LOCK);
   if (names.length === 0 || names.some((name) => new RegExp(`^${EARLIER}\\d+$`).test(name))) return true;
@@ -168,7 +169,7 @@ export function isRunOrEmpty(path: string): boolean {
   return /^\s*\{\s*"hash":\s*"sha256:/.test(readFileSync(join(path, 'scenario.json'), 'utf8').slice(0, 64));
 }
 
-/** The columns of metrics.csv: one row a frame. */
+/** The columns of metrics.csv, which has one row per frame. */
 export const METRICS: readonly {
   readonly name: string;
   readonly meaning: string;
@@ -220,7 +221,7 @@ function sum(counts: readonly number[]): number {
   return counts.reduce((total, count) => total + count, 0);
 }
 
-/** Every envelope that was handled or dropped, a line each: its event, the event that caused it, who, what, on whose account. */
+/** Writes one line for each handled or dropped envelope. */
 class TraceFile implements Watcher {
   private readonly lines: LineFile;
 
@@ -243,31 +244,31 @@ class TraceFile implements Watcher {
 
 const DEVICE_NAMES = ['', 'DISK', 'ACCELERATOR', 'OBSERVER', 'KEYS', 'NETWORK'];
 
-/** An envelope, as a line of trace.jsonl tells it. */
+/** One line of trace.jsonl. */
 export interface EnvelopeLine {
-  /** The event in which it was handled; null: it was dropped. */
+  /** The event that handled the envelope. Null if it was dropped. */
   readonly event: number | null;
-  /** The event in which it was sent; of a dropped one, in which it was given up. */
+  /** The event that sent the envelope or, if it was dropped, the event that dropped it. */
   readonly cause: number;
-  /** What became of it instead; null: it was handled. */
+  /** Why the envelope was dropped. Null if it was handled. */
   readonly dropped: Fate | null;
-  /** When it was handled or dropped. */
+  /** When the envelope was handled or dropped. */
   readonly timeUs: number;
-  /** Type and operation. */
+  /** Message type and operation. */
   readonly kind: string;
-  /** A node, a user, or a device of the node. */
+  /** The sender: a node, a user or a device. */
   readonly from: string;
-  /** The same. */
+  /** The receiver: a node, a user or a device. */
   readonly to: string;
-  /** Under which name its sender asks: who asks, its boot, and a number. */
+  /** The request id: its origin, the origin's boot number and a sequence number. */
   readonly request: readonly [origin: string, boot: number, n: number];
-  /** On whose account it is, as `request r108`; null: on nobody's. */
+  /** The request, agent or pod that the envelope belongs to, e.g. `request r108`. Otherwise null. */
   readonly account: string | null;
-  /** Which try of the request it is. */
+  /** The request's attempt number. */
   readonly attempt: number;
-  /** On the wire. */
+  /** Encoded size. */
   readonly sizeBytes: number;
-  /** What it says. Nodes in it are numbers: `peer` in `nodes.csv`. */
+  /** The message body. Nodes appear as numbers, which match `peer` in `nodes.csv`. */
   readonly body: unknown;
 }
 
@@ -288,7 +289,7 @@ function describe(world: World, envelope: Envelope): Omit<EnvelopeLine, 'event' 
   };
 }
 
-/** Makes a folder and those in which it lies. Not by `recursive`: in /proc that tries for ever. */
+/** Creates a folder and its parents. Node's `recursive` option is avoided, because it loops forever under /proc. */
 export function makeFolder(path: string, mode = 0o777): void {
   if (existsSync(path) && statSync(path).isDirectory()) return;
   const parent = dirname(resolve(path));
@@ -296,7 +297,7 @@ export function makeFolder(path: string, mode = 0o777): void {
   try {
     mkdirSync(path, { mode });
   } catch (error) {
-    // Another process was faster.
+    // Another process may have created the folder first.
     if ((error as NodeJS.ErrnoException).code !== 'EEXIST' || !statSync(path).isDirectory()) throw error;
   }
 }

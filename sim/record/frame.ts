@@ -1,232 +1,232 @@
 /**
- * What a window on a federation is shown: one type for the file of a run, a live socket, and a simulation in
- * the page's own worker. A header, then frames in order of time, and a story for each request that has ended.
+ * The static description of a recording, which precedes its frames. Run files, live federations and the dashboard's
+ * in-browser simulation all use this format.
  */
 export interface FrameHeader {
-  /** Of this file. */
+  /** Format version. */
   readonly format: 1;
-  /** Whether it was simulated, or nodes ran. */
+  /** `run` for a simulation, `live` for real nodes. */
   readonly source: 'run' | 'live';
-  /** Of the scenario. */
+  /** Scenario name. */
   readonly name: string;
-  /** What the scenario says of itself. */
+  /** Scenario description. */
   readonly about: string;
-  /** Of all chance in the run. */
+  /** Random seed. */
   readonly seed: number;
-  /** How long the scenario is to last. */
+  /** Planned duration. */
   readonly durationUs: number;
-  /** When a live federation began, ms since 1970. */
+  /** Start of a live federation, in ms since 1970. */
   readonly startedWallMs?: number;
-  /** Between two frames. */
+  /** Interval between frames. */
   readonly periodUs: number;
-  /** With their names for people, and degrees. */
+  /** Regions, with display labels and coordinates in degrees. */
   readonly regions: readonly { path: string; label: string; latitude: number; longitude: number }[];
-  /** Frames call them by their places in this list, from 0. */
+  /** Clusters. Frames refer to them by zero-based index. */
   readonly clusters: readonly { name: string; label: string; region: string }[];
-  /** Frames call them by their places in this list, from 0. */
+  /** Nodes. Frames refer to them by zero-based index. */
   readonly nodes: readonly FrameNode[];
-  /** Pairs of cluster names with a peering. */
+  /** Pairs of peered clusters, by name. */
   readonly peerings: readonly (readonly [string, string])[];
-  /** Pods that people may entrust to the federation, where there are any. */
+  /** The scenario's pods. Absent if there are none. */
   readonly pods?: readonly { name: string; cluster: string; homeRegion: string }[];
-  /** Copies that a pod is to have, where there are pods. */
+  /** Target number of replicas per pod. Absent if there are no pods. */
   readonly copiesOfPods?: number;
-  /** Models that the scenario names. Absent live. */
+  /** Model names. Absent in live mode. */
   readonly models?: readonly string[];
-  /** Faults as planned, for the timeline: label and when. Empty when live. */
+  /** The planned faults. Empty in live mode. */
   readonly faults: readonly PlannedFault[];
 }
 
 export interface PlannedFault {
-  /** What it does to whom, in words. */
+  /** Description of the fault and its target. */
   readonly label: string;
-  /** What it does. */
+  /** Fault kind. */
   readonly kind: string;
-  /** When it is to begin. */
+  /** Planned start time. */
   readonly atUs: number;
-  /** When it is to end; null: with the run. */
+  /** Planned end time. Null if the fault lasts until the end of the run. */
   readonly untilUs: number | null;
-  /** What its author calls it. */
+  /** The fault's name in the scenario. */
   readonly name?: string;
-  /** It waits for an event from `atUs` on: nobody can plan when it comes. */
+  /** True if an event at or after `atUs` triggers the fault, so its start time is not known in advance. */
   readonly isAnchored?: true;
 }
 
 export interface FrameNode {
-  /** As `france/compute-1`. */
+  /** Node name, e.g. `france/compute-1`. */
   readonly name: string;
-  /** Its cluster. */
+  /** Cluster name. */
   readonly cluster: string;
-  /** Where it stands. */
+  /** Region path. */
   readonly region: string;
-  /** What it does. */
+  /** The node's roles. */
   readonly types: readonly string[];
-  /** Effective trust, 1 experimental … 4 verified. */
+  /** Effective trust level, from 1 (experimental) to 4 (verified). */
   readonly trust: number;
-  /** The level that it claims. Absent live. */
+  /** The trust level that the node claims. Absent in live mode. */
   readonly claimedTrust?: number;
-  /** The level that is attested of it. Absent live. */
+  /** The trust level that an attestor has granted. Absent in live mode. */
   readonly attestedTrust?: number;
-  /** That it can run from the start. */
+  /** The models installed at the start. */
   readonly models: readonly string[];
-  /** False: its cluster has not admitted it. Absent: it has, or nobody says. */
+  /** False if the cluster has not admitted the node. Absent if it has, or if this is unknown. */
   readonly isAdmitted?: false;
 }
 
 export type NodeState = 'up' | 'starting' | 'down' | 'paused';
 
-/** What most of a cluster who run think of a member, where it is not that it is alive. */
+/** The majority view of a member that its cluster does not consider alive. */
 export type MembershipView = 'suspect' | 'dead' | 'left';
 
-/** A member has come, is given up, has left, or is back, in the eyes of most of its cluster; live also: its process has ended, or runs again. */
+/** A change in a cluster's majority view of a member. In live mode, also a process exit or restart. */
 export interface MemberChange {
-  /** When. */
+  /** Time of the change. */
   readonly timeUs: number;
-  /** Its place in the header. */
+  /** Index of the node in the header. */
   readonly node: number;
-  /** What has become of it. */
+  /** The change. */
   readonly what: 'joined' | 'dead' | 'left' | 'back' | 'down' | 'up';
 }
 
-/** The federation at one moment, and what has happened since the frame before. */
+/** The state of the federation at one time, and its activity since the previous frame. */
 export interface Frame {
-  /** The moment. */
+  /** Time of the frame. */
   readonly timeUs: number;
-  /** By node, in the order of the header. */
+  /** The state of each node, in header order. */
   readonly states: readonly NodeState[];
-  /** Requests at work and waiting, by node. */
+  /** Running and queued requests on each node. */
   readonly loads: readonly number[];
-  /** Directions in which nothing passes: indices of clusters. */
+  /** Fully partitioned directions, as pairs of cluster indexes (from, to). */
   readonly cuts: readonly (readonly [number, number])[];
-  /** By node, where it is other than alive. Absent where nobody looks. */
+  /** The nodes that their cluster does not consider alive, with its majority view. Absent if not recorded. */
   readonly regards?: readonly (readonly [number, MembershipView])[];
-  /** By pod host: copies on its disk, those of them with fewer holders than there should be, and deletions that wait for others. */
+  /** For each pod host: its replicas, how many of them are under-replicated, and its pending deletions. */
   readonly pods?: readonly (readonly [node: number, held: number, short: number, deleting: number])[];
-  /** Pod hosts, each with one that has not confirmed a deletion asked of it. Absent in runs. */
+  /** Pairs of a pod host and another host whose deletion confirmation it awaits. Live mode only. */
   readonly awaited?: readonly (readonly [host: number, of: number])[];
-  /** Peered clusters of which the first hears no bridge of the second. */
+  /** Pairs of peered clusters in which the first has no bridge session with the second. */
   readonly silent?: readonly (readonly [number, number])[];
-  /** Nodes that run and lack entries of their cluster's decisions that another has: how many. Absent where nobody decides anything. */
+  /** Running nodes that lag behind their cluster's decision log, with the number of missing entries. Absent without governance. */
   readonly behind?: readonly (readonly [node: number, entries: number])[];
-  /** True where people pay for what they use. Absent in runs. */
+  /** True if the federation has billing. Live mode only. */
   readonly isPriced?: boolean;
-  /** What has become of members since the frame before. */
+  /** Membership changes since the previous frame. */
   readonly changes?: readonly MemberChange[];
-  /** Envelopes sent between two clusters since the frame before: from, to, how many, how many of them were lost. */
+  /** Envelopes between clusters since the previous frame, as (from, to, sent, lost). */
   readonly traffic: readonly (readonly [number, number, number, number])[];
-  /** Requests that ended since the frame before, by outcome: OK or an error code. */
+  /** Requests that ended since the previous frame, by outcome (OK or an error code). */
   readonly outcomes: Readonly<Record<string, number>>;
-  /** The OK ones, by where they were served. */
+  /** Successful requests since the previous frame, by where they were served. */
   readonly servedBy: { readonly local: number; readonly cluster: number; readonly federation: number };
-  /** Requests that users wait for. */
+  /** Number of open requests. */
   readonly open: number;
-  /** What was asked of pods and ended since the frame before: by what was done, or by the error. Absent where there are no pods, and live. */
+  /** Pod requests that ended since the previous frame, by result or error code. Absent without pods, and in live mode. */
   readonly podsEnded?: Readonly<Record<string, number>>;
 }
 
 export interface RequestStory {
-  /** Unique in the run. */
+  /** Request id, unique within the run. */
   readonly id: string;
-  /** When its user asked. */
+  /** When the user sent the request. */
   readonly askedUs: number;
-  /** When its user knew how it ended; of an open one the end of the run. */
+  /** When the user received the outcome, or the end of the run if the request is open. */
   readonly endedUs: number;
-  /** Home cluster of the user. */
+  /** The user's home cluster. */
   readonly cluster: string;
-  /** The gateway that was asked last. */
+  /** The last gateway that the user tried. */
   readonly gateway: string;
-  /** That is to answer. */
+  /** The requested model. */
   readonly model: string;
-  /** Length of the question. Absent live. */
+  /** Prompt length in tokens. Absent in live mode. */
   readonly contextTokens?: number;
-  /** Length of the answer; null: there was none. Absent live. */
+  /** Answer length in tokens, or null if there was no answer. Absent in live mode. */
   readonly generatedTokens?: number | null;
-  /** Time in the queue of the node that answered; null: nobody did. Absent live. */
+  /** Queueing time on the serving node, or null if there was no answer. Absent in live mode. */
   readonly waitedUs?: number | null;
-  /** Time on the accelerator of that node; null: nobody answered. Absent live. */
+  /** Compute time on the serving node, or null if there was no answer. Absent in live mode. */
   readonly computedUs?: number | null;
-  /** Time from asking to the first piece; null: none arrived. Absent live, and if the request was not streamed. */
+  /** Time to first token, or null if none arrived. Absent in live mode and for requests that are not streamed. */
   readonly firstTokenUs?: number | null;
-  /** True if its user cancelled it; absent otherwise. */
+  /** True if the user cancelled the request. Otherwise absent. */
   readonly isCancelled?: boolean;
-  /** OK or an error code; OPEN if the run ended before it. */
+  /** OK, an error code, or OPEN if the run ended first. */
   readonly outcome: string;
-  /** `local`, `cluster`, `federation`, or null when it was not served. */
+  /** `local`, `cluster` or `federation`. Null if the request was not served. */
   readonly servedBy: 'local' | 'cluster' | 'federation' | null;
   /** The node that computed the answer, or null. */
   readonly server: string | null;
-  /** What an error says besides; mostly nothing. */
+  /** Error detail, often empty. */
   readonly detail: string;
-  /** What nodes noted about it, in order of time. */
+  /** The routing steps, in time order. */
   readonly steps: readonly StoryStep[];
 }
 
-/** What somebody has asked of a pod, and what came of it. */
+/** The trace of a pod request. */
 export interface PodStory {
-  /** `p12`: unique in the run. */
+  /** Request id, e.g. `p12`, unique within the run. */
   readonly id: string;
-  /** Of which pod. */
+  /** Pod name. */
   readonly pod: string;
-  /** To write it, to read it, to set a policy, to delete it, or to take over receipts. */
+  /** The operation. `rule` sets a policy, and `log` fetches receipts. */
   readonly what: 'write' | 'read' | 'rule' | 'delete' | 'log';
-  /** Whether its owner asks, and not somebody else. */
+  /** True if the pod's owner sent the request. */
   readonly isOwner: boolean;
-  /** When it was asked. */
+  /** When the request was sent. */
   readonly askedUs: number;
-  /** When whoever asked knew how it ended; of an open one the end of the run. */
+  /** When the client received the outcome, or the end of the run if the request is open. */
   readonly endedUs: number;
-  /** The gateway that took it last. */
+  /** The last gateway that accepted the request. */
   readonly gateway: string;
-  /** What was done, as `written`, or an error code; OPEN if the run ended before it. */
+  /** The result (e.g. `written`), an error code, or OPEN if the run ended first. */
   readonly outcome: string;
-  /** What an error says besides; mostly nothing. */
+  /** Error detail, often empty. */
   readonly detail: string;
-  /** What gateways did with it and heard of hosts, in order of time. */
+  /** The routing steps between gateways and hosts, in time order. */
   readonly steps: readonly StoryStep[];
 }
 
-/** Something that a node noted about a request. */
+/** One routing step in a request's trace. */
 export interface StoryStep {
-  /** When. */
+  /** Time of the step. */
   readonly timeUs: number;
-  /** Who noted it. */
+  /** The node that reported the step. */
   readonly node: string;
-  /** It has the request, has asked somebody, has passed somebody over, or knows how it ended. */
+  /**
+   * The node accepted the request (`opened`), forwarded it (`asked`), rejected a candidate (`struck`) or finished it
+   * (`outcome`).
+   */
   readonly what: 'opened' | 'asked' | 'struck' | 'outcome';
-  /** Where it looks for an answer: at itself, in its cluster, or in others. */
+  /** Where the node was searching: itself, its cluster or other clusters. */
   readonly stage: 'local' | 'cluster' | 'federation';
-  /** Whom it is about: the node asked, or the one that served; null for itself. */
+  /** The node that was called or that served the request. Null for the reporting node itself. */
   readonly about: string | null;
-  /** With which error whoever was asked refused; null where it was silent, or nobody was asked. */
+  /** The error code that the called node returned. Null after a timeout or if no node was called. */
   readonly refusal: string | null;
-  /** Who was passed over so far, and why. */
+  /** The candidates rejected so far, with reasons. */
   readonly struck: readonly { node: string; cluster: string; reason: string }[];
 }
 
-/**
- * Something that a node noted of a pod, a model, a member or a decision, or that befell a node: what is known of the causes of how things are.
- * In the order of time.
- */
+/** A notable event concerning a pod, model, node, agent, decision or setting. The `why` command uses facts to explain outcomes. */
 export interface Fact {
-  /** When. */
+  /** Time of the event. */
   readonly timeUs: number;
-  /** Who noted it. */
+  /** The node that reported the event. */
   readonly node: string;
-  /** What it is about. */
+  /** The type of the subject. */
   readonly sort: 'pod' | 'model' | 'node' | 'agent' | 'decision' | 'setting';
-  /** One of the notes of nodes; or `down` and `ready`, which the world knows. */
+  /** The event name: a node's note, or `down` or `ready` from the simulator. */
   readonly what: string;
-  /** Name of the pod, the model, the node, the agent, the proposal or the setting that it is about. */
+  /** Name of the pod, model, node, agent, proposal or setting. */
   readonly subject: string;
-  /** Whom who noted it chose or heard it from; null: itself. */
+  /** The peer that the reporting node chose or heard from. Null for the reporting node itself. */
   readonly about: string | null;
-  /** Of `level`: 1 experimental … 4 verified. Of `decided`: 0 passed, 1 rejected, 2 no quorum, 3 extended. Otherwise 0. */
+  /** For `level`: 1 (experimental) to 4 (verified). For `decided`: 0 passed, 1 rejected, 2 no quorum, 3 extended. Otherwise 0. */
   readonly level: number;
-  /** The reason, in words; empty: none was given. */
+  /** The reason as text, or empty if none was given. */
   readonly why: string;
   /**
-   * The others that it had before it, each with what it held of it. Of `pod-placed` the code says it, too: `holder`, `region` (not allowed
-   * there), `away`, `left`, `later`, `unfit` or `idle`. Earlier runs have none.
+   * The other nodes considered, each with a reason. For `pod-placed`, `code` is `holder`, `region` (forbidden region),
+   * `away`, `left`, `later`, `unfit` or `idle`. Runs from older versions lack `code`.
    */
   readonly others: readonly { node: string; region: string; reason: string; code?: string }[];
 }

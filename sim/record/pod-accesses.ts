@@ -6,10 +6,10 @@ import type { Fact } from './frame.ts';
 import { nameRequest } from '../base/names.ts';
 import type { World } from '../world/world.ts';
 
-/** Tells who but its owner is given a pod, by which host, and on what ground: each once, though it is said again. */
+/** Emits one fact per read of a pod by someone other than its owner, naming the host and the consent used. */
 export class PodUses {
   private readonly tell: (fact: Fact) => void;
-  /** By request: the consent that it goes by. */
+  /** The consent that each request cites. */
   private readonly grounds = new Map<string, ConsentFlow>();
   private readonly told = new Set<string>();
 
@@ -49,7 +49,7 @@ export class PodUses {
   }
 }
 
-/** For whom a consent was asked: an agent, a request, or a person. */
+/** Names the agent, request or person for which a consent was requested. */
 function nameUser({ owners, users, identities }: World, ground: ConsentFlow): string {
   const agent = owners.agents.findLast(({ consentFlows }) => consentFlows.includes(ground));
   if (agent !== undefined) return agent.asked.label;

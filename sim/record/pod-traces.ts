@@ -7,19 +7,19 @@ import { namePodRequest } from '../base/names.ts';
 import { endOf, type PodRequest } from '../people/owned-pod.ts';
 import type { World } from '../world/world.ts';
 
-/** What is known so far of a request about a pod. */
+/** The trace of a pod request so far. */
 interface Telling {
   readonly steps: StoryStep[];
-  /** Hosts that have refused it, and why. */
+  /** The hosts that rejected the request, with reasons. */
   readonly struck: StoryStep['struck'][number][];
-  /** By gateway: the host that has it, or NOBODY. */
+  /** The host that each gateway is waiting for, or `NOBODY`. */
   readonly asked: Map<Peer, Peer>;
-  /** The gateway to which it was said last, or NOBODY. */
+  /** The gateway that the client tried last, or `NOBODY`. */
   told: Peer;
   detail: string;
 }
 
-/** Tells of each request about a pod which gateways took it to which hosts, and what those said, by the envelopes that pass. */
+/** Reconstructs the trace of each pod request from the envelopes between client, gateways and hosts. */
 export class PodStories {
   private readonly tell: (story: PodStory) => void;
   private readonly open = new Map<PodRequest, Telling>();
@@ -28,7 +28,7 @@ export class PodStories {
     this.tell = tell;
   }
 
-  /** A gateway takes a request, or hears that a host refuses it. */
+  /** Records a gateway receiving a request or a host's rejection. */
   onHandled(world: World, envelope: Envelope): void {
     const { kind, from, to } = envelope;
     if (kind !== REFUSED && !POD_REQUESTS.includes(kind)) return;
@@ -47,7 +47,7 @@ export class PodStories {
     telling.asked.set(to, NOBODY);
   }
 
-  /** Somebody asks a gateway; a gateway asks a host, or answers. */
+  /** Records a client calling a gateway, and a gateway calling a host or replying. */
   onSent(world: World, envelope: Envelope): void {
     const { kind, from, to } = envelope;
     const request = this.requestOf(world, envelope);
@@ -55,21 +55,21 @@ export class PodStories {
     const telling = this.tellingOf(request);
     if (from === request.person) {
       const { told } = telling;
-      // It is said to another, since this one has not taken it.
+      // The client has switched gateways because the previous one never received the request.
       if (told !== NOBODY && told !== to && !telling.asked.has(told))
         this.add(world, telling, 'struck', from, told);
       telling.told = to;
       return;
     }
     const host = telling.asked.get(from);
-    // What hosts say to gateways is told when it has arrived.
+    // Replies from hosts are recorded on arrival instead.
     if (host === undefined) return;
     if (to === request.person) {
       if (kind === REFUSED) telling.detail = (envelope.body as Refused).detail;
       this.add(world, telling, 'outcome', from, host);
     } else if (kind === POD_KEY || POD_REQUESTS.includes(kind)) {
       if (host === to) return;
-      // It has heard nothing of the one that it asked before.
+      // The previous host timed out.
       if (host !== NOBODY) this.add(world, telling, 'struck', from, host);
       this.add(world, telling, 'asked', from, to);
       telling.asked.set(from, to);
@@ -94,14 +94,14 @@ export class PodStories {
     });
   }
 
-  /** Tells what has not ended. */
+  /** Emits the requests that are still open. */
   close(world: World): void {
     for (const request of world.podOwners.requests) if (request.code < 0) this.onEnded(world, request);
   }
 
-  /** Null: it is about something else, or has ended. */
+  /** Returns the open pod request that an envelope belongs to, or null. */
   private requestOf({ podOwners }: World, envelope: Envelope): PodRequest | null {
-    // Most of what nodes say is on nobody's account.
+    // Fast path: most envelopes do not originate from a pod client.
     if (envelope.origin < podOwners.firstPeer) return null;
     const request = podOwners.requestOf(envelope);
     return request === null || request.endedUs > 0 ? null : request;

@@ -37,7 +37,7 @@ import { shortNameOf, tellChange, tellRules, type Decided, type Naming } from '.
 
 type Draft<T> = { -readonly [K in keyof T]: T[K] };
 
-/** A proposal, and what is known of it so far. */
+/** A proposal and its history so far. */
 interface Known {
   readonly name: string;
   readonly proposal: Proposal;
@@ -49,16 +49,16 @@ interface Known {
 interface KnownEntry {
   readonly name: string;
   readonly entry: Entry;
-  /** Null: it only lets other nodes count. */
+  /** Null for entries that only change the validators. */
   readonly told: Omit<ToldEntry, 'contestedUs' | 'settledUs' | 'stands'> | null;
   contestedUs: number | null;
   settledUs: number | null;
 }
 
-/** What the operators of one cluster propose and decide, from what the nodes that count for them hold. It only watches. */
+/** Builds the history of one cluster's proposals by polling its validators (tellers). */
 export class DecisionStories {
   private readonly naming: Naming;
-  /** Names of all documents that have been taken in. */
+  /** Hashes of all documents processed so far. */
   private readonly seen = new Set<string>();
   private readonly known = new Map<string, Known>();
   private readonly entries: KnownEntry[] = [];
@@ -72,7 +72,7 @@ export class DecisionStories {
     this.naming = naming;
   }
 
-  /** Takes in what is new at a moment, which clocks that are right show as `wallUs`. */
+  /** Records what is new in the archives. `wallUs` is the true wall-clock time. */
   look(atUs: number, wallUs: number, archives: readonly Archive[]): void {
     if (archives.length === 0) return;
     const seenBefore = this.seen.size;
@@ -91,12 +91,12 @@ export class DecisionStories {
     }
   }
 
-  /** Whether two entries come after one, and operators have not chosen yet. */
+  /** True while the log has a fork that operators have not resolved. */
   get isContested(): boolean {
     return this.entries.some(isContested);
   }
 
-  /** It is another one whenever there is more to tell. */
+  /** A value that changes whenever the history does. */
   get revision(): string {
     const open = [...this.known.values()].filter(({ story }) => story.droppedUs === null).length;
     return `${this.chain?.head} ${this.seen.size} ${open} ${this.rules.length}`;
@@ -117,7 +117,7 @@ export class DecisionStories {
     return { proposals, rules: this.rules };
   }
 
-  /** They hold for all proposals that are open. */
+  /** Delegations apply to every open proposal. */
   private delegationsFor({ proposedUs }: ProposalStory, entries: readonly KnownEntry[]): ToldBallot[] {
     const endUs = entries.at(-1)?.told!.atUs ?? Infinity;
     return this.delegations
@@ -130,7 +130,7 @@ export class DecisionStories {
       }));
   }
 
-  /** Entries that a node has and nobody had before. */
+  /** Records the log entries that have not been seen before. */
   private takeChain(atUs: number, { chain, charter, decisions }: Archive): void {
     let height = chain.height;
     while (height > 0 && !this.seen.has(chain.names[height])) height--;
@@ -143,7 +143,7 @@ export class DecisionStories {
           .slice(0, height)
           .reduce((made, decision) => extendChain(pure, made, decision), beginChain(pure, chain, charter));
     for (const decision of decisions.slice(height)) {
-      // What was decided before anybody looked has only its date.
+      // For entries older than the first poll, use the entry's own timestamp.
       const heardUs = this.chain === null ? this.naming.timeOf(decision.entry.wallUs) : atUs;
       this.takeEntry(Math.min(atUs, heardUs), at, decision.entry);
       at = extendChain(pure, at, decision);
@@ -153,12 +153,12 @@ export class DecisionStories {
   private takeOpen(atUs: number, { open, chain }: Archive): void {
     const fresh: [string, GovernanceDocument][] = [];
     for (const one of open) if (!this.seen.has(one[0])) fresh.push(one);
-    // What others are about comes before them.
+    // Process proposals before the documents that refer to them.
     for (const [name, { proposal }] of fresh)
       if (proposal !== null) this.knownOf(atUs, chain, name, proposal);
     for (const [name, { ballot, delegation, poll, decision, comment }] of fresh) {
       if (decision !== null) {
-        // What follows one that is contested was in a chain before.
+        // An entry that follows a contested one was already recorded as part of a log.
         if (decision.entry.before === chain.head) this.takeEntry(atUs, chain, decision.entry);
         continue;
       }
@@ -195,7 +195,7 @@ export class DecisionStories {
           .map((told) =>
             told.what === 'confirm' ? { ...told, name: this.decided.get(told.name)?.proposal ?? '' } : told,
           ),
-        // Nodes have it at once, but are looked at now and then.
+        // Prefer the proposal's own timestamp, because polling sees it late.
         proposedUs: Math.max(0, Math.min(atUs, naming.timeOf(proposal.wallUs))),
         opensUs: 0,
         closesUs: 0,
@@ -212,7 +212,7 @@ export class DecisionStories {
     return one;
   }
 
-  /** By its track, which may be changed while it is open. */
+  /** Computes the voting period from the track, which can change while the proposal is open. */
   private setTimes(chain: Chain, { name, proposal, story }: Known): void {
     const track = trackOf(chain, proposal);
     if (track === undefined) return;
@@ -255,7 +255,7 @@ export class DecisionStories {
         : { ...tally(atUs, track, count), height, outcome: OUTCOMES[count.outcome] };
     const one: KnownEntry = { name, entry, told, contestedUs: null, settledUs: null };
     if (this.entries.some((other) => other.entry.before === entry.before))
-      // Neither holds, nor what has followed one of them.
+      // A fork invalidates both entries and everything after them.
       for (const other of [one, ...this.entries])
         if (other.entry.height >= height) other.contestedUs ??= atUs;
     this.entries.push(one);
@@ -269,7 +269,7 @@ export class DecisionStories {
     }
   }
 
-  /** The longest; or, while two entries come after one, that of a node that knows both. */
+  /** Returns the longest log or, during a fork, the log of a node that knows both branches. */
   private findChain(atUs: number, archives: readonly Archive[]): Chain {
     const longest = (all: readonly Archive[]): Chain | undefined =>
       all.map(({ chain }) => chain).sort((left, right) => right.height - left.height)[0];
@@ -280,7 +280,7 @@ export class DecisionStories {
       [...open.values()].some(
         ({ resolution }) => resolution !== null && resolution.entry === chain.names[height],
       );
-    // Who knows only one of them may have heard an operator choose it.
+    // The fork is resolved once a majority of nodes has an operator's resolution for its own branch.
     if (2 * archives.filter(isChosenBy).length > archives.length) {
       for (const one of contested) one.settledUs = atUs;
       return longest(archives)!;
@@ -297,7 +297,7 @@ export class DecisionStories {
     if (JSON.stringify({ ...last, sinceUs: atUs }) !== JSON.stringify(told)) this.rules.push(told);
   }
 
-  /** What ballots come to, and delegations of those who have none. */
+  /** Recomputes the tally from ballots and delegations. */
   private update(atUs: number, chain: Chain, one: Known): void {
     this.setTimes(chain, one);
     const track = trackOf(chain, one.proposal);
@@ -313,7 +313,7 @@ export class DecisionStories {
   }
 }
 
-/** Whether neither it nor another entry holds. */
+/** Returns true if the entry is part of an unresolved fork. */
 function isContested({ contestedUs, settledUs }: KnownEntry): boolean {
   return contestedUs !== null && settledUs === null;
 }

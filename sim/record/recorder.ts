@@ -1,3 +1,7 @@
+/**
+ * Recording. `Recorder` watches a world and emits frames, request traces and facts to a `Reel`. `RunFolder` writes them
+ * to disk, and `summarize` builds the final summary.
+ */
 import { OBSERVER } from '../../core/kernel/peers.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import { NOTE_OUTCOME, NOTES, type Noted } from '../../core/schema/kinds.ts';
@@ -23,24 +27,23 @@ import type { WorldEvent } from '../base/world-events.ts';
 import type { Watcher, World } from '../world/world.ts';
 import { refusalOf } from '../../core/schema/notes.ts';
 
-/** Between two frames of a run. */
 export const FRAME_PERIOD_US = 1_000_000;
 
-/** Stands for the outcome of a request that has none. */
+/** The outcome of a request that has not ended. */
 const OPEN = 'OPEN';
 
-/** Where frames and stories go. */
+/** Receives the recording of a run: one frame per second, one trace (story) per request, and notable events (facts). */
 export interface Reel {
   frame(frame: Frame): void;
   story(story: RequestStory): void;
   fact(fact: Fact): void;
-  /** A request about a pod. */
+  /** Receives the trace of a pod request. */
   podStory?(story: PodStory): void;
-  /** At the end, if any cluster decides together. */
+  /** Receives the governance history at the end of the run, if any cluster has governance. */
   decisions?(decisions: Decisions): void;
 }
 
-/** Turns a run into what a window shows: a frame a second, and a story for each request. It only watches. */
+/** Records a run for the dashboard: one frame per second and one trace per request. It never modifies the world. */
 export class Recorder implements Watcher {
   private readonly reel: Reel;
   private readonly steps = new Map<number, StoryStep[]>();
@@ -56,7 +59,7 @@ export class Recorder implements Watcher {
   private readonly diskCopies: DiskCopies | null;
   private readonly podStories: PodStories | null;
   private readonly decisions: DecisionWatch | null;
-  /** Only where there are pods: what nobody watches costs nothing. */
+  /** Defined only if the scenario has pods, so that other runs avoid the cost. */
   readonly onHandled?: NonNullable<Watcher['onHandled']>;
 
   constructor(scenario: ResolvedScenario, reel: Reel) {
@@ -115,7 +118,7 @@ export class Recorder implements Watcher {
     if (event === 'node.ready') this.diskCopies?.onReady(world, subject);
   }
 
-  /** To be called when a user's request has ended. */
+  /** Must be called when a user's request ends. */
   onEnded(world: World, request: UserRequest): void {
     const outcome = ERROR_CODES[request.code];
     this.outcomes[outcome] = (this.outcomes[outcome] ?? 0) + 1;
@@ -125,7 +128,7 @@ export class Recorder implements Watcher {
     this.reel.story(storyOf(world, request, steps));
   }
 
-  /** To be called at the end of the run: tells the requests that are still open. */
+  /** Must be called at the end of the run. Emits the requests that are still open. */
   close(world: World): void {
     for (const request of world.users.requests)
       if (request.code < 0) this.reel.story(storyOf(world, request, this.steps.get(request.index) ?? []));
@@ -134,14 +137,14 @@ export class Recorder implements Watcher {
     if (this.decisions !== null) this.reel.decisions?.(this.decisions.told);
   }
 
-  /** To be called when what somebody asked of a pod has ended. */
+  /** Must be called when a pod request ends. */
   onPodEnded(world: World, request: PodRequest): void {
     this.podStories?.onEnded(world, request);
     const how = endOf(request);
     this.podsEnded[how] = (this.podsEnded[how] ?? 0) + 1;
   }
 
-  /** To be called once a period. */
+  /** Must be called once per frame period. */
   takeFrame(world: World): void {
     this.agents.look(world);
     this.diskCopies?.look(world);

@@ -7,25 +7,25 @@ import { NEVER_US } from '../../core/kernel/time.ts';
 import type { Parameters } from '../../core/schema/parameters.ts';
 import type { RulesStory, ToldChange, ToldSetting, ToldTrack } from './decisions.ts';
 
-/** How whoever watches a cluster calls what its documents name. */
+/** Maps the peers and times in a cluster's documents to display names and run times. */
 export interface Naming {
   readonly cluster: string;
   readonly pure: Pure;
-  /** What its nodes were configured with. */
+  /** The parameters that the cluster's nodes were configured with. */
   readonly parameters: Parameters;
   operatorOf(operator: Peer): string;
   nodeOf(node: Peer): string;
-  /** When a wall clock that is right shows that. */
+  /** Converts wall-clock time to run time. */
   timeOf(wallUs: number): number;
 }
 
-/** On which proposal an entry has decided, and when a node had it first. */
+/** The proposal that a log entry decided, and when the entry was first seen. */
 export interface Decided {
   readonly proposal: string;
   readonly atUs: number;
 }
 
-/** What is in force. `decided`: by the names of entries. */
+/** Describes the rules in force. `decided` is keyed by entry hash. */
 export function tellRules(
   naming: Naming,
   chain: Chain,
@@ -65,18 +65,18 @@ function tellSetting(
   return {
     ...tellChange(naming, chain, rulesAt(chain, chain.effects, fromWallUs - 1), change),
     proposal,
-    // An entry has the date of the polls in it, and is agreed on later.
+    // An entry is dated by its polls, which precede the agreement on it.
     fromUs: Math.max(atUs, naming.timeOf(fromWallUs)),
     untilUs: untilWallUs === NEVER_US ? null : naming.timeOf(untilWallUs),
   };
 }
 
-/** A change, and what it would change by these rules. */
+/** Describes a change, including the previous value under `rules`. */
 export function tellChange(naming: Naming, chain: Chain, rules: Rules, change: Change): ToldChange {
   const { what, name, value, subject } = change;
   const isOfNode = CHANGES[what] === 'node';
   const isOfOperator = subject !== null && !isOfNode;
-  // Live, whoever is admitted has chosen a name.
+  // In a live federation, an admitted operator has chosen a name.
   const isNamed = CHANGES[what] === 'admit-operator' && name !== '';
   return {
     what: CHANGES[what],
@@ -87,7 +87,7 @@ export function tellChange(naming: Naming, chain: Chain, rules: Rules, change: C
   };
 }
 
-/** What a thing is by these rules; null: each node has its own, or there is nothing. */
+/** Returns the current value of a change's target, or null if it is unset or differs between nodes. */
 function findValue({ parameters }: Naming, chain: Chain, rules: Rules, change: Change): number | null {
   const decided = rules.effects.get(keyOf(change))?.change.value ?? null;
   if (decided !== null) return decided;
@@ -111,7 +111,7 @@ function findValue({ parameters }: Naming, chain: Chain, rules: Rules, change: C
   }
 }
 
-/** The first letters of a proposal's name: no two of a cluster share them. */
+/** Abbreviates a proposal's hash to a prefix that is unique in practice. */
 export function shortNameOf(name: string): string {
   return name.slice(0, 12);
 }

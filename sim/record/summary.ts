@@ -23,135 +23,135 @@ import type { UserRequest, Users } from '../people/users.ts';
 import { VERSION } from '../../core/node/version.ts';
 import type { World } from '../world/world.ts';
 
-/** Milliseconds; null where no request ended well. */
+/** Latency percentiles of successful requests, in ms. They are null if no request succeeded. */
 export interface Latencies {
-  /** Requests that ended well. */
+  /** Number of successful requests. */
   readonly count: number;
-  /** Half of them took at most so long, ms. */
+  /** Median, in ms. */
   readonly p50: number | null;
-  /** 95 in a hundred took at most so long, ms. */
+  /** 95th percentile, in ms. */
   readonly p95: number | null;
-  /** 99 in a hundred took at most so long, ms. */
+  /** 99th percentile, in ms. */
   readonly p99: number | null;
 }
 
-/** What a run came to. Everything but `wallMs` and `eventsPerSecond` follows from (version, scenario, seed). */
+/** The results of a run. The version, scenario and seed determine every field except `wallMs` and `eventsPerSecond`. */
 export interface Summary {
-  /** Its name. */
+  /** Scenario name. */
   readonly scenario: string;
-  /** Of all chance in the run. */
+  /** Random seed. */
   readonly seed: number;
-  /** Of Watershed. */
+  /** Watershed version. */
   readonly version: string;
-  /** Of all that happened: equal for equal runs. */
+  /** Hash of the whole run. Identical runs have the same digest. */
   readonly digest: string;
-  /** Whether the run kept the promises, and came to what the scenario expects. */
+  /** Whether the run upheld the invariants and met the scenario's expectations. */
   readonly verdict: Verdict;
-  /** Why it is no pass. */
+  /** Why the verdict is not `pass`. */
   readonly reasons: readonly string[];
-  /** Events of the simulation. */
+  /** Number of simulation events processed. */
   readonly events: number;
-  /** How far the run came. */
+  /** Simulated time reached. */
   readonly simulatedUs: number;
-  /** Real time that it took. */
+  /** Elapsed real time. */
   readonly wallMs: number;
-  /** In a second of real time; NaN (null in JSON) if no time was measured. */
+  /** Events per second of real time. NaN (null in JSON) if no time was measured. */
   readonly eventsPerSecond: number;
-  /** Of the scenario. */
+  /** Number of nodes. */
   readonly nodes: number;
-  /** Of the scenario. */
+  /** Number of clusters. */
   readonly clusters: number;
-  /** Questions of users. */
+  /** Counts of users' inference requests. */
   readonly requests: {
-    /** All that were asked. */
+    /** Requests sent. */
     readonly total: number;
-    /** Those that were answered. */
+    /** Requests answered. */
     readonly ok: number;
-    /** Those that ended in an error. */
+    /** Failed requests, by error code. */
     readonly errors: Readonly<Record<string, number>>;
-    /** Those that had not ended when the run did. */
+    /** Requests still open at the end of the run. */
     readonly open: number;
-    /** Those that were answered: by the gateway asked, in the home cluster, by another cluster. */
+    /** Answered requests, by where they were served: the gateway itself, the home cluster or another cluster. */
     readonly servedBy: { readonly local: number; readonly cluster: number; readonly federation: number };
   };
-  /** What was done with pods, by how it ended; absent if there were none. */
+  /** Counts of pod requests. Absent if there were none. */
   readonly pods?: {
-    /** All that was asked of pods. */
+    /** Pod requests sent. */
     readonly total: number;
-    /** Deletions for which there is a certificate. */
+    /** Deletions that received a certificate. */
     readonly certified: number;
-    /** Copies that lie, at the end, where they may not be, and have for longer than moving may take (R6.1-6). */
+    /** Replicas still in a forbidden region at the end, past the time allowed for moving them (R6.1-6). */
     readonly astray: number;
-    /** By what was done, or by the error. */
+    /** Completed pod requests, by result or error code. */
     readonly ended: Readonly<Record<string, number>>;
   };
-  /** Agents that were asked for, by how they ended for their owners; absent if there were none. */
+  /** Counts of agents, as their owners saw them. Absent if there were none. */
   readonly agents?: {
-    /** All that were asked for. */
+    /** Agents requested. */
     readonly total: number;
-    /** Those still at work when the run ended. */
+    /** Agents still running at the end of the run. */
     readonly open: number;
-    /** By state, or by the error of those that did not begin. */
+    /** Finished agents, by final state, or by error code if they never started. */
     readonly ended: Readonly<Record<string, number>>;
   };
-  /** What operators have decided; absent if no cluster decides. */
+  /** All vote counts. Absent if no cluster has governance. */
   readonly decisions?: readonly DecisionTold[];
-  /** Each proposal that the scenario plans, and how it ended; absent if no cluster decides. */
+  /** The result of each proposal in the scenario. Absent if no cluster has governance. */
   readonly proposals?: readonly ProposalFate[];
-  /** What became of money, by cluster and month; absent if nobody pays. */
+  /** Finances by cluster and month. Absent if no cluster has billing. */
   readonly money?: readonly MoneyTold[];
-  /** What those got for it who earn little, and those who earn much; absent if nobody pays. */
+  /** Usage and payments by income quintile. Absent if no cluster has billing. */
   readonly fifths?: readonly FifthTold[];
-  /** What use cost, by cluster, in order of time; absent if nobody pays. */
+  /** Tariffs by cluster, in time order. Absent if no cluster has billing. */
   readonly tariffs?: readonly TariffTold[];
-  /** Whether requests within the free ones went before all others, by cluster and day; absent if nobody pays. */
+  /** Service of lifeline (free allowance) and other requests, by cluster and day. Absent if no cluster has billing. */
   readonly lifelines?: readonly LifelinesTold[];
-  /** From asking to the answer. */
+  /** End-to-end latency of successful requests. */
   readonly latencyMs: Latencies;
-  /** Time to first token of the streamed requests that ended well; absent if none was streamed. */
+  /** Time to first token of successful streamed requests. Absent if no request was streamed. */
   readonly firstTokenMs?: Latencies;
-  /** By home region of the user, and by whether faults acted when they were asked. */
+  /** Latency by the user's home region and by the fault phase in which the request was sent. */
   readonly latencyMsByRegion: Readonly<Record<string, Phased<Latencies>>>;
-  /** How many requests ended in OK or an error, by whether faults acted when they were asked. */
+  /** Counts of outcomes, by the fault phase in which the request was sent. */
   readonly outcomesByPhase: Phased<Readonly<Record<string, number>>>;
-  /** Between nodes and users, sent, by kind. */
+  /** Messages sent by nodes and users, by kind. */
   readonly messages: Readonly<Record<string, number>>;
-  /** Those of them that did not arrive, by what became of them. */
+  /** Messages dropped, by reason. */
   readonly dropped: Readonly<Record<string, number>>;
-  /** Those of them that arrived twice. */
+  /** Messages duplicated. */
   readonly duplicated: number;
-  /** What nodes have not taken in, by reason; those that never were are left out. */
+  /** Messages that nodes rejected on receipt, by reason. Zero counts are omitted. */
   readonly refused: Readonly<Record<string, number>>;
-  /** How often each promise was put to the test, and how often it did not hold. */
+  /** How often each invariant was checked and violated. */
   readonly invariants: Readonly<Record<string, InvariantCount>>;
-  /** When promises were broken, and how: the first of them, in order of time. `reasons` begins with the same. */
+  /** The first invariant violations, in time order. `reasons` starts with the same ones. */
   readonly breaches: readonly ToldBreach[];
-  /** What was seen to happen, and how often: outcomes, stages that served, notes. */
+  /** Counts of notable events by witness name, such as request outcomes and serving stages. */
   readonly witnesses: Readonly<Record<string, number>>;
-  /** In the order of the scenario. */
+  /** Statistics for each fault, in scenario order. */
   readonly faults: readonly {
-    /** What it does to whom, in words. */
+    /** Description of the fault and its target. */
     label: string;
-    /** How often it was to come. */
+    /** Number of times that the fault was scheduled. */
     armed: number;
-    /** How often it came. */
+    /** Number of times that the fault started. */
     fired: number;
-    /** Envelopes, nodes or whatever it harmed. */
+    /** Number of envelopes, nodes or other targets affected. */
     affected: number;
-    /** When it came; null: never. */
+    /** Start time, or null if the fault never started. */
     beganUs: number | null;
-    /** When it ended; null: it never came, or acted to the end. */
+    /** End time, or null if the fault never started or was still active at the end. */
     endedUs: number | null;
   }[];
-  /** Malicious nodes, counted like faults. */
+  /** Statistics for each Byzantine node, with the same counters as faults. */
   readonly malice: readonly { label: string; armed: number; fired: number; affected: number }[];
-  /** At the end: peerings in force, and sessions of bridges that are heard or are not. */
+  /** Peerings in force, and bridge sessions up and down, at the end of the run. */
   readonly borders: { readonly peerings: number; readonly sessionsUp: number; readonly sessionsDown: number };
-  /** What members of clusters thought of one another. */
+  /** Accuracy and speed of the failure detector. */
   readonly membership: MembershipReport;
-  /** What was found out about who is there, beyond membership. */
+  /** Counts of discovery events at index nodes and bridges. */
   readonly discovery: DiscoveryReport;
-  /** What would be gone with one node: R3-1. */
+  /** Roles and peerings that depend on a single node (R3-1). */
   readonly singlePointsOfFailure: readonly string[];
 }
 
@@ -256,7 +256,6 @@ function markUnrecorded(summary: object, field: CheckerField): void {
   });
 }
 
-/** How the questions of users ended. */
 export function countRequests({ requests, open }: Users): Summary['requests'] {
   const errors: Record<string, number> = {};
   const servedBy = { local: 0, cluster: 0, federation: 0 };
@@ -270,7 +269,7 @@ export function countRequests({ requests, open }: Users): Summary['requests'] {
   return { total: requests.length, ok, errors, open, servedBy };
 }
 
-/** Of all boots of all nodes. */
+/** Sums the rejection counts over all nodes and boots. */
 function sumRefusals({ tally, machines }: World): Record<string, number> {
   const counts = REFUSALS.map(
     (_, i) => tally.refused[i] + machines.reduce((sum, { node }) => sum + node.refusals[i], 0),
@@ -301,7 +300,7 @@ function countPods({ podOwners, machines }: World): NonNullable<Summary['pods']>
   return { total: podOwners.requests.length, certified, astray, ended };
 }
 
-/** By state, or by the error of those that did not begin or of which nobody knows. */
+/** Groups finished agents by final state, or by error code if the state is unknown. */
 function countAgents({ owners }: World): NonNullable<Summary['agents']> {
   const ended: Record<string, number> = {};
   for (const { endedUs, state, code } of owners.agents) {
@@ -330,7 +329,7 @@ function countOutcomes(requests: readonly UserRequest[]): Record<string, number>
   return counts;
 }
 
-/** Of those that ended well: from asking to the answer, or to the time that `untilUs` gives; nearest rank. */
+/** Computes nearest-rank percentiles of the time from sending to `untilUs`, over successful requests. */
 function latenciesOf(
   requests: readonly UserRequest[],
   untilUs = ({ endedUs }: UserRequest): number => endedUs,

@@ -4,33 +4,32 @@ import { createRequire } from 'node:module';
 import { fileURLToPath } from 'node:url';
 import { VERSION } from '../../core/node/version.ts';
 
-/** What makes runs of studies and campaigns, and what workers on other machines do with them. */
+/** Entry points of the code that executes runs, locally or on remote workers. */
 const ROOTS = ['study/worker', 'explore/pool-worker', 'queue/serve'];
 
-/** Packages by which chance is drawn: another version may draw another storm. */
+/** Packages that generate randomness. A different version may produce different fault schedules. */
 const PACKAGES = ['seedrandom', 'fast-check'];
 
-/** The compiler changes the quotes. */
+/** Accepts both quote styles, because the compiler changes them. */
 const IMPORTED = /(?:from|import)\s*['"](\.[^'"]+)['"]/g;
 
 /**
- * The version of Watershed and a hash of the code that makes its runs, as `0.1.0-3fa95c01`: a checkout with one changed rule is another. The
- * same on every machine.
- * @param sim the folder of the simulator, if not this one
+ * Returns the version plus a hash of the simulator's code, e.g. `0.1.0-3fa95c01`. It is the same on every machine.
+ * `sim` is the simulator's folder.
  */
 export function nameBuild(sim: URL = new URL('../', import.meta.url)): string {
   const extension = import.meta.url.slice(import.meta.url.lastIndexOf('.'));
   const files = new Map<string, string>();
   const read = (file: URL): void => {
     if (files.has(file.href)) return;
-    // Git may have changed the ends of lines.
+    // Git may have converted the line endings.
     const code = readFileSync(fileURLToPath(file), 'utf8').replaceAll('\r\n', '\n');
     files.set(file.href, code);
     for (const [, path] of code.matchAll(IMPORTED)) read(new URL(path, file));
   };
   for (const root of ROOTS) read(new URL(`${root}${extension}`, sim));
   const hash = createHash('sha256');
-  // In the order in which they are imported, which is a part of the code.
+  // Files are hashed in import order, which is deterministic.
   for (const code of files.values()) hash.update(`${code}\n`);
   const require = createRequire(import.meta.url);
   for (const name of PACKAGES)

@@ -5,10 +5,10 @@ import { NOT_COUNTED, type ProposalFate } from '../checks/proposals.ts';
 import type { Summary } from '../record/summary.ts';
 import type { Range } from './statistics.ts';
 
-/** Figures of a run by name, in the order in which they are told. Null: there was nothing to measure. */
+/** A run's metrics by name, in display order. Null means that there was nothing to measure. */
 export type Measures = Readonly<Record<string, number | null>>;
 
-/** What `run` prints of a run, as numbers that can be averaged. */
+/** Extracts the metrics that can be averaged across seeds from a summary. */
 export function measure(summary: Summary): Measures {
   const { requests, latencyMs, outcomesByPhase, pods, agents, decisions, messages, dropped } = summary;
   const inSeconds = (ms: number | null): number | null => (ms === null ? null : ms / 1_000);
@@ -53,7 +53,7 @@ function share(count: number, of: number): number | null {
   return of === 0 ? null : (100 * count) / of;
 }
 
-/** The figures of all planned proposals together, and of each chain if several chains have some. */
+/** Returns the metrics for all planned proposals, and per decision log if several logs have proposals. */
 function measureDecisions(all: readonly DecisionTold[], fates: readonly ProposalFate[]): Measures {
   const final = all.filter(({ outcome }) => outcome !== 'extended');
   const votes = final.filter(({ isPlannedVote }) => isPlannedVote);
@@ -84,7 +84,7 @@ function measureVotes(votes: readonly DecisionTold[], fates: readonly ProposalFa
   };
 }
 
-/** Who is served, who pays which share of their income, and for whom the money does not suffice: of each cluster in which people pay. */
+/** Returns the service, affordability and cost metrics of each cluster that has billing. */
 function measureMoney({ money = [], fifths = [] }: Summary): Measures {
   const clusters = [...new Set(money.map(({ cluster }) => cluster))];
   const measures: Record<string, number | null> = {};
@@ -106,7 +106,7 @@ function measureMoney({ money = [], fifths = [] }: Summary): Measures {
   return measures;
 }
 
-/** Of fewer than five people a fifth may be empty. */
+/** A quintile can be empty if there are fewer than five subscribers. */
 function payOf({ people, sharePpm }: FifthTold): number | null {
   return people === 0 ? null : sharePpm / 10_000;
 }
@@ -115,12 +115,12 @@ function sumOf<Key extends string>(all: readonly Readonly<Record<Key, number>>[]
   return all.reduce((sum, one) => sum + one[key], 0);
 }
 
-/** Of all that they would have asked if it had cost nothing. */
+/** Returns the answered requests as a percentage of demand, including requests forgone because of cost. */
 function served(people: readonly FifthTold[]): number | null {
   return share(sumOf(people, 'answered'), sumOf(people, 'asked') + sumOf(people, 'forgone'));
 }
 
-/** Money that came in, of what was spent; without the first month, in which nobody has used anything that could be paid for. */
+/** Returns income as a percentage of spending. Skips the first month, which has no earlier usage to pay for. */
 function covered(months: readonly MoneyTold[]): number | null {
   const later = months.slice(1);
   if (later.length === 0) return null;
@@ -135,7 +135,7 @@ const PHASE_NAMES = {
   after: 'after faults',
 } as const;
 
-/** Shares and times have their unit after a comma; counts have none. */
+/** Percentages and times end in a unit after a comma. Counts have no unit. */
 const HAS_UNIT = /, (%|s$)/;
 
 /** Returns the values that a measure can take. Income can exceed costs, and payments can exceed income. */
@@ -144,7 +144,7 @@ export function rangeOf(name: string): Range {
   return [0, name.endsWith(', %') ? 100 : Infinity];
 }
 
-/** Where a run lacks a figure that others have: what never happened happened no times, but has no share and took no time. */
+/** Looks up a metric. A missing count is 0, and a missing percentage or time is null. */
 export function valueOf(measures: Measures, name: string): number | null {
   if (measures[name] !== undefined) return measures[name];
   return HAS_UNIT.test(name) ? null : 0;

@@ -4,13 +4,13 @@ import { TABLES } from '../tables/all.ts';
 import { RunRecord } from '../tables/record.ts';
 import { measure, type Measures } from './measures.ts';
 
-/** The figures of one run, which a study holds in memory. */
+/** The results of one run that a study keeps in memory. */
 export interface RunResult {
   readonly run: string;
   readonly seed: number;
   readonly digest: string;
   readonly verdict: string;
-  /** The first thing that was wrong, or nothing. */
+  /** The verdict's first reason, or an empty string. */
   readonly reason: string;
   readonly measures: Measures;
 }
@@ -39,7 +39,7 @@ export function partOf(record: RunRecord): Part {
   };
 }
 
-/** The name under which a part is kept: made by other code it is another. */
+/** Returns the cache key of a run. It depends on both the scenario and the build. */
 export function keyOfPart(scenario: ResolvedScenario, build: string): string {
   return hashScenario({ ...scenario, about: `${build} ${scenario.about}` }).slice(0, 24);
 }

@@ -3,7 +3,7 @@ import { openThreads } from '../explore/threads.ts';
 import type { Part } from './part.ts';
 import type { MakeParts } from './study.ts';
 
-/** Makes parts on worker threads of this machine, which run what is built. */
+/** Executes runs on local worker threads, which load the compiled build. */
 export function partsOnCores(jobs: number): MakeParts {
   return async (scenarios, onPart, shouldStop) => {
     if (scenarios.length === 0) return;

@@ -60,7 +60,7 @@ export function isSignificant({ count, mean, margin, isAlike }: Estimate): boole
   return margin !== null && Math.abs(mean) > margin && (!isAlike || count >= SIGN_TEST_RUNS);
 }
 
-/** What Student's t with so many degrees of freedom stays within, to either side, in 95 of 100 cases. */
+/** Returns the two-sided 95 % critical value of Student's t, by bisection. */
 function findHalfWidth(freedom: number): number {
   let [low, high] = [0, 16];
   for (let i = 0; i < 60; i++) {
@@ -71,7 +71,7 @@ function findHalfWidth(freedom: number): number {
   return high;
 }
 
-/** The chance that Student's t is at most so far from 0: Abramowitz and Stegun, 26.7.3 and 26.7.4, exact for whole degrees of freedom. */
+/** Returns P(|T| ≤ t) for Student's t with integer degrees of freedom (Abramowitz and Stegun 26.7.3 and 26.7.4). */
 function chanceWithin(t: number, freedom: number): number {
   const sine = t / Math.sqrt(freedom + t * t);
   const cosine = Math.sqrt(freedom / (freedom + t * t));

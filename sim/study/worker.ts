@@ -1,7 +1,7 @@
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 import { runPart, type Part } from './part.ts';
 
-/** What a worker of a study does: one run a task. */
+/** Entry point of a study's worker thread. Each task is one run. */
 export default function work(scenario: ResolvedScenario): Part {
   return runPart(scenario);
 }

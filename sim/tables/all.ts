@@ -1,3 +1,4 @@
+/** CSV export. `RunRecord` runs a scenario and collects its data, and each `Table` turns that record into rows. */
 import { DECISIONS, PROPOSALS } from './decision-tables.ts';
 import { FIFTHS, LIFELINES, MONEY } from './money-tables.ts';
 import { LOAD, NODE_TIMES, TRAFFIC } from './node-tables.ts';
@@ -8,13 +9,13 @@ import { CLUSTERS, FAULTS, NODES, PEERINGS, RUNS } from './run-tables.ts';
 import { columnsOf, lineOf, rowsOf, type Cell, type Table } from './table.ts';
 import { LEVELS, VOUCHES } from './trust-tables.ts';
 
-/** What is done with a table whatever its rows are. */
+/** A table with its row type erased. */
 export interface AnyTable {
   readonly name: string;
   readonly row: string;
   readonly header: readonly string[];
   readonly rows: (record: RunRecord) => string;
-  /** Of the codebook. */
+  /** The table's rows in the codebook. */
   readonly columns: readonly (readonly Cell[])[];
 }
 
@@ -36,7 +37,7 @@ function anyTable<Row>(table: Table<Row>): AnyTable {
   };
 }
 
-/** All tables of a run, `runs` first. */
+/** All tables, with `runs` first. */
 export const TABLES: readonly AnyTable[] = [
   ...[anyTable(RUNS), anyTable(REQUESTS), anyTable(FAULTS), anyTable(CLUSTERS), anyTable(NODES)],
   ...[anyTable(STEPS), anyTable(PASSED_OVER), anyTable(OUTCOMES), anyTable(PEERINGS), anyTable(LOAD)],
@@ -45,7 +46,7 @@ export const TABLES: readonly AnyTable[] = [
   ...[anyTable(MONEY), anyTable(FIFTHS), anyTable(LIFELINES)],
 ];
 
-/** The codebook, a table like the others: what each column means. */
+/** Returns the codebook, a CSV table that documents every column. */
 export function codebook(settings: readonly string[] = []): string {
   const header = ['table', 'column', 'type', 'unit', 'meaning', 'empty_means'];
   const set = settings.map((path) => ['runs', `set.${path}`, 'text', '', `What ${path} was set to`, '']);

@@ -4,7 +4,7 @@ import type { ProposalStory, ToldEntry } from '../record/decisions.ts';
 import type { RunRecord } from './record.ts';
 import { count, text, type Table } from './table.ts';
 
-/** A decision, and its story as the run was recorded; null: nobody who had it was there to tell. */
+/** A vote count with its recorded history, which is null if the recorder never saw the entry. */
 interface Decided extends DecisionTold {
   readonly story: ProposalStory | null;
   readonly entry: ToldEntry | null;

@@ -1,7 +1,7 @@
 import { TRUST_LEVELS } from '../../core/trust/attestation.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 
-/** What clusters and nodes have in the file, with the types of GraphML. */
+/** The attributes of clusters and nodes, with their GraphML types. */
 const NODE_KEYS = {
   sort: 'string',
   name: 'string',
@@ -15,7 +15,7 @@ const NODE_KEYS = {
 
 type Attributes = Partial<Record<keyof typeof NODE_KEYS, string | number>>;
 
-/** Clusters, their nodes, and the peerings between them, for tools that draw and measure graphs. */
+/** Exports the clusters, nodes and peerings as GraphML. */
 export function graphmlOf({ clusters, nodes, peerings, regions }: ResolvedScenario): string {
   const places = new Map(regions.map((region) => [region.path, region]));
   // GraphML ids are XML name tokens, which cannot contain the slash in `france/gateway-1`.
@@ -55,7 +55,7 @@ function edgeOf(from: string, to: string, link: string): string {
   return `<edge source="${from}" target="${to}"><data key="link">${link}</data></edge>`;
 }
 
-/** XML has no control characters, not even escaped. */
+/** Also replaces control characters, which XML cannot represent even with escapes. */
 function escape(text: string): string {
   const named: Readonly<Record<string, string>> = { '&': '&amp;', '<': '&lt;', '>': '&gt;', '"': '&quot;' };
   return text.replace(/[\p{Cc}\uFFFE\uFFFF]/gu, ' ').replace(/[&<>"]/g, (one) => named[one]);

@@ -10,7 +10,7 @@ interface NodeTime {
   readonly why: string;
 }
 
-/** When each node ran and when not, in the order of nodes and of time. */
+/** Returns each node's up and down intervals, ordered by node and time. */
 export function nodeTimes({ world, facts }: RunRecord): NodeTime[] {
   const changes = new Map(world.scenario.nodes.map(({ name }) => [name, [] as NodeTime[]]));
   for (const { what, node, timeUs, why } of facts) {
@@ -18,7 +18,7 @@ export function nodeTimes({ world, facts }: RunRecord): NodeTime[] {
     if (times === undefined || (what !== 'down' && what !== 'ready')) continue;
     const state = what === 'ready' ? 'up' : 'down';
     const last = times.pop();
-    // What a node was before the first thing that is known of it is the other.
+    // Before its first event, a node was in the opposite state.
     const before = last ?? { node, state: state === 'up' ? 'down' : 'up', fromUs: 0, untilUs: null, why: '' };
     if (before.state === state) times.push(before);
     else {
@@ -94,7 +94,7 @@ function* loadsOf({ world, loads, work }: RunRecord): Iterable<Load> {
   for (const { node, untilUs, tookUs } of work) {
     const last = rows[node][Math.floor(untilUs / SPAN_US)];
     if (last !== undefined) last.ended++;
-    // What took longer lies in several.
+    // Split a job's time across the intervals that it spans.
     let fromUs = Math.max(0, untilUs - tookUs);
     while (fromUs < untilUs) {
       const i = Math.floor(fromUs / SPAN_US);

@@ -53,7 +53,7 @@ interface Copy {
 
 const WIPED = 'its disk was wiped';
 
-/** Stays of copies on disks, in the order in which they came. */
+/** Returns the intervals during which replicas were on disks, in order of creation. */
 function copiesOf({ facts }: RunRecord): Copy[] {
   const copies: Copy[] = [];
   const there = new Map<string, Copy>();
@@ -117,7 +117,7 @@ export const POD_GAPS: Table<Gap> = {
   ],
 };
 
-/** From the first copy until deletion was asked for. */
+/** Finds under-replicated intervals between a pod's first replica and its deletion request. */
 function* gapsOf(record: RunRecord): Iterable<Gap> {
   const { world } = record;
   const wanted = world.scenario.parameters.podCopies;

@@ -10,10 +10,10 @@ import { Simulation } from '../explore/simulate.ts';
 import type { Summary } from '../record/summary.ts';
 import type { Fate, Watcher, World } from '../world/world.ts';
 
-/** Load and traffic are told for so long at a time. */
+/** Length of the intervals over which load and traffic are aggregated. */
 export const SPAN_US = 10_000_000;
 
-/** Envelopes between two nodes that went alike. */
+/** Envelopes of one kind and fate between two clusters, in one interval. */
 export interface Traffic {
   readonly fromUs: number;
   readonly from: string;
@@ -24,7 +24,7 @@ export interface Traffic {
   bytes: number;
 }
 
-/** One word of one node for another. */
+/** One version of a node's vouch for another node. */
 export interface Word {
   readonly voucher: number;
   readonly subject: number;
@@ -44,7 +44,7 @@ export function nameRun(
   return `${name}-${seed}-x${hash.slice(0, 8)}${cut}`;
 }
 
-/** A run, with all that its tables are made of. */
+/** Runs a scenario and collects all the data for its tables. */
 export class RunRecord implements Reel, Watcher {
   readonly run: string;
   readonly hash: string;
@@ -52,16 +52,16 @@ export class RunRecord implements Reel, Watcher {
   readonly summary: Summary;
   readonly stories = new Map<string, RequestStory>();
   readonly facts: Fact[] = [];
-  /** Once the run is over. */
+  /** Set at the end of the run. */
   decided: Decisions = { proposals: [], rules: [] };
-  /** How many requests were at each node, a second each. */
+  /** The number of jobs on each node, sampled every second. */
   readonly loads: { readonly timeUs: number; readonly loads: readonly number[] }[] = [];
-  /** When an accelerator had done something, for which node, and how long that took. */
+  /** Completed accelerator jobs. */
   readonly work: { readonly node: number; readonly untilUs: number; readonly tookUs: number }[] = [];
   readonly traffic = new Map<string, Traffic>();
   readonly words = new Map<string, Word>();
 
-  /** Runs the scenario, whose hash is given, to its end or up to a time. */
+  /** Runs the scenario to its end, or until `untilUs`. `hash` is the scenario's hash. */
   constructor(scenario: ResolvedScenario, hash: string, untilUs?: number) {
     this.hash = hash;
     const isCut = untilUs !== undefined && untilUs < scenario.durationUs;
@@ -114,7 +114,7 @@ export class RunRecord implements Reel, Watcher {
 
   private countTraffic(world: World, envelope: Envelope, fate: Traffic['fate']): void {
     const [from, to] = [world.machines[envelope.from], world.machines[envelope.to]];
-    // What a node says to itself is on no way.
+    // Count only envelopes between different nodes, after the warm-up.
     if (from === undefined || to === undefined || from === to || world.nowUs < 0) return;
     const fromUs = world.nowUs - (world.nowUs % SPAN_US);
     const { kind, sizeBytes } = envelope;

@@ -3,10 +3,10 @@ import type { ArmedFault } from '../faults/fault-handler.ts';
 import type { ResolvedCluster, ResolvedNode, ResolvedPeering } from '../scenario/resolved.ts';
 import { count, flag, text, type Table } from './table.ts';
 
-/** Milliseconds of a summary, which has them to a tenth. */
+/** Converts a summary's milliseconds, which have one decimal, to µs. */
 const inUs = (ms: number | null): number | null => (ms === null ? null : Math.round(ms * 1_000));
 
-/** A run. Studies add a column for each place that they set. */
+/** One row per run. A study adds a column for each `--set` path. */
 export const RUNS: Table<null> = {
   name: 'runs',
   row: 'a run',

@@ -2,21 +2,21 @@ import type { RunRecord } from './record.ts';
 
 export type Cell = string | number | boolean | null;
 
-/** A column, declared once: headers, the codebook and the page are made of this. */
+/** A column definition, from which the CSV header, the codebook and the reference docs are generated. */
 export interface Column<Row> {
   readonly name: string;
   readonly type: 'text' | 'integer' | 'boolean';
-  /** `µs`, `bytes` …; empty: a count, or none. */
+  /** For example `µs` or `bytes`. Empty for counts and text. */
   readonly unit: string;
   readonly meaning: string;
-  /** What an empty cell means; empty: there is none. */
+  /** The meaning of an empty cell, or an empty string if cells are never empty. */
   readonly empty: string;
   readonly of: (row: Row, record: RunRecord) => Cell;
 }
 
 export interface Table<Row> {
   readonly name: string;
-  /** What a row is. */
+  /** Describes what one row represents. */
   readonly row: string;
   readonly columns: readonly Column<Row>[];
   readonly list: (record: RunRecord) => Iterable<Row>;
@@ -32,7 +32,7 @@ export function flag<Row>(name: string, meaning: string, of: Of<Row>): Column<Ro
   return { name, type: 'boolean', unit: '', meaning, empty: '', of };
 }
 
-/** A whole number; its name ends with its unit, if it has one. */
+/** Defines an integer column. The unit is inferred from the name's suffix. */
 export function count<Row>(name: string, meaning: string, of: Of<Row>, empty = ''): Column<Row> {
   const unit = UNITS.find(([ending]) => name.endsWith(ending))?.[1] ?? '';
   return { name, type: 'integer', unit, meaning, empty, of };
@@ -53,12 +53,12 @@ const RUN = text<unknown>(
   (_, { run }) => run,
 );
 
-/** All columns of a table; the first says which run it is. */
+/** Returns a table's columns, preceded by `run`. */
 export function columnsOf<Row>({ columns }: Table<Row>): Column<Row>[] {
   return [RUN as Column<Row>, ...columns];
 }
 
-/** The rows of a run, without the header. */
+/** Returns a run's rows as CSV, without the header. */
 export function rowsOf<Row>(table: Table<Row>, record: RunRecord): string {
   const columns = columnsOf(table);
   let written = '';
@@ -66,7 +66,7 @@ export function rowsOf<Row>(table: Table<Row>, record: RunRecord): string {
   return written;
 }
 
-/** A line of CSV, RFC 4180. A text that a spreadsheet would reckon with begins with an apostrophe instead. */
+/** Formats an RFC 4180 CSV line. Text that a spreadsheet would treat as a formula gets a leading apostrophe. */
 export function lineOf(cells: readonly Cell[]): string {
   return `${cells.map(cellOf).join(',')}\n`;
 }

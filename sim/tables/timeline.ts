@@ -1,26 +1,23 @@
 import type { RequestStory } from '../record/frame.ts';
 import type { RunRecord } from './record.ts';
 
-/**
- * An event of the Trace Event Format, which Perfetto and Chrome read. Questions overlap, so they are asynchronous: `b` and `e` with one id
- * belong together, and what begins and ends between them is shown below them.
- */
+/** An event in the Trace Event Format, which Perfetto and Chrome read. Requests overlap, so they use async `b` and `e` pairs. */
 interface TraceEvent {
   readonly ph: 'b' | 'e' | 'M';
   readonly name: string;
   readonly cat?: string;
   /** A local id belongs to its process. Perfetto treats a plain `id` as global, and would show all clusters in one group. */
   readonly id2?: { readonly local: string };
-  /** Stands for a cluster, or for what harms them all. */
+  /** One process per cluster, plus one for faults. */
   readonly pid: number;
-  /** The same: thread 0 means an idle processor to some readers. */
+  /** Equal to `pid`, because some viewers treat thread 0 as idle. */
   readonly tid: number;
-  /** µs. */
+  /** Timestamp in µs. */
   readonly ts?: number;
   readonly args?: object;
 }
 
-/** Requests and faults of a run in time. */
+/** Exports a run's requests and faults as a timeline. */
 export function timelineOf({ world, stories, summary }: RunRecord): string {
   const { clusters } = world.scenario;
   const events: TraceEvent[] = ['faults', ...clusters.map(({ name }) => name)].map((name, pid) => ({
@@ -36,7 +33,7 @@ export function timelineOf({ world, stories, summary }: RunRecord): string {
   });
   const pids = new Map(clusters.map(({ name }, i) => [name, i + 2]));
   for (const story of stories.values()) events.push(...eventsOf(story, pids.get(story.cluster)!));
-  // One line each: so a text editor opens it as well.
+  // One event per line, so that text editors can open the file.
   return `{"displayTimeUnit":"ms","traceEvents":[\n${events.map((one) => JSON.stringify(one)).join(',\n')}\n]}\n`;
 }
 
@@ -45,7 +42,7 @@ function eventsOf({ steps, ...story }: RequestStory, pid: number): TraceEvent[] 
   const [begin, end] = span(`${model} ${outcome}`, 'request', id, pid, askedUs, endedUs, story);
   const asked = steps.flatMap(({ what, about, timeUs, stage }, i) => {
     if (what !== 'asked') return [];
-    // Nodes note things until their users know: what comes later belongs to nobody's waiting.
+    // Clip each span to the time at which the user received the outcome.
     const untilUs = Math.min(steps[i + 1]?.timeUs ?? endedUs, endedUs);
     return timeUs > untilUs ? [] : span(about ?? 'itself', 'request', id, pid, timeUs, untilUs, { stage });
   });

@@ -5,7 +5,7 @@ import type { RunRecord, Word } from './record.ts';
 import { count, flag, text, type Table } from './table.ts';
 
 interface Vouch extends Word {
-  /** When another word of the voucher for the same node took its place. */
+  /** When the voucher's next vouch for the same node replaced this one. */
   readonly replacedUs: number | null;
 }
 
@@ -54,7 +54,7 @@ function nameOf({ world }: RunRecord, peer: number): string {
 
 type Codes = readonly (readonly [RegExp, string])[];
 
-/** What raised a node, and what kept it from rising further, in the words of index nodes. */
+/** Patterns in an index node's explanation: why a node reached its trust level, and why it is not higher. */
 const EARNED: Codes = [
   [/^an attestor grants/, 'attestation'],
   [/^vouched for/, 'vouches'],
@@ -69,7 +69,7 @@ const LACKING: Codes = [
   [/^no audit/, 'audit'],
 ];
 
-/** Of the last that is among them. */
+/** Returns the code of the last reason that matches a pattern. */
 function codeIn(codes: Codes, why: string): string | null {
   const found = why.split('; ').map((one) => codes.find(([words]) => words.test(one))?.[1]);
   return found.findLast((code) => code !== undefined) ?? null;

@@ -3,14 +3,14 @@ import { cloneNode } from '../../core/node/node-state.ts';
 import type { Watcher, World } from './world.ts';
 
 /**
- * A run at one moment, to go on from as often as wanted, while the run that it was taken from goes on undisturbed. It
- * lies in memory and shares with the world what never changes; a run that is to outlive its process is made again from
- * its scenario and its seed.
+ * An in-memory snapshot of a world. It can be restored any number of times without affecting the original.
+ *
+ * A checkpoint cannot be serialized. To reproduce a run in another process, rerun its scenario and seed.
  */
 export class Checkpoint {
   private readonly world: World;
 
-  /** @param world not in the middle of a step. */
+  /** Takes the snapshot. The world must not be in the middle of a step. */
   constructor(world: World, watcher: Watcher | null) {
     this.world = copyWorld(world, watcher);
   }
@@ -19,7 +19,7 @@ export class Checkpoint {
     return this.world.nowUs;
   }
 
-  /** A world of its own, as it was at that moment; nobody watches it. */
+  /** Returns an independent world in the snapshot's state, without a watcher. */
   copy(): World {
     return copyWorld(this.world, null);
   }
@@ -29,15 +29,15 @@ function copyWorld(world: World, watcher: Watcher | null): World {
   const copier = new Copier();
   copier.shareAll(world.scenario);
   copier.share(world.roots);
-  // Everybody has a number before the first event.
+  // Identities can be shared, because all are registered before the first event.
   copier.share(world.identities);
-  // What is published was so from the start.
+  // The model catalogue never changes.
   copier.share(world.library);
   for (const machine of world.machines) {
     copier.share(machine.wire);
     copier.put(machine.node, cloneNode(machine.node));
   }
-  // Bodies of envelopes never change.
+  // Envelope bodies are immutable.
   for (const { want, answer, refused } of world.users.requests) {
     copier.share(want);
     copier.share(answer);
@@ -49,14 +49,11 @@ function copyWorld(world: World, watcher: Watcher | null): World {
   return copier.copy(world);
 }
 
-/**
- * Copies all that can be reached from an object, each object once. It knows no field of the world by name: whatever is
- * added to the world is in its checkpoints, too, and what cannot be copied is refused.
- */
+/** Deep-copies an object graph, preserving shared references. It is generic, so new world fields are included automatically. */
 class Copier {
   private readonly copies = new Map<unknown, unknown>();
 
-  /** Settles what the copy of an object is. */
+  /** Specifies the copy to use for an object. */
   put(original: object | null, copy: unknown): void {
     if (original !== null) this.copies.set(original, copy);
   }
@@ -65,7 +62,7 @@ class Copier {
     this.put(object, object);
   }
 
-  /** Shares an object and everything in it. */
+  /** Marks an object and everything reachable from it as shared. */
   shareAll(object: object): void {
     this.share(object);
     for (const item of Object.values(object)) if (isObject(item)) this.shareAll(item);
@@ -115,7 +112,7 @@ function isObject(value: unknown): value is object {
   return typeof value === 'object' && value !== null;
 }
 
-/** Whoever has parts of its own that a copier should not see through knows how to copy itself. */
+/** Objects can opt out of the generic copy by providing `clone`. */
 function isClonable(value: object): value is { clone(): object } {
   return 'clone' in value && typeof value.clone === 'function';
 }

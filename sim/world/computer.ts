@@ -1,29 +1,30 @@
 import type { Machine } from './machine.ts';
 import type { ResolvedComputer } from '../scenario/resolved.ts';
 
-/** A model at work on the processor of a computer. */
+/** An inference job on a computer's CPU. */
 interface Work {
-  /** Whose it is, by its place among the machines of the world. */
+  /** Index of the machine that owns the job. */
   readonly machine: number;
-  /** What it needs yet with a core of its own, µs. */
+  /** Remaining CPU time. */
   leftUs: number;
-  /** −1: it has not been begun. */
+  /** −1 until the job starts. */
   begunUs: number;
 }
 
 /**
- * The cores of a computer on which several nodes run. Their steps take turns, first come, first served. Models that run on the processor
- * share evenly what steps leave, and none has more than one core: operating systems prefer whoever wakes for a moment to whoever
- * computes on and on.
+ * The CPU cores that several nodes share.
+ *
+ * Node steps run first come, first served. Inference jobs share the remaining capacity equally, using at most one core
+ * each. This models an OS scheduler that favours short tasks over CPU-bound ones.
  */
 export class Computer {
-  /** By core: when the last step that has been given to it ends, µs. */
+  /** The end of the last step assigned to each core. */
   private readonly freeAtUs: number[];
-  /** Whether models run on it, and not on accelerators of the nodes' own. */
+  /** True if inference runs on these cores instead of on separate accelerators. */
   readonly runsModels: boolean;
-  /** By the slot of their answers. */
+  /** Jobs, keyed by the pool slot of their reply. */
   private readonly works = new Map<number, Work>();
-  /** What models have done up to then is counted. */
+  /** Job progress is accounted up to this time. */
   private countedUs = 0;
   private core = 0;
 
@@ -32,7 +33,7 @@ export class Computer {
     this.runsModels = runsModels;
   }
 
-  /** Gives a step the core that is free first, until `endStep`. @returns when it begins, µs */
+  /** Reserves the earliest free core until `endStep`, and returns the step's start time. */
   beginStep(nowUs: number): number {
     this.count(nowUs);
     const { freeAtUs } = this;
@@ -45,16 +46,15 @@ export class Computer {
     this.freeAtUs[this.core] = atUs;
   }
 
-  /** Takes over a model's work that needs so long with a core of its own; false: it is done elsewhere. */
+  /** Registers a job that needs `neededUs` of CPU time. Returns false if jobs run on accelerators instead. */
   takeWork(slot: number, machine: number, neededUs: number): boolean {
     if (this.runsModels) this.works.set(slot, { machine, leftUs: neededUs, begunUs: -1 });
     return this.runsModels;
   }
 
   /**
-   * To be asked when a work is to begin, and whenever it may be done. With others on the same cores it takes longer than it
-   * needs, so the time to ask again may come several times.
-   * @returns how long it needs at least, µs; 0: it is done, or nothing is known of it
+   * Starts or polls a job. Returns its remaining CPU time, or 0 if it is finished or unknown. Contention slows jobs
+   * down, so the caller must poll again after that time.
    */
   workOn(slot: number, nowUs: number): number {
     const work = this.works.get(slot);
@@ -64,20 +64,20 @@ export class Computer {
     return Math.max(0, Math.ceil(work.leftUs - ROUNDING_US));
   }
 
-  /** Forgets a work that is done. @returns how long it took, µs; −1: it was none */
+  /** Removes a job and returns its elapsed time, or −1 if it is unknown. */
   finishWork(slot: number, nowUs: number): number {
     const work = this.works.get(slot);
     this.works.delete(slot);
     return work === undefined ? -1 : nowUs - work.begunUs;
   }
 
-  /** A node has lost its power: its models are not at work any more. */
+  /** Discards the jobs of a crashed node. */
   dropWorks(machine: number, nowUs: number): void {
     this.count(nowUs);
     for (const [slot, work] of this.works) if (work.machine === machine) this.works.delete(slot);
   }
 
-  /** Counts what models have done since it was last counted: a share of the cores on which no step was. */
+  /** Credits each running job with its share of the idle cores since `countedUs`. */
   private count(nowUs: number): void {
     const { freeAtUs } = this;
     const begun = this.works.size === 0 ? [] : [...this.works.values()].filter(({ begunUs }) => begunUs >= 0);
@@ -92,10 +92,10 @@ export class Computer {
   }
 }
 
-/** Shares are fractions: what is left of a µs by rounding is nothing. */
+/** Tolerance for floating-point error in the shares. */
 const ROUNDING_US = 1e-3;
 
-/** Has machines share computers as a scenario says. */
+/** Assigns machines to the scenario's shared computers. */
 export function placeOnComputers(machines: readonly Machine[], computers: readonly ResolvedComputer[]): void {
   const byName = new Map(machines.map((machine) => [machine.spec.name, machine]));
   for (const { nodes, cores, models } of computers) {

@@ -8,7 +8,7 @@ import { keyOfName } from '../engine/seeds.ts';
 import { renumberConfig, Wire } from '../base/wire.ts';
 import { auditorNames, configureNodes, operatorNames } from '../base/configure.ts';
 
-/** The machines of a scenario, in its order, with nodes that are down. */
+/** Creates the scenario's machines in order, without booting their nodes. */
 export function createMachines(
   scenario: ResolvedScenario,
   identities: Identities,
@@ -29,12 +29,12 @@ export function createMachines(
   const configs = configureNodes(scenario, cast, identities, (signer, hash) => identities.mint(signer, hash));
   const clusters = new Map(scenario.clusters.map(({ name }, i) => [name, i]));
   const regions = new Map(scenario.regions.map(({ path }, i) => [path, i]));
-  // Not `map`: once optimised, it returns another kind of array, and all that reads machines is compiled again.
+  // Optimized `map` returns a different V8 array kind, which would deoptimize all code that reads the machines.
   return Array.from(scenario.nodes, (spec, i) => {
     const cluster = clusters.get(spec.cluster)!;
     const region = regions.get(spec.region)!;
     const key = keyOfName(spec.name);
-    // Any bits will do, as long as no two nodes need have the same.
+    // Any mask works, provided that it usually differs between nodes.
     const mask = isChecking ? (key & 0xfffff) | 1 : 0;
     const wire = isChecking ? new Wire(identities, mask) : null;
     const node = createNode(nodes[i] ^ mask, renumberConfig(configs[i], mask), wire?.view ?? identities);

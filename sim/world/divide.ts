@@ -1,11 +1,13 @@
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 
-/** So much larger than its share the largest part may be, if that keeps together what is near. */
+/** The largest part may exceed an equal share by this factor, to keep nearby clusters together. */
 const MOST_UNEVEN = 1.1;
 
 /**
- * The part that each cluster of a scenario belongs to, in so many of about equal size; fewer, where there are not so many clusters. Whole
- * continents stay together if that is even enough, then regions: the further parts are apart, the longer each runs by itself.
+ * Divides a scenario's clusters into at most `parts` parts of similar size, and returns each cluster's part number.
+ *
+ * Continents, or else regions, stay together if the balance allows. Higher latency between parts lets them synchronize
+ * less often.
  */
 export function divideClusters({ clusters, nodes }: ResolvedScenario, parts: number): number[] {
   const sizes = new Map(clusters.map(({ name }) => [name, 1]));
@@ -22,7 +24,7 @@ export function divideClusters({ clusters, nodes }: ResolvedScenario, parts: num
   }
 }
 
-/** Cuts places, in the order of their names, into parts of about equal loads, numbered without gaps. */
+/** Splits places, in name order, into consecutively numbered parts of similar load. */
 function cut(loads: ReadonlyMap<string, number>, parts: number): Map<string, number> {
   const share = sum(loads.values()) / parts;
   const partOf = new Map<string, number>();

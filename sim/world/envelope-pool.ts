@@ -1,11 +1,11 @@
 import { copyEnvelope, Envelope } from '../../core/kernel/envelope.ts';
 
-/** Records of slots below this are kept and used again. */
+/** Envelope objects in slots below this number are reused. */
 const KEPT = 1 << 14;
 
 /**
- * Envelopes on their way, by slot; records are used again, bodies never are. Slots of a low number are taken first, and of the others
- * records are let go: when a million nodes boot at once a million envelopes are on their way, and hardly ever again.
+ * A pool of in-flight envelopes, addressed by slot. Low slots are preferred and reused. High slots are freed on
+ * release, because they are needed only for bursts, such as a million nodes booting.
  */
 export class EnvelopePool {
   private readonly envelopes: (Envelope | null)[] = [];
@@ -17,12 +17,12 @@ export class EnvelopePool {
     return this.envelopes[slot]!;
   }
 
-  /** The event whose handling sent it. */
+  /** Returns the event that sent the envelope. */
   causeOf(slot: number): number {
     return this.causes[slot];
   }
 
-  /** Keeps a copy of an envelope and returns its slot. */
+  /** Stores a copy of an envelope and returns its slot. */
   take(envelope: Envelope, cause: number): number {
     const slot = this.free.length > 0 ? this.free.pop()! : this.takeRare();
     copyEnvelope(envelope, this.envelopes[slot]!);
@@ -36,14 +36,12 @@ export class EnvelopePool {
     return slot;
   }
 
-  /** Visits the slots that are taken. */
   forEachTaken(visit: (slot: number) => void): void {
     const free = new Set(this.free);
     for (let slot = 0; slot < this.envelopes.length; slot++)
       if (this.envelopes[slot] !== null && !free.has(slot)) visit(slot);
   }
 
-  /** A pool with the same envelopes in the same slots. */
   clone(): EnvelopePool {
     const copy = new EnvelopePool();
     for (const envelope of this.envelopes)

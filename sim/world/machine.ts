@@ -13,10 +13,7 @@ import type { ResolvedNodeFault } from '../scenario/faults/resolved-node-faults.
 import type { Wire } from '../base/wire.ts';
 import type { ResolvedCosts, ResolvedNode } from '../scenario/resolved.ts';
 
-/**
- * Numbers that every event of a machine reads and writes, side by side: eight of eight bytes, a line of the processor's cache. The
- * last holds two words, its chain.
- */
+/** Layout of a machine's hot fields: eight 8-byte numbers, or one cache line. `CHAIN` holds the two words of its running hash. */
 const BUSY_UNTIL = 0;
 const ALARM_AT = 1;
 const SERVES_AT = 2;
@@ -27,7 +24,7 @@ const BOOT_EVENT = 6;
 const CHAIN = 7;
 const NUMBERS = 8;
 
-/** The rows of numbers of so many machines. */
+/** The hot fields of all machines, in one typed array. */
 export class Rows {
   readonly numbers: Float64Array;
   readonly words: Int32Array;
@@ -44,7 +41,7 @@ export class Rows {
     }
   }
 
-  /** The counter of a machine's next event, which is one more than the last. */
+  /** Returns and increments a machine's event counter. */
   takeCount(index: number): number {
     return this.numbers[index * NUMBERS + COUNTER]++;
   }
@@ -54,7 +51,7 @@ export class Rows {
     return this.numbers[index * NUMBERS];
   }
 
-  /** What the copier of checkpoints asks for: both views are of one memory. */
+  /** Checkpoints need a custom copy, because both views share one buffer. */
   clone(): Rows {
     const copy = new Rows(0);
     const numbers = this.numbers.slice();
@@ -71,7 +68,6 @@ class Oddities {
   wireVersion = WIRE_VERSION;
   offBy: Set<ArmedFault> | null = null;
   faults: ArmedFault<ResolvedNodeFault>[] = [];
-  /** Of its disk, by the fault at whose end it is put back. */
   backups = new Map<ArmedFault, Backup>();
   driftPpm = 0;
   anchorMonoUs = 0;
@@ -82,34 +78,30 @@ class Oddities {
   computer: Computer | null = null;
 }
 
-/**
- * What the world keeps for one node: the computer that it runs on. There may be a million, most of them idle, so rarely
- * needed parts are created on first use.
- */
+/** The simulated host of one node. Rarely used state is created lazily, because a world may have a million machines. */
 export class Machine implements Clock {
-  // First what every event reads, side by side.
+  // The fields that every event reads are declared first, for cache locality.
   readonly node: Node;
   private readonly rows: Rows;
   readonly index: number;
   private odd: Oddities | null = null;
   isUp = false;
-  /** Faults that freeze it; it handles nothing while there is one. */
+  /** Number of active pause faults. The node handles nothing while this is positive. */
   pauses = 0;
   inbox: Inbox<number> | null = null;
-  /** How fast it is now, ppm. */
+  /** Current speed, where 1,000,000 is nominal. */
   speedPpm: number;
   readonly cluster: number;
   readonly region: number;
-  /** Stands for the node in draws. */
+  /** Identifies the node in keyed random sampling. */
   readonly key: number;
   readonly spec: ResolvedNode;
-  /** The number of its last boot. */
+  /** The boot number that the node was last given. */
   bootCount = 0;
-  /** All boots there were. */
+  /** The true number of boots. */
   lives = 0;
   private ownPlatter: Platter | null = null;
 
-  /** @param rows of all machines, this one's in the place of its index */
   constructor(
     index: number,
     rows: Rows,
@@ -133,7 +125,7 @@ export class Machine implements Clock {
     this.spec = spec;
   }
 
-  /** The step at work ends then. */
+  /** The end of the current step. */
   get busyUntilUs(): number {
     return this.rows.numbers[this.index * NUMBERS + BUSY_UNTIL];
   }
@@ -142,7 +134,7 @@ export class Machine implements Clock {
     this.rows.numbers[this.index * NUMBERS + BUSY_UNTIL] = us;
   }
 
-  /** The alarm that will be heeded; others that lie in the schedule are stale. */
+  /** The time of the valid alarm. Any other alarms in the schedule are stale. */
   get alarmAtUs(): number {
     return this.rows.numbers[this.index * NUMBERS + ALARM_AT];
   }
@@ -160,7 +152,7 @@ export class Machine implements Clock {
     this.rows.numbers[this.index * NUMBERS + SERVES_AT] = us;
   }
 
-  /** The event of its last boot: what a device was asked before it is answered to nobody. */
+  /** The event number of the last boot. Replies to earlier device requests are dropped. */
   get bootEvent(): number {
     return this.rows.numbers[this.index * NUMBERS + BOOT_EVENT];
   }
@@ -169,7 +161,7 @@ export class Machine implements Clock {
     this.rows.numbers[this.index * NUMBERS + BOOT_EVENT] = event;
   }
 
-  /** Its number in the world, which numbers nodes first; `node.self` is its own, which differs in runs that check. */
+  /** The node's peer number in the world. In checking runs it differs from `node.self`. */
   get peer(): Peer {
     return this.index;
   }
@@ -178,10 +170,7 @@ export class Machine implements Clock {
     return this.rows.numbers[this.index * NUMBERS + BANDWIDTH];
   }
 
-  /**
-   * One number for everything that the node was ever told, over all its boots: copied into a digest, for `keepChain` to
-   * put back.
-   */
+  /** Copies out the running hash of all the node's inputs, across boots. `keepChain` stores it back. */
   copyChain(into: Digest): Digest {
     const { words } = this.rows;
     const at = 2 * (this.index * NUMBERS + CHAIN);
@@ -233,7 +222,7 @@ export class Machine implements Clock {
     if (us !== this.wallOffsetUs) this.oddities.wallOffsetUs = us;
   }
 
-  /** Who sits between the node and the network, if anybody does. */
+  /** The adversary that intercepts this node's traffic, if any. */
   get adversary(): Guise | null {
     return this.odd === null ? null : this.odd.adversary;
   }
@@ -251,12 +240,12 @@ export class Machine implements Clock {
     this.adversary = adversary;
   }
 
-  /** Between the node and the world in runs that check. */
+  /** The serialization boundary in checking runs, otherwise null. */
   get wire(): Wire | null {
     return this.odd === null ? null : this.odd.wire;
   }
 
-  /** The version of the wire format that it speaks: it refuses all others. */
+  /** The node's wire format version. It rejects all other versions. */
   get wireVersion(): number {
     return this.odd === null ? WIRE_VERSION : this.odd.wireVersion;
   }
@@ -265,12 +254,12 @@ export class Machine implements Clock {
     if (version !== this.wireVersion) this.oddities.wireVersion = version;
   }
 
-  /** What messages and requests cost it besides its steps. */
+  /** Overheads per message and request, in addition to the step cost. */
   get costs(): ResolvedCosts {
     return this.odd === null ? NO_COSTS : this.odd.costs;
   }
 
-  /** The computer that it shares with other nodes; null: it has one of its own, with a core for whatever it does. */
+  /** The computer shared with other nodes, or null if the node has unlimited cores of its own. */
   get computer(): Computer | null {
     return this.odd === null ? null : this.odd.computer;
   }
@@ -279,48 +268,48 @@ export class Machine implements Clock {
     this.oddities.computer = computer;
   }
 
-  /** Faults that act on it, in the order in which they began. */
+  /** Active faults, oldest first. */
   get faults(): ArmedFault<ResolvedNodeFault>[] {
     return this.oddities.faults;
   }
 
-  /** Backups of its disk, each by the fault at whose end it is put back. */
+  /** Disk backups, keyed by the fault that restores the backup when it ends. */
   get backups(): Map<ArmedFault, Backup> {
     return this.oddities.backups;
   }
 
-  /** Whether any does. */
+  /** True if any fault is active on this machine. */
   get isHarmed(): boolean {
     return this.odd !== null && this.odd.faults.length > 0;
   }
 
-  /** Its disk. */
+  /** The machine's disk. */
   get platter(): Platter {
     return (this.ownPlatter ??= new Platter());
   }
 
-  /** Faults that keep it without power; it can boot when there is none. */
+  /** The faults that keep the machine powered off. */
   get offBy(): Set<ArmedFault> {
     return (this.oddities.offBy ??= new Set());
   }
 
-  /** How often its disk has lost all that it had, or all since a backup. */
+  /** Number of times that the disk was wiped or restored from a backup. */
   get diskLosses(): number {
     return this.odd === null ? 0 : this.odd.diskLosses;
   }
 
-  /** When its disk last lost anything that was on it; −1: never. */
+  /** When the disk last lost any data, or −1 if never. */
   get diskLostUs(): number {
     return this.odd === null ? -1 : this.odd.diskLostUs;
   }
 
-  /** @param isAll whether nothing is left, or only a backup */
+  /** Records a data loss. `isAll` is true for a wipe or a restore from backup. */
   loseDisk(nowUs: number, isAll: boolean): void {
     this.oddities.diskLostUs = nowUs;
     if (isAll) this.oddities.diskLosses++;
   }
 
-  /** Whether there is anything odd about it: an adversary, a fault, a clock that is not a true one. */
+  /** True if the machine has any rare state, such as an adversary, a fault or a skewed clock. */
   get isOdd(): boolean {
     return this.odd !== null;
   }
@@ -330,12 +319,12 @@ export class Machine implements Clock {
   }
 }
 
-/** The digest of a run: the chains of its nodes, and that of its users, mixed with who they are. */
+/** Returns a run's digest: the sum of the running hashes of its nodes and users, each mixed with its key. */
 export function sumChains(machines: Iterable<Machine>, users: Digest): string {
   return addChain(sumOfNodes(machines), USERS, users).hex();
 }
 
-/** What the nodes of a world, or of a part of one, add to its digest. */
+/** Returns these machines' contribution to the digest. */
 export function sumOfNodes(machines: Iterable<Machine>): Digest {
   const sum = new Digest();
   const chain = new Digest();
@@ -343,7 +332,7 @@ export function sumOfNodes(machines: Iterable<Machine>): Digest {
   return sum;
 }
 
-/** The key of all users together. */
+/** The key for the combined hash of all users. */
 export const USERS = 0;
 const mixed = new Digest();
 

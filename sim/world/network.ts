@@ -17,15 +17,15 @@ import type { ArmedFault } from '../faults/fault-handler.ts';
 import type { ResolvedNetwork } from '../scenario/resolved.ts';
 import { valueAtQuantile } from '../engine/seeds.ts';
 
-/** A direction between two clusters, and what faults do to it now: in the order in which they act, nearly always nothing. */
+/** One direction between two clusters, with its active faults in the order in which they apply. */
 export interface Link {
   readonly harms: LinkHarm[];
 }
 
-/** What a fault has laid on links, to be taken off again. */
+/** The link states that one fault has added, so that they can be removed later. */
 export type Laid = readonly (readonly [link: Link, harm: LinkHarm])[];
 
-/** What becomes of an envelope that does not pass: it is dropped, or a fault holds it. */
+/** Results of `pass` for an envelope that is dropped or held. */
 export const LOST = -1;
 export const CUT = -2;
 export const OVERFLOWN = -3;
@@ -33,27 +33,28 @@ export const HELD = -4;
 
 const UNHARMED: Link = { harms: [] };
 
-/** Words of chance of an envelope are told apart by these. */
+/** Salts that derive independent samples from an envelope's random word. */
 const DELAY = 1;
 const LOSS = 2;
 const DUPLICATE = 3;
 const EXTRA = 4;
-/** When a person's request is doubled (a double tap, or a retry on a bad line), the second comes within this time. */
+/** Maximum delay before the duplicate of a user's request, which models a double tap or a client retry. */
 const MOST_LATER_US = 2_000_000;
 
 /**
- * The network between nodes: how long an envelope takes from one region to another, and whether it arrives.
- * Draws are keyed by who sends what to whom, on account of which request, in which second, and by the fault: they
- * depend on nothing else, so another node or fault in the scenario does not reshuffle them.
+ * Models latency, loss and duplication between nodes.
+ *
+ * Each random sample is keyed by sender, receiver, message kind, request, second and fault. Adding an unrelated node or
+ * fault therefore does not change it.
  */
 export class Network {
-  /** Sparse: only links on which a fault has acted. Between a thousand clusters there are a million. */
+  /** Sparse: only links that have had a fault exist, because 1,000 clusters have a million links. */
   readonly links: (Link | undefined)[];
-  /** What each fault that acts has laid on links. */
+  /** The link states of each active fault. */
   readonly laid = new Map<ArmedFault, Laid>();
-  /** After `pass`: when the second copy of a doubled envelope arrives, after the first was sent, µs; −1: there is none. */
+  /** Output of `pass`: the delay of the duplicate, or −1 if there is none. */
   secondUs = -1;
-  /** After `pass` gave HELD: what holds the envelope. */
+  /** Output of `pass` when it returns `HELD`: the fault that holds the envelope. */
   holder: LinkHarm | null = null;
   private readonly clusters: number;
   private readonly regions: number;
@@ -61,7 +62,7 @@ export class Network {
   private readonly scaleUs: Float64Array;
   private readonly lossPpm: number;
   private readonly duplicatePpm: number;
-  /** Whether chance harms envelopes without any fault. */
+  /** True if envelopes can be lost or duplicated even without faults. */
   private readonly isLossy: boolean;
   private readonly root: number;
 
@@ -85,31 +86,31 @@ export class Network {
     return this.links[fromCluster * this.clusters + toCluster] ?? UNHARMED;
   }
 
-  /** The same, to lay something on it. */
+  /** Returns a mutable link, creating it if necessary. */
   linkToHarm(fromCluster: number, toCluster: number): Link {
     return (this.links[fromCluster * this.clusters + toCluster] ??= { harms: [] });
   }
 
-  /** Whether an envelope on the link takes its usual time and nothing else can happen to it. */
+  /** Returns true if envelopes on this link are subject only to normal latency. */
   isClear(link: Link): boolean {
     return link.harms.length === 0 && !this.isLossy;
   }
 
-  /** 32 bits for all that chance does to one envelope. */
+  /** Returns the 32-bit word from which all random samples for an envelope derive. */
   wordOf(envelope: Envelope, fromKey: number, toKey: number, originKey: number, nowUs: number): number {
     let word = mixWord(mixWord(this.root, fromKey), toKey);
     word = mixWord(mixWord(word, envelope.kind), originKey);
     word = mixInteger(mixWord(word, envelope.originBoot), envelope.n);
-    // Includes the second, so that a message that is repeated is not lost every time because it was lost once.
+    // Mix in the current second, so that a retransmission does not always share the original's fate.
     return mixInteger(mixWord(word, envelope.attempt), Math.floor(nowUs / 1_000_000));
   }
 
-  /** No envelope between two regions takes less, µs. */
+  /** Returns the minimum latency between two regions. */
   leastDelayUs(fromRegion: number, toRegion: number): number {
     return this.fixedUs[fromRegion * this.regions + toRegion];
   }
 
-  /** The delay of an envelope between two regions, µs, for one of its two words of chance. */
+  /** Samples the latency between two regions from a random word. */
   delayUs(fromRegion: number, toRegion: number, word: number): number {
     const i = fromRegion * this.regions + toRegion;
     const exponential = valueAtQuantile(EXPONENTIAL_PPM, mixWord(word, DELAY) >>> 0);
@@ -117,9 +118,10 @@ export class Network {
   }
 
   /**
-   * Lets an envelope onto a link at `enterUs`. `usualUs` and `secondUsualUs` are the delays that it and, should it be doubled,
-   * its copy have when nothing is wrong; `sizeBytes` is its size with the contents that it names.
-   * @returns how long after `enterUs` it arrives, µs ≥ 0, or LOST, CUT, OVERFLOWN or HELD
+   * Applies a link's faults to an envelope. Returns its delay after `enterUs`, or `LOST`, `CUT`, `OVERFLOWN` or `HELD`.
+   *
+   * `usualUs` and `secondUsualUs` are the fault-free delays of the envelope and of a possible duplicate. `sizeBytes`
+   * includes referenced contents.
    */
   pass(
     link: Link,
@@ -170,20 +172,20 @@ export class Network {
     return addedUs + wayUs;
   }
 
-  /** How long after the first a second envelope arrives of what a person says, µs; −1: there is none. */
+  /** Returns the extra delay of the duplicate of a user's message, or −1 if it is not duplicated. */
   secondOfPersonUs(word: number): number {
     if (!hits(word, DUPLICATE, this.duplicatePpm)) return -1;
     return Math.floor(((mixWord(word, EXTRA) >>> 0) * MOST_LATER_US) / 4294967296);
   }
 
-  /** Where the world keeps the envelopes that faults hold. */
+  /** Returns the pool slots of all envelopes that faults hold. */
   heldSlots(): number[] {
     return [...this.laid.values()].flatMap((laid) =>
       laid.flatMap(([, { held }]) => held.map(({ slot }) => slot)),
     );
   }
 
-  /** CUT, LOST, HELD, or 0 for what goes on. Every fault that would have stopped the envelope has touched it. */
+  /** Returns a negative fate, or 0 if the envelope passes. Each fault that would have dropped it counts it as affected. */
   private fateOn(link: Link, { kind, from, to }: Envelope, word: number): number {
     let fate = 0;
     for (const harm of link.harms) {
@@ -205,7 +207,7 @@ export class Network {
   }
 }
 
-/** How long an envelope needs to get through a limited link, µs, or −1 where the queue before it is full. */
+/** Queues an envelope on a bandwidth-limited link. Returns its delay, or −1 if the queue is full. */
 function queue(harm: LinkHarm, enterUs: number, sizeBytes: number): number {
   const waitUs = Math.max(0, harm.busyUntilUs - enterUs);
   const queuedBytes = Math.ceil((waitUs * harm.bytesPerSecond) / 1_000_000);

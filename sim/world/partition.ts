@@ -6,15 +6,15 @@ import { addChain, sumOfNodes, USERS } from './machine.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 import { WINDOW_US, World } from './world.ts';
 
-/** What a world that is only a part of one asks of those who hold the parts together. */
+/** Connects one part of a partitioned world to its coordinator. */
 export interface Part {
-  /** Whether what happens to a cluster, its nodes and its users happens in this part. */
+  /** Returns true if this part simulates the cluster, including its nodes and users. */
   owns(cluster: number): boolean;
-  /** Takes an envelope to another part. The record is the caller's; the counter, the source's, goes with it. */
+  /** Passes an envelope to another part. The implementation must copy it, because the caller reuses the object. */
   handOver(toCluster: number, envelope: Envelope, atUs: number, source: Peer, counter: number): void;
 }
 
-/** An envelope on its way from one part to another, with the key of its event. */
+/** An envelope in transit between parts, with the ordering key of its arrival event. */
 export interface Crossing {
   readonly envelope: Envelope;
   readonly atUs: number;
@@ -23,24 +23,25 @@ export interface Crossing {
 }
 
 /**
- * One world in several event loops, window by window. A window is as wide as the least latency between two parts: what
- * one of them does in it reaches no other before it ends, so each can be run alone, in any order or at once. The run has
- * the digest that it has in one loop, since the order of events goes by their sources and not by who handles them.
- * Faults act in every part, each on what is its own.
+ * Runs one scenario as several event loops, using conservative parallel simulation.
+ *
+ * Parts advance in windows as long as the minimum latency between them, so they are independent within a window. Events
+ * are ordered by source, so the digest equals that of a single `World`. Each part applies the faults to its own
+ * clusters.
  */
 export class PartitionedWorld {
   readonly parts: readonly World[];
-  /** How wide a window is, µs. */
+  /** The window length: the minimum latency between any two parts. */
   readonly lookaheadUs: number;
-  /** The digest of the run at the end of each of World's windows. */
+  /** The digest at the end of every 10 simulated seconds, as in `World.windows`. */
   readonly windows: string[] = [];
   private readonly mail: Crossing[][];
   private doneUs: number;
 
   /**
-   * @param partOf by cluster, the part that it belongs to, from 0 without gaps
-   * @param isChecking as for World
-   * @throws RangeError if the scenario cannot be run in these parts
+   * @param partOf each cluster's part, numbered consecutively from 0 (see `divideClusters`)
+   * @param isChecking see the `World` constructor
+   * @throws RangeError if the scenario cannot be divided in this way
    */
   constructor(scenario: ResolvedScenario, partOf: readonly number[], isChecking = false) {
     checkParts(scenario, partOf);
@@ -68,7 +69,7 @@ export class PartitionedWorld {
     this.deliver();
   }
 
-  /** Everything that happens up to `untilUs`. */
+  /** Processes all events up to and including `untilUs`. */
   run(untilUs: number): void {
     while (this.doneUs < untilUs) {
       const firstUs = Math.min(...this.parts.map(({ nextUs }) => nextUs));
@@ -95,7 +96,7 @@ export class PartitionedWorld {
   }
 }
 
-/** What a part adds to the digest of the whole. */
+/** One part's contribution to the digest. */
 export interface PartSums {
   readonly nodes: Sum;
   readonly users: Sum;
@@ -106,7 +107,7 @@ export function sumsOf({ own, users }: World): PartSums {
   return { nodes: sumOfNodes(own), users: users.digest };
 }
 
-/** The digest of a run whose parts add this to it. */
+/** Combines the parts' contributions into the run's digest. */
 export function joinSums(parts: readonly PartSums[]): string {
   const users = join(parts.map((part) => part.users));
   return addChain(join(parts.map(({ nodes }) => nodes)), USERS, users).hex();
@@ -115,12 +116,12 @@ export function joinSums(parts: readonly PartSums[]): string {
 function join(sums: readonly Sum[]): Digest {
   const joined = new Digest();
   const none = new Digest();
-  // Less what every sum starts with, of which one is enough.
+  // Every sum includes the initial value, which must be counted only once.
   for (const { high, low } of sums) joined.add(high, low).subtract(none.high, none.low);
   return joined;
 }
 
-/** Throws RangeError if a scenario cannot be run in these parts. */
+/** Throws a `RangeError` if the scenario cannot be divided in this way. */
 export function checkParts(
   { clusters, faults, nodes, computers = [] }: ResolvedScenario,
   partOf: readonly number[],
@@ -134,14 +135,14 @@ export function checkParts(
     throw new RangeError('nodes that share a computer belong to one part');
 }
 
-/** The least that an envelope takes between two parts, µs. Infinity if there is one part only. */
+/** Returns the minimum latency between two parts, or Infinity if there is only one part. */
 export function leastLatencyUs(world: World, partOf: readonly number[]): number {
   const { clusters } = world.scenario;
   const places = [
     ...world.machines,
     ...clusters.map(({ region }, cluster) => ({ cluster, region: world.regionOf(region) })),
   ];
-  // Many nodes stand in few places.
+  // Deduplicate by region and part, to keep the quadratic loop small.
   const byPlace = new Map(
     places.map(({ cluster, region }) => [`${region} ${partOf[cluster]}`, { cluster, region }]),
   );

@@ -7,9 +7,8 @@ import { ALARM } from './stepper.ts';
 import { ARRIVE } from './transport.ts';
 
 /**
- * Prefetches what the next events need. With a million machines each read misses the cache, and some addresses are only
- * known after another read. So it goes through all events for the first read, then for the second, and so on: the
- * misses of one round overlap.
+ * Prefetches the data of upcoming events. In a large world every read misses the CPU cache, and some addresses depend
+ * on earlier reads. Each pass follows one pointer for all events, so that the misses overlap.
  */
 export class ReadAhead {
   private readonly machines: readonly Machine[];
@@ -21,7 +20,7 @@ export class ReadAhead {
   private readonly senders: Peer[] = [];
   private readonly receivers: Machine[] = [];
   private readonly hearers: Node[] = [];
-  /** Without meaning: it keeps the compiler from removing the reads. */
+  /** Prevents the compiler from eliminating the reads. */
   protected touched = 0;
 
   constructor(machines: readonly Machine[], rows: Rows, pool: EnvelopePool, identities: Identities) {
@@ -31,7 +30,7 @@ export class ReadAhead {
     this.identities = identities;
   }
 
-  /** @param slots of the events that come next, `count` of them, with their kinds */
+  /** Prefetches for the next `count` events. */
   look(slots: Int32Array, count: number, kinds: Uint8Array): void {
     const { machines, rows, pool, identities, woken, nodes, senders, receivers, hearers } = this;
     let alarms = 0;

@@ -24,28 +24,27 @@ import type { Fate } from './watcher.ts';
 import { countRefused } from '../base/tally.ts';
 import type { World } from './world.ts';
 
-/** Kinds of events of the machines: an alarm of a node is due, or its inbox is to be served. */
+/** Event kinds: a node's alarm is due, or its inbox should be served. */
 export const ALARM = 1;
 export const SERVE = 2;
 
-/** What handling an alarm costs a node of speed 1, µs; measured by `bench steps`, rounded up. */
+/** Cost of handling an alarm at nominal speed, measured by `bench steps` and rounded up. */
 const WAKE_COST_US = 10;
 
-/** Lets the nodes take their steps. A step takes time; what reaches a node meanwhile waits in its inbox. */
+/** Runs node steps. A step takes simulated time, and envelopes that arrive meanwhile wait in the inbox. */
 export class Stepper {
   private readonly world: World;
   private readonly now: Now = { monoUs: 0, wallUs: 0 };
   private readonly out = new Outbox();
   private readonly chain = new Digest();
   private readonly sizes = new BodySizes();
-  /** Jobs that can stream and be stopped. Each one's INFERRED stays in the schedule, and advances the job whenever it comes up. */
+  /** Jobs that can stream or be cancelled. Each job's `INFERRED` event is rescheduled repeatedly to advance it. */
   private readonly jobs = new Map<string, RunningJob>();
 
   constructor(world: World) {
     this.world = world;
   }
 
-  /** Boots a node, or boots it again. */
   boot(machine: Machine): void {
     const { world } = this;
     assert(world.owns(machine), 'a node runs in one part of a world');
@@ -56,7 +55,7 @@ export class Stepper {
     restartClock(machine.clock, world.nowUs);
     machine.busyUntilUs = world.nowUs;
     this.setClock(machine);
-    // A node that is new may count its boots; one that has lost the count goes by the calendar, as live ones do.
+    // A node that has lost its disk has no boot counter, so it derives one from the wall clock, as live nodes do.
     machine.bootCount =
       machine.diskLosses === 0 ? machine.bootCount + 1 : numberBoot(machine.bootCount, this.now.wallUs);
     const seedWords = seedWordsOf(world.roots.nodes, machine.key, machine.lives);
@@ -65,7 +64,7 @@ export class Stepper {
     this.finishStep(machine, 0);
   }
 
-  /** Takes the power away: memory, inbox and what its devices were doing are gone, what is synced stays. */
+  /** Cuts the power. Memory, the inbox and pending device work are lost. Synced data survives. */
   crash(machine: Machine): void {
     const { world } = this;
     machine.isUp = false;
@@ -81,7 +80,7 @@ export class Stepper {
     world.announce('node.down', machine.spec.name);
   }
 
-  /** Lets a frozen node go on: what waits is served before alarms that are overdue. */
+  /** Resumes a paused node. Its inbox is served before overdue alarms. */
   resume(machine: Machine): void {
     if (!machine.isUp) return;
     machine.servesAtUs = NEVER_US;
@@ -90,17 +89,17 @@ export class Stepper {
     this.setAlarm(machine);
   }
 
-  /** Delivers the answers of a disk that a stall has held back. */
+  /** Delivers the disk replies that a stall delayed. */
   releaseHeld(machine: Machine): void {
     for (const slot of machine.platter.takeHeld())
       this.world.pushFrom(machine.peer, this.world.nowUs, ARRIVE, slot);
   }
 
-  /** Takes in what has come for a node, now or when its turn comes. */
+  /** Delivers, queues or drops an envelope that arrives at a node. */
   arrive(machine: Machine, slot: number): void {
     const { world } = this;
     const envelope = world.transport.pool.at(slot);
-    // A refused connection concerns the present boot, too, whenever the question was sent.
+    // A refused connection is reported to the current boot, even if an earlier boot sent the request.
     const isOfDevice = envelope.from < 0 && !isConnectionRefused(envelope);
     const isOfEarlierLife = isOfDevice && world.transport.pool.causeOf(slot) < machine.bootEvent;
     if (!machine.isUp || isOfEarlierLife) {
@@ -152,7 +151,7 @@ export class Stepper {
     return true;
   }
 
-  /** Whether a job that streams, or that shares its processor, is not done yet; its answer comes later then. */
+  /** Returns true, and reschedules the reply, if a streaming or CPU-bound job is still running. */
   private isAtWork(machine: Machine, slot: number): boolean {
     const { computer, peer } = machine;
     const { world } = this;
@@ -173,7 +172,7 @@ export class Stepper {
     return false;
   }
 
-  /** What becomes of an envelope that reaches a node, if it does not get in. */
+  /** Returns the reason to drop an arriving envelope, or null to accept it. */
   private refusalOf(machine: Machine, envelope: Envelope): Fate | null {
     const { world } = this;
     const { from, kind } = envelope;
@@ -185,7 +184,7 @@ export class Stepper {
     return machine.adversary === null || machine.adversary.letsIn(envelope) ? null : 'withheld';
   }
 
-  /** Handles the next of what waits, if this event is the one that is to do so. */
+  /** Handles the next envelope in the inbox, unless this event is stale. */
   serve(machine: Machine): void {
     if (machine.servesAtUs !== this.world.nowUs) return;
     machine.servesAtUs = NEVER_US;
@@ -230,14 +229,14 @@ export class Stepper {
     if (wasStarting && machine.node.phase === READY) world.announce('node.ready', machine.spec.name);
   }
 
-  /** What it takes a node to take in what somebody says, besides the step. */
+  /** Returns the overhead of receiving a message, in addition to the step cost. */
   private intakeUs(machine: Machine, from: Peer): number {
     const { messageUs, requestUs } = machine.costs;
     if (from < 0 || from === machine.peer) return 0;
     return scaleToSpeed(from < this.world.machines.length ? messageUs : requestUs, machine);
   }
 
-  /** An alarm that has not been overtaken by an earlier one wakes the node. */
+  /** Wakes the node, unless this alarm is stale. */
   wake(machine: Machine): void {
     const { world } = this;
     if (machine.alarmAtUs !== world.nowUs) return;
@@ -246,7 +245,7 @@ export class Stepper {
     const { inbox } = machine;
     const isFirst = inbox === null || inbox.size === 0 || inbox.served >= STEPS_A_TURN;
     if (!isFirst || world.nowUs < machine.busyUntilUs) {
-      // The inbox goes first. One µs later this alarm has its turn, or the inbox again.
+      // The inbox has priority, so retry the alarm at least 1 µs later.
       this.armAt(machine, Math.max(world.nowUs + 1, machine.busyUntilUs));
       return;
     }
@@ -260,7 +259,7 @@ export class Stepper {
     this.finishStep(machine, scaleToSpeed(WAKE_COST_US, machine));
   }
 
-  /** Acts on what a step left in the outbox, once the step's own time has passed. */
+  /** Dispatches a step's outbox, timed from the end of the step. */
   private finishStep(machine: Machine, costUs: number): void {
     const { world } = this;
     const { computer, wire } = machine;
@@ -270,7 +269,7 @@ export class Stepper {
     world.watcher?.onStep?.(world, machine, this.now.monoUs);
     for (let i = 0; i < this.out.count; i++) {
       const envelope = this.out.at(i);
-      // What a node says to its own devices travels nowhere, and only runs that check ask how large it is.
+      // Device requests do not cross the network, so only checking runs need their size.
       if (envelope.to >= 0 || wire !== null)
         envelope.sizeBytes = sizeOfHead(envelope) + this.sizes.of(machine.index, envelope);
       wire?.outward(envelope);
@@ -319,14 +318,14 @@ export class Stepper {
     else world.pushFrom(machine.peer, atUs + answer.delayUs, ARRIVE, slot);
   }
 
-  /** What both clocks of a node show now. */
+  /** Reads a node's clocks. */
   clockOf(machine: Machine): Now {
     const now: Now = { monoUs: 0, wallUs: 0 };
     readClock(machine.clock, this.world.nowUs, now);
     return now;
   }
 
-  /** Sees to it that a node is woken when it wants to be, by its own clock. */
+  /** Schedules the node's next alarm, converting from its clock to world time. */
   setAlarm(machine: Machine): void {
     const { wakeAtUs } = machine.node;
     if (wakeAtUs === NEVER_US || !machine.isUp) return;
@@ -359,7 +358,7 @@ export class Stepper {
   }
 }
 
-/** What takes a node of speed 1 so long takes this one longer, or less. */
+/** Scales a duration at nominal speed to this machine's speed. */
 function scaleToSpeed(us: number, { speedPpm }: Machine): number {
   return us === 0 ? 0 : Math.ceil((us * 1_000_000) / speedPpm);
 }

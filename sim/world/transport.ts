@@ -14,20 +14,20 @@ import type { Schedule } from '../engine/schedule.ts';
 import { countTraffic, type Census } from '../base/tally.ts';
 import type { World } from './world.ts';
 
-/** Kinds of events of the transport: an envelope arrives, or, having been held, enters its link again. */
+/** Event kinds: an envelope arrives, or a held envelope re-enters its link. */
 export const ARRIVE = 0;
 export const ENTER = 6;
 
 const REQUESTS = CLASSES.indexOf('requests');
 const RESPONSE = TYPES.indexOf('RESPONSE');
 
-/** Takes envelopes from who sends them to who is to have them: over the network, past what faults do there. */
+/** Carries envelopes from sender to receiver through the network and its faults. */
 export class Transport {
-  /** Every envelope that has been sent and has not come to its end. */
+  /** All envelopes that have not been handled or dropped yet. */
   readonly pool = new EnvelopePool();
   private readonly world: World;
   private readonly part: Part | null;
-  /** Of envelopes that were held and are let go, by slot: the word of chance that goes with each. */
+  /** The random words of released envelopes, by slot. */
   private readonly letGo = new Map<number, number>();
 
   constructor(world: World, part: Part | null) {
@@ -35,7 +35,6 @@ export class Transport {
     this.part = part;
   }
 
-  /** Sends what a user says. */
   sendFromUser(user: Peer, region: number, to: Machine, envelope: Envelope): void {
     const { world } = this;
     envelope.sizeBytes = measureEnvelope(envelope);
@@ -44,14 +43,13 @@ export class Transport {
     const word = world.network.wordOf(envelope, key, to.key, key, world.nowUs);
     const atUs = world.nowUs + world.network.delayUs(region, to.region, word);
     this.pushArrival(user, atUs, envelope);
-    // What an owner says of a pod is not said again once it is answered: another policy may be in force by then.
+    // Only inference requests are duplicated. A late duplicate of a pod request could run under a different policy.
     const againUs = envelope.kind === ASK ? world.network.secondOfPersonUs(word) : -1;
     if (againUs < 0) return;
     world.tally.duplicated++;
     this.pushArrival(user, atUs + againUs, envelope);
   }
 
-  /** Sends what a node says, at `atUs`. */
   sendFromNode(machine: Machine, envelope: Envelope, atUs: number): void {
     const { world } = this;
     const { network, machines, tally } = world;
@@ -79,10 +77,7 @@ export class Transport {
     this.pushArrival(machine.peer, leftUs + network.delayUs(machine.region, region, word), envelope);
   }
 
-  /**
-   * Nothing listens on a machine whose node is down: unlike silence, whoever asks something there knows that after a round trip. On a
-   * link with a fault nobody hears of it.
-   */
+  /** Simulates "connection refused" from a stopped node: the caller learns of it after one round trip. Faulty links stay silent. */
   refuseConnection(machine: Machine, { kind, from, origin }: Envelope): void {
     const { network, machines, nowUs } = this.world;
     const asker = machines[from];
@@ -95,19 +90,19 @@ export class Transport {
     this.pushArrival(machine.peer, nowUs + network.delayUs(machine.region, asker.region, word), told);
   }
 
-  /** Takes in what another part of the world has handed over, under the key that its event has there. */
+  /** Schedules an envelope from another part under its original ordering key. */
   accept(envelope: Envelope, atUs: number, source: Peer, counter: number): void {
     const slot = this.pool.take(envelope, this.world.events);
     this.world.push(atUs, source, counter, ARRIVE, slot);
   }
 
-  /** Lets an envelope go that was held, a moment later: whatever ends at the same time has ended by then. */
+  /** Releases a held envelope 1 µs from now, after all other faults that end at the same time. */
   sendOn(slot: number, word: number): void {
     this.letGo.set(slot, word);
     this.world.pushFrom(this.pool.at(slot).from, this.world.nowUs + 1, ENTER, slot);
   }
 
-  /** It enters its link again: other faults may act there. */
+  /** Puts a released envelope back on its link, where other faults may apply. */
   enter(slot: number): void {
     const envelope = this.pool.at(slot);
     const word = this.letGo.get(slot)!;
@@ -117,7 +112,7 @@ export class Transport {
     this.pool.release(slot);
   }
 
-  /** Lets an envelope onto a link on which faults or chance act. */
+  /** Sends an envelope over a faulty or lossy link. */
   private cross(from: Machine, envelope: Envelope, word: number, atUs: number, cause: number): void {
     const { network, tally, machines } = this.world;
     const to = machines[envelope.to];
@@ -169,7 +164,7 @@ export class Transport {
       elsewhere.add(slot);
       found.held++;
     }
-    // What a stalled disk has not said yet is kept, too, and crosses no network.
+    // Replies held by a stalled disk are in the pool too, but are not network traffic.
     for (const { platter } of machines) for (const slot of platter.held) elsewhere.add(slot);
     let waiting = 0;
     this.pool.forEachTaken((slot) => {
@@ -183,22 +178,22 @@ export class Transport {
   }
 }
 
-/** Whether it tells a node that a connection was refused, which no device of its own was asked. */
+/** Returns true for a "connection refused" notice, as opposed to the reply to a dial request. */
 export function isConnectionRefused({ kind, from, n }: Envelope): boolean {
   return kind === DIALLED && from === NETWORK && n === 0;
 }
 
-/** Whether somebody waits for an answer to it. */
+/** Returns true if the sender of this kind of message expects a reply. */
 function isQuestion(kind: number): boolean {
   return classOfKind(kind) === REQUESTS && typeOfKind(kind) !== RESPONSE;
 }
 
-/** How long so many bytes take to leave the node. */
+/** Returns the transmission time at the node's bandwidth. */
 function transferUs({ bandwidthBytesPerSecond }: Machine, sizeBytes: number): number {
   return Math.ceil((sizeBytes * 1_000_000) / bandwidthBytesPerSecond);
 }
 
-/** The size of an envelope with the contents that it names. */
+/** Returns an envelope's size including the contents that it references. */
 function bytesOf(envelope: Envelope): number {
   let { sizeBytes } = envelope;
   for (const content of refsIn(envelope.kind, envelope.body)) sizeBytes += content.sizeBytes;

@@ -3,34 +3,37 @@ import type { Machine } from './machine.ts';
 import type { WorldEvent } from '../base/world-events.ts';
 import type { World } from './world.ts';
 
-/** Why an envelope was not handled. */
+/** The reason why an envelope was dropped. */
 export type Fate =
   | 'cut'
   | 'lost'
   | 'queue full'
   | 'down'
   | 'inbox full'
-  /** The receiver speaks another version of the wire format. */
+  /** The receiver uses a different wire format version. */
   | 'other version'
-  /** Sent in the name of another, whose signature it cannot bear. */
+  /** The sender's identity was forged. */
   | 'forged'
-  /** A malicious receiver keeps it from its own node. */
+  /** The adversary at a Byzantine receiver discarded it. */
   | 'withheld';
 
-/** Who wants to see a run as it happens. All times are the world's, µs. Nothing in the world depends on it. */
+/**
+ * Observes a run. All callbacks are optional and must not modify the world. Envelope objects are reused, so copy any
+ * that you keep.
+ */
 export interface Watcher {
-  /** An envelope was handled by a node or a user; `cause` is the event whose handling sent it. */
+  /** Called when a node or user handles an envelope. `cause` is the number of the event that sent it. */
   onHandled?(world: World, envelope: Envelope, event: number, cause: number): void;
-  /** A node or a user sends an envelope, or a node asks a device; nothing is said yet of whether it arrives. */
+  /** Called when a node or user sends an envelope, including to a device. The envelope may still be dropped. */
   onSent?(world: World, envelope: Envelope): void;
-  /** A step is over; the node's steady clock showed `monoUs`. */
+  /** Called after each node step. `monoUs` is the node's monotonic clock during the step. */
   onStep?(world: World, machine: Machine, monoUs: number): void;
   onDropped?(world: World, envelope: Envelope, fate: Fate): void;
   onNoted?(world: World, envelope: Envelope): void;
   onAnnounced?(world: World, event: WorldEvent, subject: string): void;
 }
 
-/** Two watchers as one, the first told first. */
+/** Forwards every callback to two watchers in order. */
 export class BothWatchers implements Required<Watcher> {
   private readonly first: Watcher;
   private readonly second: Watcher;

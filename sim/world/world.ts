@@ -1,3 +1,7 @@
+/**
+ * The simulator's event loop. `World` pops events from the `Schedule`, `Stepper` runs nodes on their `Machine`s,
+ * `Transport` and `Network` carry envelopes, and a `Watcher` observes.
+ */
 import { assert } from '../../core/kernel/assert.ts';
 import { PIECE } from '../../core/schema/kinds.ts';
 import { Digest } from '../../core/kernel/digest.ts';
@@ -46,93 +50,96 @@ import type { WorldEvent } from '../base/world-events.ts';
 
 export type { Fate, Watcher } from './watcher.ts';
 
-/** Kinds of events in the schedule, besides those of the transport and of the stepper. */
+/** Event kinds. The transport and the stepper define the others. */
 const FAULT = 3;
 const TICK = 5;
 const ADVERSARY = 7;
 const BOOT = 13;
-/** Of the first actor; the others follow. */
+/** Event kind of the first actor. Actor `i` uses `PLAN + i`. */
 const PLAN = 16;
 
-/** Faults act before all else at their time; ticks of the world's own bookkeeping after all else. */
+/** Among simultaneous events, faults run first and the world's ticks run last. */
 const FAULT_SOURCE = -1;
 const TICK_SOURCE = 0x7fffffff;
 
-/**
- * Below this number of machines all data fit into the processor's cache, and reading ahead would cost a tenth of a run
- * for nothing (`bench heartbeats`).
- */
+/** With fewer machines, the data fits in the CPU cache and prefetching only costs about 10 % (`bench heartbeats`). */
 const FAR_MACHINES = 5_000;
 
-/** In a scenario that begins settled, nodes have been up for so long when it does: shipped ones have found one another after 1 s. */
+/** Warm-up before a scenario with `start: settled`. The bundled scenarios converge in about 1 s. */
 export const SETTLING_US = 10_000_000;
 
-/** Between two canonical hashes of the state of every node. */
+/** Interval at which every node's state is hashed into the digest. */
 export const WINDOW_US = 10_000_000;
 
-/** Nodes, network, users and faults in one event loop with virtual time. */
+/**
+ * A simulated federation: nodes, network, users and faults in one deterministic event loop with virtual time.
+ *
+ * Call `start` once, then `run` to advance the clock. A world does not check or record itself; use `Simulation` to get
+ * a verdict. Times are in µs since the start of the scenario.
+ */
 export class World extends DeprecatedWorldMembers {
   readonly scenario: ResolvedScenario;
   readonly roots: Roots;
   readonly identities: Identities;
   readonly machines: readonly Machine[];
-  /** Those that run here: all of them, unless this is a part of a world. */
+  /** The machines that this world runs: all of them, unless it is a part of a `PartitionedWorld`. */
   readonly own: readonly Machine[];
   readonly network: Network;
-  /** Who decides together. */
+  /** The bodies that vote on proposals: clusters, regions and the council. */
   readonly scopes: readonly Scope[];
   readonly settlements: Settlements;
   readonly operators: Operators;
-  /** The published models as they truly are; null: there are none. */
+  /** The published model versions, or null if the scenario has none. */
   readonly library: ModelCatalogue | null;
   readonly rollouts: Rollouts;
   readonly client: Client;
-  /** All who are no nodes, in the order of their numbers. */
+  /** All groups of peers that are not nodes, in order of peer number. */
   readonly populations: readonly Population[];
   readonly users: Users;
   readonly owners: Owners;
   readonly podOwners: PodOwners;
-  /** What has been sealed. */
+  /** Records the simulated encryption of contents and keys. */
   readonly sealedContents = new SealedContents();
   readonly consentFlows: ConsentFlows;
   readonly orders: Orders;
-  /** Where people pay: who keeps the money, and who has it. */
+  /** The operators who manage each cluster's billing. */
   readonly treasurers: Treasurers;
   readonly payers: Payers;
-  /** Where clusters pay one another: who sees to it. */
+  /** The operators who make payments between clusters. */
   readonly creditors: Creditors;
-  /** All who act of their own accord, in the order in which they start. */
+  /** Everything outside the nodes that schedules its own actions, in start order. */
   readonly actors: readonly Actor[];
-  /** What clusters have agreed on. */
+  /** All peerings between clusters. */
   readonly peerings: Peerings;
   readonly faults: Faults;
   readonly adversaries: readonly Adversary[];
   readonly tally: Tally;
-  /** The digest of the run at the end of each window. */
+  /** The digest at the end of each 10-second window. Compare these to find where two runs diverge. */
   readonly windows: string[] = [];
   readonly schedule = new Schedule();
   readonly transport: Transport;
   readonly stepper = new Stepper(this);
-  /** Below 0 while nodes settle before the scenario begins. */
+  /** The current simulated time. Negative during the warm-up of a scenario with `start: settled`. */
   nowUs: number;
   events = 0;
-  /** With more events than this a run counts as one without an end. */
+  /** Event budget. `run` throws if it is exceeded. */
   mostEvents = Infinity;
-  /** The schedule begins at 0, and so long before the scenario. */
+  /** Length of the warm-up. Schedule time is world time plus this offset. */
   private readonly leadUs: number;
   private readonly rows: Rows;
-  /** Of those who are no nodes: the counters of their events, and what stands for them in draws. */
+  /** Event counters and random keys of the peers that are not nodes. */
   private readonly counters: number[] = [];
   private readonly keys: number[] = [];
   private readonly part: Part | null;
-  /** Whoever sees what happens. */
+  /** The observer of this run, if any. */
   watcher: Watcher | null;
   private readonly regionIndex: Map<string, number>;
 
   /**
-   * @param isChecking each node has numbers of its own for its peers, every envelope crosses as bytes and arrives
-   * frozen, and maps are turned around every window: slower, and the digest must be the same
-   * @param part what of the world runs here, if not all of it
+   * Creates a world whose nodes have not booted yet.
+   * @param isChecking enables slower determinism checks, which must not change the digest: each node gets its own peer
+   * numbers, envelopes are serialized and frozen, and map order is reversed in every window
+   * @param part restricts the world to some clusters; used by `PartitionedWorld`
    */
   constructor(
     scenario: ResolvedScenario,
@@ -182,20 +189,20 @@ export class World extends DeprecatedWorldMembers {
     });
   }
 
-  /** Goes on from a checkpoint, as often as wanted. Nobody watches but `watcher`. */
+  /** Creates a new world from a checkpoint, which can be reused. The original watcher is not carried over. */
   static restore(checkpoint: Checkpoint, watcher: Watcher | null = null): World {
     const world = checkpoint.copy();
     world.watcher = watcher;
     return world;
   }
 
-  /** The world as it stands between two calls of `run`. */
+  /** Takes an in-memory snapshot for `World.restore`. Call it only between calls of `run`. */
   checkpoint(): Checkpoint {
     assert(this.part === null, 'a part of a world has no checkpoint of its own');
     return new Checkpoint(this, this.watcher);
   }
 
-  /** The models that move, and their first versions on the disks of those that have them from the start. */
+  /** Creates the model catalogue and writes the initially installed versions to disk. */
   private openLibrary(): ModelCatalogue | null {
     const { identities } = this;
     const publisher = identities.find(PUBLISHER);
@@ -207,12 +214,12 @@ export class World extends DeprecatedWorldMembers {
     return library;
   }
 
-  /** Whether what happens to it happens here. */
+  /** Returns true if this world simulates the cluster of the given machine or user. */
   owns({ cluster }: { readonly cluster: number }): boolean {
     return this.part === null || this.part.owns(cluster);
   }
 
-  /** A peer of the world, nodes first: its source number orders the events it makes. */
+  /** Registers a peer and returns its number, which also orders its simultaneous events. Nodes are registered first. */
   addPeer(name: string): Peer {
     const peer = this.identities.add(name);
     if (peer < this.scenario.nodes.length) return peer;
@@ -230,7 +237,7 @@ export class World extends DeprecatedWorldMembers {
     return this.regionIndex.get(path)!;
   }
 
-  /** Everything that happens up to `untilUs`, or so many events of it. */
+  /** Processes all events up to and including `untilUs`, but stops early after `most` events. */
   run(untilUs: number, most = Infinity): void {
     const { schedule, leadUs } = this;
     const last = this.events + most;
@@ -249,7 +256,7 @@ export class World extends DeprecatedWorldMembers {
     this.nowUs = untilUs;
   }
 
-  /** When the next event is due, µs; Infinity if none is. */
+  /** The time of the next event, or Infinity if there is none. */
   get nextUs(): number {
     return this.schedule.peekTime() - this.leadUs;
   }
@@ -258,15 +265,12 @@ export class World extends DeprecatedWorldMembers {
     return this.schedule.size;
   }
 
-  /**
-   * Where the envelopes are that have not come to an end: see `countMissing`. Between two events, and of a whole world: in
-   * parts of one some are on their way from part to part.
-   */
+  /** Counts the envelopes in transit, held by faults or in inboxes. Valid only between events, in an unpartitioned world. */
   census(): Census {
     return this.transport.census(this.schedule);
   }
 
-  /** The digest of the run so far: the chains of the nodes and of the users, mixed with who they are. */
+  /** Returns a hash of the run so far. The same version, scenario and seed always give the same digest. */
   digest(): string {
     return sumChains(this.own, this.users.digest);
   }
@@ -275,12 +279,12 @@ export class World extends DeprecatedWorldMembers {
     this.push(atUs, FAULT_SOURCE, slot, FAULT, slot);
   }
 
-  /** Has `act` of an actor called at a time; `source` is who of its people does it. */
+  /** Schedules a call of `actor.act(slot)` on behalf of the peer `source`. */
   schedulePlan(actor: Actor, atUs: number, source: Peer, slot: number): void {
     this.pushFrom(source, atUs, PLAN + this.actors.indexOf(actor), slot);
   }
 
-  /** Those to whom somebody belongs who is no node. */
+  /** Returns the population that a non-node peer belongs to. */
   people(peer: Peer): Population {
     const { populations } = this;
     let i = populations.length - 1;
@@ -288,13 +292,13 @@ export class World extends DeprecatedWorldMembers {
     return populations[i];
   }
 
-  /** Counts an envelope that a node or a user sends. */
+  /** Counts a sent envelope and notifies the watcher. */
   noteSent(envelope: Envelope): void {
     this.tally.sent[envelope.kind]++;
     this.watcher?.onSent?.(this, envelope);
   }
 
-  /** Sends what a malicious role says; of what bears another's name only the count arrives. */
+  /** Sends an envelope for a Byzantine node. An envelope with a forged sender is counted and dropped. */
   sendFromVillain(machine: Machine, envelope: Envelope): void {
     if (envelope.from === machine.peer) {
       this.transport.sendFromNode(machine, envelope, this.nowUs);
@@ -304,20 +308,20 @@ export class World extends DeprecatedWorldMembers {
     this.countDrop(envelope, 'forged');
   }
 
-  /** Says that something has happened, to whom it may concern: faults that wait for it, and whoever watches. */
+  /** Publishes an event to the watcher and to the faults that wait for it. */
   announce(event: WorldEvent, subject: string): void {
-    // Faults do not react to what nodes do while they settle.
+    // Events during the warm-up do not trigger faults.
     if (this.nowUs >= 0) this.faults.onAnnounced(event, subject);
     if (event === 'node.ready') this.operators.onReady(subject);
     this.watcher?.onAnnounced?.(this, event, subject);
   }
 
-  /** How this run can be seen again up to where it stands, for a failure's message. */
+  /** Describes the current position (scenario, seed, event and time), so that a failure can be reproduced. */
   whereabouts(): string {
     return `scenario ${this.scenario.name}, seed ${this.scenario.seed}, event ${this.events}, ${this.nowUs} µs`;
   }
 
-  /** Boots everything and lays the first events. */
+  /** Boots the nodes and schedules the initial events. Call it once, before `run`. */
   start(): void {
     this.bootAll();
     for (const actor of this.actors) actor.start?.();
@@ -326,7 +330,7 @@ export class World extends DeprecatedWorldMembers {
     this.push(WINDOW_US, TICK_SOURCE, 0, TICK, 0);
   }
 
-  /** At once, or one after another in an order of chance. */
+  /** Boots all nodes now, or at random times within `startsWithinUs`. */
   private bootAll(): void {
     const { startsWithinUs = 0 } = this.scenario;
     for (const machine of this.own) {
@@ -336,7 +340,7 @@ export class World extends DeprecatedWorldMembers {
     }
   }
 
-  /** The first boot of a node, unless a fault has kept it off or booted it before. */
+  /** Boots a node unless a fault keeps it off or has already booted it. */
   private bootFirst(machine: Machine): void {
     if (machine.lives === 0 && (!machine.isOdd || machine.offBy.size === 0)) this.stepper.boot(machine);
   }
@@ -391,36 +395,36 @@ export class World extends DeprecatedWorldMembers {
     if (tickUs > 0) this.pushFrom(machine.peer, this.nowUs + tickUs, ADVERSARY, machine.index);
   }
 
-  /** The source's next counter, for an event that another part schedules. */
+  /** Takes the next event counter of a source. */
   nextCount(source: Peer): number {
     const { length } = this.machines;
     return source < length ? this.rows.takeCount(source) : this.counters[source - length]++;
   }
 
-  /** Schedules an event under the counter that its source has given it. */
+  /** Schedules an event with an explicit counter. */
   push(atUs: number, source: Peer, counter: number, kind: number, slot: number): void {
     this.schedule.push(atUs + this.leadUs, source, counter, kind, slot);
   }
 
-  /** Schedules an event of a source, after all that the source has scheduled for then already. */
+  /** Schedules an event after the source's other events for the same time. */
   pushFrom(source: Peer, atUs: number, kind: number, slot: number): void {
     this.push(atUs, source, this.nextCount(source), kind, slot);
   }
 
-  /** Counts an envelope that a node or a user takes in. */
+  /** Counts a handled envelope and notifies the watcher. */
   noteHandled(envelope: Envelope, slot: number): void {
     // A piece from an accelerator is not network traffic, although it has the kind of a message.
     if (envelope.kind !== PIECE || envelope.from >= 0) this.tally.handled[envelope.kind]++;
     this.watcher?.onHandled?.(this, envelope, this.events, this.transport.pool.causeOf(slot));
   }
 
-  /** Ends an envelope that nobody will handle. */
+  /** Drops a pooled envelope and frees its slot. */
   drop(slot: number, fate: Fate): void {
     this.countDrop(this.transport.pool.at(slot), fate);
     this.transport.pool.release(slot);
   }
 
-  /** Counts an envelope that nobody will handle. */
+  /** Counts a dropped envelope and notifies the watcher. */
   countDrop(envelope: Envelope, fate: Fate): void {
     if (envelope.from >= 0) this.tally.dropped[fate]++;
     this.watcher?.onDropped?.(this, envelope, fate);
