@@ -88,7 +88,7 @@ describe('watershed pod, at the terminal', function () {
       /^kept is stored only in eu\/de \(policy 2\)$/m,
       /^ {2}crossing {2}not allowed$/m,
       /^ {2}contents {2}encrypted on disk$/m,
-      /^ {2}kept {6}until \d{4}-\d\d-\d\d$/m,
+      /^ {2}kept {6}until \d{4}-\d\d-\d\d [\d:]+ UTC\S*$/m,
       /^ {2}hold {6}legal hold: deletion is blocked$/m,
     ])
       expect(shown).to.match(line);

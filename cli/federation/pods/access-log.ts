@@ -1,4 +1,5 @@
 /** `watershed pod log`: prints other users' reads of a pod, and moves those records from the hosts to this device. */
+import { sayTime } from '../../../live/client/times.ts';
 import { AUTHORISATIONS } from '../../../core/schema/authorisations.ts';
 import type { Receipt } from '../../../core/schema/pod-records.ts';
 import type { PodLog } from '../../../live/client/pod-log.ts';
@@ -44,6 +45,7 @@ async function takeOver(owner: PodOwner, number: number, told: PodDescription): 
   }
 }
 
+/** Formats a time with its zone, and with its date even if it is today. */
 export function dateOf(wallUs: number): string {
-  return new Date(wallUs / 1_000).toISOString().slice(0, 19).replace('T', ' ');
+  return sayTime(wallUs, 0);
 }

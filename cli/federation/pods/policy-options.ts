@@ -1,4 +1,5 @@
 /** Applies command-line options to a pod policy, and formats policies. */
+import { dateOf } from './access-log.ts';
 import { expiryOf, withHome, type DataLocationPolicy } from '../../../core/schema/location-policy.ts';
 import type { PolicyTerms } from '../../../core/schema/pod-terms.ts';
 
@@ -67,23 +68,23 @@ export function otherTermsOf({ encryptionRequired, retention }: DataLocationPoli
   return terms.length === 0 ? [] : [`  ${terms.join('; ')}`];
 }
 
-/** Returns the date on which the pod expired, or null if it has not expired or is under legal hold. */
+/** Returns the time at which the pod expired, or null if it has not expired or is under legal hold. */
 export function findExpiry({ policy, sinceWallUs }: PolicyTerms): string | null {
   const endMs = (expiryOf(policy, sinceWallUs) ?? Infinity) / 1_000;
-  return endMs > Date.now() ? null : new Date(endMs).toISOString().slice(0, 10);
+  return endMs > Date.now() ? null : dateOf(endMs * 1_000);
 }
 
 /** Lists every term of a policy, including defaults. */
 export function describeTerms({ homeRegion, policy, sinceWallUs }: PolicyTerms): string[] {
   const { allowedRegions, crossBorderAllowed, encryptionRequired, requiredRegion, retention } = policy;
   const { maxDays, legalHold } = retention;
-  const end = maxDays === null ? null : new Date((sinceWallUs + maxDays * DAY_US) / 1_000);
+  const end = maxDays === null ? null : dateOf(sinceWallUs + maxDays * DAY_US);
   return [
     `  home      ${homeRegion}`,
     `  crossing  ${crossBorderAllowed ? `into ${allowedRegions.join(', ')}` : 'not allowed'}`,
     ...(requiredRegion === null ? [] : [`  required  ${requiredRegion}`]),
     `  contents  ${encryptionRequired ? 'encrypted on disk' : 'plaintext on disk'}`,
-    `  kept      ${end === null ? 'until you delete it' : `until ${end.toISOString().slice(0, 10)}`}`,
+    `  kept      ${end === null ? 'until you delete it' : `until ${end}`}`,
     `  hold      ${legalHold ? 'legal hold: deletion is blocked' : 'none'}`,
   ];
 }
