@@ -1,4 +1,5 @@
 /** `watershed ledger settle`: shows the debts between a cluster and its peers, and records payments (R2-9). */
+import { isSameText } from '../../live/client/name-matching.ts';
 import {
   REMITTANCE,
   REMITTANCE_TAKEN,
@@ -86,7 +87,7 @@ export function takeBackPayment(
   const reference = `reversal ${note}`.trim();
   checkLength('--reference', reference);
   const owed = statements.filter((one) => one.givenMicros > one.takenMicros);
-  if (owed.some(({ lastPaid }) => lastPaid?.reference === reference))
+  if (owed.some(({ lastPaid }) => isSameText(lastPaid?.reference ?? '', reference)))
     throw new Misused(
       'this reversal is already entered, so nothing has changed. To reverse more, use a different --reference',
     );
@@ -124,7 +125,7 @@ export function checkIsNew(settlement: ToldSettlement, came: BankLine, isDated: 
   const known = transfersOf(settlement).find(
     (one) =>
       one.micros > 0 &&
-      one.reference === came.reference &&
+      isSameText(one.reference, came.reference) &&
       (isSameDay(one, came) || (came.reference !== '' && !isDated)),
   );
   if (known !== undefined)

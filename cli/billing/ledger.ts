@@ -1,4 +1,5 @@
 /** The `watershed ledger` subcommands that enter tariffs, subscriptions, payments and expenses. */
+import { isSameText } from '../../live/client/name-matching.ts';
 import { monthOf, startOfMonth } from '../../core/economy/billing/calendar.ts';
 import { PURPOSES, type Subscription, type Tariff } from '../../core/economy/ledger/documents.ts';
 import { nameOf } from '../../core/economy/ledger/names.ts';
@@ -224,8 +225,10 @@ function checkIsNew<T extends BankLine>(
   nameEntry: (entry: T) => string,
 ): void {
   const keys = (Object.keys(terms) as (keyof T)[]).filter((key) => key !== 'wallUs' && key !== 'signatures');
+  const isSame = (one: unknown, other: unknown): boolean =>
+    typeof one === 'string' && typeof other === 'string' ? isSameText(one, other) : one === other;
   const known = entered.find(
-    (one) => keys.every((key) => one[key] === terms[key]) && (!isDated || isSameDay(one, terms)),
+    (one) => keys.every((key) => isSame(one[key], terms[key])) && (!isDated || isSameDay(one, terms)),
   );
   if (known !== undefined)
     throw new Misused(

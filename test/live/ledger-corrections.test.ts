@@ -95,4 +95,15 @@ describe('corrections and repeats in a live ledger', function () {
     );
     expect(shown.match(/proposed by/g)).to.have.length(1);
   });
+
+  it('recognises a repeated entry whose accents are encoded differently', async () => {
+    for (const line of [
+      `ledger pay ${ann} 2EUR --on 2020-02-01 --reference café`,
+      'ledger spend 1EUR jobs --on 2020-02-01 --to Zoé',
+    ]) {
+      const first = await type(line.normalize('NFC'));
+      expect(await type(line.normalize('NFD'), 64)).to.contain('already entered');
+      await type(undoOf(first));
+    }
+  });
 });

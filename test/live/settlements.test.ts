@@ -109,6 +109,7 @@ describe('what a bridge tells of debts between clusters (R2-9)', () => {
     };
     expect(isTaken('bank 31', 'bank 31', 3, false), 'repeated days later').to.equal(false);
     expect(isTaken('bank 31', 'bank 31', 0, true), 'with the same date').to.equal(false);
+    expect(isTaken('caf\u00e9', 'cafe\u0301', 0, false), 'with other accent encoding').to.equal(false);
     expect(isTaken('', '', 0, false), 'without a reference, on the same day').to.equal(false);
     expect(isTaken('', '', 3, false), 'without a reference, on another').to.equal(true);
     expect(isTaken('rent', 'rent', 30, true), 'with another date').to.equal(true);
