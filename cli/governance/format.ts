@@ -1,4 +1,5 @@
 /** Formats proposals, votes and decisions for the terminal. */
+import { HOUR_US, MINUTE_US, SECOND_US } from '../../core/kernel/time.ts';
 import { openOf } from '../../core/governance/documents/archive.ts';
 import { timesOf, trackOf, quorumOfChain, type Chain } from '../../core/governance/log/chain.ts';
 import { CHANGES } from '../../core/governance/rules/changes.ts';
@@ -25,22 +26,12 @@ import { describeProposedTariff } from './tariff-proposal.ts';
 
 export { sayTime };
 
-const MINUTE_S = 60;
-const HOUR_S = 60 * MINUTE_S;
-const DAY_S = 24 * HOUR_S;
-
-/** Formats a relative time, e.g. `in 12 s` or `3 min ago`. */
+/** Formats a relative time in whole units, e.g. `in 12s` or `3min ago`. */
 function sayDistance(wallUs: number, nowUs: number): string {
-  const seconds = Math.round(Math.abs(wallUs - nowUs) / 1_000_000);
-  const [unit, name] =
-    seconds < 2 * MINUTE_S
-      ? [1, 's']
-      : seconds < 2 * HOUR_S
-        ? [MINUTE_S, 'min']
-        : seconds < 2 * DAY_S
-          ? [HOUR_S, 'h']
-          : [DAY_S, 'days'];
-  const distance = `${Math.round(seconds / unit)} ${name}`;
+  const us = Math.abs(wallUs - nowUs);
+  const unit =
+    us >= 48 * HOUR_US ? 24 * HOUR_US : ([HOUR_US, MINUTE_US].find((one) => us >= one) ?? SECOND_US);
+  const distance = sayDuration(Math.round(us / unit) * unit);
   return wallUs > nowUs ? `in ${distance}` : `${distance} ago`;
 }
 

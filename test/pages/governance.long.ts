@@ -17,7 +17,7 @@ const plain = (line: string): string =>
     .trim()
     .replace(/^[0-9a-f]{4,6} {2}/, '')
     .replace(/\d\d:\d\d:\d\d UTC([+-]\d\d:\d\d)?/g, 'TIME')
-    .replace(/in \d+ \w+/, 'in a while');
+    .replace(/in \d+\w+/, 'in a while');
 
 describe('docs/guides/governance.md', function () {
   this.timeout(90_000);
