@@ -13,7 +13,7 @@ const HELD = [
   '',
   '- `test/a.test.ts`: R4-4: claims …',
   '',
-  'Sabotage: the higher.',
+  'Mutation: the higher.',
   '',
   ...DIFF,
 ];
