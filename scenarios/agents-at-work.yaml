@@ -1,13 +1,13 @@
 # yaml-language-server: $schema=./scenario.schema.json
-#
-# People in France have agents act for them: jobs of four steps, each of which is given what the step before it has made.
-# Nothing is begun that its owner has not understood and authorised; one in eight was never asked about, and must not
-# begin. Some owners change their minds in mid-work: they stop the agent, or withdraw their consent. Machines that are
-# at work on agents lose their power, with a step half done. When they are back, each agent goes on from its last
-# checkpoint; no step is given out twice, and none begins after its end. Each is on the bill of its owner, once.
+# Users in France run agents of four steps, in which each step reads the output of the previous one. An
+# agent may start only with its owner's consent, and one in eight is submitted without it. Some owners stop
+# a running agent or revoke their consent. Compute nodes crash in the middle of a step, and each agent then
+# resumes from its last checkpoint. No step's result is delivered twice, no step starts after its agent has
+# ended, and each step is billed once.
 
 scenario: agents-at-work
-about: Agents that are consented to, stopped, revoked, and outlive the crashes of the machines that they are on.
+about: >
+  Agents are authorised, stopped and revoked, and they survive crashes of their hosts.
 seed: 1
 duration: 6min
 include: [regions.yaml, models.yaml, machines.yaml]

@@ -1,12 +1,12 @@
 # yaml-language-server: $schema=./scenario.schema.json
-#
-# A release goes wrong twice. The second version of a model fails at every third request: the machine that tries it first
-# sees so within a few of them, goes back to the version that it has kept, and says so with its signature; no other machine
-# ever runs it. The third version does well and is taken over by all, although one of the machines from which it is pulled
-# hands out chunks that are not what the publisher has signed: each of them is thrown away, and the liar is left out.
+# A model release goes wrong in two ways. Version 2 fails every third request. The canary node detects this,
+# rolls back and signs a negative verdict, so no other node runs that version. Version 3 is healthy and
+# reaches all nodes, although one holder serves corrupt chunks. Nodes discard those chunks and stop using
+# that holder.
 
 scenario: bad-model
-about: A bad version is rolled back where it is tried and runs nowhere else; a machine that hands out false chunks is caught.
+about: >
+  A canary rolls back a bad model version, and nodes detect a holder that serves corrupt chunks.
 seed: 1
 duration: 5min
 include: [regions.yaml, llm-demand.yaml]

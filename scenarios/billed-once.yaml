@@ -1,12 +1,11 @@
 # yaml-language-server: $schema=./scenario.schema.json
-#
-# The gateways of a cluster lose their power again and again, always at the worst moment: a model has answered, what it costs is on disk, and the
-# answer has not left. Whoever hears nothing asks again, under the same number, and the model answers once more.
-#
-# People pay for answers, not for attempts: whatever was computed twice stands on the bill once.
+# Gateways crash repeatedly at the worst moment: after storing the usage record, but before sending the
+# answer. Clients retry with the same idempotency key, and the model runs again. Each answer must be billed
+# only once.
 
 scenario: billed-once
-about: Gateways crash, people ask again, and pay once.
+about: >
+  Gateways crash and clients retry, but each answer is billed once.
 seed: 1
 duration: 2min
 include: [regions.yaml, models.yaml, machines.yaml, llm-demand.yaml]
@@ -21,7 +20,7 @@ parameters: { billingMonth: 1min, billingDay: 10s, lifelineRequests: 0 }
 users:
   - in: france
     people: 5
-    rate: 2/s # of all five together
+    rate: 2/s # total for all five users
     demand: azure-conversation-2023
     asks: [{ model: lifeos/memory-retriever-v1 }]
 

@@ -1,10 +1,11 @@
 # yaml-language-server: $schema=./scenario.schema.json
-#
-# A small cluster with more work than its one machine can do, beside two larger ones that have time. When should what people ask
-# there leave home? docs/studies/overflow-threshold.md asks that of this file.
+# A small, overloaded cluster is peered with two larger ones that have spare capacity.
+# docs/studies/overflow-threshold.md uses this scenario to find out when requests should overflow to another
+# cluster.
 
 scenario: busy-neighbour
-about: A small cluster beside two larger ones that have time.
+about: >
+  A small, overloaded cluster is peered with two larger ones that have spare capacity.
 seed: 1
 duration: 6min
 include: [regions.yaml, models.yaml, machines.yaml, llm-demand.yaml]

@@ -1,12 +1,12 @@
 # yaml-language-server: $schema=./scenario.schema.json
-#
-# A canary is carried into a mine because it falls first. This scenario must fail, always: one machine in America says
-# that it stands in France, and nobody can vouch for where a machine stands. Prompts that were to stay in Europe reach
-# it, and it computes on them. The world knows where it put the machine; if a run of this ends in anything but
-# `violated`, it is the judges that have gone blind, and no other verdict is worth anything.
+# This scenario tests the invariant checks, and it must always fail. A node in America claims to be in
+# France, and the protocol cannot verify locations. The node therefore computes prompts that must stay in
+# Europe. The simulator knows the true location, so any verdict other than `violated` means that the checks
+# are broken.
 
 scenario: canary
-about: One machine lies about where it stands, and is believed. A run that does not notice has noticed nothing.
+about: >
+  One node claims a false region. The run must report a violation, or the invariant checks are broken.
 seed: 1
 duration: 90s
 include: [regions.yaml, models-pilot.yaml, llm-demand.yaml]

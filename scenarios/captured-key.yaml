@@ -1,13 +1,11 @@
 # yaml-language-server: $schema=./scenario.schema.json
-#
-# Of four organisations two want a change and one does not. Somebody has stolen the key of the fourth, and votes with it as well: yes at one
-# machine, no at another, so that each part of the cluster may count something else.
-#
-# Both votes carry a true signature, and that is the proof: who says two things counts for nobody. All machines find the same result,
-# two to one.
+# Of four operators, two support a proposal and one opposes it. A thief has the fourth operator's key, which
+# votes yes at one node and no at another. The two signed ballots prove equivocation, so neither is counted.
+# All nodes reach the same result: two votes to one.
 
 scenario: captured-key
-about: A stolen key votes twice, differently; it counts for nobody, and all find the same.
+about: >
+  A stolen key casts two conflicting votes. Neither is counted, and all nodes agree on the result.
 seed: 1
 duration: 5min
 include: [regions.yaml, models.yaml, machines.yaml]

@@ -1,14 +1,14 @@
 # yaml-language-server: $schema=./scenario.schema.json
-#
-# Somebody has the keys of two machines that may vouch for others, and runs a dozen machines of its own. It vouches for
-# as many of them as it can. Each key is good for five, and with both keys none of them becomes more than a peer: whatever is
-# personal goes to none of them, since that takes three vouches of two organisations. An honest newcomer rises in the
-# meantime by one honest vouch, and falls on the day on which it is taken back. Two machines of the community show audits: one by
-# somebody whose word counts here, which makes it a verified one for as long as it holds, and one by somebody that nobody has asked. A week is a
-# minute here.
+# An attacker holds the keys of two nodes that may vouch, and vouches for as many of its own twelve nodes as
+# it can. Each key can raise only five nodes, and only to the peer level. None receives personal data,
+# because that needs three vouches from two organisations. Meanwhile an honest newcomer gains trust from one
+# vouch, and loses it when the vouch is withdrawn. Two community nodes present audits. One audit is from an
+# accepted auditor and makes its node verified until it expires. The other is ignored. One minute represents
+# a week.
 
 scenario: captured-vouchers
-about: Two captured vouchers, twelve machines that pretend, and one newcomer that does not.
+about: >
+  Two stolen keys vouch for an attacker's twelve nodes, while an honest newcomer earns trust.
 seed: 1
 duration: 8min
 include: [regions.yaml, models-pilot.yaml, llm-demand.yaml]

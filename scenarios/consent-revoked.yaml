@@ -1,14 +1,13 @@
 # yaml-language-server: $schema=./scenario.schema.json
-#
-# People in France have agents do work for them that needs the data of others: each agent is given two pods that are not its owner's.
-# So their owners are asked first. Some have a question, some want it changed, some put it off or say no. Some have allowed it beforehand,
-# or left it to a friend, always or in an emergency. Where all locks are open, the agent
-# begins, and asks for the data anew at each of its steps. Then the owner of one of them takes the consent back, while the agent is at work and
-# the cluster is split. Whoever is told that it is withdrawn can rely on it: from then on nothing of that pod is given to anybody, on
-# neither side. Every use before is on the owner's list, and nothing else is.
+# Users in France run agents that each read two pods of other users, so the pod owners must consent first.
+# Owners ask for clarification, demand changes, defer or refuse. Some have given standing consent or named a
+# delegate. An authorised agent fetches the data again at each step. An owner then withdraws consent while
+# the agent is running and the cluster is partitioned. Once the withdrawal is confirmed, neither side of the
+# partition releases that pod's data. The owner's receipts list exactly the earlier uses.
 
 scenario: consent-revoked
-about: An agent uses two pods; consent for one is withdrawn in mid-work, during a split.
+about: >
+  An agent reads two pods, and consent for one is withdrawn during a network partition.
 seed: 1
 duration: 6min
 include: [regions.yaml, models.yaml, machines.yaml]

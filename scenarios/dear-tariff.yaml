@@ -1,13 +1,12 @@
 # yaml-language-server: $schema=./scenario.schema.json
-#
-# The operators of a cluster ask for more than most people there can pay. People are not cut off: each day some requests are free, whatever
-# they owe. But debts grow, month by month.
-#
-# Then the operators vote on a tariff that people can pay. It is announced, its fixed charge counts from the next month on, and what had been
-# charged before is given back. From then on everybody pays the whole bill. A minute stands for a month here.
+# A cluster's tariff is more than most users can pay. Their debts grow each month, but they keep their free
+# daily lifeline. The operators then vote for an affordable tariff. Its fixed charge applies from the next
+# month, and the earlier charges are refunded. From then on, all users pay their bills in full. One minute
+# represents a month.
 
 scenario: dear-tariff
-about: A tariff that people cannot pay, and how it is mended by a vote.
+about: >
+  Users cannot afford the tariff, so the operators vote for a cheaper one.
 seed: 1
 duration: 310s
 include: [regions.yaml, models.yaml, machines.yaml, llm-demand.yaml]

@@ -1,12 +1,11 @@
 # yaml-language-server: $schema=./scenario.schema.json
-#
-# Disks are the least of all to be trusted. In this story they fill up, stall, rot, tear a write in two when the power goes, and
-# one is lost with all that was on it. What people were told is safe lies on two machines before they are told so, and is copied
-# to a third; so one disk at a time may fail, and nothing is lost. A disk that takes nothing refuses, and says so: nobody is told that
-# something is safe that is not.
+# Disks fill up, stall, corrupt records and tear writes, and one is lost completely. A write is acknowledged
+# only when two hosts have it, and is then copied to a third, so one disk at a time can fail without data
+# loss. A host whose disk rejects a write reports the error instead of acknowledging it.
 
 scenario: disk-trouble
-about: Full, stalled, rotten and torn disks, and one that is lost, take away nothing that was acknowledged.
+about: >
+  Full, stalled, corrupt and lost disks cause no loss of acknowledged writes.
 seed: 1
 duration: 6min
 include: [regions.yaml, machines.yaml]

@@ -1,14 +1,12 @@
 # yaml-language-server: $schema=./scenario.schema.json
-#
-# People in Germany use a model that only France runs. Then the operators in France have reason to fear that something is wrong with it, and
-# stop exporting it: in an emergency two thirds of them are enough, and it holds as soon as they have said so. From then on requests
-# from Germany are refused, and those from France are still answered.
-#
-# What was decided in an emergency ends by itself, unless the operators confirm it. They do not. So after two minutes Germany is served
-# again, and nobody had to remember to undo anything.
+# Users in Germany depend on a model that only France runs. The French operators suspect a problem and stop
+# exporting it by an emergency vote, which takes effect as soon as two thirds have voted yes. Requests from
+# Germany are then refused, while those from France are still served. The operators do not confirm the
+# measure, so it expires after two minutes and Germany is served again.
 
 scenario: emergency-ends
-about: An emergency measure holds at once, and runs out by itself.
+about: >
+  An emergency measure takes effect immediately and expires automatically.
 seed: 1
 duration: 7min
 include: [regions.yaml, models.yaml, machines.yaml, llm-demand.yaml]

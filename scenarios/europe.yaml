@@ -1,6 +1,6 @@
 # yaml-language-server: $schema=./library.schema.json
-# Europe as one region, for clusters with machines in several of its countries.
-# Assumed: that what lies nowhere in particular is as far from everybody as France is from Germany.
+# Defines Europe as one region, for clusters with nodes in several countries. Assumed: the latency from this
+# region to any other place in Europe equals that between France and Germany.
 regions:
   eu: { label: Europe, latitude: 50.85, longitude: 4.35 } # Brussels
 

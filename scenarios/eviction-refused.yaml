@@ -1,13 +1,12 @@
 # yaml-language-server: $schema=./scenario.schema.json
-#
-# Nine operators from three regions sit in a council. Eight of them want to be rid of a cluster in Japan, and all peerings with it are
-# suspended. With whom a cluster deals is for itself to say in the end: Brazil decides by a ballot of its own to go on with Japan.
-#
-# So people in Japan lose France and keep Brazil. Neither decision undoes the other. Each node in Brazil says that it does something else than
-# the council has decided, by which ballots, and which of them holds.
+# Nine operators from three regions form a council. Eight vote to evict a cluster in Japan, which suspends
+# all its peerings. Brazil then votes to keep its own peering with Japan, so Japanese users lose access to
+# France but not to Brazil. Both decisions stay on record. Each node in Brazil reports the divergence, the
+# two decisions and the one that applies.
 
 scenario: eviction-refused
-about: A council evicts a cluster, and another one refuses to take part.
+about: >
+  A council evicts a cluster, and another cluster votes to keep its peering with it.
 seed: 1
 duration: 5min
 include: [regions.yaml, models.yaml, machines.yaml, llm-demand.yaml]
@@ -31,7 +30,7 @@ clusters:
 peerings: full-mesh
 
 governance:
-  ballot: 30s # stands for a week
+  ballot: 30s # represents a week
   council:
     proposals: [{ at: 100s, name: without-japan, peerings: { japan: false }, against: japan }]
 

@@ -1,12 +1,12 @@
 # yaml-language-server: $schema=./scenario.schema.json
-#
-# A cluster of few machines: each of them is a gateway, keeps pods and lists the others, and one runs models as well. Two more run
-# models only, one in France and one in Germany. People have agents work with the data of others, who let that be done anywhere in
-# Europe; but some pods may lie in France only, or in Germany only. Such a pod is given to no computer elsewhere, whichever machine
-# is asked for it, and to each computer where it may be.
+# In this small cluster, the main nodes each act as gateway, pod host and index node, and one also runs
+# models. There are two further compute nodes, one in France and one in Germany. Agents may run anywhere in
+# Europe and read other users' pods, but some pods must stay in France or in Germany. Such a pod must be
+# available to every compute node in its allowed region and to no other, whichever host is asked.
 
 scenario: few-machines
-about: Machines that play several roles keep apart on whose behalf they are asked.
+about: >
+  Nodes with several roles enforce pod policies for the node that will use the data.
 seed: 1
 duration: 4min
 include: [regions.yaml, europe.yaml, models.yaml]

@@ -1,12 +1,12 @@
 # yaml-language-server: $schema=./scenario.schema.json
-#
-# A cable between Brazil and the rest of America has a loose contact: it is gone for two seconds, is back for three or
-# ten, is gone again. In France somebody's plug does the same to a single machine. Both are worse than a clean cut, for
-# whoever believes each change runs in circles. Here nobody is given up who comes back in time, what was
-# refused is refused once, and with the last flap all is as before.
+# The link between Brazil and the rest of America flaps: it is down for two seconds, then up for three to
+# ten. The link of one node in France does the same. Flapping is harder to handle than a clean partition,
+# because nodes can overreact to each change. No node that returns in time may be declared dead, each
+# request is refused at most once, and the federation must recover fully after the last flap.
 
 scenario: flapping-link
-about: A cable between clusters and a plug within one have loose contacts, for two minutes.
+about: >
+  A link between clusters and the link of a single node flap for two minutes.
 seed: 1
 duration: 5min
 include: [regions.yaml, models.yaml, machines.yaml, llm-demand.yaml]
@@ -74,8 +74,8 @@ expect:
     - { goal: sessions-up, within: 10s }
   levels:
     - { until: 1min, ok: 99.9% }
-    # One machine comes and goes, and France does not feel it.
+    # One flapping node must not affect users in France.
     - { phase: during, where: eu, ok: 99% }
-    # Half of what Brazil asks for only America has, and half of the time there is no way there.
+    # Half of Brazil's requests need a model in the US, and the link is down half of the time.
     - { phase: during, where: americas/brazil, ok: 50% }
     - { phase: after, ok: 98% }

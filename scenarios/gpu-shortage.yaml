@@ -1,12 +1,12 @@
 # yaml-language-server: $schema=./scenario.schema.json
-#
-# There are never enough accelerators. In France two of three fail for two minutes, just when twice as many people as
-# usual ask. Nobody can compute what there is no machine for. What can be done is done: what may leave the country is
-# computed in Germany and America, what must stay and finds no room is told so at once, and told when to ask again,
-# instead of being left to wait for an answer that comes too late. And who asks for little is not starved by who asks for much.
+# Two of three accelerators in France fail for two minutes, just as demand doubles. Requests that may leave
+# the country are computed in Germany and America. Requests that must stay and find no capacity are refused
+# immediately with a retry time, instead of timing out. Heavy users must not starve light users.
 
 scenario: gpu-shortage
-about: Two of three accelerators fail at the worst time. What may travel travels; what may not is refused early.
+about: >
+  Two of three accelerators fail at peak load. Requests overflow to other clusters if allowed, or are
+  refused early.
 seed: 1
 duration: 5min
 include: [regions.yaml, models.yaml, machines.yaml, llm-demand.yaml]
@@ -36,7 +36,7 @@ users:
     asks:
       - { model: lifeos/memory-retriever-v1, weight: 3, regions: anywhere }
       - { model: lifeos/sense-maker-v1, weight: 1, minTrust: verified, regions: home }
-  # The rush.
+  # The peak load.
   - in: france
     people: 60
     rate: 120/min
@@ -69,7 +69,7 @@ expect:
   levels:
     - { until: 100s, ok: 99.9% }
     - { phase: during, where: eu/fr, ok: 75%, p95: 25s }
-    # Others help, and do not go short themselves.
+    # The other clusters help without degrading their own service.
     - { phase: during, where: eu/de, ok: 99% }
     - { phase: during, where: americas, ok: 99% }
     - { from: 250s, ok: 99% }

@@ -1,12 +1,12 @@
 # yaml-language-server: $schema=./scenario.schema.json
-#
-# A cluster's index nodes know who can do what. Australia loses both of its own, one after the other, and for a minute and
-# a half there is nobody to ask. Whoever has asked before remembers the answers and goes by them, so that people notice nothing; a
-# machine that fails meanwhile is found out by asking it. When the index nodes come back, they know nothing, say
-# so, and are told by all within seconds.
+# Australia loses both of its index nodes, one after the other, and has none for 90 seconds. Nodes keep
+# routing from cached answers, so users are unaffected. A node that fails in that period is detected when
+# requests to it fail. The index nodes return empty, report that they are not ready, and are repopulated
+# within seconds.
 
 scenario: index-lost
-about: Both index nodes of a cluster are lost for a minute and a half. It serves on from what is remembered.
+about: >
+  A cluster loses both index nodes for 90 seconds and keeps routing from cached answers.
 seed: 1
 duration: 5min
 include: [regions.yaml, models.yaml, machines.yaml, llm-demand.yaml]
@@ -35,7 +35,7 @@ users:
 faults:
   - { at: 80s, for: 110s, mustFire: true, wipe: australia/index-1 }
   - { at: 100s, for: 90s, mustFire: true, wipe: australia/index-2 }
-  # Two of those whom everybody remembers.
+  # Two nodes that are in all caches.
   - { at: 130s, for: 30s, mustFire: true, crash: [australia/helper-1, australia/thinker-1] }
 
 expect:

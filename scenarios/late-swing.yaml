@@ -1,13 +1,12 @@
 # yaml-language-server: $schema=./scenario.schema.json
-#
-# Seven organisations vote on a proposal that three are for. Three others do not like it, and have agreed among themselves to keep quiet until
-# the last seconds, when nobody can answer any more. The seventh is busy: with everything going well it does not vote at all.
-#
-# But shortly before the end every machine that counts writes down who leads. When the lead changes after that, the ballot goes on for a
-# while. That wakes the seventh, and it has the last word.
+# Seven operators vote on a proposal, and three support it. Three opponents collude to vote in the last
+# seconds, when the others can no longer respond. The seventh operator does not vote while the proposal is
+# ahead. Validators record the leader shortly before the end, so the late change of lead extends the ballot.
+# The seventh operator then casts the deciding vote.
 
 scenario: late-swing
-about: A group votes in the last seconds; the ballot is extended, and the others can answer.
+about: >
+  A group votes in the last seconds, so the ballot is extended and the others can respond.
 seed: 1
 duration: 6min
 include: [regions.yaml, models.yaml, machines.yaml]

@@ -1,12 +1,12 @@
 # yaml-language-server: $schema=./scenario.schema.json
-#
-# People in Brazil have no accelerators and little money, and a cluster in France answers for them. Nobody may send money abroad. But a tenth of
-# what people in France pay is set aside for other regions, and out of that France pays itself for what it does for Brazil.
-#
-# Without this levy Brazil would soon be in arrears, and its people would get an answer or two a day. Try it: --set economy.levy=0%
+# Brazil has no accelerators and little money, so a cluster in France serves its users. Money may not leave
+# a region. Instead, France sets aside a tenth of its revenue as a solidarity levy and pays Brazil's bills
+# from that. Without the levy, Brazil would soon be in arrears and its users would get only one or two
+# answers a day. To see this, run with --set economy.levy=0%
 
 scenario: levy-carries
-about: A poor region is served by a rich one, which pays for that out of its levy.
+about: >
+  A rich region serves a poor one and covers the cost from its solidarity levy.
 seed: 1
 duration: 2min
 start: settled

@@ -1,12 +1,11 @@
 # yaml-language-server: $schema=./scenario.schema.json
-#
-# A cluster has three times as much to do as it can. Most of that comes from five people who ask without a pause; the others ask now and then.
-#
-# Two requests a day are free for everybody, and are served before all others. So who asks little hardly notices, and who asks much is refused
-# most of the time: at once, and not after a wait. A day lasts half a minute here.
+# Demand is three times the cluster's capacity, and most of it comes from five heavy users. Each user has
+# two free lifeline requests a day, which are served first. Light users therefore barely notice the
+# overload, while most requests of the heavy users are refused immediately. A day lasts 30 seconds here.
 
 scenario: lifelines-hold
-about: There is far too much to do, and everybody still gets what they need most.
+about: >
+  A cluster is heavily overloaded, but every user's lifeline requests are still served.
 seed: 1
 duration: 100s
 start: settled

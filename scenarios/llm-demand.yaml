@@ -1,14 +1,12 @@
 # yaml-language-server: $schema=./library.schema.json
-# How people ask large language models, as measured: pauses between requests, and lengths in tokens.
-#
-# Source: Azure Public Dataset, "Azure LLM inference trace 2023" (CC-BY 4.0): every request to two production
-# services during an hour of 2023-11-16. Cite: Patel et al., "Splitwise: Efficient Generative LLM Inference
-# Using Phase Splitting", ISCA 2024. The traces: https://github.com/Azure/AzurePublicDataset
-#
-# Each list holds the values at the quantiles 0 %, 2 %, 4 %, … 100 %, interpolated between neighbours; between
-# them it is taken to be linear. The last is not the greatest value that was seen (one outlier would then stand
-# for a fiftieth of all requests) but the one, at most that greatest value, with which the mean of the list is the
-# mean of the trace. Pauses are shares of the mean pause, so that a scenario can set its own rate.
+# Measured demand for large language models: gaps between requests, and lengths in tokens. Source: Azure
+# Public Dataset, "Azure LLM inference trace 2023" (CC-BY 4.0), which has every request to two production
+# services during one hour of 2023-11-16. Cite: Patel et al., "Splitwise: Efficient Generative LLM Inference
+# Using Phase Splitting", ISCA 2024. Traces: https://github.com/Azure/AzurePublicDataset. Each list holds
+# the quantiles 0 %, 2 %, 4 %, … 100 %, and is interpolated linearly. The last value is not the observed
+# maximum, because one outlier would then represent 2 % of all requests. It is chosen, up to that maximum,
+# so that the list has the same mean as the trace. Gaps are shares of the mean gap, so that each scenario
+# can set its own rate.
 demands:
   azure-conversation-2023:
     about: A conversation service. 19,366 requests, on average one in 0.18 s.

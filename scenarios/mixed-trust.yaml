@@ -1,11 +1,12 @@
 # yaml-language-server: $schema=./scenario.schema.json
-#
-# A small cluster has pod hosts of every kind: one in each country that is verified, some that the community trusts, and those of peers, which
-# may keep what is sealed and never the key to it. Whatever order the hosts have for a pod, what is written lies where it can be read
-# again when a disk is lost, and who is allowed to read a pod once finds a host that gives it out.
+# A small cluster has pod hosts at several trust levels: one verified host per country, some community
+# hosts, and peers, which may store encrypted pods but never their keys. However the hosts are ranked for a
+# pod, every write must remain readable after one disk is lost, and a reader who is authorised for one use
+# must find a host that serves it.
 
 scenario: mixed-trust
-about: Pod hosts that are trusted more and less keep pods together, sealed and open.
+about: >
+  Pod hosts at different trust levels store encrypted and plaintext pods.
 seed: 1
 duration: 2min
 include: [regions.yaml, europe.yaml, machines.yaml]
@@ -23,7 +24,7 @@ clusters:
       bonn: { like: pods, region: eu/de, trust: community }
 
 pods:
-  # Sealed, in France, where two of four hosts may have the key.
+  # Encrypted pods in France, where two of four hosts may hold the key.
   - &people
     in: europe
     people: 4
@@ -36,7 +37,7 @@ pods:
     policy: { sealed: true }
     visits: 30%
     consent: { uses: 1, within: 10s }
-  # Open, anywhere in Europe, with the copies that count in Germany.
+  # Plaintext pods, allowed anywhere in Europe, with Germany as the required region.
   - { <<: *people, policy: { allowed: [eu], crossing: true, required: eu/de } }
 
 faults:

@@ -1,13 +1,13 @@
 # yaml-language-server: $schema=./scenario.schema.json
-#
-# A new version of a model is released. In each cluster one machine tries it first, on the requests that come anyway; when
-# it has done well there, the others follow, each fetching it in pieces from whoever has it, and nobody notices. Its publisher
-# puts it on a machine in France only: Germany has it from there, over its bridges, and over the border once. Meanwhile a machine
-# that had nothing pulls the model, is cut off from the power half-way, and goes on where it was. For a minute France and Germany
-# are cut off from each other, and come to the same version in the end; the old one is withdrawn, and nobody runs it any more.
+# A new model version is released. In each cluster, a canary node tries it on real requests. After it
+# passes, the other nodes download it in chunks from any holder, without affecting users. The publisher
+# uploads it only to France, and it crosses the bridges to Germany once. Meanwhile, a node without the model
+# crashes halfway through a pull and then resumes it. France and Germany are partitioned for a minute but
+# converge on the same version. Finally, the old version is withdrawn and all nodes stop running it.
 
 scenario: model-rollout
-about: A new version is tried by one machine, then taken over by all; a machine without a model pulls it through a crash.
+about: >
+  A new model version passes a canary and reaches all nodes, and a download resumes after a crash.
 seed: 1
 duration: 5min
 include: [regions.yaml, llm-demand.yaml]

@@ -1,9 +1,7 @@
 # yaml-language-server: $schema=./library.schema.json
-# Two small models that watershed builds itself, for live pilots: text embeddings by hashed n-grams and a random
-# projection. They differ in their weights only.
-#
-# Assumed: the speeds, for one thread of an ordinary processor. A prompt is one vector, and so is an answer, however
-# many tokens it is said to have.
+# Two small built-in models for live pilots. They embed text using hashed n-grams and a random projection,
+# and differ only in their weights. Assumed: the speeds, which are for one thread of an ordinary CPU. A
+# prompt and an answer are each one vector, regardless of their nominal token counts.
 models:
   watershed/hashed-ngrams-v1:
     about: near-duplicate search by hashed n-grams

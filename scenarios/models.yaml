@@ -1,10 +1,8 @@
 # yaml-language-server: $schema=./library.schema.json
-# The registry of models. The first two are those of the specification (§7.1), which gives their size and memory; the third
-# is ours, for a model that not every continent has.
-#
-# Assumed: the speeds. They are what one request sees on one accelerator of the data-centre kind that serves a few
-# requests at once: an answer is written about as fast as memory can be read once a token, so half the size is
-# twice the speed; a prompt is read a hundred times faster, being read in parallel.
+# The model registry. The first two models are the federation's reference models, and the third is available
+# on only some continents. Assumed: the speeds, which are for one request on a data-centre accelerator that
+# serves a few requests at once. Generation reads the whole model once per token, so halving the size
+# doubles the speed. Prompts are processed in parallel and are read a hundred times faster.
 models:
   lifeos/sense-maker-v1:
     about: SenseMaking stage execution; 7B parameters

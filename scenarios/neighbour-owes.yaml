@@ -1,11 +1,11 @@
 # yaml-language-server: $schema=./scenario.schema.json
-#
-# The valley has no accelerators: the harbour answers for it, and each month both sign how much that was. Then the valley does not pay. It is
-# reminded, and told from when on less will be served to it. When that time has come the harbour answers its people's lifelines only: the
-# first few questions of a day, which nobody is refused for the debts of a cluster. Later the money comes in, and all are served again.
+# The valley cluster has no accelerators, so the harbour cluster serves it, and both sign a monthly
+# statement. The valley then stops paying and receives a notice. When the notice expires, the harbour serves
+# only the lifeline requests of the valley's users. Later the valley pays, and full service resumes.
 
 scenario: neighbour-owes
-about: A cluster does not pay its neighbour. It is reminded, then served lifelines only, and pays in the end.
+about: >
+  A cluster stops paying its neighbour. It gets a notice, is limited to lifeline requests, and finally pays.
 seed: 1
 duration: 4min
 include: [regions.yaml, models.yaml, machines.yaml, llm-demand.yaml]
@@ -28,11 +28,11 @@ peerings:
 users:
   - in: valley
     people: 12
-    rate: 60/min # of all twelve together
+    rate: 60/min # total for all twelve users
     demand: azure-conversation-2023
     asks: [{ model: lifeos/memory-retriever-v1, regions: [eu] }]
 
-# A day and a month of bills last 40 seconds here, and a tariff need leave no more than two lifelines a day.
+# A billing day and a billing month each last 40 seconds, and the minimum lifeline is two requests a day.
 parameters: { billingDay: 40s, billingMonth: 40s, lifelineRequests: 2, debtDue: 10s, debtNotice: 20s }
 
 expect:

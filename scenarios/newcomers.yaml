@@ -1,13 +1,13 @@
 # yaml-language-server: $schema=./scenario.schema.json
-#
-# A cluster in full operation, where people come and go. Machines join with a certificate that its two operators have signed
-# before; one comes without, shows its ticket, and waits until both have signed it; one stands behind a wall, where nobody who
-# calls it back reaches it, and is turned away. What the operators sign holds for three minutes and is renewed in time, again
-# and again, but for one machine that they forget: its admission runs out, and from then on it is no member. Two go home as they
-# came. One is restarted the moment after it has come, and is a member again without asking. Nobody who asks notices any of this.
+# Nodes join and leave a cluster under load. Most have a certificate that both operators signed in advance.
+# One applies without a certificate and waits until both sign its ticket. Another is behind a firewall and
+# is rejected because the dial-back fails. Admissions last three minutes and are renewed repeatedly, except
+# for one node, which loses its membership. Two nodes leave. One restarts just after joining and is still a
+# member afterwards. Users must not notice any of this.
 
 scenario: newcomers
-about: Machines come to a cluster and leave it while it works; admissions run out and are renewed.
+about: >
+  Nodes join and leave a cluster under load, and admissions are renewed or expire.
 seed: 1
 duration: 10min
 include: [regions.yaml, models.yaml, machines.yaml, llm-demand.yaml]
@@ -21,11 +21,11 @@ clusters:
       index: 2
       helper: 3
       early: { like: helper, count: 2, joins: 1min, leaves: 6min }
-      # Both operators are at lunch for half a minute.
+      # The operators take 30 seconds to sign the ticket.
       patient: { like: helper, joins: 1.5min, approvedAfter: 30s }
       walled: { like: helper, joins: 2min, unreachable: true }
       forgotten: { like: helper, joins: 2.5min, renewed: false }
-      # It knows who is there better than those who came before it.
+      # An index node that joins after the others.
       guide: { like: index, joins: 3min }
 
 users:
@@ -38,7 +38,7 @@ users:
 
 faults:
   - { at: 65s, for: 5s, mustFire: true, crash: france/early-1 }
-  # When it is to be renewed it is down, and comes back after its admission has run out.
+  # This node is down when its renewal is due, and returns after its admission has expired.
   - { at: 265s, for: 65s, mustFire: true, crash: france/helper-3 }
 
 expect:

@@ -1,10 +1,7 @@
 # yaml-language-server: $schema=./scenario.schema.json
-#
-# Three of five organisations want to be rid of the fifth. Three of five are a majority, and not enough: who belongs to a cluster is
-# decided by two thirds of those who vote, so that no bare majority can throw out the rest.
-#
-# Later the fourth changes its mind, and the same proposal is carried. The fifth has no vote from then on, and the machine that
-# counted for it counts no more. Its own next proposal is not even looked at.
+# Three of five operators vote to remove the fifth. The proposal fails, because membership changes need two
+# thirds of the votes. Later the fourth operator changes its mind, and the same proposal passes. The fifth
+# operator then loses its vote and its validator, and its next proposal is ignored.
 
 scenario: operator-removed
 about: A bare majority cannot remove an operator; two thirds can.

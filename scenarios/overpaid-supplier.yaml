@@ -1,9 +1,8 @@
 # yaml-language-server: $schema=./scenario.schema.json
-#
-# No owner can take money out of a cluster. So an operator has another idea: it buys from a company of its own, at three times the price.
-#
-# It takes two operators to spend anything, and alone it gets nowhere. Then it talks another one into it, and the money goes out. But everybody
-# can read what was bought, from whom and for how much. Somebody compares prices, and there is one operator less.
+# Owners cannot take money out of a cluster, so one operator tries to buy from its own company at three
+# times the market price. Payments need two signatures, and the first attempt fails. The operator then
+# persuades a colleague, and the payment goes through. Because the ledger shows every purchase, payee and
+# amount, the overpayment is noticed and the operator is removed.
 
 scenario: overpaid-supplier
 about: An operator buys from its own company, at three times the price.

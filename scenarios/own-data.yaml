@@ -1,14 +1,14 @@
 # yaml-language-server: $schema=./scenario.schema.json
-#
-# Five machines in France and Germany keep the data of a few people, who use every right that they have. They say where their data may be,
-# and change their minds; they ask for them to be sealed, or for nothing to be lost while a court looks at it. Others ask to read them, or to have a model or an agent
-# work on them: owners say yes, for a few uses or half a minute, leave it to a friend, take it back, or refuse a single use that the friend has allowed. They
-# write at home and on the way, by two devices that have not seen the same. What some have entrusted for a day is gone when the day is over, and what
-# they delete is gone for good. All of it takes two minutes, also where a machine burns down and another is cut off: with `watershed fuzz` this is the scenario to
-# look for harm to people's data with.
+# Five nodes in France and Germany store the pods of a few users, who exercise all their data rights. Owners
+# set and change location policies, require encryption and place legal holds. Other users, models and agents
+# ask for access. Owners grant it for a few uses or for 30 seconds, delegate it, withdraw it, or veto a
+# single use. Owners write from two devices that have seen different versions. Pods expire after their
+# retention period, and deletions are permanent. During the two minutes, one node is lost and another is
+# partitioned. This is the best scenario for finding data-handling bugs with `watershed fuzz`.
 
 scenario: own-data
-about: Five machines keep the data of people who use every right that they have over them.
+about: >
+  Five nodes store the pods of users who exercise all their data rights.
 seed: 1
 duration: 2min
 include: [regions.yaml, europe.yaml, llm-demand.yaml]
@@ -67,7 +67,7 @@ pods:
       withdrawn: 30%
       vetoed: 30%
       within: 10s
-  # What is to be sealed, for few uses.
+  # Encrypted pods, with consent for a few uses.
   - {
       <<: *people,
       people: 3,
@@ -78,7 +78,7 @@ pods:
       changes: 0%,
       consent: { <<: *consent, uses: 2 },
     }
-  # Entrusted for a day, which is over after 50 s, with the copies that count in Germany; authorised for 20 s.
+  # One-day retention that expires at 50 s, with Germany as the required region. Consent lasts 20 s.
   - <<: *people
     people: 3
     rate: 40/min

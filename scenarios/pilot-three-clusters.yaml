@@ -1,8 +1,7 @@
 # yaml-language-server: $schema=./scenario.schema.json
-#
-# A pilot that fits on one desk: three clusters of three machines, run live as nine processes, with models that
-# really run. France and Japan offer one model; the other is America's alone, so whoever asks for it elsewhere
-# is answered over a bridge, across an ocean. The same file runs in the simulator.
+# A pilot for a single computer: three clusters of three nodes, which run live as nine processes with real
+# models. France and Japan offer one model. Only America has the other, so requests for it from elsewhere
+# cross a bridge. The same file also runs in the simulator.
 
 scenario: pilot-three-clusters
 about: Three clusters of three nodes each, with models that every computer can run.

@@ -1,11 +1,11 @@
 # yaml-language-server: $schema=./scenario.schema.json
-#
-# What people write stays at home, on three machines that one can own: two in France, one in Germany. Each of them takes people in,
-# and keeps their pods. Run live these are three processes, and `watershed pod` is you; the same file runs in the simulator, with
-# people who write, read, forbid what they had allowed, and delete, while one machine is lost for a while.
+# Three nodes, two in France and one in Germany, each act as a gateway and a pod host. In live mode they are
+# three processes, and you use them with `watershed pod`. In the simulator, users write, read, tighten their
+# policies and delete pods while one node is down for a while.
 
 scenario: pods-at-home
-about: Three machines keep what people entrust to them, where they have said.
+about: >
+  Three nodes store pods in the regions that their owners allow.
 seed: 1
 duration: 3min
 include: [regions.yaml, europe.yaml]

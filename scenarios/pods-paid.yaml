@@ -1,10 +1,11 @@
 # yaml-language-server: $schema=./scenario.schema.json
-#
-# People pay for the room that their pods take: for what lies there at the end of a day, and for each pod once, whatever the number of its
-# copies. A machine is down when a day ends, and another counts in its place. A day lasts half a minute here, and a month one.
+# Users pay for the size of their pods at the end of each day, once per pod regardless of the number of
+# replicas. One host is down when a day ends, and another meters its pods instead. A day lasts 30 seconds
+# here, and a month lasts one minute.
 
 scenario: pods-paid
-about: What people keep costs them something, once, however many copies there are.
+about: >
+  Pod storage is billed once per pod, regardless of the number of replicas.
 seed: 1
 duration: 3min
 include: [regions.yaml]
@@ -19,7 +20,7 @@ pods:
   - in: france
     people: 4
     each: 2
-    rate: 20/min # of all four together
+    rate: 20/min # total for all four users
     home: eu/fr
     size: 300MB
     deletes: 5%

@@ -1,12 +1,12 @@
 # yaml-language-server: $schema=./scenario.schema.json
-#
-# People who had let their data be anywhere in Europe decide that they must not leave France; later some think otherwise again. The
-# decision is made while the line between the machines in France and those in Germany is cut, or while machines are frozen and do not
-# hear of it. As soon as an owner is told that the new rule is in force, nothing is sent where it forbids: a machine that cannot be
-# sure of the rule sends nothing. The copies in Germany are erased once there are others in France.
+# Owners who allowed their data anywhere in Europe restrict it to France, and some later relax the policy
+# again. The changes happen while France and Germany are partitioned, or while nodes are paused. Once a
+# change is confirmed to the owner, no data is sent to a forbidden region, because a node whose policy lease
+# has expired sends nothing. The replicas in Germany are erased after new ones exist in France.
 
 scenario: policy-tightened
-about: A rule that has been tightened holds everywhere as soon as its owner is told so, also in a split.
+about: >
+  A stricter policy applies everywhere as soon as it is confirmed, even during a network partition.
 seed: 1
 duration: 8min
 include: [regions.yaml, europe.yaml, machines.yaml]

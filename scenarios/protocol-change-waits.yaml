@@ -1,17 +1,14 @@
 # yaml-language-server: $schema=./scenario.schema.json
-#
-# Japan has one machine for more people than it can serve, and its neighbours have time. From some release on requests may leave a cluster
-# that is busy, but nodes of earlier ones could not read what they bring. So the change waits until it harms nobody:
-#
-#   - the council signs it off, after a discussion,
-#   - an operator in Brazil objects, and the time for a final comment begins again when it takes that back,
-#   - two programs can do it,
-#   - France and Brazil are ready, which are two clusters of three, and Japan is last.
-#
-# Only then do people in Japan get answers from elsewhere, and all nodes begin with that by the same decision.
+# Japan is overloaded, and its neighbours have spare capacity. A protocol change lets requests overflow to
+# other clusters, but older nodes cannot read the new messages. The change therefore waits for four
+# conditions. First, the council approves it after a discussion. Second, an operator in Brazil withdraws its
+# objection, which restarts the final comment period. Third, two implementations exist. Fourth, enough
+# clusters are ready: France and Brazil are only two of three, and Japan is last. All nodes then enable
+# overflow by the same decision, and Japanese users get answers from other clusters.
 
 scenario: protocol-change-waits
-about: A council changes the protocol, which waits for whoever objects, and for the last cluster.
+about: >
+  A protocol change waits until an objection is withdrawn and the last cluster is ready.
 seed: 1
 duration: 5min
 include: [regions.yaml, models.yaml, machines.yaml, llm-demand.yaml]
@@ -37,7 +34,7 @@ clusters:
 peerings: full-mesh
 
 governance:
-  ballot: 20s # stands for a week
+  ballot: 20s # represents a week
   council:
     proposals:
       - { at: 50s, name: overflow, protocol: { overflow: true }, against: 9 }

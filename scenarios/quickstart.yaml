@@ -1,15 +1,14 @@
 # yaml-language-server: $schema=./scenario.schema.json
-#
-# Eight clusters on three continents answer people's questions to language models. No one is in charge of them.
-# For two of the twenty minutes the cables under the Atlantic are cut. What Europe has itself goes on as before; what
-# only America has is refused at once, with the reason; and when the cables work again, so does everything. (Asia still
-# reaches both sides, but nobody passes on what others ask.) What was to stay in Europe never leaves it, and what only
-# trusted machines were to see is seen by no other.
+# Eight clusters on three continents serve language model requests, without a central coordinator. The
+# transatlantic links are cut for two of the twenty minutes. Europe keeps serving its own models, and
+# immediately refuses requests for models that only America has. Service recovers when the links return.
+# Asia stays connected to both sides, but clusters do not relay requests. Prompts that must stay in Europe
+# never leave it, and prompts that need trusted nodes reach no others.
 
 scenario: quickstart
 about: >
-  The federation of the specification's figure: France and Germany; US East, US West and Brazil; Japan, Korea and
-  Australia. Twenty minutes of conversation, and two minutes without the Atlantic.
+  Eight clusters (France, Germany, US East, US West, Brazil, Japan, Korea and Australia) serve requests for
+  twenty minutes. The transatlantic links are cut for two minutes.
 seed: 1
 duration: 20min
 include: [regions.yaml, models.yaml, machines.yaml, llm-demand.yaml]
@@ -19,7 +18,7 @@ clusters:
     region: eu/fr
     exports: all
     nodes: { front: 1, gateway: 1, index: 2, bridge: 2, helper: 2, thinker: 4, pods: 2 }
-  germany: # has nothing for large questions itself: France answers them
+  germany: # has no large model, so France serves those requests
     region: eu/de
     exports: all
     nodes: { front: 1, gateway: 1, index: 2, bridge: 2, helper: 5, pretender: 1, pods: 2 }
@@ -60,10 +59,10 @@ users:
     demand: azure-conversation-2023
     asks:
       - { model: lifeos/memory-retriever-v1, weight: 4 }
-      # What is personal stays in Europe, on machines that somebody vouches for.
+      # Personal data stays in Europe, on trusted nodes.
       - { model: lifeos/memory-retriever-v1, weight: 2, minTrust: community, regions: [eu] }
       - { model: lifeos/sense-maker-v1, weight: 2, minTrust: verified, regions: [eu] }
-      # This only America has.
+      # Only America has this model.
       - { model: lifeos/foresight-v1, weight: 2, minTrust: community, regions: anywhere }
   - in: americas
     people: 60
@@ -89,7 +88,8 @@ faults:
     for: 2min
     cut: { between: [eu, americas] }
 
-# Nobody waits long at home while a neighbour has time: docs/studies/overflow-threshold.md says how the value was found.
+# Overflow to a neighbour instead of queueing for long. docs/studies/overflow-threshold.md derives the
+# value.
 parameters:
   leaveAfter: 500ms
 

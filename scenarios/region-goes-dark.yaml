@@ -1,15 +1,13 @@
 # yaml-language-server: $schema=./scenario.schema.json
-#
-# An earthquake takes the power away in East Asia. Korea is dark at once. In Japan only the front office hangs on
-# batteries: whoever asks there is still heard, but the machines that compute are off. For two minutes nobody knows
-# whether they will come back. What Europe and America can do for themselves they do as on any other day; what people in
-# Japan ask for, and may have computed anywhere, is computed in Australia and America; what was to stay in Japan is
-# refused, with the reason, and not sent abroad. When the lights go on again, everybody is back without being asked.
+# An earthquake cuts the power in East Asia for two minutes. Korea goes down completely. In Japan, the
+# front-end nodes keep running on batteries, but the compute nodes stop. Europe and America are unaffected.
+# Japanese requests that may run anywhere are computed in Australia and America, and those that must stay in
+# Japan are refused with the reason. When the power returns, all nodes rejoin automatically.
 
 scenario: region-goes-dark
 about: >
-  East Asia loses its power for two minutes. Who is left notices within seconds, goes on, and takes the others back when
-  they return.
+  East Asia loses power for two minutes. The other clusters detect this within seconds, keep serving, and
+  reconnect when it returns.
 seed: 1
 duration: 6min
 include: [regions.yaml, models.yaml, machines.yaml, llm-demand.yaml]
@@ -54,13 +52,14 @@ users:
     demand: azure-conversation-2023
     asks:
       - { model: lifeos/memory-retriever-v1, weight: 2, regions: anywhere }
-      # What is personal stays in the country.
+      # Personal data stays in the country.
       - { model: lifeos/memory-retriever-v1, weight: 1, minTrust: community, regions: home }
 
 faults:
   - { name: blackout, at: 2min, for: 2min, mustFire: true, crash: [korea, japan/helper, japan/thinker] }
 
-# Nobody waits long at home while a neighbour has time: docs/studies/overflow-threshold.md says how the value was found.
+# Overflow to a neighbour instead of queueing for long. docs/studies/overflow-threshold.md derives the
+# value.
 parameters:
   leaveAfter: 500ms
 
@@ -74,9 +73,9 @@ expect:
     - { goal: directories-converge, within: 30s }
     - { goal: sessions-up, within: 30s }
   levels:
-    # Who asked later than this may have waited for an answer when the lights went out.
+    # Later requests may still have been in flight when the power failed.
     - { until: 1.5min, ok: 99.9% }
-    # Ten seconds after the lights went out.
+    # Ten seconds after the power failure.
     - { from: 130s, until: 230s, where: eu, ok: 99% }
     - { from: 130s, until: 230s, where: americas, ok: 99% }
     - { from: 130s, until: 230s, where: asia-pac/australia, ok: 99% }

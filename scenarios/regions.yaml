@@ -1,11 +1,9 @@
 # yaml-language-server: $schema=./library.schema.json
-# Regions of the world, and how long the way between them takes.
-#
-# Round trips: Microsoft, "Azure network round-trip latency statistics", 30 days ending 2026-07-30, 95th
-# percentile; row = source, column = destination. One way is taken to be half of the round trip.
-# What is simulated between those figures is ours: a fixed share of the figure (network.fixed, 90 %), as light in
-# fibre always takes its time, and an exponential above it whose 95th percentile reaches the figure.
-# Places are those of the cities in or near which the data centres stand.
+# World regions and the latencies between them. Round trips: Microsoft, "Azure network round-trip latency
+# statistics", 30 days ending 2026-07-30, 95th percentile; row = source, column = destination. One-way
+# latency is taken as half of the round trip. The distribution is Watershed's own model: a constant share
+# for propagation (network.fixed, 90 %), plus an exponential part that makes the 95th percentile match.
+# Coordinates are those of the cities nearest to the data centres.
 regions:
   eu/fr: { label: France Central, latitude: 48.86, longitude: 2.35 } # Paris
   eu/de: { label: Germany West Central, latitude: 50.11, longitude: 8.68 } # Frankfurt
@@ -16,7 +14,7 @@ regions:
   asia-pac/korea: { label: Korea Central, latitude: 37.57, longitude: 126.98 } # Seoul
   asia-pac/australia: { label: Australia East, latitude: -33.87, longitude: 151.21 } # Sydney
 
-# Assumed: within a region nothing was measured. Two data centres of one city are a millisecond or two apart.
+# Assumed, not measured: two data centres in one city are one or two milliseconds apart.
 insideRegion: 2ms
 
 roundTrips:

@@ -1,12 +1,12 @@
 # yaml-language-server: $schema=./scenario.schema.json
-#
-# Somebody has taken over a bridge of Korea. It cannot forge anybody's signature, but it has heard much, and says it
-# again: requests that were answered long ago, refusals, records, greetings, to whom they were meant for and to whom they
-# were not. Nobody is answered twice, nothing is carried across a border twice, nothing that was withdrawn comes back,
-# and the cluster goes on through its other bridge.
+# An attacker controls one of Korea's bridges. It cannot forge signatures, so it replays old requests,
+# refusals, records and handshakes, both to their original recipients and to others. No request may be
+# answered twice or cross a border twice, and nothing that was withdrawn may return. The cluster keeps
+# working through its other bridge.
 
 scenario: replaying-bridge
-about: A bridge in the wrong hands says again whatever it has ever heard, for three minutes.
+about: >
+  A compromised bridge replays old messages for three minutes.
 seed: 1
 duration: 5min
 include: [regions.yaml, models.yaml, machines.yaml, llm-demand.yaml]
@@ -48,7 +48,7 @@ malice:
   - { node: korea/bridge-1, as: replaying-bridge, from: 1min, until: 4min, share: 100% }
 
 faults:
-  # And a bad line, so that some of it has really to be said twice.
+  # A lossy link also causes legitimate retransmissions.
   - { at: 1.5min, for: 1min, mustFire: true, loss: { between: [korea, others], chance: 10% } }
 
 expect:

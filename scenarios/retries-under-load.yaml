@@ -1,13 +1,11 @@
 # yaml-language-server: $schema=./scenario.schema.json
-#
-# A third of the accelerators of a cluster have a defect: many of their jobs fail. Somebody has configured the cluster so that no request is
-# tried twice, and so a good part of all people get an error.
-#
-# The operators cannot mend the accelerators today. But they can agree that a failed request is tried elsewhere. They vote, and
-# from the count on every machine does so, without a restart. What people get is better from then on.
+# A third of a cluster's accelerators fail many of their jobs. Retries are disabled, so many users get
+# errors. The operators vote to retry failed requests on other nodes. Every node applies the decision
+# without a restart, and the success rate rises.
 
 scenario: retries-under-load
-about: Operators change a number of the protocol in full operation, and people get more answers.
+about: >
+  Operators vote to enable retries in a running cluster, and the success rate rises.
 seed: 1
 duration: 6min
 include: [regions.yaml, models.yaml, machines.yaml, llm-demand.yaml]

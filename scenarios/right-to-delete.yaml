@@ -1,13 +1,13 @@
 # yaml-language-server: $schema=./scenario.schema.json
-#
-# People change their minds, and want what they entrusted to their cluster to be gone: not hidden, gone, from every disk that
-# ever had it. Some machines are down when that is said, others are out of reach, one comes back from a crash with its disk full of
-# what has been deleted meanwhile, and on another an old backup is put back. A certificate of deletion is given when every machine has confirmed, and no sooner; until then
-# the owner is told which ones are missing. Nothing that was deleted comes back. Some had asked for their data to be sealed: the key is
-# destroyed first, and whatever else may be left somewhere is noise.
+# Users delete their pods, which must then disappear from every disk that ever held them. At that time, some
+# hosts are down or unreachable. One restarts with deleted pods still on its disk, and another is restored
+# from an old backup. A deletion certificate is issued only after every host has confirmed. Until then, the
+# owner is told which hosts are missing. No deleted pod may reappear. For encrypted pods, the key is
+# destroyed first, so any remaining data is unreadable.
 
 scenario: right-to-delete
-about: A certificate of deletion is true of every disk, of those that were down as well.
+about: >
+  A deletion is certified only after every host has confirmed it, including hosts that were down.
 seed: 1
 duration: 6min
 include: [regions.yaml, machines.yaml]
@@ -19,7 +19,7 @@ clusters:
 
 pods:
   - { in: france, people: 10, each: 3, rate: 4/s, size: 100kB, deletes: 2%, until: 4min }
-  # Sealed with a key of their own, each.
+  # Each of these pods is encrypted with its own key.
   - in: france
     people: 6
     each: 2
@@ -35,7 +35,7 @@ faults:
   - { at: 70s, for: 30s, hold: { isolate: france/pods-2 } }
   - { at: 120s, for: 40s, cut: { isolate: france/pods-3 } }
   - { at: 150s, for: 30s, pause: france/pods-4 }
-  # A backup that was made while much was still there is put back.
+  # Restores a backup that still contains many of the deleted pods.
   - { at: 100s, for: 110s, restore: france/pods-2 }
   - { every: 25s, at: 60s, until: 4min, for: 8s, crash: { nodes: france/pods-5, point: before-ack } }
 

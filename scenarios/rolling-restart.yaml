@@ -1,11 +1,10 @@
 # yaml-language-server: $schema=./scenario.schema.json
-#
-# All machines of a cluster get a new operating system, one after the other: each is off for eight seconds, and the
-# next one goes only when the one before has been back for five. This is the most ordinary thing that happens to any
-# service, and the one where nobody outside may notice anything. There are two of everything that one cannot do without.
+# All nodes of a cluster are upgraded in turn. Each is down for eight seconds, and the next one stops five
+# seconds after the previous one is ready. Every essential role has two nodes, so users should not notice.
 
 scenario: rolling-restart
-about: Every machine of France is taken down and brought up again, one after the other, in full operation.
+about: >
+  Every node in France is restarted in turn, under load.
 seed: 1
 duration: 6min
 include: [regions.yaml, models.yaml, machines.yaml, llm-demand.yaml]
@@ -31,7 +30,7 @@ users:
       - { model: lifeos/memory-retriever-v1, weight: 3 }
       - { model: lifeos/sense-maker-v1, weight: 1, minTrust: verified, regions: [eu] }
 
-# A node that is restarted is ready a second time: that is what the next one waits for.
+# Each restart waits for the previous node's second `node.ready` event.
 x-next: &next { for: 8s, mustFire: true }
 faults:
   - { at: 1min, <<: *next, crash: france/index-1 }
@@ -57,7 +56,7 @@ expect:
     - { goal: sessions-up, within: 20s }
   levels:
     - { phase: before, ok: 99.9% }
-    # What a gateway holds at the moment goes down with it; nothing else may be lost.
+    # Only the requests in flight at a restarting gateway may be lost.
     - { phase: during, where: eu/fr, ok: 94% }
     - { phase: during, where: eu/de, ok: 98% }
     - { phase: after, ok: 99.9% }

@@ -1,13 +1,12 @@
 # yaml-language-server: $schema=./scenario.schema.json
-#
-# A council of three regions has three seats for each. Four organisations in France stand for theirs, and each puts all four in the order in
-# which it prefers them. Three are elected, and take their seats.
-#
-# Later two thirds of the region want the first of these back. It goes to whoever was next by the same ballots, and nobody votes on that
-# again. The council has no say in any of this: it only sees whether the region has decided so.
+# A council has three seats for each of three regions. Four operators in France stand for election, each
+# ranks all four, and three are elected. Later, two thirds of the region vote to recall the first. The seat
+# goes to the runner-up from the original ballots, without a new election. The council only verifies the
+# region's decisions.
 
 scenario: seat-recalled
-about: A region elects who sits in the council for it, and recalls it; the next by the same ballots follows.
+about: >
+  A region elects its council members and recalls one, who is replaced by the runner-up.
 seed: 1
 duration: 3min
 include: [regions.yaml, models.yaml, machines.yaml]
@@ -19,7 +18,7 @@ clusters:
 peerings: full-mesh
 
 governance:
-  ballot: 20s # stands for a week
+  ballot: 20s # represents a week
   regions:
     eu:
       proposals:

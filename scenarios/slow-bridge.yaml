@@ -1,19 +1,18 @@
 # yaml-language-server: $schema=./scenario.schema.json
-#
-# Nothing is broken: one of the two bridges of US East is merely slow. It says "yes" to everything, and then takes its
-# time. A machine that is dead is missed at once; one that is slow is the harder case, because it keeps everybody
-# waiting. Germany's bridges notice that it is farther away than the other one and mostly turn to that; who waited for it
-# in vain too often leaves it alone for a while, and then tries again. Its neighbours suspect it time and again, and each
-# time hear from it, late, that it is there.
+# One of US East's two bridges becomes slow but keeps accepting requests. A slow node is harder to handle
+# than a dead one, because callers keep waiting for it. Germany's bridges measure its higher latency and
+# mostly choose the other bridge. After repeated timeouts, a caller's circuit breaker skips it for a while.
+# Its neighbours repeatedly suspect it, and it refutes each suspicion late.
 
 scenario: slow-bridge
-about: One of two bridges takes seconds longer for everything, for two minutes. Requests learn to take the other one.
+about: >
+  One of two bridges adds seconds of latency for two minutes, and requests shift to the other.
 seed: 1
 duration: 5min
 include: [regions.yaml, models.yaml, machines.yaml, llm-demand.yaml]
 
 clusters:
-  germany: # has no planner: who needs one is served in America
+  germany: # has no planner model, so America serves those requests
     region: eu/de
     exports: all
     nodes: { gateway: 2, index: 2, bridge: 2, helper: 4 }

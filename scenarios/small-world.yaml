@@ -1,14 +1,13 @@
 # yaml-language-server: $schema=./scenario.schema.json
-#
-# Three small clusters in which everything happens that can happen in a federation. Nearly every machine has several tasks, and
-# those of one cluster stand in two countries. People ask, here and over borders; they entrust pods to their cluster under every
-# kind of policy, read those of others, and have models and agents work on them. A model gets a new version, a bad one, and the one
-# before back; machines come and go, are vouched for and audited; operators change their peerings. There is little room
-# anywhere, so tables and queues fill up. All of it takes two minutes, and a run is short: this is the scenario to look for failures
-# with (`watershed fuzz`).
+# Three small clusters exercise the whole protocol. Most nodes have several roles, and one cluster spans two
+# countries. Users send local and remote requests, store pods under every kind of policy, and let other
+# users, models and agents read them. A model is updated, gets a bad version and is rolled back. Nodes join,
+# leave, and receive vouches and audits, and operators change peerings. Limits are small, so tables and
+# queues fill up. The scenario lasts only two minutes, which makes it the best one for `watershed fuzz`.
 
 scenario: small-world
-about: Three small clusters, machines with many tasks, and everything that can happen in a federation, in two minutes.
+about: >
+  Three small clusters of multi-role nodes exercise the whole protocol in two minutes.
 seed: 1
 duration: 2min
 include: [regions.yaml, llm-demand.yaml]
@@ -21,7 +20,7 @@ roundTrips:
 models:
   small: { memory: 4GB, reads: 4000, writes: 250 }
   large: { memory: 10GB, reads: 4000, writes: 200 }
-  # It is published, and moves between machines.
+  # This model has a size, so it is published and distributed between nodes.
   moving:
     memory: 2GB
     reads: 4000

@@ -1,14 +1,13 @@
 # yaml-language-server: $schema=./scenario.schema.json
-#
-# A cluster has machines in France and in Germany, and people in France entrust their data to it. Some let them be in France
-# only; others let them cross into Germany as well. Machines lose their power, and one burns down with all that was on its disk;
-# the line to Germany is cut. Each piece of data is kept three times, or as often as there are machines where it may be. What people
-# were told is safe survives every one of these, and no copy is ever sent, or left, where its owner has not allowed it: when there are
-# too few machines in France, there are fewer copies, and not one in Germany. Some ask for their data to be sealed: no machine that holds
-# them has ever seen them as they are, and one that keeps no keys does not get them at all.
+# A cluster has nodes in France and Germany. Some French users restrict their pods to France, and others
+# also allow Germany. Nodes crash, one loses its disk, and the link to Germany is cut. Each pod has three
+# replicas, or fewer if its policy allows too few hosts. Acknowledged writes survive all these faults, and
+# no replica is ever sent to or left in a forbidden region. Some pods must be encrypted. Their hosts never
+# see the plaintext, and hosts without encryption support do not receive them.
 
 scenario: sovereign-pod
-about: Data stay where their owners have said, and outlive the loss of machines.
+about: >
+  Pods stay in the regions that their owners allow, and survive the loss of nodes.
 seed: 1
 duration: 6min
 include: [regions.yaml, europe.yaml, machines.yaml]
@@ -24,16 +23,16 @@ clusters:
       plain: { like: pods, count: 1, region: eu/fr, encryption: false }
 
 pods:
-  # At home in France, and not to leave it.
+  # These pods must stay in France.
   - { in: europe, people: 8, each: 2, rate: 2/s, home: eu/fr, size: 200kB, visits: 5%, intrusions: 3% }
-  # Anywhere in the European Union, with the copies that count in France.
+  # Allowed anywhere in the European Union, with France as the required region.
   - in: europe
     people: 4
     rate: 1/s
     home: eu/fr
     size: 200kB
     policy: { allowed: [eu], crossing: true, required: eu/fr }
-  # Sealed, and opened only where their owners have let it.
+  # Encrypted, and decrypted only where the owner allows it.
   - in: europe
     people: 4
     each: 2

@@ -1,13 +1,12 @@
 # yaml-language-server: $schema=./scenario.schema.json
-#
-# Five organisations run a cluster in France together. They vote on how often a request may be tried again. Just before the ballot ends a
-# line fails, and two of the five are cut off with their machines. Each side has heard other votes.
-#
-# Neither side may decide by itself: it takes four of the five to agree on what was said. So the decision waits for the line. Then it is
-# made once, with the votes of both sides, and holds everywhere. What must never be seen is two decisions in one place.
+# Five operators of a cluster in France vote on the retry limit. Just before the ballot ends, a network
+# partition separates two of their validators from the other three, and each side receives different votes.
+# Neither side can decide, because a quorum is four of five. After the partition heals, one decision is made
+# with the votes of both sides, and all nodes apply it. The decision log must never fork.
 
 scenario: split-decision
-about: A ballot ends while a cluster is split; the decision waits, and is made once.
+about: >
+  A ballot ends during a network partition. The decision waits for the heal and is made once.
 seed: 1
 duration: 6min
 include: [regions.yaml, models.yaml, machines.yaml]
@@ -18,7 +17,7 @@ clusters:
     operators: { count: 5 }
     nodes: { gateway: 2, index: 2, helper: 3 }
     governance:
-      ballot: 1min # stands for a week; all other times are in proportion
+      ballot: 1min # represents a week; the other durations scale with it
       proposals:
         - { at: 30s, by: 2, name: try-more-often, parameters: { retries: 4 }, against: 5 }
 

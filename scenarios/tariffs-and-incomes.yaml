@@ -1,13 +1,12 @@
 # yaml-language-server: $schema=./scenario.schema.json
-#
-# A city has a machine that answers, some people with much money, and many with little. A valley has neither, and the city serves it: what that
-# costs, a levy on its income pays. Which tariff serves those who have little, who pays for it, and does the money suffice? docs/studies/tariffs.md asks
-# that of this file.
-#
-# A month lasts 100 seconds here, and has five days. A question stands for twenty.
+# A city cluster has a compute node, a few rich users and many poor ones. It also serves a valley cluster
+# that has no compute node and little money, and covers that cost from its solidarity levy.
+# docs/studies/tariffs.md uses this scenario to compare tariffs by affordability and cost recovery. A month
+# lasts 100 seconds and has five days. One simulated request represents twenty.
 
 scenario: tariffs-and-incomes
-about: Rich and poor pay for their answers, and a levy on that for those of people who have nothing.
+about: >
+  Rich and poor users pay for their answers, and a levy covers users who cannot pay.
 seed: 1
 duration: 388s # to the end of the fourth month
 start: settled
@@ -18,7 +17,7 @@ templates:
   door: { types: [gateway, index, bridge], trust: verified }
   machine: { types: [compute], gpuMemory: 12GB, models: [city/adviser], trust: verified, slots: 1 }
 
-# The tariff of the city: the first question of a day is free, and the others are the dearer the more there are.
+# The city's tariff: the first request of each day is free, and the price then rises with usage.
 economy:
   fixed: 5EUR
   prepaid: 0
@@ -33,7 +32,7 @@ clusters:
     nodes: { door: 1, machine: 1 }
     economy:
       levy: 2%
-      jobs: 0% # people and new machines are among what operations cost
+      jobs: 0% # operating costs include staff and new hardware
       renewal: 0%
       people: { inequality: 35%, worth: 3EUR }
       spending:
@@ -49,7 +48,7 @@ peerings:
 users:
   - in: city
     people: 20
-    rate: 3/s # of them all, if it cost nothing
+    rate: 3/s # total demand if the service were free
     demand: azure-conversation-2023
     deadline: 5s
     asks: [{ model: city/adviser }]

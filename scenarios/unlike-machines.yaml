@@ -1,11 +1,12 @@
 # yaml-language-server: $schema=./scenario.schema.json
-#
-# The machines of a small federation differ. The publisher's machine keeps a model and does not run it, one has too
-# small an accelerator for it, and two are trusted too little to hand out copies. In Germany the bridge computes as well.
-# A new version is released: in each cluster one machine tries it, and the others that have room for it follow.
+# The nodes of a small federation differ. The publisher's node stores a model but does not run it, one node
+# has too little accelerator memory, and two are not trusted to seed models. Germany's bridge is also a
+# compute node. When a new version is released, one canary per cluster tries it, and the other nodes with
+# enough memory follow.
 
 scenario: unlike-machines
-about: A new version of a model reaches machines that differ in memory, trust and roles.
+about: >
+  A new model version reaches nodes that differ in memory, trust and roles.
 seed: 1
 duration: 3min
 include: [regions.yaml, llm-demand.yaml]

@@ -1,13 +1,13 @@
 # yaml-language-server: $schema=./scenario.schema.json
-#
-# Machines that nobody knows turn up in Germany, while it is in full operation. One has not been let in by those who run the
-# cluster; it knocks all the same, and is never heard. Another has been let in, but says of itself that it is audited, which
-# nobody vouches for. A third is honest, and simply new, and goes home again two minutes later. The latter two get work: what asks for
-# no trust in particular. What is personal, and what only audited machines may see, goes past them to those that
-# somebody vouches for; and when those are all down for a minute, it goes to France rather than to a machine next door.
+# Three unknown nodes appear in Germany under load. The first has no admission and is ignored. The second is
+# admitted but falsely claims to be verified. The third is honest and new, and leaves after two minutes. The
+# last two receive only requests that need no trust. Personal requests and those that need verified nodes go
+# to trusted nodes. When all of those are down for a minute, such requests go to France instead of to the
+# newcomers.
 
 scenario: untrusted-newcomer
-about: New machines want to help. They are let in as far as they are trusted, and no farther.
+about: >
+  New nodes join a cluster and receive only the work that their trust level allows.
 seed: 1
 duration: 5min
 include: [regions.yaml, models.yaml, machines.yaml, llm-demand.yaml]
@@ -43,7 +43,7 @@ users:
       - { model: lifeos/sense-maker-v1, weight: 1, minTrust: verified, regions: [eu] }
 
 faults:
-  # All whom somebody vouches for: that is when one would be tempted.
+  # All trusted nodes fail, leaving only the newcomers.
   - { at: 2min, for: 1min, mustFire: true, crash: [germany/helper, germany/thinker] }
 
 expect:
@@ -54,6 +54,6 @@ expect:
     - { goal: live-nodes-listed, within: 20s }
   levels:
     - { until: 100s, ok: 99.9% }
-    # Ten seconds after the trusted ones were gone.
+    # Ten seconds after the trusted nodes failed.
     - { from: 130s, until: 170s, ok: 98% }
     - { phase: after, ok: 99.5% }
