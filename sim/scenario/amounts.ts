@@ -29,13 +29,14 @@ export function parseAmount(text: string, example = 'EUR'): { micros: number; cu
     throw new RangeError(`${text}: ${reason}`);
   };
   const { number, currency } = splitAmount(text);
-  if (number === '') refuse(`an amount is expected, as 3.50${example}`);
+  if (number === '') refuse(`expected an amount, e.g. 3.50${example}`);
   const [plain, other] = numbersOf(number);
-  if (plain === undefined) refuse('thousands are set apart in threes, and fractions by one point or comma');
+  if (plain === undefined)
+    refuse('group thousands in threes, and use one point or comma before the decimals');
   if (other !== undefined) refuse(`that could be ${suggestAmounts(text).join(' or ')}: write one of these`);
   const [whole = '', fraction = ''] = plain.split('.');
-  if (/[1-9]/.test(fraction.slice(DECIMALS))) refuse('nothing is smaller than a millionth');
+  if (/[1-9]/.test(fraction.slice(DECIMALS))) refuse('use at most six decimal places');
   const micros = Number(whole) * 1_000_000 + Number(fraction.slice(0, DECIMALS).padEnd(DECIMALS, '0'));
-  if (!Number.isSafeInteger(micros)) refuse('that is more than can be counted exactly');
+  if (!Number.isSafeInteger(micros)) refuse('this amount is too large to store exactly');
   return { micros, currency };
 }

@@ -18,78 +18,85 @@ import { operatorsField } from './word-fields.ts';
 const MOST_TOKENS = 1_000_000_000;
 
 const tariffFields = {
-  fixed: moneyField('A month, whatever is used. Default 3EUR.').optional(),
+  fixed: moneyField('Fixed monthly charge per account. Default 3EUR.').optional(),
   lifeline: countField(
-    'Requests a day that cost nothing, and are refused last. Default 20.',
+    'Free requests per day, which are shed last under overload. Default 20.',
     0,
     100_000,
   ).optional(),
   blocks: listField(
-    'What a thousand tokens beyond that cost, by how many there were in the month. Default 0.002EUR up to 100000, then 0.004EUR.',
-    mapField('A block.', {
-      upTo: countField('Up to so many tokens a month; the last block has no end.', 1, MOST_TOKENS).optional(),
-      price: moneyField('Of a thousand tokens.'),
+    'Price tiers by monthly token usage. Default 0.002EUR per thousand tokens up to 100000, then 0.004EUR.',
+    mapField('A price tier.', {
+      upTo: countField(
+        'Upper limit of the tier in tokens per month. The last tier has no limit.',
+        1,
+        MOST_TOKENS,
+      ).optional(),
+      price: moneyField('Price per thousand tokens.'),
     }),
     1,
   )
     .max(MAX_BLOCKS, { error: `at most ${MAX_BLOCKS} blocks` })
     .optional(),
   storage: moneyField(
-    'What a thousand MiB-hours of pods cost. Their owners have accounts then, too. Default: pods cost nothing.',
+    'Price per thousand MiB-hours of pod storage. If set, pod owners also have accounts. Default: free.',
   ).optional(),
-  renewal: chanceField('Share of the income that is put aside for new machines. Default 20%.').optional(),
-  jobs: chanceField('Share of the income for jobs in the region. Default 30%.').optional(),
-  levy: chanceField('Share of the income for other regions. Default 5%.').optional(),
+  renewal: chanceField('Share of revenue reserved for new hardware. Default 20%.').optional(),
+  jobs: chanceField('Share of revenue for jobs in the region. Default 30%.').optional(),
+  levy: chanceField('Share of revenue that subsidises other regions. Default 5%.').optional(),
 };
 
-const tariffSchema = mapField('A later tariff. What it does not say stays as it is.', {
-  from: durationField('When it comes into force.'),
+const tariffSchema = mapField('A later tariff. Omitted fields keep their previous values.', {
+  from: durationField('Time at which the tariff takes effect.'),
   announced: durationField(
-    'When operators sign and announce it. Default: as late as they may, which the parameter tariffNotice says.',
+    'Time at which operators sign and announce the tariff. Default: as late as the tariffNotice parameter allows.',
   ).optional(),
   ...tariffFields,
 });
 export type WrittenTariff = Omit<z.output<typeof tariffSchema>, 'from' | 'announced'>;
 
-const peopleSchema = mapField('What those are like who ask.', {
-  accounts: chanceField('How many have an account. Default 100%.').optional(),
-  income: moneyField('What they earn a month, on average. Default 2000EUR.').optional(),
+const peopleSchema = mapField('The incomes and payment behaviour of users.', {
+  accounts: chanceField('Share of users who have an account. Default 100%.').optional(),
+  income: moneyField('Mean monthly income. Default 2000EUR.').optional(),
   inequality: chanceField(
-    'Of incomes, as a Gini coefficient: 0%, all have the same; 100%, one has all. Default 35%.',
+    'Gini coefficient of incomes, from 0% (all equal) to 100%. Default 35%.',
   ).optional(),
   spends: chanceField(
-    'Share of the income that they spend on this at most; who cannot pay the fixed charge with it owes the rest. Default 2%.',
+    'Maximum share of income that a user spends. Any unpaid part of the fixed charge becomes debt. Default 2%.',
   ).optional(),
   worth: moneyField(
-    'What an answer is worth to somebody with an average income, on average. Who finds it too dear does not ask. Default 0.10EUR.',
+    'Mean value of an answer to a user with an average income. Users skip requests that cost more than their value. Default 0.10EUR.',
   ).optional(),
-  late: chanceField('How many pay half a month late. Default 10%.').optional(),
-  never: chanceField('How many never pay, although they could. Default 0%.').optional(),
-  close: chanceField('How many close their account before the end. Default 0%.').optional(),
+  late: chanceField('Share of users who pay half a month late. Default 10%.').optional(),
+  never: chanceField('Share of users who never pay, although they could. Default 0%.').optional(),
+  close: chanceField('Share of users who close their account during the run. Default 0%.').optional(),
 });
 
-const spendingSchema = mapField('Money that operators spend.', {
-  at: durationField('When.'),
-  every: durationField('And again every so long. Default: once.', 1_000_000).optional(),
-  for: choiceField('What for. There is nothing by which owners could take money.', PURPOSES),
-  amount: moneyField('How much.').optional(),
+const spendingSchema = mapField('A payment by the operators. Give one of amount, share and price.', {
+  at: durationField('Time since the start of the run.'),
+  every: durationField(
+    'Interval at which the payment repeats. Default: it does not repeat.',
+    1_000_000,
+  ).optional(),
+  for: choiceField('Purpose of the payment. No purpose allows payments to owners.', PURPOSES),
+  amount: moneyField('A fixed amount.').optional(),
   share: chanceField(
-    'Or which share of what people have paid since the last time; since the beginning, the first time.',
+    'A share of the revenue since the previous payment, or since the start of the run.',
   ).optional(),
   price: moneyField(
-    'Or what it costs, as energy does, to answer its people with a thousand tokens: for all since the last time that its own nodes have computed.',
+    'A cost per thousand tokens, e.g. for energy. It applies to tokens that the cluster computed for its own users since the previous payment.',
   ).optional(),
-  to: textField('Who is paid. Default: what it is for.').optional(),
+  to: textField('The payee. Default: the name of the purpose.').optional(),
   import: flagField('Whether the money leaves the region. Default false.').optional(),
-  fair: moneyField('What it would cost elsewhere: what is paid beyond that is overpaid.').optional(),
-  by: operatorsField('Which operators sign it. Default: all.').optional(),
+  fair: moneyField('The market price. Anything paid above it is reported as overpayment.').optional(),
+  by: operatorsField('The operators who sign the payment. Default: all.').optional(),
 });
 export type WrittenSpending = z.output<typeof spendingSchema>;
 
-export const economySchema = mapField('What people pay in a cluster, and what becomes of it.', {
+export const economySchema = mapField('The tariffs, customers and spending of a cluster.', {
   ...tariffFields,
   prepaid: countField(
-    'Tokens a month that the fixed charge pays for. Default 20000.',
+    'Tokens per month included in the fixed charge. Default 20000.',
     0,
     MOST_TOKENS,
   ).optional(),
@@ -99,7 +106,7 @@ export const economySchema = mapField('What people pay in a cluster, and what be
   people: peopleSchema.optional(),
   tariffs: namedField('Later tariffs, by name.', NAME, tariffSchema).optional(),
   spending: listField(
-    'What operators spend it on. For jobs, the levy and operations they spend each month what the tariff has for it, unless something is said of that here.',
+    'Payments by the operators. Unless listed here, jobs, levy and operations receive their share of the tariff each month.',
     spendingSchema,
   ).optional(),
 });

@@ -47,52 +47,55 @@ export const WITNESSES: readonly string[] = [
   ),
 ];
 
-const unwanted = choiceField(
-  'An error code, a note, how a member was given up, or how something was decided.',
-  [...FAILURES, ...WITNESSES.filter((witness) => /^(noted|given-up|decision|money)-/.test(witness))],
-);
+const unwanted = choiceField('An error code, or a noted-, given-up-, decision- or money- witness.', [
+  ...FAILURES,
+  ...WITNESSES.filter((witness) => /^(noted|given-up|decision|money)-/.test(witness)),
+]);
 const invariant = choiceField('An invariant.', INVARIANTS);
 
-const goalSchema = mapField('What is to be reached once nothing changes for the worse or the better.', {
-  goal: choiceField('What.', GOAL_NAMES as [string, ...string[]]),
-  within: durationField('How long after the last fault began or ended. Default 60s.', 1).optional(),
+const goalSchema = mapField('A liveness goal that must be reached after the last fault.', {
+  goal: choiceField('The name of the goal.', GOAL_NAMES as [string, ...string[]]),
+  within: durationField(
+    'Time limit, counted from the last start or end of a fault. Default 60s.',
+    1,
+  ).optional(),
 });
 
-const levelSchema = mapField('What users get at least.', {
+const levelSchema = mapField('A service level objective.', {
   phase: choiceField(
-    'Of the requests asked before, during or after the faults, or of all.',
+    'Selects the requests sent before, during or after the faults, or all requests.',
     LEVEL_PHASES,
   ).optional(),
-  from: durationField('Of those asked from then on: instead of a phase.', 0).optional(),
-  until: durationField('Of those asked before then.', 1).optional(),
+  from: durationField('Selects the requests sent from this time on. Use it instead of phase.', 0).optional(),
+  until: durationField('Selects the requests sent before this time.', 1).optional(),
   where: wordField(
-    'Users of the clusters in this region. Default: all.',
+    'Selects the users of the clusters in this region. Default: all users.',
     REGION,
-    'a region, as eu',
+    'a region, e.g. eu',
   ).optional(),
-  ok: chanceField('Share of the requests that end well.').optional(),
-  p95: durationField('95th percentile of the time to an answer.', 1).optional(),
+  ok: chanceField('Minimum success rate.').optional(),
+  p95: durationField('Limit on the 95th percentile of latency.', 1).optional(),
 });
 
-export const expectSchema = mapField('What is to come of it.', {
-  okAtLeast: chanceField('Least share of requests that end well. Default 0%.').optional(),
+export const expectSchema = mapField('The expected results of the run.', {
+  okAtLeast: chanceField('Minimum success rate of requests. Default 0%.').optional(),
   sometimes: listField(
-    'What must be seen, or the story did not happen: outcomes of requests, served- and a stage, noted- and a note, given-up- and a truth, agent- and a state, decision- and an outcome, or what became of money.',
+    'Witnesses (observable events) that must each occur at least once. Otherwise the run is vacuous.',
     choiceField(
-      'An outcome, a stage, a note, a truth or the state of an agent.',
+      'A witness: a request outcome or another observable event.',
       WITNESSES as [string, ...string[]],
     ),
   ).optional(),
   never: listField(
-    'What must not be seen: errors, noted- and a note, given-up- and a truth, decision- and an outcome, or what became of money. Default [INTERNAL].',
+    'Witnesses (observable events) that must not occur. Default [INTERNAL].',
     unwanted,
   ).optional(),
   always: listField(
-    'Invariants that must have been put to the test. All are judged, named or not.',
+    'Invariants that the run must exercise. Invariants are checked even if they are not listed.',
     invariant,
   ).optional(),
   suspends: listField(
-    'Invariants whose assumptions the scenario leaves: they are not judged.',
+    'Invariants that are not checked, because the scenario breaks their assumptions.',
     invariant,
   ).optional(),
   eventually: listField('Goals after the last fault.', goalSchema).optional(),
@@ -100,19 +103,20 @@ export const expectSchema = mapField('What is to come of it.', {
 });
 
 export const calmSchema = mapField(
-  'The storm ends: a core is healed, all other harm stays for good, and the core must work again.',
+  'The recovery phase: a core of the federation is healed and must work again, while all other faults become permanent.',
   {
-    at: durationField('When. Default: drawn, around the middle.').optional(),
+    at: durationField(
+      'Start of the recovery phase. Default: a random time near the middle of the run.',
+    ).optional(),
     core: z
       .union([z.literal('all'), listField('Clusters.', wordField('A cluster.', NAME, 'a cluster'), 1)], {
         error: '"all", or a list of clusters',
       })
       .meta({
-        description:
-          'The clusters of the core; all: every node but malicious ones. Default: a majority, drawn.',
+        description: 'The clusters of the core, or all for every honest node. Default: a random majority.',
       })
       .optional(),
-    within: durationField('How soon it must work again. Default 60s.', 1).optional(),
+    within: durationField('Time limit for the core to recover. Default 60s.', 1).optional(),
   },
 );
 

@@ -18,7 +18,7 @@ import {
  * found. Fields with units parse text into integers.
  */
 
-export const ONE_NUMBER = 'a number that cannot be read in two ways';
+export const ONE_NUMBER = 'an unambiguous number';
 
 function quantityField(quantity: Quantity, parse: (text: string) => number | null) {
   return (about: string, least = 0, most = Number.MAX_SAFE_INTEGER, bounds = '') =>
@@ -78,7 +78,7 @@ export function numberField(about: string, least: number, most: number) {
   return z.preprocess(readFraction, number.meta({ description: about }));
 }
 
-export function textField(about: string, expected = 'a text') {
+export function textField(about: string, expected = 'a string') {
   return z.string({ error: expected }).meta({ description: about });
 }
 
@@ -90,7 +90,7 @@ export function wordField(about: string, pattern: RegExp, expected: string) {
   return z
     .string({ error: expected })
     .regex(pattern, { error: expected })
-    .max(128, { error: 'at most 128 letters' })
+    .max(128, { error: 'at most 128 characters' })
     .meta({
       description: about,
     });
@@ -101,7 +101,7 @@ export function choiceField<const T extends readonly [string, ...string[]]>(abou
 }
 
 /** Also mentions commas, because YAML reads 1,000 in a list as two values. */
-const RISING = 'at least the value before it, since quantiles never fall, and no comma within a number';
+const RISING = 'a value no smaller than the previous quantile, and no commas inside numbers';
 
 export function listField<T extends z.ZodType>(about: string, item: T, least = 0, expected = 'a list') {
   const atLeast = `${expected} of at least ${least}`;
@@ -141,6 +141,6 @@ export function oneOf(words: readonly string[]): string {
 }
 
 export const NAME = /^[a-z][a-z0-9-]*$/;
-export const EXACT_NAME = 'a name in small letters, digits and hyphens, as us-east';
+export const EXACT_NAME = 'a name in lower-case letters, digits and hyphens, e.g. us-east';
 export const REGION = /^[a-z0-9-]+(\/[a-z0-9-]+)*$/;
 export const MODEL = /^[a-z0-9][a-z0-9._-]*(\/[a-z0-9][a-z0-9._-]*)*$/;

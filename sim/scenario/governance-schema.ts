@@ -32,41 +32,47 @@ function voteShareField(about: string) {
 }
 
 const trackFields = {
-  discussion: durationField('From a proposal to the first ballot. Default 0s.').optional(),
+  discussion: durationField(
+    'Discussion period between a proposal and the start of voting. Default 0s.',
+  ).optional(),
   ballot: durationField(
-    'How long ballots are cast. Default 7 days. Other times of a track that are not given are as long in proportion.',
+    "Voting period. Default 7 days. The defaults of the track's other durations scale with it.",
     1_000_000,
   ).optional(),
   quorum: voteShareField(
-    'The share of operators that must have voted. Default a third; in an emergency two thirds.',
+    'Share of operators that must vote. Default one third, or two thirds on the emergency track.',
   ).optional(),
-  yes: voteShareField('The share of all operators that must have said yes. Default 0%.').optional(),
+  yes: voteShareField('Share of all operators that must vote yes. Default 0%.').optional(),
   passes: voteShareField(
-    'The share of yes among yes and no that passes. Default more than half; of members, and in an emergency, two thirds.',
+    'Required share of yes votes among yes and no votes. Default more than half, or two thirds on the membership and emergency tracks.',
   ).optional(),
   passesUnheard: voteShareField(
-    'The same where hardly anybody has voted; in between it changes with the turnout. Default as passes.',
+    'Required share of yes votes at a turnout near zero. The threshold moves towards passes as turnout rises. Default: equal to passes.',
   ).optional(),
   endsEarly: flagField(
-    'Whether a ballot ends as soon as it cannot fail any more. Default only in an emergency.',
+    'Whether voting ends as soon as the proposal can no longer fail. Default true only on the emergency track.',
   ).optional(),
   swing: durationField(
-    'Who leads so long before the end must lead at the end, or the ballot is extended. 0s: nobody looks. Default a seventh of the ballot.',
+    'Voting is extended if the lead changes within this time before the end. 0s disables this. Default one seventh of ballot.',
   ).optional(),
-  extension: durationField('By so much. Default two sevenths of the ballot.').optional(),
+  extension: durationField('Length of the extension. Default two sevenths of ballot.').optional(),
   timelock: durationField(
-    'From the count to the effect. Default 0s; in a council 2 days, to a ballot of 7.',
+    'Delay from the count until a decision takes effect. Default 0s, or two sevenths of ballot in a council.',
   ).optional(),
   lasts: durationField(
-    'How long it stays in force unless it is confirmed; 0s: for good. Default for good; in an emergency 30 days, to a ballot of 7.',
+    'Lifetime of a decision unless it is confirmed; 0s means permanent. Default permanent, or 30 days per 7 days of ballot on the emergency track.',
   ).optional(),
   probation: durationField(
-    'New operators have no ballot for so long. Default 30 days, to a ballot of 7.',
+    'Waiting period before new operators may vote. Default 30 days per 7 days of ballot.',
   ).optional(),
 };
 
-const trackSchema = mapField('How one kind of question is decided.', {
-  decides: listField('What it may change.', choiceField('A change.', CHANGES), 1).optional(),
+const trackSchema = mapField('A track: the voting rules for one kind of decision.', {
+  decides: listField(
+    'The kinds of change that the track can decide.',
+    choiceField('A change.', CHANGES),
+    1,
+  ).optional(),
   ...trackFields,
 });
 export type WrittenTrack = z.output<typeof trackSchema>;
@@ -75,12 +81,18 @@ const coordinate = numberField('A number.', -10, 10);
 const eachOperator = z
   .union([
     operatorField('An operator.'),
-    wordField('Of a region or a council: all who come from there.', REGION, 'a cluster or a region'),
+    wordField(
+      'In a region or council, all operators from this cluster or region.',
+      REGION,
+      'a cluster or a region',
+    ),
   ])
-  .meta({ description: 'An operator; of a region or a council also a place: all who come from there.' });
+  .meta({
+    description: 'An operator number. In a region or council, a place name selects all its operators.',
+  });
 const electorsField = (about: string) =>
   z
-    .union([eachOperator, listField('Several.', eachOperator, 1)], {
+    .union([eachOperator, listField('A list of values.', eachOperator, 1)], {
       error: `the number of an operator, from 1 to ${MAX_OPERATORS}, or a list of them`,
     })
     .transform((found) => (Array.isArray(found) ? found : [found]))
@@ -102,42 +114,42 @@ export const BEHAVIOURS = [
 /** The behaviours that can be combined with any other. */
 export const EXTRA_HABITS = ['late', 'captured', 'rubber-stamping'] as const;
 
-const peopleSchema = mapField('What some of the operators are like.', {
+const peopleSchema = mapField('The behaviour of a group of operators.', {
   operators: electorsField(
-    'Which, by number. Who is admitted in the course of the story has the next number.',
+    'The operators, by number. Operators admitted during the run get the following numbers.',
   ),
   are: choiceField(
     [
-      'Default honest: each votes for what it wants. absent: no ballots.',
-      'delegating: another votes for them. rubber-stamping: yes to everything.',
-      'colluding: all want what the first of them wants. bribed: they want what another pays for.',
-      'late: they vote when others cannot answer any more. spamming: they propose what nobody needs.',
-      'captured: somebody else has their keys, too, and votes against them. sybils: they are all one person.',
+      'honest (default): vote by their own preference. absent: never vote.',
+      'delegating: let another operator vote for them. rubber-stamping: always vote yes.',
+      'colluding: vote like the first of the group. bribed: vote like the briber.',
+      'late: vote at the last moment. spamming: submit useless proposals.',
+      'captured: a thief also votes with their keys, the opposite way. sybils: are controlled by one operator.',
     ].join(' '),
     BEHAVIOURS,
   ).optional(),
   also: listField(
-    'Further habits that they combine with that.',
-    choiceField('A habit.', EXTRA_HABITS),
+    'Additional behaviours that are combined with `are`.',
+    choiceField('A behaviour.', EXTRA_HABITS),
     1,
   ).optional(),
   votes: chanceField(
-    'How many of the ballots they take part in. Default 100%, and 0% of delegating ones.',
+    'Share of ballots in which they vote. Default 100%, or 0% for delegating operators.',
   ).optional(),
-  to: operatorField('Of delegating ones: to whom they delegate.').optional(),
-  by: operatorField('Of bribed ones: who pays. Of sybils: who they are.').optional(),
+  to: operatorField('The delegate of delegating operators.').optional(),
+  by: operatorField('The briber of bribed operators, or the controller of sybils.').optional(),
   pays: numberField(
-    'Of bribed ones: how much. What they ask for is drawn for each, 1 on average. Default 1.',
+    'Size of the bribe. Each operator demands a random amount with a mean of 1. Default 1.',
     0,
     1_000,
   ).optional(),
   every: durationField(
-    'Of spamming ones: how often. Default 10s. Of delegating ones: after so long they take it back, then delegate again, and so on.',
+    'Interval between spam proposals (default 10s), or between granting and withdrawing a delegation.',
     1_000_000,
   ).optional(),
-  comments: chanceField('On how many of the proposals they comment. Default 0%.').optional(),
+  comments: chanceField('Share of proposals that they comment on. Default 0%.').optional(),
   moves: durationField(
-    'After so long they have another node count for them, and so on. Default only when theirs is down.',
+    'Interval at which they appoint another validator node. Default: only when the current one is down.',
     1_000_000,
   ).optional(),
 });
@@ -148,85 +160,97 @@ const switches = (about: string, name: RegExp) => namedField(about, name, flagFi
 /** Matches a model version such as `lifeos/summary-v1@2`. */
 const VERSION = new RegExp(`${MODEL.source.slice(0, -1)}@[1-9][0-9]*$`);
 
-const proposalSchema = mapField('What an operator proposes, and when.', {
-  at: durationField('When.'),
-  by: operatorField('Which operator. Default the first.').optional(),
-  name: wordField('How it is called. Default proposal-1, and so on.', NAME, EXACT_NAME).optional(),
+const proposalSchema = mapField('A proposal and the time of its submission.', {
+  at: durationField('Time since the start of the run.'),
+  by: operatorField('The proposing operator. Default 1.').optional(),
+  name: wordField(
+    'The name of the proposal. Default proposal-1, proposal-2 and so on.',
+    NAME,
+    EXACT_NAME,
+  ).optional(),
   track: wordField(
-    'On which track. Default the first that decides such things.',
+    'The voting track. Default: the first track that can decide these changes.',
     NAME,
     EXACT_NAME,
   ).optional(),
   parameters: parametersSchema.optional(),
-  tracks: namedField('Numbers of tracks.', NAME, mapField('Of one.', trackFields)).optional(),
-  threshold: operatorField('How many operators it takes from then on to admit a node.').optional(),
-  admit: wordField(
-    'An operator more, for whom this node counts.',
-    REGION,
-    'a node as france/compute-1',
+  tracks: namedField(
+    'Changes the voting rules of tracks.',
+    NAME,
+    mapField('The new rules of one track.', trackFields),
   ).optional(),
-  remove: operatorField('An operator less.').optional(),
-  exports: switches('Models: true, exported as peerings say; false, to nobody.', MODEL).optional(),
-  peerings: switches('Other clusters: true, a peering is in force; false, it is suspended.', NAME).optional(),
-  models: switches('Versions, as lifeos/summary-v1@2: whether they may run.', VERSION).optional(),
-  nodes: switches('Nodes of the cluster: false, no member any more; true, it may be one.', REGION).optional(),
+  threshold: operatorField('Sets the number of operators needed to admit a node.').optional(),
+  admit: wordField(
+    'Admits a new operator, with this node as its validator.',
+    REGION,
+    'a node, e.g. france/compute-1',
+  ).optional(),
+  remove: operatorField('Removes an operator.').optional(),
+  exports: switches('Allows (true) or blocks (false) the export of each model.', MODEL).optional(),
+  peerings: switches('Resumes (true) or suspends (false) the peering with each cluster.', NAME).optional(),
+  models: switches('Allows or blocks model versions, e.g. lifeos/summary-v1@2.', VERSION).optional(),
+  nodes: switches('Removes nodes from the cluster (false) or allows them back (true).', REGION).optional(),
   follow: switches(
-    'Regions, as eu, and the council: whether what operators decide there is followed.',
+    'Sets whether to follow the decisions of a region, e.g. eu, or of the council.',
     NAME,
   ).optional(),
   limits: mapField(
-    'By a council: what numbers of the protocol are at least, and at most, where a cluster has not decided on them.',
+    'Council only: lower and upper bounds on protocol parameters that a cluster has not decided itself.',
     { least: parametersSchema.optional(), most: parametersSchema.optional() },
   ).optional(),
   release: namedField(
-    'By a council: versions of models that may run, at first in this region.',
+    'Council only: approves model versions, at first in the given region.',
     VERSION,
-    wordField('A region.', NAME, 'a region as eu'),
+    wordField('A region.', NAME, 'a region, e.g. eu'),
   ).optional(),
   protocol: switches(
-    'By a council: what the protocol is to do, as overflow, once two programs can do it and most clusters are ready; false, no longer.',
+    'Council only: enables or disables a protocol feature, e.g. overflow. Enabling waits for two implementations and for most clusters to be ready.',
     NAME,
   ).optional(),
   clusters: switches(
-    'By a council: which clusters must be ready for that. Default all, as soon as it decides on anything of the kind.',
+    'Council only: the clusters whose readiness counts. Default: all, if any protocol change is proposed.',
     NAME,
   ).optional(),
-  ready: switches('By a cluster: what of the protocol its nodes are ready for.', NAME).optional(),
+  ready: switches('Cluster only: the protocol features that its nodes are ready for.', NAME).optional(),
   implements: namedField(
-    'In a council, without a vote: a program that can do it, as { overflow: acme-2 }. Its maker is somebody else for each.',
+    'Council only, without a vote: declares an implementation, e.g. { overflow: acme-2 }. Each needs a different author.',
     NAME,
-    wordField('A program.', NAME, EXACT_NAME),
+    wordField('The name of an implementation.', NAME, EXACT_NAME),
   ).optional(),
   objects: switches(
-    'In a council, without a vote: true, this operator objects to it; false, it does no longer.',
+    'Council only, without a vote: raises (true) or withdraws (false) an objection to a protocol feature.',
     NAME,
   ).optional(),
-  elect: electorsField('By a region: who stands for its seats in the council.').optional(),
+  elect: electorsField('Region only: the candidates for its council seats.').optional(),
   recall: countField(
-    'By a region: which of its seats is taken from whoever has it.',
+    'Region only: the number of the council seat whose holder is recalled.',
     1,
     SEATS_OF_REGION,
   ).optional(),
-  elections: mapField('By a region: how it fills its seats.', {
-    method: choiceField('Default transferable votes.', ['transferable', 'plurality', 'lot']).optional(),
+  elections: mapField('Region only: its election rules.', {
+    method: choiceField('The election method. Default transferable (single transferable vote).', [
+      'transferable',
+      'plurality',
+      'lot',
+    ]).optional(),
     perController: countField(
-      'So many seats at most for those whom one runs.',
+      'Maximum number of seats for candidates with the same controller.',
       1,
       SEATS_OF_REGION,
     ).optional(),
   }).optional(),
   tariff: wordField(
-    'A later tariff of the economy, by name. Each that nobody proposes is proposed when it is announced, and everybody wants it.',
+    'Adopts a later tariff by name. A tariff without a proposal is proposed automatically when announced, with full support.',
     NAME,
     'the name of a later tariff',
   ).optional(),
   confirm: wordField(
-    'What this proposal has done for a while stays for good.',
+    'Makes the temporary effect of the named proposal permanent.',
     NAME,
     'the name of an earlier proposal',
   ).optional(),
   appeal: numberField(
-    'How much better than what there is it seems to everybody; people differ by about 1. Default 10: all want it.',
+    'Benefit of the proposal to all operators, whose opinions differ by about 1. Default 10: all support it.',
     -10,
     10,
   ).optional(),
@@ -234,11 +258,11 @@ const proposalSchema = mapField('What an operator proposes, and when.', {
     .tuple([coordinate, coordinate], { error: 'a list of two numbers' })
     .meta({
       description:
-        'Where it would take the cluster, which is at [0, 0]. What operators wish for lies around there, about 1 away. Default [0, 0].',
+        "The proposal's point in opinion space. The status quo is [0, 0], and operators' ideal points are about 1 away from it. Default [0, 0].",
     })
     .optional(),
-  for: electorsField('Who wants it whatever it is.').optional(),
-  against: electorsField('Who does not.').optional(),
+  for: electorsField('Operators who support the proposal regardless of its appeal.').optional(),
+  against: electorsField('Operators who oppose the proposal regardless of its appeal.').optional(),
 });
 export type WrittenProposal = z.output<typeof proposalSchema>;
 
@@ -247,56 +271,62 @@ const MAX_PROPOSALS = 1_000;
 
 const scopeFields = {
   looks: durationField(
-    'How often they look what there is to decide. Default a twelfth of the shortest ballot.',
+    'Interval at which operators poll for proposals. Default one twelfth of the shortest ballot.',
     1_000_000,
   ).optional(),
   tires: chanceField(
-    'How many of those who would vote do not for each other ballot that they were asked to cast lately. Default 0%.',
+    'Voter fatigue: the share by which turnout drops for each other recent ballot. Default 0%.',
   ).optional(),
   replaces: durationField(
-    'An operator whose own node is down for so long lets another count for it. Default half of the shortest ballot.',
+    'Downtime after which an operator replaces its validator node. Default half of the shortest ballot.',
   ).optional(),
-  people: listField('What operators are like. Default honest.', peopleSchema).optional(),
+  people: listField('The behaviour of operators. Default honest.', peopleSchema).optional(),
   ...trackFields,
   tracks: namedField(
-    `What differs on one track, as membership, policy or emergency, or one of your own; at most ${MAX_TRACKS}.`,
+    `Rules for individual tracks: membership, policy, emergency or custom ones. At most ${MAX_TRACKS}.`,
     NAME,
     trackSchema,
   ).optional(),
-  proposals: listField('What they propose.', proposalSchema)
+  proposals: listField('The proposals that operators submit.', proposalSchema)
     .max(MAX_PROPOSALS, { error: `at most ${MAX_PROPOSALS} proposals` })
     .optional(),
 };
 
 const clusterFields = {
-  from: durationField('When they found the chain of their decisions. Default 5s.').optional(),
+  from: durationField('Time at which operators found the decision log. Default 5s.').optional(),
   tellers: nodesField(
-    'A node for each operator, in their order, which counts for it. Default the first nodes of the cluster.',
+    'The validator (teller) node of each operator, in order. Default: the first nodes of the cluster.',
   ).optional(),
   ...scopeFields,
 };
-export const governanceSchema = mapField('How operators decide together.', clusterFields);
+export const governanceSchema = mapField(
+  "The voting rules, behaviour and proposals of a cluster's operators.",
+  clusterFields,
+);
 export type Governance = z.output<typeof governanceSchema>;
 
 /** Regions and the council share this schema, so that the JSON Schema defines it only once. */
 const scopeSchema = mapField(
-  'How operators of several clusters decide. What is said of ballots of clusters holds for theirs, too, where nothing else is said.',
+  'Governance of a region or the council. It inherits the top-level voting rules.',
   {
     from: durationField(
-      'When they found it. Default as soon as all its clusters can have decided to follow it.',
+      'Founding time. Default: as soon as all its clusters can have voted to follow it.',
     ).optional(),
     ...scopeFields,
   },
 );
 export type WrittenScope = z.output<typeof scopeSchema>;
 
-export const federationGovernanceSchema = mapField('How operators decide together, in all clusters.', {
-  ...clusterFields,
-  regions: namedField(
-    'Regions, as eu, whose operators decide together: who sits in the council, say.',
-    NAME,
-    scopeSchema,
-  ).optional(),
-  council: scopeSchema.optional(),
-});
+export const federationGovernanceSchema = mapField(
+  'Governance settings for all clusters, the regions and the council.',
+  {
+    ...clusterFields,
+    regions: namedField(
+      'Regions, e.g. eu, whose operators vote together, for example to elect council members.',
+      NAME,
+      scopeSchema,
+    ).optional(),
+    council: scopeSchema.optional(),
+  },
+);
 export type FederationGovernance = z.output<typeof federationGovernanceSchema>;

@@ -4,7 +4,7 @@ import { librarySchema, scenarioSchema } from './schema.ts';
 /** The JSON Schemas that editors use to complete and validate scenarios and included files. */
 export const SCHEMA_FILES = {
   'scenario.schema.json': { title: 'Watershed scenario', schema: scenarioSchema },
-  'library.schema.json': { title: 'Watershed: what scenarios include', schema: librarySchema },
+  'library.schema.json': { title: 'Watershed include file', schema: librarySchema },
 } as const;
 
 /** Returns the text of a JSON Schema (draft 7) file. Repeated subschemas are defined once. */
@@ -13,7 +13,9 @@ export function jsonSchemaText(file: keyof typeof SCHEMA_FILES): string {
   const written = z.toJSONSchema(schema, { io: 'input', target: 'draft-7', reused: 'ref' });
   const { $schema, definitions: defined, ...rest } = written;
   const definitions = defined as Readonly<Record<string, unknown>>;
-  const patternProperties = { '^x-': { description: 'Yours: it is not read. A place for YAML anchors.' } };
+  const patternProperties = {
+    '^x-': { description: 'Ignored by Watershed. Use it to define YAML anchors.' },
+  };
   const uses = new Map<string, number>();
   for (const [ref] of JSON.stringify(written).matchAll(REF)) uses.set(ref, (uses.get(ref) ?? 0) + 1);
   const isShared = (ref: string): boolean =>

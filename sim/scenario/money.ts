@@ -9,8 +9,8 @@ export interface Money {
 }
 
 const PATTERN = /^(\d{1,9})(?:\.(\d{1,6}))?([A-Z]{3})$/;
-export const AN_AMOUNT = 'an amount with its currency, as 4.50EUR';
-export const ONE_AMOUNT = 'an amount that cannot be read in two ways';
+export const AN_AMOUNT = 'an amount with its currency, e.g. 4.50EUR';
+export const ONE_AMOUNT = 'an unambiguous amount';
 
 export function moneyField(about: string) {
   return z

@@ -23,7 +23,7 @@ function parameterField({ unit, least, most, about, source, default: usual }: Pa
 }
 
 export const parametersSchema = mapField(
-  'Numbers of the protocol, where they differ from the default.',
+  'Protocol parameters that differ from their defaults.',
   Object.fromEntries(
     (Object.keys(PARAMETERS) as ParameterName[]).map((name) => [
       keyOfParameter(name),

@@ -159,7 +159,7 @@ function suggest(expected: string, found: unknown): string {
   const numbers = suggestNumbers(expected, String(found)).filter((word) => word !== String(found));
   if (numbers.length > 0 || typeof found === 'number') return didYouMean(...numbers);
   // There are too many regions and models to list, so only suggest the lower-case spelling.
-  if (/^(a region|the name of a model), as /.test(expected))
+  if (/^(a region|the name of a model), e\.g\. /.test(expected))
     return found !== found.toLowerCase() && MODEL.test(found.toLowerCase())
       ? didYouMean(found.toLowerCase())
       : '';

@@ -49,9 +49,9 @@ export function resolveScenarioText(
 ): ResolvedScenario {
   const before = readResolved(text, path);
   if (before !== null && settings.length > 0) {
-    const expected = 'the scenario as it was written';
+    const expected = 'the original YAML scenario';
     throw new ScenarioError([
-      problemOfFile(path, 'nothing can be set in what was resolved before', expected),
+      problemOfFile(path, 'values cannot be overridden in a resolved scenario', expected),
     ]);
   }
   if (before !== null) return seed === undefined ? before : { ...before, seed };
@@ -60,7 +60,7 @@ export function resolveScenarioText(
   if (source === undefined) throw new ScenarioError(parsed.problems);
   if (isLibrary(source)) {
     const expected = 'a scenario, which begins with "scenario:" and its name';
-    throw new ScenarioError([problemOfFile(path, 'this is a file for scenarios to include', expected)]);
+    throw new ScenarioError([problemOfFile(path, 'this is an include file', expected)]);
   }
   const problems = new Problems();
   const written = [source, ...readIncluded(source, problems)];
@@ -120,7 +120,7 @@ function readIncluded(main: Source, problems: Problems): Source[] {
     const read = readText(path);
     if ('problem' in read) {
       const names = [...neighboursOf(path), ...neighboursOf(join(SHIPPED, name))];
-      const expected = `a file to include, YAML: beside ${basename(main.file)}, or one that comes with Watershed`;
+      const expected = `a YAML file next to ${basename(main.file)}, or one bundled with Watershed`;
       problems.add(
         place,
         `${name}: ${read.problem.found}`,

@@ -6,7 +6,7 @@ import { decodeText, SAVE_AS_UTF8 } from './text-encoding.ts';
 /** Size limit for YAML files. Resolved scenarios are generated and may be larger. */
 export const MAX_FILE_BYTES = 1 << 20;
 
-const EXPECTED = 'a scenario, YAML';
+const EXPECTED = 'a YAML scenario';
 
 export function readText(path: string): { text: string } | { problem: Problem } {
   const wrong = (found: string, expected = EXPECTED): { problem: Problem } => ({
@@ -19,7 +19,7 @@ export function readText(path: string): { text: string } | { problem: Problem } 
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
     if (code === 'ENOENT' || code === 'ENOTDIR') return wrong('there is no such file');
-    if (code === 'EACCES') return wrong('this file may not be read');
+    if (code === 'EACCES') return wrong('permission to read this file was denied');
     return wrong(`this file cannot be opened (${code})`);
   }
   try {

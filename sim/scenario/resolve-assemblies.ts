@@ -116,13 +116,14 @@ function findFault(
 ): readonly [found: string, expected: string] | null {
   const regions = regionsOf(scope);
   if (!scope.startsWith(`${COUNCIL} `)) {
-    if (members.length === 0) return [`nobody decides in ${regions[0]}`, 'a region with clusters'];
+    if (members.length === 0)
+      return [`${regions[0]} has no operators with governance`, 'a region with clusters'];
     return members.length > MAX_OPERATORS
       ? [`${members.length} operators in ${regions[0]}`, `at most ${MAX_OPERATORS}`]
       : null;
   }
   const expected = `${LEAST_REGIONS} regions, each with ${SEATS_OF_REGION} operators: operators: { count: ${SEATS_OF_REGION} }`;
-  if (regions.length < LEAST_REGIONS) return [`a council of ${regions.join(' and ')}`, expected];
+  if (regions.length < LEAST_REGIONS) return [`the council covers only ${regions.join(' and ')}`, expected];
   const small = regions.find(
     (region) =>
       members.filter(({ cluster }) => regionOf(cluster, common) === region).length < SEATS_OF_REGION,

@@ -138,7 +138,7 @@ function resolveCurrency(all: readonly Written[], { problems }: Ground): string 
       const { currency: found } = value as Money;
       currency ??= found;
       if (found !== currency)
-        problems.add(place, `an amount in ${found}`, `${currency}, as all others of the cluster`);
+        problems.add(place, `an amount in ${found}`, `${currency}, like the cluster's other amounts`);
       return;
     }
     for (const [key, item] of Object.entries(value))
@@ -166,7 +166,7 @@ function resolveTariffs(all: readonly Written[], merged: Economy, ground: Market
     ground.problems.add(
       place,
       `a lifeline of ${last.lifelineRequests} requests a day`,
-      `at least ${ground.leastLifeline}, or less by the parameter lifelineRequests`,
+      `at least ${ground.leastLifeline}, or a lower lifelineRequests parameter`,
     );
   if (last.blocks.some((block, i, all) => i > 0 && block.microsPerThousand < all[i - 1].microsPerThousand))
     ground.problems.add(place, 'a block that costs less than the one before', 'prices that do not fall');
@@ -176,7 +176,7 @@ function resolveTariffs(all: readonly Written[], merged: Economy, ground: Market
     last = { ...last, ...readTariff(written), name, fromUs, announcedUs };
     checkTariff(last, written, place, ground);
     if (tariffs.some((other) => other.name === name))
-      ground.problems.addOfKey(place, `${name} is there twice`, 'each name once');
+      ground.problems.addOfKey(place, `${name} is defined twice`, 'each name once');
     tariffs.push(last);
   }
   return tariffs;
@@ -220,23 +220,28 @@ function checkTariff(
     problems.add(
       place,
       `renewal, jobs and levy are ${sharesPpm / 10_000}% of the income`,
-      'at most 100% together',
+      'at most 100% in total',
     );
   blocks.forEach(({ upTo = NEVER_US }, i) => {
     const isLast = i === blocks.length - 1;
     const at = place.at('blocks', i);
-    if (isLast && upTo !== NEVER_US) problems.add(at, 'the last block ends', 'no upTo: it has no end');
-    if (!isLast && upTo === NEVER_US) problems.add(at, 'no other block can follow this one', 'upTo');
+    if (isLast && upTo !== NEVER_US)
+      problems.add(at, 'the last block has an upper limit', 'no upTo on the last block');
+    if (!isLast && upTo === NEVER_US) problems.add(at, 'only the last block may be unlimited', 'upTo');
     if (i > 0 && upTo <= (blocks[i - 1].upTo ?? NEVER_US) && upTo !== NEVER_US)
-      problems.add(at, `a block up to ${upTo}`, 'more than the one before');
+      problems.add(at, `a block up to ${upTo}`, 'a higher upTo than the previous block');
   });
   if (fromUs >= durationUs)
-    problems.add(place.at('from'), 'this comes after the end', `a time before ${formatDuration(durationUs)}`);
+    problems.add(
+      place.at('from'),
+      'this time is not before the end of the run',
+      `a time before ${formatDuration(durationUs)}`,
+    );
   if (name !== FIRST_NAME && announcedUs + noticeUs > fromUs)
     problems.add(
       place.at('from'),
-      `this is ${formatDuration(fromUs - announcedUs)} after it is announced`,
-      `at least ${formatDuration(noticeUs)}: the parameter tariffNotice, and ${formatDuration(HEARD_US)} to hear of it`,
+      `the tariff starts ${formatDuration(fromUs - announcedUs)} after it is announced`,
+      `at least ${formatDuration(noticeUs)} (the tariffNotice parameter plus ${formatDuration(HEARD_US)} to reach all nodes)`,
     );
 }
 
@@ -248,12 +253,20 @@ function resolveSpending(
 ): ResolvedSpending {
   const said = [amount, share, price].filter((one) => one !== undefined);
   if (said.length !== 1)
-    problems.add(place, said.length === 0 ? 'nothing is spent' : 'two amounts', 'amount, share, or price');
+    problems.add(
+      place,
+      said.length === 0 ? 'this payment has no amount' : 'this payment has several amounts',
+      'exactly one of amount, share and price',
+    );
   if (at >= durationUs)
-    problems.add(place.at('at'), 'this comes after the end', `a time before ${formatDuration(durationUs)}`);
+    problems.add(
+      place.at('at'),
+      'this time is not before the end of the run',
+      `a time before ${formatDuration(durationUs)}`,
+    );
   const unknown = by?.find((number) => number > operators);
   if (unknown !== undefined)
-    problems.add(place.at('by'), `there is no operator ${unknown}`, `one of ${operators}`);
+    problems.add(place.at('by'), `there is no operator ${unknown}`, `a number from 1 to ${operators}`);
   return {
     atUs: at,
     everyUs: every ?? null,

@@ -59,8 +59,8 @@ function resolveGoals(
   return eventually.map(({ goal, within }, i) => {
     const withinUs = within ?? WITHIN_US;
     if (lastUs + withinUs > durationUs) {
-      const found = `the last fault is over at ${formatDuration(lastUs)}, and the scenario at ${formatDuration(durationUs)}`;
-      problems.add(place.at('eventually', i), found, `${formatDuration(withinUs)} in between`);
+      const found = `the last fault ends at ${formatDuration(lastUs)}, and the scenario at ${formatDuration(durationUs)}`;
+      problems.add(place.at('eventually', i), found, `at least ${formatDuration(withinUs)} between them`);
     }
     return { goal: goal as GoalName, withinUs };
   });
@@ -75,16 +75,20 @@ function resolveLevels(
   return levels.map(({ phase, where, ok, p95, from, until }, i) => {
     const at = place.at('levels', i);
     if (ok === undefined && p95 === undefined)
-      problems.add(at, 'a level that asks for nothing', 'ok, p95, or both');
+      problems.add(at, 'this service level has no target', 'ok, p95, or both');
     if (where !== undefined && !regions.some((region) => `${region}/`.startsWith(`${where}/`)))
-      problems.addUnknown(at.at('where'), 'region of a cluster', where, regions);
+      problems.addUnknown(at.at('where'), 'cluster region', where, regions);
     if (phase !== undefined && (from !== undefined || until !== undefined))
-      problems.add(at.at('phase'), `phase is "${phase}", and there are times of the clock`, 'either of them');
+      problems.add(
+        at.at('phase'),
+        `phase "${phase}" is combined with from or until`,
+        'either a phase or a time range',
+      );
     if (from !== undefined && from >= (until ?? durationUs))
       problems.add(
         at.at('from'),
         `${formatDuration(from)} to ${formatDuration(until ?? durationUs)}`,
-        'a beginning before the end',
+        'a start before the end',
       );
     if (
       phase !== undefined &&
@@ -115,11 +119,7 @@ export function resolveCalm(
   const withinUs = within ?? WITHIN_US;
   if (at !== undefined && (at >= durationUs || at + withinUs > durationUs + MOST_LONGER_US)) {
     const found = `calm from ${formatDuration(at)} for ${formatDuration(withinUs)}, and the scenario ends at ${formatDuration(durationUs)}`;
-    problems.add(
-      place,
-      found,
-      'a beginning before the end of the scenario, and an end at most 2min after it',
-    );
+    problems.add(place, found, 'a start before the end of the scenario, and an end at most 2min after it');
   }
   const named = core === 'all' ? undefined : core;
   named?.forEach((name, i) => {

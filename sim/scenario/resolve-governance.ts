@@ -77,8 +77,8 @@ function resolveTellers(
   if (names.length < operators)
     ground.problems.add(
       named === null ? place : place.at('tellers'),
-      `${operators} operators, and ${names.length} nodes to count for them`,
-      'a node for each, which is there from the start',
+      `${operators} operators, but only ${names.length} validator nodes`,
+      'one node per operator that is a member from the start',
     );
   return names.slice(0, operators);
 }

@@ -39,19 +39,27 @@ function resolveRollout({ place, value }: Item<Written>, town: Town): ResolvedRo
   const { at, model, version, withdraw, node, order } = value;
   const before = problems.list.length;
   if (at >= durationUs)
-    problems.add(place.at('at'), 'this comes after the end', `a time before ${formatDuration(durationUs)}`);
+    problems.add(
+      place.at('at'),
+      'this time is not before the end of the run',
+      `a time before ${formatDuration(durationUs)}`,
+    );
   const known = models.get(model);
   if (known === undefined) problems.addUnknown(place.at('model'), 'model', model, models.keys());
   else if (known.value?.size === undefined)
-    problems.add(place.at('model'), `${model} has no size, and does not move`, 'a model with a size');
+    problems.add(
+      place.at('model'),
+      `${model} has no size, so it cannot be distributed`,
+      'a model with a size',
+    );
   if ((version === undefined) === (order === undefined))
     problems.add(
       place,
-      version === undefined ? 'nothing is done here' : 'two things at once',
+      version === undefined ? 'this rollout has no action' : 'this rollout has both a version and an order',
       'version, or order and node',
     );
   if ((order === undefined) !== (node === undefined))
-    problems.add(place, 'an order goes to a node', 'order and node together');
+    problems.add(place, 'only one of order and node is given', 'order and node together');
   if (withdraw !== undefined && version === undefined)
     problems.add(place.at('withdraw'), 'withdraw without a version', 'the version that is withdrawn');
   const count = known?.value?.versions?.length ?? 1;

@@ -38,7 +38,7 @@ export function resolveOperators(
   const found = words.flatMap((word, i) => {
     if (typeof word === 'number') {
       if (word > count)
-        problems.add(placeOf(place, words, i), `there is no operator ${word}`, `one of ${count}`);
+        problems.add(placeOf(place, words, i), `there is no operator ${word}`, `a number from 1 to ${count}`);
       return [word];
     }
     const inside = homes.flatMap((home, at) => (isFrom(home, word) ? [at + 1] : []));

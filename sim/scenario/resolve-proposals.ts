@@ -31,7 +31,8 @@ export function resolveProposals(items: readonly Item[], stage: Stage): Resolved
     .map(({ proposal, place }, i) => {
       if (proposal.admit !== undefined) newcomers++;
       const { problems } = stage;
-      if (names.indexOf(names[i]) < i) problems.add(place, `${names[i]} is there twice`, 'each name once');
+      if (names.indexOf(names[i]) < i)
+        problems.add(place, `the proposal name ${names[i]} is used twice`, 'each name once');
       if (proposal.confirm !== undefined && !names.includes(proposal.confirm))
         problems.addUnknown(place.at('confirm'), 'proposal', proposal.confirm, names);
       checkWhen(proposal, place, stage);
@@ -59,9 +60,17 @@ export function resolveProposals(items: readonly Item[], stage: Stage): Resolved
 
 function checkWhen({ at }: WrittenProposal, place: Place, { problems, durationUs, fromUs }: Stage): void {
   if (at >= durationUs)
-    problems.add(place.at('at'), 'this comes after the end', `a time before ${formatDuration(durationUs)}`);
+    problems.add(
+      place.at('at'),
+      'this time is not before the end of the run',
+      `a time before ${formatDuration(durationUs)}`,
+    );
   if (at < fromUs)
-    problems.add(place.at('at'), 'nobody can decide yet', `a time from ${formatDuration(fromUs)} on`);
+    problems.add(
+      place.at('at'),
+      'this is before the decision log is founded',
+      `${formatDuration(fromUs)} or later`,
+    );
 }
 
 function checkChanges(
@@ -82,14 +91,15 @@ function checkChanges(
 ): void {
   const { problems, operators, tellers, own, scopes, tariffs, countVersions } = stage;
   const unknown = [by, remove ?? 1].find((number) => number > operators);
-  if (unknown !== undefined) problems.add(place, `there is no operator ${unknown}`, `one of ${operators}`);
+  if (unknown !== undefined)
+    problems.add(place, `there is no operator ${unknown}`, `a number from 1 to ${operators}`);
   if (changes.length === 0 || changes.length > MAX_CHANGES)
     problems.add(place, `a proposal of ${changes.length} changes`, `1 to ${MAX_CHANGES}`);
   for (const name of Object.keys(follow))
     if (!scopes.has(name))
       problems.addUnknown(
         place.at('follow', name),
-        'region or council that decides',
+        'region or council with governance',
         name,
         scopes.keys(),
         true,
@@ -98,7 +108,7 @@ function checkChanges(
     if (!stage.speakers.has(name))
       problems.addUnknown(
         place.at('clusters', name),
-        'cluster that decides',
+        'cluster with governance',
         name,
         stage.speakers.keys(),
         true,
@@ -117,7 +127,7 @@ function checkChanges(
   if (tariff !== undefined && !tariffs.some(({ name }) => name === tariff))
     problems.addUnknown(
       place.at('tariff'),
-      'later tariff of the cluster',
+      'later tariff',
       tariff,
       tariffs.map(({ name }) => name),
     );
@@ -126,13 +136,17 @@ function checkChanges(
     if (!names.includes(name))
       problems.addUnknown(
         name === admit ? place.at('admit') : place.at('nodes', name),
-        'node of the cluster',
+        'cluster node',
         name,
         names,
         name !== admit,
       );
   if (admit !== undefined && tellers.includes(admit))
-    problems.add(place.at('admit'), `${admit} counts for another operator`, 'a node that counts for nobody');
+    problems.add(
+      place.at('admit'),
+      `${admit} is already another operator's validator`,
+      'a node that is not a validator',
+    );
 }
 
 /** Returns the named track, or else the first track that can decide all the changes. */
@@ -164,9 +178,10 @@ function findTrack(
   else if (named !== undefined && !able.includes(named))
     problems.add(
       place.at('track'),
-      `${named} does not decide all of that`,
-      able.join(', ') || 'two proposals',
+      `track ${named} cannot decide all of these changes`,
+      able.join(', ') || 'separate proposals',
     );
-  else if (able.length === 0) problems.add(place, 'no track decides all of that', 'two proposals');
+  else if (able.length === 0)
+    problems.add(place, 'no single track can decide all of these changes', 'separate proposals');
   return named ?? able[0] ?? '';
 }

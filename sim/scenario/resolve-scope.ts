@@ -128,7 +128,11 @@ function resolveTracks(
     const written = Object.assign({}, ...said) as WrittenTrack;
     const own = all.findLast(({ value }) => value.tracks?.[name] !== undefined)?.place.at('tracks', name);
     if (usual.decides.length === 0 && written.decides === undefined)
-      problems.add(own ?? place, `${name} decides nothing`, 'decides, a list of changes');
+      problems.add(
+        own ?? place,
+        `track ${name} has no "decides"`,
+        'a list of the changes that it can decide',
+      );
     const track = trackFrom(usual, written);
     const fault = findTrackFault(track);
     if (fault !== null) problems.add(own ?? place, fault, 'passes of at most half of passesUnheard and 50%');
@@ -155,13 +159,14 @@ function resolvePeople(
 ): ResolvedPeople {
   const { problems } = body;
   const unknown = [to ?? 1, by ?? 1].find((number) => number > count);
-  if (unknown !== undefined) problems.add(place, `there is no operator ${unknown}`, `one of ${count}`);
+  if (unknown !== undefined)
+    problems.add(place, `there is no operator ${unknown}`, `a number from 1 to ${count}`);
   const isOfAnother = are === 'bribed' || are === 'sybils';
   const whom = are === 'delegating' ? to : isOfAnother ? by : undefined;
   if (whom === undefined && (are === 'delegating' || isOfAnother))
-    problems.add(place, `nobody is named to whom ${are} operators belong`, isOfAnother ? 'by' : 'to');
+    problems.add(place, `${are} operators need to name another operator`, isOfAnother ? 'by' : 'to');
   if (to !== undefined && are !== 'delegating')
-    problems.add(place, `${are} operators delegate to nobody`, 'are: delegating, or no "to"');
+    problems.add(place, `"to" has no effect on ${are} operators`, 'are: delegating, or no "to"');
   return {
     operators: resolveOperators(operators, place.at('operators'), count, body),
     are,

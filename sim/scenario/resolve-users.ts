@@ -47,7 +47,7 @@ export function resolveUsers({ place, value }: Item<Users>, town: Town): Resolve
   const { gaps, contextTokens, generatedTokens, bytesPerToken } = shape;
   const gapQuantiles = scaleToMean(gaps);
   if (gapQuantiles === null) {
-    problems.add(demand.place.at('gaps'), 'no time is ever between two requests', 'some gap above 0%');
+    problems.add(demand.place.at('gaps'), 'all gaps between requests are 0%', 'at least one gap above 0%');
     return [];
   }
   // An invalid duration is treated as infinite, so skip the check in that case.
@@ -87,7 +87,7 @@ export function checkGateway(name: string, place: Place, words: readonly string[
   if (nodes === null || nodes.some(({ types }) => types.includes('gateway'))) return;
   const i = words.indexOf(name);
   const at = placeOfWord(place, words, Math.max(0, i));
-  town.problems.add(at, `${name} has no gateway for users to ask`, 'a node of type gateway in it');
+  town.problems.add(at, `${name} has users but no gateway`, 'a node of type gateway in it');
 }
 
 function checkTimes(
@@ -101,7 +101,7 @@ function checkTimes(
   if (users.until !== undefined && untilUs > durationUs)
     problems.add(
       place.at('until'),
-      'they ask beyond the end of the scenario',
+      'users would send requests after the end of the run',
       `at most ${formatDuration(durationUs)}`,
     );
   if (fromUs < untilUs) return;
@@ -109,9 +109,9 @@ function checkTimes(
     users.from !== undefined ? place.at('from') : users.until !== undefined ? place.at('until') : place;
   problems.add(
     at,
-    `they would ask from ${formatDuration(fromUs)} until ${formatDuration(untilUs)}`,
-    'some time between the two',
-    users.until === undefined ? 'without "until" they stop a deadline and 10s before the end' : '',
+    `users would send requests from ${formatDuration(fromUs)} until ${formatDuration(untilUs)}`,
+    '"from" before "until"',
+    users.until === undefined ? 'by default, "until" is the end of the run minus the deadline and 10s' : '',
   );
 }
 
@@ -120,7 +120,7 @@ const MOST_REQUESTS = 20_000_000;
 
 function checkAmount(place: Place, requests: number, problems: Problems): void {
   if (requests <= MOST_REQUESTS) return;
-  const about = `these users would ask about ${Math.round(requests / 1e6)} million times`;
+  const about = `these users would send about ${Math.round(requests / 1e6)} million requests`;
   const expected = `at most ${MOST_REQUESTS / 1e6} million requests in one run`;
   problems.add(place.at('rate'), about, expected, 'a lower rate, fewer clusters or a shorter time');
 }

@@ -83,7 +83,7 @@ export function resolveSections(
     'clusters',
     clusterSchema,
     NAME,
-    'small letters, digits and hyphens, as us-east',
+    'lower-case letters, digits and hyphens, e.g. us-east',
   );
   const usedRegions = resolveRegions(regions, clusters, problems);
   const network = resolveNetwork(
@@ -169,7 +169,7 @@ function checkKeys(source: Source, known: readonly string[], problems: Problems)
   if (keys.length === 0) return;
   if (keys.length > MAX_TOLD && !known.some((key) => key in source.data))
     throw new ScenarioError([
-      problemOfFile(source.file, 'this is no scenario: it has no section of one', oneOf(known)),
+      problemOfFile(source.file, 'this file has none of the sections of a scenario', oneOf(known)),
     ]);
   const message = oneOf(known);
   problems.addIssues(new Place(source, []), source.data, [
@@ -182,11 +182,11 @@ function readLibrary(reader: SectionReader) {
   const inside = reader.single('insideRegion', librarySchema.shape.insideRegion);
   return {
     insideUs: inside?.value ?? null,
-    regions: reader.named('regions', regionSchema, REGION, 'a region, as eu/fr'),
-    roundTrips: reader.gathered('roundTrips', roundTripsSchema, REGION, 'a region, as eu/fr'),
-    models: reader.named('models', modelSchema, MODEL, 'a name as lifeos/sense-maker-v1'),
-    demands: reader.named('demands', demandSchema, NAME, 'small letters, digits and hyphens'),
-    templates: reader.named('templates', templateSchema, NAME, 'small letters, digits and hyphens'),
+    regions: reader.named('regions', regionSchema, REGION, 'a region, e.g. eu/fr'),
+    roundTrips: reader.gathered('roundTrips', roundTripsSchema, REGION, 'a region, e.g. eu/fr'),
+    models: reader.named('models', modelSchema, MODEL, 'a name, e.g. lifeos/sense-maker-v1'),
+    demands: reader.named('demands', demandSchema, NAME, 'lower-case letters, digits and hyphens'),
+    templates: reader.named('templates', templateSchema, NAME, 'lower-case letters, digits and hyphens'),
   };
 }
 
@@ -220,9 +220,13 @@ function checkClusters(
     if (own === null) continue;
     const has = (type: string): boolean => own.some(({ types }) => types.includes(type));
     if (!has('index'))
-      problems.addOfKey(place.at('nodes'), `${name} has no index node`, 'one, to know who offers what');
+      problems.addOfKey(place.at('nodes'), `${name} has no index node`, 'at least one node of type index');
     if (!has('bridge') && peerings.some(({ between }) => between.includes(name)))
-      problems.addOfKey(place.at('nodes'), `${name} has a peering and no bridge`, 'one, to cross by');
+      problems.addOfKey(
+        place.at('nodes'),
+        `${name} has a peering and no bridge`,
+        'at least one node of type bridge',
+      );
     if (!Array.isArray(value.exports)) continue;
     value.exports.forEach((model, i) => {
       if (!models.has(model)) problems.addUnknown(place.at('exports', i), 'model', model, models.keys());
@@ -240,11 +244,23 @@ function checkOperators(
   const { count = 1, threshold = 1, term, renewBefore } = operators;
   const here = place.at('operators');
   if (threshold > count)
-    problems.add(here, `${threshold} of ${count} operators`, 'a threshold of at most count');
+    problems.add(
+      here,
+      `the threshold is ${threshold}, but there are ${count} operators`,
+      'a threshold of at most count',
+    );
   if (renewBefore !== undefined && (term === undefined || renewBefore >= term))
-    problems.add(here.at('renewBefore'), 'no admission runs out after that', 'a term, and a time within it');
+    problems.add(
+      here.at('renewBefore'),
+      'renewBefore needs a longer term',
+      'a term that is longer than renewBefore',
+    );
   if (term === undefined && nodes.some(({ isRenewed }) => isRenewed === false))
-    problems.addOfKey(place.at('nodes'), 'admissions here do not run out', 'a term under operators');
+    problems.addOfKey(
+      place.at('nodes'),
+      '"renewed: false" has no effect without a term',
+      'a term under operators',
+    );
 }
 
 /** By default, operators renew an admission when a quarter of its term remains. */

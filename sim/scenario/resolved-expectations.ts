@@ -135,18 +135,18 @@ export type InvariantName = (typeof INVARIANTS)[number];
 export const GOALS = {
   'nodes-ready': 'every node that is up and not frozen is ready',
   'live-nodes-listed': 'every index node lists all members of its cluster that are up',
-  'directories-converge': 'the index nodes of a cluster list its members that are up in the same versions',
-  'membership-agrees': 'members that are up know one another, and think none of those alive that are down',
-  'sessions-up': 'bridges of peered clusters hear one another',
+  'directories-converge':
+    'all index nodes of a cluster list the same manifest versions for its running members',
+  'membership-agrees': 'running members know each other, and none considers a stopped member alive',
+  'sessions-up': 'the bridges of peered clusters have working sessions',
   'clusters-discovered': 'every bridge lists the clusters within three peerings of its own',
-  'pods-replicated':
-    'every pod that was acknowledged lies on as many disks as its policy and the hosts that are up allow',
+  'pods-replicated': 'every acknowledged pod has as many replicas as its policy and the running hosts allow',
   'versions-converge':
-    'the nodes of a cluster that are to have a model, and may, run one version of it: what its publisher points at, or the one before',
+    'the eligible nodes of a cluster that follow a model run the same version: the published one or its predecessor',
   'requests-ended': 'no request is open beyond its deadline',
   'decisions-made':
-    'all members of a cluster that are up have the same decisions, and no ballot that is over waits for its count',
-  'bills-paid': 'every subscriber could pay all of its last bill, and did',
+    'all running members of a cluster have the same decisions, and every finished ballot is counted',
+  'bills-paid': 'every subscriber has paid its last bill in full',
 } as const;
 export type GoalName = keyof typeof GOALS;
 export const GOAL_NAMES = Object.keys(GOALS) as GoalName[];

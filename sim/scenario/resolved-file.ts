@@ -32,14 +32,13 @@ export function jsonFieldsOf(text: string): Readonly<Record<string, unknown>> | 
 export function readResolved(text: string, path: string): ResolvedScenario | null {
   const fields = jsonFieldsOf(text);
   if (fields === null && isResolved(text))
-    throw new ScenarioError([problemOf(path, 'this is a resolved scenario that was cut short or damaged')]);
+    throw new ScenarioError([problemOf(path, 'this resolved scenario is truncated or corrupt')]);
   const { hash, scenario } = (fields ?? {}) as Partial<ResolvedFile>;
   if (typeof hash !== 'string' || typeof scenario !== 'object' || scenario === null) return null;
   if (scenario.format !== 1)
-    throw new ScenarioError([problemOf(path, 'no resolved scenario of format 1 is in it')]);
+    throw new ScenarioError([problemOf(path, 'this resolved scenario is not in format 1')]);
   if (hash !== `sha256:${hashScenario(scenario)}`) {
-    const changed =
-      'it was changed since it was written: its hash is another. Edit the YAML that it came from';
+    const changed = 'this file was edited, so its hash no longer matches. Edit the original YAML instead';
     throw new ScenarioError([problemOf(path, changed)]);
   }
   // Files from earlier releases lack the parameters that were added since.

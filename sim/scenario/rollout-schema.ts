@@ -4,11 +4,11 @@ import { modelName } from './word-fields.ts';
 
 const MAX_VERSIONS = 16;
 
-export const rolloutSchema = mapField('What a publisher or an operator does with a model that moves.', {
-  at: durationField('When.'),
-  model: modelName('Which model.'),
-  version: countField('The version that its publisher releases, or withdraws.', 1, MAX_VERSIONS).optional(),
-  withdraw: durationField('Withdrawn: nobody serves the version from so long after.').optional(),
-  node: wordField('Whom an order goes to.', REGION, 'a node as france/compute-1').optional(),
-  order: choiceField('What its operator tells the node.', MODEL_ORDERS).optional(),
+export const rolloutSchema = mapField('A release, withdrawal or operator order for a distributed model.', {
+  at: durationField('Time since the start of the run.'),
+  model: modelName('The name of the model.'),
+  version: countField('The version that the publisher releases or withdraws.', 1, MAX_VERSIONS).optional(),
+  withdraw: durationField('Withdraws the version. Nodes must stop serving it after this delay.').optional(),
+  node: wordField('The node that receives the order.', REGION, 'a node, e.g. france/compute-1').optional(),
+  order: choiceField("The operator's order to the node.", MODEL_ORDERS).optional(),
 });

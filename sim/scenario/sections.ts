@@ -67,13 +67,13 @@ export class SectionReader {
         if (before !== undefined) {
           this.problems.addOfKey(
             place,
-            `${key} is a second time in ${section}`,
+            `${key} is defined twice in ${section}`,
             `each name once: see ${before.place.toString()}`,
           );
           continue;
         }
         if (!name.test(key) || key.length > 128)
-          this.problems.addOfKey(place, `"${key}" is no name here`, expected);
+          this.problems.addOfKey(place, `"${key}" is not a valid name`, expected);
         items.set(key, { name: key, place, value: this.parse(place, value, schema) });
       }
     }

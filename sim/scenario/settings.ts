@@ -22,13 +22,15 @@ export function parseChoice(text: string): Choice {
   const at = text.indexOf('=');
   const path = text.slice(0, at).trim();
   const wrong = (found: string): ScenarioError =>
-    new ScenarioError([problemOfFile(`--set ${text}`, found, 'as parameters.retries=2 or …=0,1,2')]);
-  if (at < 0 || path === '') throw wrong('no place and value');
+    new ScenarioError([
+      problemOfFile(`--set ${text}`, found, 'PATH=VALUE, e.g. parameters.retries=2 or …=0,1,2'),
+    ]);
+  if (at < 0 || path === '') throw wrong('the path or the value is missing');
   const values = splitValues(text.slice(at + 1)).map((written) => {
     try {
       return { text: written.trim(), value: parseValue(written) };
     } catch {
-      throw wrong(`"${written}" is no value`);
+      throw wrong(`"${written}" is not a valid value`);
     }
   });
   return { path, values };
@@ -145,7 +147,7 @@ const MOST_KEYS = 8;
 
 function keysTold(value: unknown): string {
   const keys = keysOf(value);
-  if (keys.length === 0) return 'a place that the scenario has';
+  if (keys.length === 0) return 'a path that exists in the scenario';
   const more = keys.length > MOST_KEYS ? ' …' : '';
   return `one of ${keys.slice(0, MOST_KEYS).join(', ')}${more}`;
 }

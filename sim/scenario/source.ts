@@ -145,14 +145,14 @@ export function parseSource(file: string, written: string): { source?: Source; p
   if (syntax !== undefined) return { problems: [problemOfSyntax(at, syntax)] };
   const { contents } = document;
   if (contents === null || (isScalar(contents) && contents.value === null)) {
-    const hint = 'scenarios/README.md tells what a scenario is made of';
+    const hint = 'scenarios/README.md describes the scenario language';
     return { problems: [problemOfFile(file, 'this file is empty', 'a scenario', hint)] };
   }
-  const expected = 'a map of sections, as "scenario: quickstart"';
+  const expected = 'a map of sections, e.g. "scenario: quickstart"';
   if (isSeq(contents)) return wrong(contents, 'this file is a list', expected);
   if (!isMap(contents)) {
     const [found, right] = findTypo(text, rangeOf(contents)?.[0] ?? 0) ?? [
-      'this file is a single text',
+      'this file contains only a string',
       expected,
     ];
     return wrong(contents, found, right);
@@ -171,17 +171,17 @@ export function parseSource(file: string, written: string): { source?: Source; p
       problems: twice.map(tell),
     };
   } catch {
-    return wrong(contents, 'these aliases unfold to more than can be read', 'at most 1,000 of them');
+    return wrong(contents, 'these aliases expand to too much data', 'at most 1,000 of them');
   }
 }
 
 /** Plain-language replacements for the parser's error messages. */
 const SYNTAX: Partial<Record<ErrorCode, [found: string, expected: string]>> = {
-  TAB_AS_INDENT: ['a tab', 'spaces: YAML does not indent by tabs'],
-  MULTIPLE_DOCS: ['a second document begins here', 'one scenario a file'],
+  TAB_AS_INDENT: ['a tab', 'spaces, because YAML does not allow tabs for indentation'],
+  MULTIPLE_DOCS: ['a second document begins here', 'one scenario per file'],
   BLOCK_AS_IMPLICIT_KEY: [
     'not YAML: a colon within a line, or a wrong indent',
-    'quotes around a text with ": " in it',
+    'quotes around any string that contains ": "',
   ],
   BAD_INDENT: ['not YAML: a wrong indent', 'the same indent for all keys of a map'],
 };

@@ -23,7 +23,7 @@ export interface Quantity {
 const HOUR_US = 60 * MINUTE_US;
 
 export const DURATION = quantity(
-  'a time with its unit, as 250ms, 30s, 20min or 2h',
+  'a time with its unit, e.g. 250ms, 30s, 20min or 2h',
   'whole microseconds',
   { us: 1, ms: MS_US, s: SECOND_US, min: MINUTE_US, h: HOUR_US, d: 24 * HOUR_US },
   ['ms', 's', 'min'],
@@ -31,11 +31,13 @@ export const DURATION = quantity(
 );
 
 /** Parts per million. */
-export const SHARE = quantity('a share in percent, as 1.5%', 'at most four decimals', { '%': 10_000 }, ['%']);
+export const SHARE = quantity('a share in percent, e.g. 1.5%', 'at most four decimals', { '%': 10_000 }, [
+  '%',
+]);
 
 /** Bytes; GB is 10^9, GiB 2^30. */
 export const SIZE = quantity(
-  'a size with its unit, as 1MB, 24GB or 2TB',
+  'a size with its unit, e.g. 1MB, 24GB or 2TB',
   'whole bytes',
   {
     B: 1,
@@ -55,8 +57,8 @@ export const SIZE = quantity(
 
 /** Bits per second. */
 export const BANDWIDTH = quantity(
-  'a bandwidth with its unit, as 100Mb/s or 1Gb/s (b is a bit, B a byte)',
-  'whole bits, and at least a byte, a second',
+  'a bandwidth with its unit, e.g. 100Mb/s or 1Gb/s (b is a bit, B a byte)',
+  'a whole number of bits per second, and at least one byte per second',
   {
     'kb/s': 1e3,
     'Mb/s': 1e6,
@@ -71,7 +73,7 @@ export const BANDWIDTH = quantity(
 
 /** A frequency. `parseGap` converts it to the time between events, which the simulator needs. */
 export const RATE = quantity(
-  'a rate with its unit, as 2/s, 40/min or 600/h',
+  'a rate with its unit, e.g. 2/s, 40/min or 600/h',
   'a rate above 0',
   { '/s': SECOND_US, '/min': MINUTE_US, '/h': HOUR_US, '/d': 24 * HOUR_US },
   ['/s', '/min'],

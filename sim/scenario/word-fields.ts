@@ -7,8 +7,8 @@ import { choiceField, countField, listField, MODEL, REGION, wordField } from './
 export const TRUST_LEVELS = ['experimental', 'peer', 'community', 'verified'] as const;
 export type TrustLevel = (typeof TRUST_LEVELS)[number];
 
-const EXACT_REGION = 'a region, as eu/fr';
-const EXACT_MODEL = 'the name of a model, as lifeos/sense-maker-v1';
+const EXACT_REGION = 'a region, e.g. eu/fr';
+const EXACT_MODEL = 'the name of a model, e.g. lifeos/sense-maker-v1';
 
 export const trustLevel = (about: string) => choiceField(about, TRUST_LEVELS);
 export const regionPath = (about: string) => wordField(about, REGION, EXACT_REGION);
@@ -20,7 +20,7 @@ export const regionsField = (about: string) =>
     .union(
       [
         z.enum(['home', 'anywhere']),
-        listField('Regions.', regionPath('A region, or the beginning of its path.'), 1),
+        listField('Regions.', regionPath('A region or a prefix of a region path.'), 1),
       ],
       { error: 'home, anywhere, or a list of regions' },
     )
@@ -29,8 +29,11 @@ export const regionsField = (about: string) =>
 export const operatorField = (about: string) => countField(about, 1, MAX_OPERATORS);
 export const operatorsField = (about: string) =>
   z
-    .union([operatorField('An operator.'), listField('Several.', operatorField('An operator.'), 1)], {
-      error: `the number of an operator, from 1 to ${MAX_OPERATORS}, or a list of them`,
-    })
+    .union(
+      [operatorField('An operator.'), listField('A list of values.', operatorField('An operator.'), 1)],
+      {
+        error: `the number of an operator, from 1 to ${MAX_OPERATORS}, or a list of them`,
+      },
+    )
     .transform((found) => (typeof found === 'number' ? [found] : found))
     .meta({ description: about });

@@ -33,13 +33,12 @@ export function findTypo(text: string, at: number): [found: string, expected: st
   const line = text.slice(start, (text.indexOf('\n', at) + 1 || text.length + 1) - 1).trimEnd();
   const strange = /^\s*(?:- )?[\w/.-]*(?:\s*:)?\s*/.exec(line)![0];
   if (STRANGE_SPACE.test(strange))
-    return ['a no-break space, which is a letter to YAML', 'an ordinary space'];
-  if (/^\s*(?:- )?[\w/.-]+\s*：/.test(line))
-    return ['a colon of double width', 'an ordinary colon and a space'];
+    return ['a no-break space, which YAML does not treat as whitespace', 'an ordinary space'];
+  if (/^\s*(?:- )?[\w/.-]+\s*：/.test(line)) return ['a full-width colon', 'an ordinary colon and a space'];
   const [, key, value] = /^\s*(?:- )?([\w/.-]+):([^\s/:][^\s]*)/.exec(line) ?? [];
   if (key !== undefined) return [`a space is missing after "${key}:"`, `"${key}: ${value}"`];
   if (/^[^\s:#\[\]{}"'&*!|>%@`-][^:#\[\]{}"]*$/.test(line) && /\n\s*[\w/.-]+:\s/.test(text))
-    return ['this line is neither a name with its value nor a remark', '"# " before a title or a remark'];
+    return ['this line is neither a key with a value nor a comment', '"# " before a title or comment'];
   return null;
 }
 
@@ -87,7 +86,7 @@ function findTwice({ items }: YAMLMap): Misreading[] {
     }
     const [start, end] = key.range;
     return [
-      { start, end, found: `"${String(key.value)}" stands here a second time`, expected: 'each name once' },
+      { start, end, found: `the key "${String(key.value)}" appears twice`, expected: 'each name once' },
     ];
   });
 }
@@ -96,13 +95,18 @@ function findAliasFault(anchors: Map<string, number>, name: string, node: Node):
   const [start, end] = node.range!;
   const used = anchors.get(name);
   if (used === undefined)
-    return { start, end, found: `the anchor of *${name} is missing`, expected: `&${name} further up` };
+    return {
+      start,
+      end,
+      found: `the anchor of *${name} is missing`,
+      expected: `&${name} earlier in the file`,
+    };
   anchors.set(name, used + 1);
   if (used < MAX_ALIASES) return null;
   return {
     start,
     end,
-    found: `*${name} stands here more often than can be read`,
+    found: `*${name} is used too often`,
     expected: 'at most 1,000 times',
   };
 }

@@ -28,15 +28,15 @@ describe('amounts of money, as people type them', () => {
       ['1.200 EUR', /1200EUR or 1\.20EUR/],
       ['3.50 USD', /currency is EUR/],
       ['$3', /currency is EUR/],
-      ['-3', /an amount is expected/],
-      ['1e3', /an amount is expected/],
-      ['', /an amount is expected/],
-      ['EUR 3 EUR', /an amount is expected/],
+      ['-3', /expected an amount/],
+      ['1e3', /expected an amount/],
+      ['', /expected an amount/],
+      ['EUR 3 EUR', /expected an amount/],
       ['12 34', /in threes/],
       ['1.2.3', /in threes/],
       ['1,234.567,8', /in threes/],
-      ['0.0000001', /a millionth/],
-      ['99999999999', /counted exactly/],
+      ['0.0000001', /six decimal places/],
+      ['99999999999', /too large to store exactly/],
     ] as const)
       expect(() => readAmount(text, 'EUR'), text).to.throw(RangeError, reason);
   });

@@ -61,13 +61,13 @@ describe('tariffs, as operators write them', () => {
         /t.yaml:3: block 100\.000 could mean 100000/,
       ],
       ['blocks: [{ price: 0,002EUR }]', /t.yaml:2: the comma in 0,002EUR ends the number/],
-      ['fixed: 0x10', /t.yaml:2: fixed 0x10: an amount is expected/],
+      ['fixed: 0x10', /t.yaml:2: fixed 0x10: expected an amount/],
       ['fixed: [3]', /t.yaml:2: fixed takes a single value/],
       ['fixed:\u00a03EUR\nlevy: 1%', /t.yaml:2: a no-break space/],
       ['fixd: 3EUR', /t.yaml:2: .*do you mean fixed/],
       ['currency:', /t.yaml:2: currency has no value/],
       ['blocks: [0.1EUR]', /t.yaml:2: blocks: a list/],
-      ['jobs: 31%', /t.yaml:2: "jobs" stands here a second time/],
+      ['jobs: 31%', /t.yaml:2: the key "jobs" appears twice/],
     ] as const)
       expect(() => readPrices(readTariffFile(`jobs: 30%\n${line}\n`, 't.yaml'), LAST), line).to.throw(
         RangeError,

@@ -66,6 +66,6 @@ describe('captured vouchers', () => {
 
   it('R8.1-3: audits say what they come to without faults, or the scenario is refused with the place', () => {
     const text = readFileSync(FILE, 'utf8').replace('until: 6min', 'until: 1min');
-    expect(() => loadScenarioText(text, FILE)).to.throw(/it ends before it begins/);
+    expect(() => loadScenarioText(text, FILE)).to.throw(/this ends before it begins/);
   });
 });

@@ -466,7 +466,7 @@ describe('expectations in a scenario', () => {
   levels: [{ phase: during, ok: 90%, p95: 12s, where: eu }, { p95: 20s }]`;
     const within = text.replace('{ goal: nodes-ready }', '{ goal: nodes-ready, within: 40s }');
     expect(told(changed(EXPECT, text))).to.deep.equal([
-      'small.yaml:40:52: the last fault is over at 80s, and the scenario at 2min',
+      'small.yaml:40:52: the last fault ends at 80s, and the scenario at 2min',
     ]);
     const { eventually, levels, ...rest } = expectOf(within);
     expect(rest).to.deep.equal({
@@ -487,8 +487,8 @@ describe('expectations in a scenario', () => {
     for (const [text, found] of [
       ['expect: { always: [one-outcom] }', 'always has "one-outcom"'],
       ['expect: { eventually: [{ goal: peace }] }', 'goal is "peace"'],
-      ['expect: { levels: [{ phase: during }] }', 'a level that asks for nothing'],
-      ['expect: { levels: [{ where: asia, ok: 1% }] }', 'there is no region of a cluster "asia"'],
+      ['expect: { levels: [{ phase: during }] }', 'this service level has no target'],
+      ['expect: { levels: [{ where: asia, ok: 1% }] }', 'there is no cluster region "asia"'],
       ['calm: { core: [spain] }', 'there is no cluster "spain"'],
       ['calm: { at: 90s, within: 3min }', 'calm from 1.5min for 3min, and the scenario ends at 2min'],
       ['calm: { at: 2min }', 'calm from 2min for 1min, and the scenario ends at 2min'],

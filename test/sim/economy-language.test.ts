@@ -85,24 +85,32 @@ describe('what people pay, as it is written', () => {
       '36:10: renewal, jobs and levy are 130% of the income',
     ],
     ['a lifeline that nodes would refuse', 'lifeline: 5', '36:10: a lifeline of 5 requests a day'],
-    ['a last block that ends', 'blocks: [{ upTo: 5, price: 1EUR }]', '36:21: the last block ends'],
+    [
+      'a last block that ends',
+      'blocks: [{ upTo: 5, price: 1EUR }]',
+      '36:21: the last block has an upper limit',
+    ],
     [
       'a block that goes back',
       'blocks: [{ upTo: 5, price: 1EUR }, { upTo: 4, price: 1EUR }, { price: 1EUR }]',
       '36:47: a block up to 4',
     ],
-    ['a tariff after the end', 'tariffs: { late: { from: 1h } }', '36:37: this comes after the end'],
+    [
+      'a tariff after the end',
+      'tariffs: { late: { from: 1h } }',
+      '36:37: this time is not before the end of the run',
+    ],
     [
       'a tariff without notice',
       'tariffs: { late: { from: 1min, announced: 50s } }',
-      '36:37: this is 10s after it is announced',
+      '36:37: the tariff starts 10s after it is announced',
     ],
     ['money for owners', 'spending: [{ at: 9s, for: owners, amount: 1EUR }]', '36:38: for is "owners"'],
-    ['nothing that is spent', 'spending: [{ at: 9s, for: jobs }]', '36:23: nothing is spent'],
+    ['nothing that is spent', 'spending: [{ at: 9s, for: jobs }]', '36:23: this payment has no amount'],
     [
       'an amount, and a price besides',
       'spending: [{ at: 9s, for: jobs, amount: 1EUR, price: 1EUR }]',
-      '36:23: two amounts',
+      '36:23: this payment has several amounts',
     ],
     [
       'an operator that is not there',

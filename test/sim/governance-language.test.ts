@@ -120,32 +120,36 @@ governance: { ballot: 20s, ${more} }
     expect(problemsOf(together('council: {}').replace('operators: { count: 3 }, ', ''))[0]!.found).to.equal(
       'americas has fewer operators than seats in the council',
     );
-    expect(problemOf('regions: { africa: {} }')).to.equal('nobody decides in africa');
+    expect(problemOf('regions: { africa: {} }')).to.equal('africa has no operators with governance');
     expect(problemOf('council: { proposals: [{ at: 70s, threshold: 1 }] }')).to.equal(
-      'no track decides all of that',
+      'no single track can decide all of these changes',
     );
     expect(
       problemOf('council: { proposals: [{ at: 70s, peerings: { japan: false }, for: africa }] }'),
     ).to.equal('there is no cluster or region of operators "africa"');
     expect(problemOf('proposals: [{ at: 9s, follow: { eu: true } }]')).to.contain(
-      'there is no region or council that decides "eu"',
+      'there is no region or council with governance "eu"',
     );
   });
 
   for (const [title, governance, problem] of [
     ['a behaviour that nobody has', 'people: [{ operators: 1, are: lazy }]', '36:45: are is "lazy"'],
     ['an operator that is not there', 'people: [{ operators: 2 }]', '36:37: there is no operator 2'],
-    ['a delegate that nobody names', 'people: [{ operators: 1, are: delegating }]', '36:24: nobody is named'],
+    [
+      'a delegate that nobody names',
+      'people: [{ operators: 1, are: delegating }]',
+      '36:24: delegating operators need to name another operator',
+    ],
     [
       'a proposal before the charter',
       'proposals: [{ at: 1s, threshold: 1 }]',
-      '36:33: nobody can decide yet',
+      '36:33: this is before the decision log is founded',
     ],
     ['a proposal of nothing', 'proposals: [{ at: 9s }]', '36:27: a proposal of 0 changes'],
     [
       'a track that decides other things',
       'proposals: [{ at: 9s, track: membership, parameters: { retries: 1 } }]',
-      '36:44: membership does not decide all of that',
+      '36:44: track membership cannot decide all of these changes',
     ],
     [
       'an unknown track',
@@ -155,15 +159,19 @@ governance: { ballot: 20s, ${more} }
     [
       'a node that counts for another',
       'proposals: [{ at: 9s, admit: france/front-1 }]',
-      '36:44: france/front-1 counts for another operator',
+      "36:44: france/front-1 is already another operator's validator",
     ],
     [
       'what nobody has proposed',
       'proposals: [{ at: 9s, confirm: something }]',
       '36:46: there is no proposal "something"',
     ],
-    ['a track that decides nothing', 'tracks: { mine: { ballot: 1min } }', '36:31: mine decides nothing'],
-    ['too few nodes', 'tellers: us-east/front-1', '36:24: 1 operators, and 0 nodes to count for them'],
+    [
+      'a track track that has no "decides"',
+      'tracks: { mine: { ballot: 1min } }',
+      '36:31: track mine has no "decides"',
+    ],
+    ['too few nodes', 'tellers: us-east/front-1', '36:24: 1 operators, but only 0 validator nodes'],
   ])
     it(`${title} is a mistake`, () => {
       const text = forAll(governance!);

@@ -189,17 +189,12 @@ type Mistake = [what: string, fault: string, found: string, expected?: string | 
 
 /** Each is written in place of the cut of SMALL, which stands at 33:5. */
 const MISTAKES: readonly Mistake[] = [
-  [
-    'no time',
-    'crash: france',
-    '33:5: at is missing',
-    'a time as 30s, or "every" so often, or "after" an event',
-  ],
+  ['no time', 'crash: france', '33:5: at is missing', 'a time such, e.g. 30s, or else "every" or "after"'],
   [
     'silence by type',
     'at: 1s\n    cut: { isolate: france, only: [HEARTBEAT] }',
     '34:36: only has "HEARTBEAT"',
-    'another type: were heartbeats alone silent, the living would seem dead. A cut of everything silences them, too',
+    'another type: dropping only heartbeats would make live nodes look dead. A cut without "only" drops them too',
   ],
   [
     'an operation that there is not',
@@ -211,7 +206,7 @@ const MISTAKES: readonly Mistake[] = [
   [
     'two ways to say which links',
     'at: 1s\n    cut: { isolate: france, halves: all }',
-    '34:10: this does not say which links',
+    '34:10: this fault needs exactly one link selector',
     '"between" two sides, "from" one "to" another, "within" clusters, or one of isolate, apart, halves, ring',
   ],
   [
@@ -231,14 +226,14 @@ const MISTAKES: readonly Mistake[] = [
   [
     'a bridge over a ring',
     'at: 1s\n    cut: { ring: all, bridge: france }',
-    '34:23: a bridge over a ring',
+    '34:23: "bridge" cannot be combined with "within" or "ring"',
     'none',
   ],
   [
     'everybody isolated',
     'at: 1s\n    cut: { isolate: [france, us-east] }',
     '34:21: there are no other clusters',
-    'some cluster on each side',
+    'at least one cluster on each side',
   ],
   [
     'one cluster on two sides',
@@ -250,36 +245,36 @@ const MISTAKES: readonly Mistake[] = [
     'turns that are too short',
     'at: 1s\n    flap: { down: 50ms, up: 1s }\n    crash: france',
     '34:19: down is "50ms"',
-    'a time of at least 100ms, as 3s, or a list of them at evenly spaced quantiles, from 0 to 1',
+    'a time of at least 100ms, e.g. 3s, or a list of them at evenly spaced quantiles, from 0 to 1',
   ],
   [
     'a moment that flaps',
     'at: 1s\n    flap: { down: 1s, up: 1s }\n    heal: all',
-    '34:5: heal does not last',
+    '34:5: heal is instantaneous',
     'no "flap" here',
   ],
   [
     'a fault that comes again before it has ended',
     'every: 10s\n    for: 10s\n    crash: france',
-    '34:10: it comes again before it has ended',
+    '34:10: the fault repeats before it has ended',
     'less than 10s',
   ],
   [
     'too many of a fault',
     'every: 1ms\n    crash: france',
-    '33:12: this comes 119999 times',
+    '33:12: the fault would repeat 119999 times',
     'at most 1000 times',
   ],
   [
     'more of them than there is time for',
     'every: 50s\n    times: 3\n    crash: france',
-    '34:12: there is time for 2 of them',
-    'fewer, or before the end',
+    '34:12: only 2 occurrences fit into the time available',
+    'a smaller "times" or a shorter "every"',
   ],
   [
-    'times of a fault that comes once',
+    'times is set, but the fault does not repeat',
     'at: 1s\n    times: 3\n    crash: france',
-    '34:5: times of a fault that comes once',
+    '34:5: times is set, but the fault does not repeat',
     '"every" as well',
   ],
   [
@@ -300,12 +295,12 @@ const MISTAKES: readonly Mistake[] = [
   [
     'a fault of another name',
     'after: fault.ended(atlantic)\n    crash: france',
-    '33:12: there is no fault of the name "atlantic"',
+    '33:12: there is no fault named "atlantic"',
   ],
   [
     'two faults of one name',
     'at: 1s\n    name: a\n    crash: france\n  - at: 1s\n    name: a\n    crash: france',
-    '37:11: a is a second fault of this name',
+    '37:11: the fault name a is used twice',
     'each name once',
   ],
   [

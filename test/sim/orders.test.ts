@@ -29,14 +29,16 @@ describe('orders', () => {
     expect(told('{ at: 30s, leave: france/frnt-1 }')).to.deep.equal([
       '33:23: there is no node "france/frnt-1"',
     ]);
-    expect(told('{ at: 3min, join: france }')).to.deep.equal(['33:11: this comes after the end']);
-    expect(told('{ at: 30s }')).to.deep.equal(['33:5: an order of nothing']);
+    expect(told('{ at: 3min, join: france }')).to.deep.equal([
+      '33:11: this time is not before the end of the run',
+    ]);
+    expect(told('{ at: 30s }')).to.deep.equal(['33:5: this order has no command']);
     expect(told('{ at: 30s, join: france, leave: france }')).to.deep.equal([
-      '33:5: an order of join and leave',
+      '33:5: this order has several commands: join and leave',
     ]);
     expect(told('{ at: 30s, deletePods: p7 }')).to.deep.equal(['33:28: there is no pod p7']);
     expect(told('{ at: 30s, pull: { nodes: france, model: lifeos/small-v1 } }')).to.deep.equal([
-      '33:46: lifeos/small-v1 has no size, and does not move',
+      '33:46: lifeos/small-v1 has no size, so it cannot be distributed',
     ]);
     expect(told('{ at: 30s, unpeer: [france, france] }').length).to.equal(0);
   });

@@ -91,7 +91,7 @@ describe('the commands on scenarios', () => {
     const { gave, err } = await printed(() => loadForCli(folder));
     expect(gave).to.equal(null);
     expect(err).to.equal(
-      `${folder}: this is a directory; expected a scenario, YAML\n\none problem in ${folder}\n`,
+      `${folder}: this is a directory; expected a YAML scenario\n\none problem in ${folder}\n`,
     );
   });
 });

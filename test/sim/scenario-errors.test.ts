@@ -17,7 +17,7 @@ import { shareOf } from '../long.ts';
 /** One mistake: what is put for what, where it is told, and what is said. */
 type Case = [title: string, from: string, to: string, told: string, expected: string, hint?: string];
 
-const TIME = 'a time with its unit, as 250ms, 30s, 20min or 2h';
+const TIME = 'a time with its unit, e.g. 250ms, 30s, 20min or 2h';
 const TYPES = 'one of pod-host, compute, gateway, index, bridge';
 
 const CASES: Case[] = [
@@ -38,7 +38,7 @@ const CASES: Case[] = [
     '',
     'did you mean "rate"?',
   ],
-  ['a missing key', '    region: eu/fr\n', '', '17:3: region is missing', 'a region, as eu/fr'],
+  ['a missing key', '    region: eu/fr\n', '', '17:3: region is missing', 'a region, e.g. eu/fr'],
   [
     'a number without its unit',
     'duration: 2min',
@@ -60,7 +60,7 @@ const CASES: Case[] = [
     'okAtLeast: 90%',
     'okAtLeast: 0.99',
     '36:22: okAtLeast is 0.99',
-    'a share in percent, as 1.5%',
+    'a share in percent, e.g. 1.5%',
     'did you mean "99%"?',
   ],
   [
@@ -75,7 +75,7 @@ const CASES: Case[] = [
     'okAtLeast: 90%',
     'okAtLeast: 1.5',
     '36:22: okAtLeast is 1.5',
-    'a share in percent, as 1.5%',
+    'a share in percent, e.g. 1.5%',
     'did you mean "1.5%"?',
   ],
   [
@@ -129,7 +129,7 @@ const CASES: Case[] = [
     'a cut that does not say which links',
     '{ between: [france, us-east] }',
     '{ from: france }',
-    '35:10: this does not say which links',
+    '35:10: this fault needs exactly one link selector',
     '"between" two sides, "from" one "to" another, "within" clusters, or one of isolate, apart, halves, ring',
   ],
   [
@@ -159,21 +159,21 @@ const CASES: Case[] = [
     'a fault of two kinds',
     'for: 20s',
     'for: 20s\n    crash: france',
-    '33:5: a fault that is cut and crash',
+    '33:5: this fault has several kinds: cut and crash',
     `exactly one of ${FAULT_KINDS.join(', ')}`,
   ],
   [
     'a fault of no kind',
     '\n    cut: { between: [france, us-east] }',
     '',
-    '33:5: a fault that does nothing',
+    '33:5: this fault has no kind',
     `exactly one of ${FAULT_KINDS.join(', ')}`,
   ],
   [
     'a restart that lasts',
     'cut: { between: [france, us-east] }',
     'restart: france',
-    '34:5: restart does not last',
+    '34:5: restart is instantaneous',
     'no "for" here',
   ],
   [
@@ -200,10 +200,10 @@ const CASES: Case[] = [
     'did you mean "lifeos/large-v1"?',
   ],
   [
-    'a name that is there twice',
+    'a name the proposal name that is used twice',
     '  us-east:\n',
     '  france:\n',
-    '20:3: "france" stands here a second time',
+    '20:3: the key "france" appears twice',
     'each name once',
   ],
   [
@@ -226,7 +226,7 @@ const CASES: Case[] = [
     'users of a cluster without gateway',
     'front: 1, helper: 2',
     'desk: { types: [index, bridge] }, helper: 2',
-    '26:9: france has no gateway for users to ask',
+    '26:9: france has users but no gateway',
     'a node of type gateway in it',
   ],
   [
@@ -234,41 +234,41 @@ const CASES: Case[] = [
     'front: 1, helper: 2',
     'desk: { types: [gateway, bridge] }, helper: 2',
     '19:5: france has no index node',
-    'one, to know who offers what',
+    'at least one node of type index',
   ],
   [
     'a cluster with a peering and no bridge',
     'front: 1, helper: 2',
     'desk: { types: [gateway, index] }, helper: 2',
     '19:5: france has a peering and no bridge',
-    'one, to cross by',
+    'at least one node of type bridge',
   ],
   [
     'a compute node without gpuMemory (R4-2)',
     'gpuMemory: 24GB, models: [lifeos/small-v1], trust',
     'trust',
     '15:20: a compute node without gpuMemory',
-    'gpuMemory with its unit, as 24GB',
+    'gpuMemory with its unit, e.g. 24GB',
   ],
   [
     'a pod host without podStorage (R4-2)',
     'helper: 2',
     'helper: 2, pods: { types: [pod-host] }',
     '19:50: a pod-host node without podStorage',
-    'podStorage with its unit, as 2TB',
+    'podStorage with its unit, e.g. 2TB',
   ],
   [
     'models that do not fit',
     'models: [lifeos/small-v1], trust',
     'models: [lifeos/large-v1], trust',
     '15:56: these models need 28GB of memory, the node has 24GB',
-    'models that fit together',
+    'fewer models or more gpuMemory',
   ],
   [
     'models where nothing computes',
     'front: { types: [gateway, index, bridge],',
     'front: { types: [gateway, index, bridge], models: [lifeos/small-v1],',
-    '14:45: models on a node that is no compute node',
+    '14:45: models on a node that is not of type compute',
     'compute among its types',
   ],
   [
@@ -291,8 +291,8 @@ const CASES: Case[] = [
     'a level of a phase and of the clock',
     'okAtLeast: 90%',
     'levels: [{ phase: always, from: 10s, ok: 90% }]',
-    '36:29: phase is "always", and there are times of the clock',
-    'either of them',
+    '36:29: phase "always" is combined with from or until',
+    'either a phase or a time range',
   ],
   [
     'an unknown error code',
@@ -328,16 +328,16 @@ const CASES: Case[] = [
     'users who ask beyond the end',
     'people: 10',
     'people: 10\n    until: 3min',
-    '28:12: they ask beyond the end of the scenario',
+    '28:12: users would send requests after the end of the run',
     'at most 2min',
   ],
   [
     'users who stop before they begin',
     'people: 10',
     'people: 10\n    from: 100s',
-    '28:11: they would ask from 100s until 80s',
-    'some time between the two',
-    'without "until" they stop a deadline and 10s before the end',
+    '28:11: users would send requests from 100s until 80s',
+    '"from" before "until"',
+    'by default, "until" is the end of the run minus the deadline and 10s',
   ],
   [
     'a deadline beyond what a request may live (R5.3-3)',
@@ -364,14 +364,14 @@ const CASES: Case[] = [
     'a title without #',
     'duration: 2min',
     'My small story\nduration: 2min',
-    '2:1: this line is neither a name with its value nor a remark',
-    '"# " before a title or a remark',
+    '2:1: this line is neither a key with a value nor a comment',
+    '"# " before a title or comment',
   ],
   [
     'a no-break space',
     'duration: 2min',
     'duration:\u00a02min',
-    '2:1: a no-break space, which is a letter to YAML',
+    '2:1: a no-break space, which YAML does not treat as whitespace',
     'an ordinary space',
   ],
   [
@@ -385,7 +385,7 @@ const CASES: Case[] = [
     'a colon as Chinese and Japanese keyboards have it',
     'duration: 2min',
     'duration：2min',
-    '2:1: a colon of double width',
+    '2:1: a full-width colon',
     'an ordinary colon and a space',
   ],
   [
@@ -446,14 +446,14 @@ const CASES: Case[] = [
     'contextTokens: [10, 100]',
     'contextTokens: [1000, 10, 100]',
     '12:53: contextTokens has 10',
-    'at least the value before it, since quantiles never fall, and no comma within a number',
+    'a value no smaller than the previous quantile, and no commas inside numbers',
   ],
   [
     'gaps that fall',
     'gaps: [0%, 200%]',
     'gaps: [0%, 200%, 100%]',
     '12:30: gaps has "100%"',
-    'at least the value before it, since quantiles never fall, and no comma within a number',
+    'a value no smaller than the previous quantile, and no commas inside numbers',
   ],
   [
     'all models as `resolve` prints them',
@@ -468,7 +468,7 @@ const CASES: Case[] = [
     'region: eu/fr',
     'region: EU/FR',
     '18:13: region is "EU/FR"',
-    'a region, as eu/fr',
+    'a region, e.g. eu/fr',
     'did you mean "eu/fr"?',
   ],
   [
@@ -476,7 +476,7 @@ const CASES: Case[] = [
     'roundTrips:\n  eu/fr: { americas/us-east: 90ms }\n',
     '',
     '4:3: no round trip is given between eu/fr and americas/us-east',
-    'one under roundTrips',
+    'an entry under roundTrips',
   ],
 ];
 
@@ -513,7 +513,7 @@ describe('what owners of pods say to those who ask', () => {
       [],
     );
     expect(problemOf(3, '{ rejected: 40%, standing: 20%, delegated: 20%, emergency: 21% }')).to.deep.equal([
-      '39: what owners say at first, or have allowed beforehand, is more than 100% together: at most 100% together',
+      '39: the shares of first responses and advance consents add up to more than 100%: at most 100% in total',
     ]);
   });
 
@@ -521,8 +521,8 @@ describe('what owners of pods say to those who ask', () => {
     expect(problemOf(2, '{ standing: 20% }')).to.deep.equal([]);
     for (const consent of ['{ delegated: 20% }', '{ emergency: 1% }'])
       expect(problemOf(2, consent)).to.deep.equal([
-        '39: of 2 people nobody is left to authorise in the place of an owner what another asks for: ' +
-          'at least 3 where consent is delegated, or there are emergencies',
+        '39: 2 people are too few for an owner, a requester and a delegate: ' +
+          'at least 3 if "delegated" or "emergency" is used',
       ]);
   });
 });
@@ -551,7 +551,7 @@ describe('scenarios in other dress', () => {
 
   it('tell a resolved scenario that was cut short', () => {
     expect(told(JSON.stringify(wrapResolved(plain)).slice(0, 500))).to.deep.equal([
-      'small.yaml:0:0: this is a resolved scenario that was cut short or damaged',
+      'small.yaml:0:0: this resolved scenario is truncated or corrupt',
     ]);
   });
 });
@@ -560,11 +560,9 @@ describe('files that are no scenario', () => {
   it('are refused at once, however many keys or aliases they have', function () {
     this.timeout(4_000);
     const keys = Array.from({ length: 20_000 }, (_, i) => `greeting-${i}: hello`).join('\n');
-    expect(told(keys)).to.deep.equal(['small.yaml:0:0: this is no scenario: it has no section of one']);
+    expect(told(keys)).to.deep.equal(['small.yaml:0:0: this file has none of the sections of a scenario']);
     const aliases = `x-a: &a 1\nx-b: [${'*a, '.repeat(20_000)}]\n`;
-    expect(told(aliases + SMALL)).to.deep.equal([
-      'small.yaml:2:4007: *a stands here more often than can be read',
-    ]);
+    expect(told(aliases + SMALL)).to.deep.equal(['small.yaml:2:4007: *a is used too often']);
   });
 
   it('say what they are', () => {
@@ -572,8 +570,8 @@ describe('files that are no scenario', () => {
     expect(told('# only a comment\n')).to.deep.equal(['small.yaml:0:0: this file is empty']);
     expect(told('---\n')).to.deep.equal(['small.yaml:0:0: this file is empty']);
     expect(told('- a\n- b\n')).to.deep.equal(['small.yaml:1:1: this file is a list']);
-    expect(told('hello\n')).to.deep.equal(['small.yaml:1:1: this file is a single text']);
-    expect(told('models: {}\n')).to.deep.equal(['small.yaml:0:0: this is a file for scenarios to include']);
+    expect(told('hello\n')).to.deep.equal(['small.yaml:1:1: this file contains only a string']);
+    expect(told('models: {}\n')).to.deep.equal(['small.yaml:0:0: this is an include file']);
   });
 
   it('tell the first mistake of syntax, not its consequences', () => {
@@ -593,7 +591,7 @@ describe('files that are no scenario', () => {
       return `x-${name}: &${name} [${Array.from({ length: 10 }, () => `*${before}`).join(', ')}]\n`;
     });
     expect(told(`${SMALL}x-a: &a [1]\n${levels.join('')}`)).to.deep.equal([
-      'small.yaml:1:1: these aliases unfold to more than can be read',
+      'small.yaml:1:1: these aliases expand to too much data',
     ]);
     expect(told(changed('people: 10', 'people: &a [*a]'))).to.deep.equal([
       'small.yaml:27:16: people is a list of 1',
@@ -744,7 +742,7 @@ describe('files on disk', () => {
     const [problem] = problemsOf(
       changed('rate: 30/min', 'rate: 100000/s').replace('duration: 2min', 'duration: 1h'),
     );
-    expect(problem.found).to.equal('these users would ask about 355 million times');
+    expect(problem.found).to.equal('these users would send about 355 million requests');
     expect(problem.expected).to.equal('at most 20 million requests in one run');
   });
 
@@ -773,7 +771,7 @@ describe('files on disk', () => {
     );
     const path = join(folder, 'scenario.yaml');
     const [problem] = problemsOf(changed('duration: 2min\n', 'duration: 2min\ninclude: [more.yaml]\n'), path);
-    expect(problem.found).to.equal('lifeos/small-v1 is a second time in models');
+    expect(problem.found).to.equal('lifeos/small-v1 is defined twice in models');
     expect(problem.line).to.equal(10);
     expect(problem.expected).to.equal(`each name once: see ${library}:3`);
   });

@@ -155,8 +155,8 @@ describe('a resolved scenario', () => {
     expect(withTerms('exports: { france: [lifeos/smal-v1] }')).to.deep.equal([
       'there is no model "lifeos/smal-v1"',
     ]);
-    expect(withTerms('until: 1min, from: 90s')).to.deep.equal(['it ends before it begins']);
-    expect(withTerms('from: 3min')).to.deep.equal(['it ends before it begins']);
+    expect(withTerms('until: 1min, from: 90s')).to.deep.equal(['this ends before it begins']);
+    expect(withTerms('from: 3min')).to.deep.equal(['this ends before it begins']);
     expect(withTerms('inFlight: 0')).to.deep.equal(['inFlight is 0']);
     expect(wrong('[[france, us-east], { between: [us-east, france], until: 1min }]')).to.deep.equal([
       'france and us-east have a peering already',

@@ -91,6 +91,6 @@ describe('values that are set by their place', () => {
     expect(texts('a.b=1,2,30s')).to.deep.equal(['1', '2', '30s']);
     expect(texts('a=[1, 2],"x,y",{ b: 1, c: 2 }')).to.deep.equal(['[1, 2]', '"x,y"', '{ b: 1, c: 2 }']);
     expect(parseChoice('a=0,true,[1]').values.map(({ value }) => value)).to.deep.equal([0, true, [1]]);
-    expect(() => parseChoice('retries')).to.throw(ScenarioError, 'no place and value');
+    expect(() => parseChoice('retries')).to.throw(ScenarioError, 'the path or the value is missing');
   });
 });

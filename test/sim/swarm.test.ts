@@ -88,7 +88,7 @@ describe('a swarm', () => {
       'this lasts until 1h, and the scenario ends at 2min: a time before the end',
     ]);
     expect(told('{ from: 90s, until: 30s }')).to.deep.equal([
-      'it ends before it begins: "from" before "until"',
+      'this ends before it begins: "from" before "until"',
     ]);
     expect(told('{ most: 1000 }')[0]).to.match(/^most is 1000: a whole number from 0 to 100/);
   });

@@ -6,41 +6,47 @@ import { placesField } from '../places/place-fields.ts';
 import { modelName, regionsField, trustLevel } from '../word-fields.ts';
 
 /** Schema of the `agents` section (R4-6). */
-export const agentsSchema = mapField('People who have agents act for them.', {
-  in: placesField('Their clusters: this many people in each.'),
-  people: countField('How many, in each cluster.', 1, 1_000_000),
+export const agentsSchema = mapField('A group of users who run agents.', {
+  in: placesField('The clusters that each get one such group.'),
+  people: countField('Number of people in each cluster.', 1, 1_000_000),
   rate: gapField(
-    'Agents of them all, in each cluster: at most 1000/s.',
+    'Rate at which the group starts agents in each cluster. At most 1000/s.',
     1_000,
     Number.MAX_SAFE_INTEGER,
     'a rate of at most 1000/s',
   ),
-  from: durationField('When they begin. Default 10s.').optional(),
-  until: durationField('When they stop. Default: early enough for all agents to end.').optional(),
+  from: durationField("Start of the group's activity. Default 10s.").optional(),
+  until: durationField(
+    "End of the group's activity. Default: early enough for all agents to finish.",
+  ).optional(),
   steps: z
     .array(modelName('A model.'), { error: `a list of 1 to ${MAX_STEPS} models` })
     .min(1, { error: `a list of 1 to ${MAX_STEPS} models` })
     .max(MAX_STEPS, { error: `a list of 1 to ${MAX_STEPS} models` })
-    .meta({ description: 'The model of each step; each is given what the step before it has made.' }),
+    .meta({ description: 'The model of each step. Each step reads the output of the previous one.' }),
   contextTokens: countField('Tokens that each step reads. Default 500.', 0, 1_000_000).optional(),
   generatedTokens: countField('Tokens that each step writes. Default 200.', 0, 1_000_000).optional(),
   tokens: countField(
-    'The budget in tokens. Default: what all steps need.',
+    'Token budget of each agent. Default: enough for all steps.',
     0,
     Number.MAX_SAFE_INTEGER,
   ).optional(),
   time: durationField(
-    'The budget in time. Default 1min.',
+    'Time budget of each agent. Default 1min.',
     1,
     MAX_BUDGET_US,
     'a time of at most 24h',
   ).optional(),
-  minTrust: trustLevel('The least trust of who may host them. Default experimental.').optional(),
-  regions: regionsField('Where they may act: home, anywhere, or regions. Default home.').optional(),
-  stopped: chanceField('How many their owners stop in mid-work. Default 0%.').optional(),
-  revoked: chanceField('Of how many their owners withdraw the consent. Default 0%.').optional(),
+  minTrust: trustLevel(
+    'Minimum trust level of the node that hosts an agent. Default experimental.',
+  ).optional(),
+  regions: regionsField(
+    'Where agents may run: home, anywhere, or a list of regions. Default home.',
+  ).optional(),
+  stopped: chanceField('Share of agents that their owner stops while they run. Default 0%.').optional(),
+  revoked: chanceField('Share of agents whose owner revokes consent while they run. Default 0%.').optional(),
   pods: countField(
-    'Pods of others in the cluster that each step is given, with their consent. Default 0.',
+    "Number of other users' pods that each step reads, subject to consent. Default 0.",
     0,
     MAX_PODS_OF_REQUEST,
   ).optional(),
@@ -51,7 +57,9 @@ export const agentsSchema = mapField('People who have agents act for them.', {
         'Whether results are encrypted for the owner. Only such agents may read encrypted pods. Default false.',
     })
     .optional(),
-  unasked: chanceField('To how many nobody has consented: they must not begin. Default 0%.').optional(),
+  unasked: chanceField(
+    'Share of agents submitted without consent, which must not start. Default 0%.',
+  ).optional(),
 });
 
 export type Agents = z.output<typeof agentsSchema>;

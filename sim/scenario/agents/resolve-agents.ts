@@ -33,13 +33,13 @@ export function resolveAgents({ place, value }: Item<Agents>, town: Town): Resol
   if (fromUs >= untilUs)
     problems.add(
       place,
-      `agents would be begun from ${formatDuration(fromUs)} until ${formatDuration(untilUs)}`,
-      'some time between the two',
-      'without "until" none is begun later than its time and a minute before the end',
+      `agents would start from ${formatDuration(fromUs)} until ${formatDuration(untilUs)}`,
+      '"from" before "until"',
+      'by default, "until" is the end of the run minus the time budget and one minute',
     );
   const { stopped = 0, revoked = 0, unasked = 0, pods = 0 } = value;
   if (stopped + revoked + unasked > 1_000_000)
-    problems.add(place, 'stopped, revoked and unasked are more than 100% together', 'at most 100% together');
+    problems.add(place, 'stopped, revoked and unasked add up to more than 100%', 'at most 100% in total');
   const contextTokens = value.contextTokens ?? CONTEXT_TOKENS;
   const maxTokens = value.generatedTokens ?? GENERATED_TOKENS;
   return names.map((cluster) => ({

@@ -8,6 +8,6 @@ const faultFields = { ...linkFaultFields, ...nodeFaultFields };
 type Kind = keyof typeof faultFields;
 export const FAULT_KINDS = Object.keys(faultFields) as [Kind, ...Kind[]];
 
-export const faultSchema = mapField('What goes wrong, and when.', { ...faultTimes, ...faultFields });
+export const faultSchema = mapField('A fault and its timing.', { ...faultTimes, ...faultFields });
 
 export type Fault = z.output<typeof faultSchema>;

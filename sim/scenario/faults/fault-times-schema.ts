@@ -8,9 +8,9 @@ export const MOST_TURNS = 100_000;
 const LEAST_TURN_US = 100_000;
 
 const EVENTS = Object.keys(WORLD_EVENTS);
-const EXACT_EVENT = `an event as node.down, or node.down(france/helper-1) for one of these: ${EVENTS.join(', ')}`;
+const EXACT_EVENT = `an event such, e.g. node.down or node.down(france/helper-1); the events are ${EVENTS.join(', ')}`;
 const eventField = wordField(
-  `What it waits for: ${EVENTS.map((event) => `${event} (${WORLD_EVENTS[event as keyof typeof WORLD_EVENTS].about})`).join('; ')}.`,
+  `The event that triggers the fault: ${EVENTS.map((event) => `${event} (${WORLD_EVENTS[event as keyof typeof WORLD_EVENTS].about})`).join('; ')}.`,
   /^[a-z]+\.[a-z]+( ?\([^()]+\))?$/,
   EXACT_EVENT,
 );
@@ -18,11 +18,11 @@ const eventField = wordField(
 const turnField = (about: string) => {
   const turn = durationField(about, LEAST_TURN_US, Number.MAX_SAFE_INTEGER, 'at least 100ms');
   return z
-    .union([turn, quantilesField('Quantiles of how long.', turn, 'a list')], {
-      error: 'a time of at least 100ms, as 3s, or a list of them at evenly spaced quantiles, from 0 to 1',
+    .union([turn, quantilesField('Quantiles of the duration.', turn, 'a list')], {
+      error: 'a time of at least 100ms, e.g. 3s, or a list of them at evenly spaced quantiles, from 0 to 1',
     })
     .meta({
-      description: `${about} A list: drawn anew each time from these values at evenly spaced quantiles.`,
+      description: `${about} A list gives evenly spaced quantiles, which are sampled for each period.`,
     });
 };
 
@@ -30,37 +30,49 @@ const positive = (about: string) => durationField(about, 1, Number.MAX_SAFE_INTE
 
 export const faultTimes = {
   name: wordField(
-    'What `after` of other faults calls it.',
+    'A name that other faults can use in `after`.',
     NAME,
-    'a name in small letters, digits and hyphens, as atlantic',
+    'a name in lower-case letters, digits and hyphens, e.g. atlantic',
   ).optional(),
-  at: durationField('When it begins. With `after`: from when on it waits; default 0s.').optional(),
-  for: positive('How long. Without it: to the end.').optional(),
+  at: durationField(
+    'Start time. With `after`, the time at which the fault starts waiting (default 0s).',
+  ).optional(),
+  for: positive('Duration of the fault. Default: until the end of the run.').optional(),
   every: positive(
-    'It comes again, so long after it began before. Without `at` it first comes then.',
+    'Interval between the starts of a repeating fault. It is also the default for `at`.',
   ).optional(),
-  times: countField('How often it comes, with `every`.', 1, MOST_TIMES).optional(),
-  until: positive('It does not come again from then on, with `every`. Default: the end.').optional(),
+  times: countField('Number of occurrences. Requires `every`.', 1, MOST_TIMES).optional(),
+  until: positive(
+    'Time at which the fault stops repeating. Requires `every`. Default: the end of the run.',
+  ).optional(),
   after: z
     .union(
       [
         eventField,
-        mapField('An event, and when after it.', {
+        mapField('A triggering event with a delay or an occurrence number.', {
           event: eventField,
-          delay: durationField('So long after it. Default 0s.').optional(),
-          nth: countField('Not after the first, but after this one. Default 1.', 1, 1_000_000).optional(),
+          delay: durationField('Delay from the event to the fault. Default 0s.').optional(),
+          nth: countField(
+            'The occurrence of the event that triggers the fault. Default 1.',
+            1,
+            1_000_000,
+          ).optional(),
         }),
       ],
       { error: EXACT_EVENT },
     )
-    .meta({ description: 'It begins when this has happened; if it never does, it never comes.' })
+    .meta({
+      description: 'Starts the fault after an event. If the event never occurs, the fault never fires.',
+    })
     .optional(),
-  flap: mapField('It acts and rests by turns. It begins down.', {
-    down: turnField('How long it acts.'),
-    up: turnField('How long it rests.'),
+  flap: mapField('Switches the fault on and off repeatedly, starting with on (down).', {
+    down: turnField('Duration of each period in which the fault is active.'),
+    up: turnField('Duration of each period in which the fault is inactive.'),
   }).optional(),
   mustFire: z
     .boolean({ error: 'true or false' })
-    .meta({ description: 'If it never comes, or touches nothing, the run has shown nothing. Default false.' })
+    .meta({
+      description: 'Whether the run is vacuous unless the fault fires and affects something. Default false.',
+    })
     .optional(),
 };

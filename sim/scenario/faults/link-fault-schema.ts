@@ -17,12 +17,12 @@ const harmedMessage = z
   .enum(HARMED_MESSAGES, {
     error: ({ input }) =>
       typeof input === 'string' && input.startsWith('HEARTBEAT')
-        ? 'another type: were heartbeats alone silent, the living would seem dead. A cut of everything silences them, too'
+        ? 'another type: dropping only heartbeats would make live nodes look dead. A cut without "only" drops them too'
         : oneOf(HARMED_MESSAGES),
   })
-  .meta({ description: 'A type or an operation.' });
+  .meta({ description: 'A message type or an operation.' });
 
-const EXACT_SIDE = 'clusters, regions or nodes, as [eu, japan/helper-1]';
+const EXACT_SIDE = 'clusters, regions or nodes, e.g. [eu, japan/helper-1]';
 const sideField = (about: string) => placesField(about, undefined, EXACT_SIDE);
 const everywhere = (about: string) =>
   z
@@ -30,26 +30,27 @@ const everywhere = (about: string) =>
     .meta({ description: about });
 
 export const onLinks = {
-  between: listField('Two sides, both ways.', sideField('A side.'), 2)
+  between: listField('Selects the links between two sides, in both directions.', sideField('A side.'), 2)
     .max(2, { error: 'a list of two sides' })
     .optional(),
-  from: sideField('Where it leaves.').optional(),
-  to: sideField('Where it does not get to.').optional(),
-  within: placesField('Inside each of these clusters.').optional(),
-  isolate: sideField('These, against all others.').optional(),
+  from: sideField('The sending side of a one-way fault.').optional(),
+  to: sideField('The receiving side of a one-way fault.').optional(),
+  within: placesField('Selects the links inside each of these clusters.').optional(),
+  isolate: sideField('Selects the links between this side and all other clusters.').optional(),
   apart: z
     .union([z.literal('regions'), listField('Sides.', sideField('A side.'), 2)], {
       error: '"regions", or a list of sides',
     })
-    .meta({ description: 'Each of these sides against each other one; regions: those without a slash.' })
+    .meta({
+      description:
+        'Separates each side from every other side. With regions, the sides are the top-level regions.',
+    })
     .optional(),
-  halves: everywhere('The first half of these clusters against the second.').optional(),
-  ring: everywhere(
-    'Each of these clusters hears a majority of them, and no two hear the same one.',
-  ).optional(),
-  bridge: placesField('Clusters on neither side: they hear both, and are heard.').optional(),
+  halves: everywhere('Separates the first half of these clusters from the second.').optional(),
+  ring: everywhere('Lets each of these clusters receive from a different majority of them.').optional(),
+  bridge: placesField('Clusters that belong to no side and stay connected to all sides.').optional(),
   only: listField(
-    'Types of message, or single operations, as [REQUEST, ANNOUNCE/manifest]: others get through.',
+    'Limits the fault to these message types or operations, e.g. [REQUEST, ANNOUNCE/manifest].',
     harmedMessage,
     1,
   ).optional(),
@@ -58,49 +59,54 @@ export const onLinks = {
 const MOST_US = 3_600_000_000;
 const MOST_TEXT = 'a time from 1us to 1h';
 const moreTime = (about: string) => durationField(about, 1, MOST_US, MOST_TEXT);
-const chance = chanceField('How often.');
+const chance = chanceField('Probability per envelope or job.');
 
 export const linkFaultFields = {
-  cut: mapField('Nothing gets through.', onLinks).optional(),
-  hold: mapField(
-    'Nothing gets through until the end of the fault; then all of it at once.',
-    onLinks,
-  ).optional(),
-  loss: mapField('Envelopes are lost.', { ...onLinks, chance }).optional(),
-  duplicate: mapField('Envelopes come twice.', { ...onLinks, chance }).optional(),
-  delay: mapField('Envelopes take longer.', {
+  cut: mapField('A network partition, which drops all envelopes.', onLinks).optional(),
+  hold: mapField('Buffers all envelopes and delivers them when the fault ends.', onLinks).optional(),
+  loss: mapField('Drops random envelopes.', { ...onLinks, chance }).optional(),
+  duplicate: mapField('Delivers random envelopes twice.', { ...onLinks, chance }).optional(),
+  delay: mapField('Adds latency.', {
     ...onLinks,
     by: z
       .union(
         [
-          moreTime('So much longer.'),
+          moreTime('The added latency.'),
           quantilesField(
-            'Quantiles of how much longer.',
-            durationField('Longer.', 0, MOST_US, 'a time of at most 1h'),
+            'Quantiles of the added latency.',
+            durationField('A latency.', 0, MOST_US, 'a time of at most 1h'),
             'a list',
           ),
         ],
         {
-          error: 'a time with its unit, as 250ms, or a list of them at evenly spaced quantiles, from 0 to 1',
+          error:
+            'a time with its unit, e.g. 250ms, or a list of them at evenly spaced quantiles, from 0 to 1',
         },
       )
-      .meta({ description: 'So much longer; a list: drawn from these values at evenly spaced quantiles.' }),
+      .meta({
+        description: 'The added latency, or evenly spaced quantiles that are sampled for each envelope.',
+      }),
   }).optional(),
-  slow: mapField('The way takes a multiple of its time.', {
+  slow: mapField('Multiplies the latency.', {
     ...onLinks,
-    factor: numberField('How many times as long.', 1, 1_000),
+    factor: numberField('The latency multiplier.', 1, 1_000),
   }).optional(),
-  reorder: mapField('Some envelopes are kept back, so that later ones overtake them.', {
+  reorder: mapField('Delays random envelopes, so that later ones overtake them.', {
     ...onLinks,
-    chance: chanceField('How often. Default 100%.').optional(),
-    by: moreTime('For how long at most: drawn evenly.'),
+    chance: chanceField('Probability that an envelope is delayed. Default 100%.').optional(),
+    by: moreTime('Maximum of the uniformly random delay.'),
   }).optional(),
-  bandwidth: mapField('All that takes one direction between two clusters shares this much.', {
+  bandwidth: mapField('Limits the shared bandwidth in each direction between two clusters.', {
     ...onLinks,
-    limit: bandwidthField('How much gets through.', 125, Number.MAX_SAFE_INTEGER, 'at least 1kb/s'),
-    queue: sizeField('How much may wait; more is dropped. Default 1MB.', 0, 1e9, 'at most 1GB').optional(),
+    limit: bandwidthField('The bandwidth limit.', 125, Number.MAX_SAFE_INTEGER, 'at least 1kb/s'),
+    queue: sizeField(
+      'Size of the queue. Envelopes that do not fit are dropped. Default 1MB.',
+      0,
+      1e9,
+      'at most 1GB',
+    ).optional(),
   }).optional(),
-  heal: z.literal('all', { error: '"all"' }).meta({ description: 'Ends every fault of a link.' }).optional(),
+  heal: z.literal('all', { error: '"all"' }).meta({ description: 'Ends all link faults.' }).optional(),
 };
 
 export type OnLinksWritten = NonNullable<z.output<typeof linkFaultFields.cut>>;

@@ -5,7 +5,7 @@ import { EXACT_NODES, nodesField } from '../places/place-fields.ts';
 import { CRASH_POINTS } from './resolved-node-faults.ts';
 import { parseDuration } from '../units.ts';
 
-const which = nodesField('Which.');
+const which = nodesField('The affected nodes.');
 
 /** A field that accepts either node names or a map with `nodes` and further options. */
 const nodesOrMap = <T extends z.ZodRawShape>(about: string, how: T) =>
@@ -16,13 +16,13 @@ const nodesOrMap = <T extends z.ZodRawShape>(about: string, how: T) =>
     .meta({ description: about });
 
 const shareOfSpeed = shareField(
-  'At which share of their speed.',
+  'The reduced speed, e.g. a share of the normal speed.',
   1,
   1_000_000,
   'a share above 0%, at most 100%',
 );
 
-const EXACT_JUMP = 'a time with its unit and perhaps a minus, as -30s, of at most 7d';
+const EXACT_JUMP = 'a positive or negative time of at most 7d, e.g. -30s';
 const MAX_JUMP_US = 7 * 86_400_000_000;
 /** A duration that may be negative, µs. */
 const jumpField = (about: string) =>
@@ -49,47 +49,49 @@ const driftField = (about: string) =>
     .meta({ description: about });
 
 export const nodeFaultFields = {
-  crash: nodesOrMap('These stop, and lose what they held in memory. They restart after `for`.', {
+  crash: nodesOrMap('Stops the nodes, which lose their memory. They restart when the fault ends.', {
     point: choiceField(
-      'Not at once, but at their next write: before it is on disk, or before it is said.',
+      'Delays the crash until the next write: before its sync, or before its acknowledgement.',
       CRASH_POINTS,
     ),
   }).optional(),
-  wipe: nodesField('These crash and lose their disks; they come back under the same id.').optional(),
+  wipe: nodesField('Crashes the nodes and erases their disks. They restart with the same id.').optional(),
   restore: nodesField(
-    'When it ends these crash, and start again from a backup of their disks that was made when it began.',
+    'Backs up the disks when the fault starts. When it ends, the nodes crash and restart from that backup.',
   ).optional(),
-  restart: nodesField('These start again.').optional(),
-  pause: nodesField('These freeze; what arrives waits.').optional(),
-  slowNode: mapField('These work more slowly.', { nodes: which, to: shareOfSpeed }).optional(),
-  otherVersion: mapField('These restart under another version of the wire format.', {
+  restart: nodesField('Restarts the nodes.').optional(),
+  pause: nodesField('Freezes the nodes. Incoming messages are queued.').optional(),
+  slowNode: mapField('Slows down the nodes.', { nodes: which, to: shareOfSpeed }).optional(),
+  otherVersion: mapField('Restarts the nodes with another wire format version.', {
     nodes: which,
-    version: countField('Which.', 0, 255),
+    version: countField('The affected nodes.', 0, 255),
   }).optional(),
-  clock: mapField('The clocks of these are wrong.', {
+  clock: mapField('Skews the clocks of the nodes.', {
     nodes: which,
-    drift: driftField('How much faster the steady clock runs. Default 0ppm.').optional(),
-    offset: jumpField('How far the wall clock is off while this lasts. Default 0s.').optional(),
-    step: jumpField('How far the wall clock jumps when it begins, for good. Default 0s.').optional(),
+    drift: driftField('Drift of the monotonic clock. Default 0ppm.').optional(),
+    offset: jumpField('Offset of the wall clock while the fault is active. Default 0s.').optional(),
+    step: jumpField('Permanent jump of the wall clock when the fault starts. Default 0s.').optional(),
   }).optional(),
-  tornWrite: nodesField('A write that a crash interrupts leaves a damaged record.').optional(),
-  lostWrite: nodesField('Their disks say synced and are not: a crash takes those writes.').optional(),
-  bitRot: nodesField('What is on their disks is damaged.').optional(),
-  fullDisk: nodesField('Their disks take nothing more.').optional(),
-  stalledDisk: nodesOrMap('Their disks answer when it ends, or so much later.', {
-    by: durationField('How much later.', 1, 3_600_000_000, 'a time from 1us to 1h'),
+  tornWrite: nodesField('A write that is interrupted by a crash leaves a corrupt record.').optional(),
+  lostWrite: nodesField(
+    'Disks acknowledge syncs without performing them, so a crash loses those writes.',
+  ).optional(),
+  bitRot: nodesField('Corrupts the stored records.').optional(),
+  fullDisk: nodesField('Disks reject all writes.').optional(),
+  stalledDisk: nodesOrMap('Delays disk operations, by default until the fault ends.', {
+    by: durationField('The delay of each disk operation.', 1, 3_600_000_000, 'a time from 1us to 1h'),
   }).optional(),
-  outOfMemory: nodesField('Their accelerators have no memory left.').optional(),
-  slowAccelerator: mapField('Their accelerators work more slowly.', {
+  outOfMemory: nodesField('Accelerators run out of memory.').optional(),
+  slowAccelerator: mapField('Slows down the accelerators.', {
     nodes: which,
     to: shareOfSpeed,
   }).optional(),
-  failingAccelerator: mapField('Their accelerators fail now and then.', {
+  failingAccelerator: mapField('Accelerators fail random jobs.', {
     nodes: which,
-    chance: chanceField('How often.'),
+    chance: chanceField('Probability per envelope or job.'),
   }).optional(),
-  wrongAccelerator: mapField('Their accelerators answer what is not made from the prompt.', {
+  wrongAccelerator: mapField('Accelerators return output that is not derived from the prompt.', {
     nodes: which,
-    chance: chanceField('How often.'),
+    chance: chanceField('Probability per envelope or job.'),
   }).optional(),
 };

@@ -21,7 +21,7 @@ export function resolveTimes(
   if (isMoment) {
     for (const field of ['for', 'flap'] as const)
       if (fault[field] !== undefined)
-        problems.addOfKey(place.at(field), `${kind} does not last`, `no "${field}" here`);
+        problems.addOfKey(place.at(field), `${kind} is instantaneous`, `no "${field}" here`);
   }
   const marks = {
     ...(fault.name === undefined ? {} : { name: fault.name }),
@@ -31,7 +31,7 @@ export function resolveTimes(
   const rest = { ...marks, ...(flap === undefined ? {} : { flap }) };
   if (fault.after !== undefined) {
     if (fault.every !== undefined)
-      problems.addOfKey(place.at('every'), 'a fault after an event that comes again', '"every" or "after"');
+      problems.addOfKey(place.at('every'), 'this fault has both "every" and "after"', 'only one of them');
     const after = resolveAnchor(fault, place.at('after'), stage);
     const times = { atUs: checkedStart(fault.at ?? 0, place, stage), after, ...rest };
     return [isMoment ? times : { ...times, untilUs: null }];
@@ -56,30 +56,38 @@ function startsOf(fault: Fault, place: Place, stage: Stage): number[] {
   const { problems, durationUs } = stage;
   const firstUs = fault.at ?? every;
   if (firstUs === undefined) {
-    problems.addOfKey(
-      place.at('at'),
-      'at is missing',
-      'a time as 30s, or "every" so often, or "after" an event',
-    );
+    problems.addOfKey(place.at('at'), 'at is missing', 'a time such, e.g. 30s, or else "every" or "after"');
     return [];
   }
   checkedStart(firstUs, place, stage);
   if (every === undefined) {
     for (const field of ['times', 'until'] as const)
       if (fault[field] !== undefined)
-        problems.addOfKey(place.at(field), `${field} of a fault that comes once`, '"every" as well');
+        problems.addOfKey(
+          place.at(field),
+          `${field} is set, but the fault does not repeat`,
+          '"every" as well',
+        );
     return [firstUs];
   }
   if (fault.for !== undefined && fault.for >= every)
-    problems.add(place.at('for'), 'it comes again before it has ended', `less than ${formatDuration(every)}`);
+    problems.add(
+      place.at('for'),
+      'the fault repeats before it has ended',
+      `less than ${formatDuration(every)}`,
+    );
   const endUs = Math.min(until ?? durationUs, durationUs);
   const most = Math.max(1, Math.ceil((endUs - firstUs) / every));
   if (Math.min(times ?? most, most) > MOST_TIMES) {
-    problems.add(place.at('every'), `this comes ${most} times`, `at most ${MOST_TIMES} times`);
+    problems.add(place.at('every'), `the fault would repeat ${most} times`, `at most ${MOST_TIMES} times`);
     return [firstUs];
   }
   if (times !== undefined && times > most)
-    problems.add(place.at('times'), `there is time for ${most} of them`, 'fewer, or before the end');
+    problems.add(
+      place.at('times'),
+      `only ${most} occurrences fit into the time available`,
+      'a smaller "times" or a shorter "every"',
+    );
   return Array.from({ length: Math.min(times ?? most, most) }, (_, i) => firstUs + i * every);
 }
 
@@ -90,7 +98,11 @@ function resolveFlap(fault: Fault, place: Place, { durationUs, problems }: Stage
   const lengthUs = Math.min(fault.for ?? durationUs, durationUs);
   const turns = Math.floor((2 * lengthUs) / (Math.min(...onUs) + Math.min(...offUs)));
   if (turns > MOST_TURNS)
-    problems.add(place.at('flap'), `this may turn ${turns} times`, `at most ${MOST_TURNS} turns`);
+    problems.add(
+      place.at('flap'),
+      `the fault could switch on or off ${turns} times`,
+      `at most ${MOST_TURNS} switches`,
+    );
   return { onUs, offUs };
 }
 
@@ -128,6 +140,6 @@ function resolveSubjects(
     case 'outcome':
       return checked('outcome', ERROR_CODES);
     case 'fault':
-      return stage.faultNames === null ? [...words] : checked('fault of the name', stage.faultNames);
+      return stage.faultNames === null ? [...words] : checked('fault named', stage.faultNames);
   }
 }

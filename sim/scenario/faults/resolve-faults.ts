@@ -19,7 +19,7 @@ export function resolveFaults(items: readonly Item<Fault>[], ground: Ground): Re
     const name = value?.name;
     if (name === undefined) continue;
     if (names.has(name))
-      ground.problems.add(place.at('name'), `${name} is a second fault of this name`, 'each name once');
+      ground.problems.add(place.at('name'), `the fault name ${name} is used twice`, 'each name once');
     names.add(name);
   }
   const stage = { ...ground, faultNames: items.some(({ value }) => value === null) ? null : [...names] };
@@ -31,7 +31,8 @@ function resolveFault({ place, value }: Item<Fault>, stage: Stage): ResolvedFaul
   if (value === null) return [];
   const kinds = FAULT_KINDS.filter((kind) => value[kind] !== undefined);
   if (kinds.length !== 1) {
-    const found = kinds.length === 0 ? 'a fault that does nothing' : `a fault that is ${kinds.join(' and ')}`;
+    const found =
+      kinds.length === 0 ? 'this fault has no kind' : `this fault has several kinds: ${kinds.join(' and ')}`;
     stage.problems.add(place, found, `exactly one of ${FAULT_KINDS.join(', ')}`);
     return [];
   }

@@ -39,13 +39,17 @@ export const NODE_EFFECTS: ResolveEffects<ResolvedNodeFault> = {
   ],
   otherVersion: (written, place, stage) => {
     if (written.version === WIRE_VERSION)
-      stage.problems.add(place.at('version'), `they speak version ${WIRE_VERSION} anyway`, 'another version');
+      stage.problems.add(
+        place.at('version'),
+        `the nodes already use version ${WIRE_VERSION}`,
+        'another version',
+      );
     return [{ kind: 'otherVersion', version: written.version, nodes: nodesOf(written, place, stage) }];
   },
   clock: (written, place, stage) => {
     const { drift, offset, step } = written;
     if (drift === undefined && offset === undefined && step === undefined)
-      stage.problems.add(place, 'clocks that are right', 'a drift, an offset or a step');
+      stage.problems.add(place, 'this clock fault has no effect', 'a drift, an offset or a step');
     const nodes = nodesOf(written, place, stage);
     return [{ kind: 'clock', driftPpm: drift ?? 0, offsetUs: offset ?? 0, stepUs: step ?? 0, nodes }];
   },

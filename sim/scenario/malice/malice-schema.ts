@@ -2,15 +2,15 @@ import { REGION, chanceField, choiceField, durationField, mapField, wordField } 
 import { nodesField } from '../places/place-fields.ts';
 import { MALICIOUS_ROLES } from './resolved-malice.ts';
 
-export const maliceSchema = mapField('Nodes that are malicious, and how.', {
-  node: nodesField('Which; several are so independently of one another.'),
-  as: choiceField('How.', MALICIOUS_ROLES),
-  from: durationField('When it begins. Default 0s.').optional(),
-  until: durationField('When it ends. Default: never.').optional(),
-  share: chanceField('How much it harms of what it could. Default 50%.').optional(),
+export const maliceSchema = mapField('Byzantine nodes and their behaviour.', {
+  node: nodesField('The Byzantine nodes. Each acts independently.'),
+  as: choiceField('The adversary role.', MALICIOUS_ROLES),
+  from: durationField('Start time. Default 0s.').optional(),
+  until: durationField('End time. Default: never.').optional(),
+  share: chanceField('Share of its opportunities on which the node misbehaves. Default 50%.').optional(),
   region: wordField(
-    'Where a region-liar or a region-lying-host says it is.',
+    'The region that a region-liar or region-lying-host claims to be in.',
     REGION,
-    'a region, as eu/fr',
+    'a region, e.g. eu/fr',
   ).optional(),
 });

@@ -18,7 +18,11 @@ export function resolveMalice(items: readonly Item<Written>[], stage: Ground): R
       if (found.has(malice.node))
         stage.problems.add(item.place.at('node'), `${malice.node} is malicious already`, 'each node once');
       else if (found.size === MOST_MALICIOUS)
-        stage.problems.add(item.place, 'this is one too many', `at most ${MOST_MALICIOUS} malicious nodes`);
+        stage.problems.add(
+          item.place,
+          'too many malicious nodes',
+          `at most ${MOST_MALICIOUS} malicious nodes`,
+        );
       found.set(malice.node, malice);
     }
   }
@@ -33,28 +37,29 @@ function resolveEntry({ place, value }: Item<Written>, stage: Ground): ResolvedM
   if (from >= end)
     problems.add(
       place.at(value.from === undefined ? 'until' : 'from'),
-      `it ends before it begins`,
+      'this ends before it begins',
       `a time before ${formatDuration(end)}`,
     );
   if (LIARS_ABOUT_REGIONS.includes(as) !== (region !== undefined))
     problems.add(
       region === undefined ? place : place.at('region'),
-      region === undefined ? `a ${as} that does not say where it is` : `a ${as} with a region`,
+      region === undefined ? `a ${as} without a region` : `a ${as} with a region`,
       region === undefined
         ? 'the region that it claims'
-        : `a region of ${LIARS_ABOUT_REGIONS.join(', ')} only`,
+        : `"region" only with ${LIARS_ABOUT_REGIONS.join(', ')}`,
     );
   if (as === 'region-lying-host' && (value.from !== undefined || value.until !== undefined))
     problems.add(
       place.at(value.from === undefined ? 'until' : 'from'),
-      'its manifest lies from the start, and until the end',
-      'no time',
+      'this role makes its false claim for the whole run',
+      'neither "from" nor "until"',
     );
   const type = TYPE_OF_ROLE[as];
   const nodes = [...stage.nodes.values()].flatMap((ofCluster) => ofCluster ?? []);
   return resolveNodeWords(value.node, place.at('node'), stage).map((name) => {
     const isFit = type === null || nodes.find((node) => node.name === name)!.types.includes(type);
-    if (!isFit) problems.add(place.at('node'), `${name} is no ${type} node`, `a node that can be a ${as}`);
+    if (!isFit)
+      problems.add(place.at('node'), `${name} is not of type ${type}`, `a node that can be a ${as}`);
     return { node: name, as, fromUs: from, untilUs: until, sharePpm: share ?? 500_000, region: region ?? '' };
   });
 }

@@ -50,7 +50,7 @@ export function resolveSwarm(
   if (from >= until)
     problems.add(
       place.at(value.from === undefined ? 'until' : 'from'),
-      'it ends before it begins',
+      'this ends before it begins',
       `"from" before "until"`,
     );
   return {

@@ -8,21 +8,27 @@ const MOST_ADVERSARIES = 32;
 const MOST_ORDERS = 100;
 
 export const swarmSchema = mapField(
-  'Harm that chance draws, besides what is planned: the seed decides. About half of the kinds are left out of each run.',
+  'Random faults, generated from the seed in addition to the scripted ones. Each run disables about half of the kinds.',
   {
     kinds: z
-      .union([z.literal('all'), listField('Kinds.', choiceField('A kind of fault.', FAULT_KINDS), 1)], {
-        error: '"all", or a list of kinds of fault, as [cut, crash]',
-      })
-      .meta({ description: 'Of which kinds: all, or a list. Default all.' })
+      .union(
+        [
+          z.literal('all'),
+          listField('A list of fault kinds.', choiceField('A kind of fault.', FAULT_KINDS), 1),
+        ],
+        {
+          error: '"all", or a list of kinds of fault, e.g. [cut, crash]',
+        },
+      )
+      .meta({ description: 'The fault kinds to choose from: all, or a list. Default all.' })
       .optional(),
-    most: countField('Faults at most. Default 10.', 0, MOST_FAULTS).optional(),
+    most: countField('Maximum number of faults. Default 10.', 0, MOST_FAULTS).optional(),
     from: durationField(
-      'They begin then or later. Default: after a tenth of the run, or at once where nodes begin settled.',
+      'Earliest start of a fault. Default: 10% into the run, or 0s if nodes start settled.',
     ).optional(),
-    until: durationField('They are over by then. Default: after six tenths of it.').optional(),
-    malice: countField('Malicious nodes at most. Default 1.', 0, MOST_ADVERSARIES).optional(),
-    orders: countField('Orders of people at most. Default 8.', 0, MOST_ORDERS).optional(),
+    until: durationField('Latest end of a fault. Default: 60% into the run.').optional(),
+    malice: countField('Maximum number of Byzantine nodes. Default 1.', 0, MOST_ADVERSARIES).optional(),
+    orders: countField('Maximum number of orders. Default 8.', 0, MOST_ORDERS).optional(),
   },
 );
 

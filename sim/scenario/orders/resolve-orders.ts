@@ -44,10 +44,17 @@ function resolveOrder({ place, value }: Item<WrittenOrder>, stage: Stage): Resol
   if (value === null) return [];
   const { problems, durationUs } = stage;
   if (value.at >= durationUs)
-    problems.add(place.at('at'), 'this comes after the end', `a time before ${formatDuration(durationUs)}`);
+    problems.add(
+      place.at('at'),
+      'this time is not before the end of the run',
+      `a time before ${formatDuration(durationUs)}`,
+    );
   const kinds = ORDER_KINDS.filter((kind) => value[kind] !== undefined);
   if (kinds.length !== 1) {
-    const found = kinds.length === 0 ? 'an order of nothing' : `an order of ${kinds.join(' and ')}`;
+    const found =
+      kinds.length === 0
+        ? 'this order has no command'
+        : `this order has several commands: ${kinds.join(' and ')}`;
     problems.add(place, found, `exactly one of ${ORDER_KINDS.join(', ')}`);
     return [];
   }
@@ -144,7 +151,7 @@ const RESOLVE: Resolve = {
     const found = findPods(pods, place.at('pods'), stage);
     for (const { homeRegion } of found) {
       const fault = findPolicyFault(homeRegion, policy);
-      if (fault !== null) stage.problems.add(place, fault, 'a policy that some place satisfies');
+      if (fault !== null) stage.problems.add(place, fault, 'a policy that allows at least one region');
     }
     return [{ kind: 'setPolicy', pods: found.map(({ number }) => `p${number}`), policy }];
   },
@@ -170,8 +177,7 @@ function pairsOf(sides: readonly (readonly string[])[], place: Place, stage: Sta
     return own === null || own.some(({ types }: ResolvedNode) => types.includes('bridge'));
   };
   const lacking = pairs.flat().find((name) => !hasBridge(name));
-  if (lacking !== undefined)
-    problems.add(place, `${lacking} has no bridge to cross by`, 'clusters with bridges');
+  if (lacking !== undefined) problems.add(place, `${lacking} has no bridge`, 'clusters with bridges');
   return pairs;
 }
 
@@ -179,7 +185,11 @@ function checkModel(model: string, version: number, place: Place, { models, prob
   const known = models.get(model);
   if (known === undefined) problems.addUnknown(place.at('model'), 'model', model, models.keys());
   else if (known.value !== null && known.value.size === undefined)
-    problems.add(place.at('model'), `${model} has no size, and does not move`, 'a model with a size');
+    problems.add(
+      place.at('model'),
+      `${model} has no size, so it cannot be distributed`,
+      'a model with a size',
+    );
   const count = known?.value?.versions?.length ?? 1;
   if (version > count)
     problems.add(place.at('version'), `${model} has no version ${version}`, `one of its ${count} versions`);

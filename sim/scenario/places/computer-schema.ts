@@ -6,22 +6,22 @@ const MOST_COST_US = 1_000_000;
 const BOUNDS = 'a time of at most 1s';
 
 export const costsField = mapField(
-  'What messages and requests cost it besides its steps, at a speed of 100%. Default nothing.',
+  'Overheads in addition to the cost of protocol steps, at 100% speed. Default none.',
   {
     message: durationField(
-      'To send a message to another node, or to take one in: signing, checking, framing.',
+      'CPU time to send or receive a message between nodes, including signatures and framing.',
       0,
       MOST_COST_US,
       BOUNDS,
     ).optional(),
     request: durationField(
-      'To take in what a user says, and to answer: HTTP.',
+      "CPU time to receive a client's HTTP request and send the response.",
       0,
       MOST_COST_US,
       BOUNDS,
     ).optional(),
     framing: sizeField(
-      'What each message to another node has besides its own bytes: key, signature, frames.',
+      'Bytes added to each message between nodes for the key, signature and framing.',
       0,
       1_000_000,
       'a size of at most 1MB',
@@ -29,15 +29,12 @@ export const costsField = mapField(
   },
 );
 
-export const computerSchema = mapField(
-  'A computer on which several nodes run: they take turns on its cores.',
-  {
-    nodes: nodesField('Who runs on it.'),
-    cores: countField('How many cores it has.', 1, 1_024),
-    models: choiceField(
-      'Where models run: on these cores, too (cpu), or on accelerators of the nodes’ own (gpu). Default cpu.',
-      ['cpu', 'gpu'],
-    ).optional(),
-  },
-);
+export const computerSchema = mapField('A computer whose cores are shared by several nodes.', {
+  nodes: nodesField('The nodes that run on the computer.'),
+  cores: countField('Number of CPU cores.', 1, 1_024),
+  models: choiceField(
+    "Whether models run on the shared cores (cpu) or on each node's own accelerator (gpu). Default cpu.",
+    ['cpu', 'gpu'],
+  ).optional(),
+});
 export type Computer = z.output<typeof computerSchema>;

@@ -22,37 +22,40 @@ export const exportsField = (about: string) =>
 
 export const priceField = z
   .union(
-    [moneyField('On both sides.'), namedField('By who computes them.', NAME, moneyField('Of that cluster.'))],
-    { error: 'an amount with its currency, as 0.002EUR, or a map of clusters and amounts' },
+    [
+      moneyField('The price that both sides charge.'),
+      namedField('Prices by serving cluster.', NAME, moneyField('The price that this cluster charges.')),
+    ],
+    { error: 'an amount with its currency, e.g. 0.002EUR, or a map of clusters and amounts' },
   )
   .meta({
-    description: 'What a thousand tokens cost that one side computes for the other. Default: nothing.',
+    description: 'Price per thousand tokens that one side computes for the other. Default: free.',
   });
 
-const peeringSchema = mapField('A peering with terms of its own.', {
+const peeringSchema = mapField('A peering with custom terms.', {
   between: pairField('Two sides.'),
   exports: namedField(
-    'What clusters export to the other side. Default: what they export to all.',
+    'The models that each cluster exports to the other side. Default: its own exports.',
     NAME,
     exportsField('Models: all, or a list.'),
   ).optional(),
-  from: durationField('Since when it is in force. Default 0s.').optional(),
-  until: durationField('When it ends. Default: never.').optional(),
+  from: durationField('Start of the peering. Default 0s.').optional(),
+  until: durationField('End time. Default: never.').optional(),
   inFlight: countField(
-    'Requests of one side that the other works on at once. Default: as many as come.',
+    'Maximum number of concurrent requests that one side serves for the other. Default: unlimited.',
     1,
     1_000_000,
   ).optional(),
   price: priceField.optional(),
   pays: namedField(
-    'How clusters pay what they owe by it. Default: all of it, as soon as both have signed how much it is.',
+    'How each cluster pays its debts. Default: in full, e.g. soon as both sides have signed the statement.',
     NAME,
-    mapField('How that cluster pays.', {
-      after: durationField('So long after the end of a period. Default 0s.').optional(),
-      from: durationField('Before then it pays nothing. Default 0s.').optional(),
-      share: chanceField('So much of what it owes. Default 100%.').optional(),
+    mapField('The payment behaviour of this cluster.', {
+      after: durationField('Delay after the end of a billing period. Default 0s.').optional(),
+      from: durationField('The cluster pays nothing before this time. Default 0s.').optional(),
+      share: chanceField('Share of the debt that the cluster pays. Default 100%.').optional(),
       levy: flagField(
-        'Whether the other side pays it instead, out of what it has spent on its levy: whole periods, as far as that goes. Default false.',
+        'Whether the other side pays the debt from its solidarity levy, in whole periods while the funds last. Default false.',
       ).optional(),
     }),
   ).optional(),
@@ -66,12 +69,13 @@ export const peeringsSchema = z
       listField(
         'Peerings.',
         z.union([pairField('Two sides.'), peeringSchema], {
-          error: 'a pair as [france, germany], or a map as { between: [france, germany], until: 1min }',
+          error: 'a pair, e.g. [france, germany], or a map as { between: [france, germany], until: 1min }',
         }),
       ),
     ],
     { error: '"full-mesh", or a list of pairs as [[france, germany]]' },
   )
   .meta({
-    description: 'Who has agreed to ask whom: full-mesh, or pairs of clusters or regions. Default none.',
+    description:
+      'The clusters that may send each other requests: full-mesh, or pairs of clusters or regions. Default none.',
   });

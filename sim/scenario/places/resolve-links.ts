@@ -29,7 +29,7 @@ export function resolveLinks(on: OnLinksWritten, place: Place, stage: Stage): Li
   if (ways.length !== 1 || (on.from === undefined) !== (on.to === undefined)) {
     stage.problems.add(
       place,
-      'this does not say which links',
+      'this fault needs exactly one link selector',
       '"between" two sides, "from" one "to" another, "within" clusters, or one of isolate, apart, halves, ring',
     );
     return [];
@@ -38,7 +38,7 @@ export function resolveLinks(on: OnLinksWritten, place: Place, stage: Stage): Li
   if (on.bridge !== undefined && (way === 'within' || way === 'ring'))
     stage.problems.addOfKey(
       place.at('bridge'),
-      `a bridge ${way === 'ring' ? 'over a ring' : 'inside'}`,
+      '"bridge" cannot be combined with "within" or "ring"',
       'none',
     );
   const bridge =
@@ -89,7 +89,7 @@ function pairOf(
     const rest = isRest[0] ? 0 : 1;
     named[rest] = besides(named[1 - rest]);
     if (named[rest].length === 0)
-      problems.add(places[rest], 'there are no other clusters', 'some cluster on each side');
+      problems.add(places[rest], 'there are no other clusters', 'at least one cluster on each side');
   }
   checkApart(named, places, written);
   return [{ from: named[0], to: named[1], bothWays }];
@@ -109,7 +109,7 @@ function apart(written: Written): Links[] {
     }
     sides = [...byRegion.values()];
     if (sides.length < 2)
-      stage.problems.add(at, 'all clusters are in one region', 'regions apart from one another');
+      stage.problems.add(at, 'all clusters are in one region', 'clusters in at least two top-level regions');
   } else {
     const places = on.apart!.map((_, i) => at.at(i));
     sides = on.apart!.map((words, i) => resolveSide(words, places[i], written));
@@ -134,7 +134,7 @@ function checkApart(
     const both = side.find((name) => earlier.includes(name));
     if (both !== undefined) problems.add(places[i], `${both} is on both sides`, 'each cluster on one side');
     if (side.length === 0 && bridge.length > 0 && problems.list.length === 0)
-      problems.add(places[i], 'only the bridge is on this side', 'somebody besides it');
+      problems.add(places[i], 'only the bridge is on this side', 'at least one other cluster or node');
   });
 }
 

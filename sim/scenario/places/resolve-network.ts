@@ -44,7 +44,7 @@ export function checkSelector(
   const paths = [...regions.keys()];
   if (paths.some((path) => coversRegion(selector, path))) return;
   const hint = didYouMean(nearestSpelling(selector, [...new Set(paths.flatMap(prefixesOf))]));
-  problems.add(place, `there is no region "${selector}"`, 'a region, or the beginning of its path', hint);
+  problems.add(place, `there is no region "${selector}"`, 'a region or a prefix of a region path', hint);
 }
 
 /** Returns all prefixes of a region path, e.g. `americas` and `americas/us-east`. */
@@ -85,7 +85,11 @@ export function resolveNetwork(
       regions.findIndex(({ path }) => path === from) < regions.findIndex(({ path }) => path === to);
     if (!isTold && isFirst && problems.areNamesKnown) {
       const place = known.get(from)!.place;
-      problems.addOfKey(place, `no round trip is given between ${from} and ${to}`, 'one under roundTrips');
+      problems.addOfKey(
+        place,
+        `no round trip is given between ${from} and ${to}`,
+        'an entry under roundTrips',
+      );
     }
     return 0;
   };

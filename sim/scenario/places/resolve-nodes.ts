@@ -68,7 +68,7 @@ export function resolveNodes(
     });
     nodes.set(name, groups.includes(null) ? null : (groups as ResolvedNode[][]).flat());
     if (count > MAX_NODES) {
-      definitions.problems.add(place.at('nodes'), `these make ${count} nodes`, `at most ${MAX_NODES}`);
+      definitions.problems.add(place.at('nodes'), `the scenario has ${count} nodes`, `at most ${MAX_NODES}`);
       return nodes;
     }
   }
@@ -101,7 +101,7 @@ function resolveGroup(
   if (!coversRegion(region, where)) {
     problems.add(
       place.at('region'),
-      `${where} is not inside ${region}, where the cluster lies`,
+      `${where} is not inside the cluster's region, ${region}`,
       `${region}, or a region in it`,
     );
     return null;
@@ -124,7 +124,7 @@ function resolveNode(fields: Fields, definitions: Definitions): Kind | null {
     problems.addOfKey(
       fields.placeOf('types').at('types'),
       'types is missing',
-      'what these nodes are, as [gateway]',
+      'a list of node types, e.g. [gateway]',
     );
     return null;
   }
@@ -132,8 +132,8 @@ function resolveNode(fields: Fields, definitions: Definitions): Kind | null {
   if (all.approvedAfter !== undefined && (all.joins === undefined || all.admitted === false))
     problems.addOfKey(
       fields.placeOf('approvedAfter'),
-      'nobody waits for that',
-      'joins beside it, and admitted not false',
+      'approvedAfter has no effect here',
+      'a node that has "joins" and does not have "admitted: false"',
     );
   const listed = all.models ?? [];
   const follows = all.follows ?? [];
@@ -194,25 +194,24 @@ function costsOf({ message = 0, request = 0, framing = 0 }: NonNullable<Template
 function checkTypes(fields: Fields, types: readonly string[], problems: Problems): void {
   const { all } = fields;
   const place = fields.placeOf('types');
-  if (new Set(types).size < types.length)
-    problems.add(place, 'a type is there a second time', 'each type once');
+  if (new Set(types).size < types.length) problems.add(place, 'a type is listed twice', 'each type once');
   for (const [type, field, example] of [
     ['compute', 'gpuMemory', '24GB'],
     ['pod-host', 'podStorage', '2TB'],
   ] as const) {
     if (types.includes(type) && all[field] === undefined)
-      problems.add(place, `a ${type} node without ${field}`, `${field} with its unit, as ${example}`);
+      problems.add(place, `a ${type} node without ${field}`, `${field} with its unit, e.g. ${example}`);
     if (!types.includes(type) && all[field] !== undefined)
       problems.addOfKey(
         fields.placeOf(field),
-        `${field} on a node that is no ${type} node`,
+        `${field} on a node that is not of type ${type}`,
         `${type} among its types`,
       );
   }
   if (!types.includes('compute') && (all.models ?? []).length > 0)
     problems.addOfKey(
       fields.placeOf('models'),
-      'models on a node that is no compute node',
+      'models on a node that is not of type compute',
       'compute among its types',
     );
   if (all.maxPod !== undefined && all.podStorage === undefined)
@@ -233,7 +232,7 @@ function checkMoving(
     const model = models.get(name);
     if (model === undefined) problems.addUnknown(place, 'model', name, models.keys());
     else if (model.value !== null && model.value.size === undefined)
-      problems.add(place, `${name} has no size, and does not move`, 'a model with a size');
+      problems.add(place, `${name} has no size, so it cannot be distributed`, 'a model with a size');
   }
 }
 
@@ -241,7 +240,7 @@ function checkModels(fields: Fields, installed: readonly string[], { models, pro
   let needed = 0;
   for (const [i, name] of installed.entries()) {
     const place = fields.placeOf('models').at(i);
-    if (installed.indexOf(name) < i) problems.add(place, `${name} is there a second time`, 'each model once');
+    if (installed.indexOf(name) < i) problems.add(place, `${name} is listed twice`, 'each model once');
     const model = models.get(name);
     if (model === undefined) problems.addUnknown(place, 'model', name, models.keys());
     needed += model?.value?.memory ?? 0;
@@ -249,6 +248,6 @@ function checkModels(fields: Fields, installed: readonly string[], { models, pro
   const has = fields.all.gpuMemory;
   if (has !== undefined && needed > has) {
     const found = `these models need ${needed / 1e9}GB of memory, the node has ${has / 1e9}GB`;
-    problems.add(fields.placeOf('models'), found, 'models that fit together');
+    problems.add(fields.placeOf('models'), found, 'fewer models or more gpuMemory');
   }
 }

@@ -49,7 +49,7 @@ export function resolvePeerings(
         ground.problems.add(
           place,
           `${left} and ${right} have a peering already`,
-          'one peering of two clusters',
+          'one peering per pair of clusters',
         );
     }
     if (hasTerms) checkTerms(entry, pairs.flat(), place, ground);
@@ -132,13 +132,13 @@ function checkTerms(
   if ((from ?? 0) >= end)
     problems.add(
       place.at(from === undefined ? 'until' : 'from'),
-      'it ends before it begins',
+      'this ends before it begins',
       `a time before ${formatDuration(end)}`,
     );
   const checkSide = (cluster: string, at: Place): void => {
     if (!clusters.has(cluster)) problems.addUnknown(at, 'cluster', cluster, clusters.keys(), true);
     else if (!sides.includes(cluster))
-      problems.addOfKey(at, `${cluster} is on no side of this peering`, 'a cluster of one of the sides');
+      problems.addOfKey(at, `${cluster} is not part of this peering`, 'a cluster listed in "between"');
   };
   for (const cluster of Object.keys(pays)) checkSide(cluster, place.at('pays', cluster));
   if (!isMoney(price)) {

@@ -56,7 +56,11 @@ export function resolveSides(
   const besides = (side: readonly string[]): string[] =>
     [...clusters.keys()].filter((name) => !side.includes(name));
   if (isRest[0] !== isRest[1] && besides(named[isRest[0] ? 1 : 0]).length === 0)
-    problems.add(places[isRest[0] ? 0 : 1], 'there are no other clusters', 'some cluster on each side');
+    problems.add(
+      places[isRest[0] ? 0 : 1],
+      'there are no other clusters',
+      'at least one cluster on each side',
+    );
   if (isRest[0]) return [besides(named[1]), named[1]];
   if (isRest[1]) return [named[0], besides(named[0])];
   return [named[0], named[1]];

@@ -15,80 +15,88 @@ import { regionPath } from '../word-fields.ts';
 /** The fields of a data location policy (R6.1-1). */
 export const policyFields = {
   allowed: listField(
-    'Regions in which they may be, where they may cross borders.',
+    'Regions that may hold the data if crossing is true.',
     regionPath('A region.'),
   ).optional(),
-  required: regionPath('Where the copies must be that count.').optional(),
-  crossing: flagField('Whether they may leave the home region. Default false.').optional(),
-  sealed: flagField('Whether contents must be sealed. Default false.').optional(),
-  maxDays: countField('They are deleted after so many days. Default: never.', 1, 365_000).optional(),
-  legalHold: flagField('Whether nothing may be deleted. Default false.').optional(),
-};
-const policySchema = mapField('Where data may be (§6.1).', policyFields);
-
-const consentSchema = mapField('How owners take it when others ask for the use of a pod (R6.2-4).', {
-  clarified: chanceField('They ask a question first. Default 0%; the rest is authorised.').optional(),
-  rejected: chanceField('They reject it. Default 0%.').optional(),
-  modified: chanceField('They want it changed. Default 0%.').optional(),
-  deferred: chanceField('They decide some seconds later. Default 0%.').optional(),
-  standing: chanceField('They have allowed it beforehand, once and for all. Default 0%.').optional(),
-  delegated: chanceField('They have left it to somebody else, who authorises it. Default 0%.').optional(),
-  emergency: chanceField('So, but for an emergency, for an hour at most. Default 0%.').optional(),
-  withdrawn: chanceField('How much of what they authorised they withdraw. Default 0%.').optional(),
-  vetoed: chanceField(
-    'Of what they have authorised, or allowed beforehand, they refuse a single proposal all the same. Default 0%.',
-  ).optional(),
-  within: durationField('Who withdraws or refuses later does so within so long. Default 20s.').optional(),
-  uses: countField(
-    'What they authorise may be used so often. Default: as often as wanted.',
+  required: regionPath('Region that must hold the primary and one durable replica.').optional(),
+  crossing: flagField('Whether the data may leave the home region. Default false.').optional(),
+  sealed: flagField('Whether the contents must be encrypted. Default false.').optional(),
+  maxDays: countField(
+    'Retention period in days, after which the pod is deleted. Default: unlimited.',
     1,
-    1_000,
+    365_000,
   ).optional(),
-  lasts: durationField(
-    'What they authorise holds for so long. Default: as long as was asked for.',
-  ).optional(),
-});
+  legalHold: flagField('Whether a legal hold blocks deletion. Default false.').optional(),
+};
+const policySchema = mapField('A data location policy (R6.1-1).', policyFields);
 
-export const podsSchema = mapField('People who entrust pods to their cluster.', {
-  in: placesField('Their clusters: this many people in each.'),
-  people: countField('How many, in each cluster.', 1, 100_000),
-  each: countField('Pods of each of them. Default 1.', 1, 1_000).optional(),
-  size: sizeField('What a pod holds. Default 1MB.', 1).optional(),
+const consentSchema = mapField(
+  'How owners respond to requests to use a pod (R6.2-4). They authorise all remaining requests.',
+  {
+    clarified: chanceField(
+      'Share of requests for which the owner first asks for clarification. Default 0%.',
+    ).optional(),
+    rejected: chanceField('Share of requests that the owner rejects. Default 0%.').optional(),
+    modified: chanceField('Share of requests for which the owner demands a change. Default 0%.').optional(),
+    deferred: chanceField(
+      'Share of requests that the owner decides a few seconds later. Default 0%.',
+    ).optional(),
+    standing: chanceField('Share of requests covered by a standing consent. Default 0%.').optional(),
+    delegated: chanceField("Share of requests that the owner's delegate authorises. Default 0%.").optional(),
+    emergency: chanceField(
+      'Share of requests that a delegate authorises as an emergency, for at most an hour. Default 0%.',
+    ).optional(),
+    withdrawn: chanceField('Share of authorisations that the owner withdraws. Default 0%.').optional(),
+    vetoed: chanceField(
+      'Share of authorised requests that the owner vetoes individually. Default 0%.',
+    ).optional(),
+    within: durationField('Maximum delay before a withdrawal or veto. Default 20s.').optional(),
+    uses: countField('Maximum number of uses per authorisation. Default: as requested.', 1, 1_000).optional(),
+    lasts: durationField('Lifetime of an authorisation. Default: as requested.').optional(),
+  },
+);
+
+export const podsSchema = mapField('A group of users who store pods in their cluster.', {
+  in: placesField('The clusters that each get one such group.'),
+  people: countField('Number of people in each cluster.', 1, 100_000),
+  each: countField('Number of pods per person. Default 1.', 1, 1_000).optional(),
+  size: sizeField('Size of each pod. Default 1MB.', 1).optional(),
   rate: gapField(
-    'What they all do, in each cluster: at most 1000/s.',
+    'Rate of pod operations of the group in each cluster. At most 1000/s.',
     1_000,
     Number.MAX_SAFE_INTEGER,
     'a rate of at most 1000/s',
   ),
-  from: durationField('When they begin. Default 10s.').optional(),
-  until: durationField('When they stop. Default: a minute before the end.').optional(),
+  from: durationField("Start of the group's activity. Default 10s.").optional(),
+  until: durationField(
+    "End of the group's activity. Default: one minute before the end of the run.",
+  ).optional(),
   home: regionPath('The home region of the pods. Default: that of the cluster.').optional(),
   policy: policySchema.optional(),
-  policies: listField(
-    'What owners who change their policy go on to, one after the other.',
-    policySchema,
+  policies: listField('The policies that owners switch to, in order.', policySchema).optional(),
+  reads: chanceField(
+    'Share of operations that are reads by the owner. Default 40%. Operations not covered by any share are writes.',
   ).optional(),
-  reads: chanceField('Of what they do: the owner reads. Default 40%; the rest is writing.').optional(),
-  deletes: chanceField('The owner deletes the pod. Default 0%.').optional(),
-  changes: chanceField('The owner sets the next policy. Default 0%.').optional(),
-  visits: chanceField('Somebody else reads, with the owner’s consent. Default 0%.').optional(),
+  deletes: chanceField('Share of operations that delete a pod. Default 0%.').optional(),
+  changes: chanceField('Share of operations that switch to the next policy. Default 0%.').optional(),
+  visits: chanceField(
+    'Share of operations that are reads by another user with consent. Default 0%.',
+  ).optional(),
   consent: consentSchema.optional(),
-  clockAhead: durationField(
-    'By how much the clock of one of the two devices is ahead at which owners sign. Default 0.',
-  ).optional(),
+  clockAhead: durationField("Clock skew of one of the owner's two signing devices. Default 0s.").optional(),
   secondDevice: chanceField(
-    'Of what owners read and write this much is done by a second device, which has seen only what it has itself read or written. Default 0%.',
+    "Share of the owners' reads and writes from a second device, which knows only the versions that it read or wrote. Default 0%.",
   ).optional(),
   again: chanceField(
-    'Of writes so much is followed at once by another, as by editors that save often. Above 0%, a visitor whose uses are counted also reads until it is refused. Default 0%.',
+    'Share of writes immediately followed by another, e.g. with autosave. Above 0%, visitors with limited uses also read until refused. Default 0%.',
   ).optional(),
-  meanwhile: chanceField(
-    'While somebody else reads, with consent, the owner writes at the same moment this often. Default 0%.',
-  ).optional(),
+  meanwhile: chanceField('Share of visits that coincide with a write by the owner. Default 0%.').optional(),
   age: durationField(
-    'So long before the run they were entrusted: their retention counts from then. Default 0.',
+    'Age of the pods at the start of the run, which counts towards maxDays. Default 0s.',
   ).optional(),
-  intrusions: chanceField('Somebody else tries to read, without. Default 0%.').optional(),
+  intrusions: chanceField(
+    'Share of operations that are read attempts by another user without consent. Default 0%.',
+  ).optional(),
 });
 
 export type Pods = z.output<typeof podsSchema>;

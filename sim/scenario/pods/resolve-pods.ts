@@ -29,12 +29,16 @@ export function resolvePods({ place, value }: Item<Pods>, town: Town): ResolvedP
     problems.add(
       place,
       `pods would be used from ${formatDuration(fromUs)} until ${formatDuration(untilUs)}`,
-      'some time between the two',
-      'without "until" it is a minute before the end',
+      '"from" before "until"',
+      'by default, "until" is one minute before the end of the run',
     );
   const { reads = READS_PPM, deletes = 0, changes = 0, visits = 0, intrusions = 0 } = value;
   if (reads + deletes + changes + visits + intrusions > 1_000_000)
-    problems.add(place, 'what they do besides writing is more than 100% together', 'at most 100% together');
+    problems.add(
+      place,
+      'reads, deletes, changes, visits and intrusions add up to more than 100%',
+      'at most 100% in total',
+    );
   checkConsent({ place, value }, town);
   const policies = [value.policy ?? {}, ...(value.policies ?? [])].map(policyOf);
   return names.map((cluster) => {
@@ -42,7 +46,7 @@ export function resolvePods({ place, value }: Item<Pods>, town: Town): ResolvedP
     policies.forEach((policy, i) => {
       const fault = homeRegion === '' ? null : findPolicyFault(homeRegion, policy);
       const at = i === 0 ? place.at('policy') : place.at('policies', i - 1);
-      if (fault !== null) problems.add(at, fault, 'a policy that some place satisfies');
+      if (fault !== null) problems.add(at, fault, 'a policy that allows at least one region');
     });
     const hosts = nodes.get(cluster) ?? null;
     if (hosts !== null && !hosts.some(({ types }) => types.includes('pod-host')))
@@ -84,14 +88,14 @@ function checkConsent(
   if (clarified + rejected + modified + deferred + standing + delegated + emergency > 1_000_000)
     problems.add(
       place.at('consent'),
-      'what owners say at first, or have allowed beforehand, is more than 100% together',
-      'at most 100% together',
+      'the shares of first responses and advance consents add up to more than 100%',
+      'at most 100% in total',
     );
   if (delegated + emergency > 0 && value.people < LEAST_PEOPLE)
     problems.add(
       place.at('people'),
-      `of ${value.people} people nobody is left to authorise in the place of an owner what another asks for`,
-      `at least ${LEAST_PEOPLE} where consent is delegated, or there are emergencies`,
+      `${value.people} people are too few for an owner, a requester and a delegate`,
+      `at least ${LEAST_PEOPLE} if "delegated" or "emergency" is used`,
     );
 }
 

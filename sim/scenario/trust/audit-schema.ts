@@ -2,16 +2,16 @@ import { z } from 'zod';
 import { chanceField, durationField, EXACT_NAME, mapField, NAME, textField, wordField } from '../fields.ts';
 import { nodesField } from '../places/place-fields.ts';
 
-export const auditSchema = mapField('An audit of nodes: it makes verified ones of community nodes.', {
-  by: wordField('Who audits. It counts in clusters that name it among their auditors.', NAME, EXACT_NAME),
-  of: nodesField('Which nodes.'),
+export const auditSchema = mapField('An audit, which raises community nodes to the verified level.', {
+  by: wordField('The auditor. Only clusters that list it under auditors accept the audit.', NAME, EXACT_NAME),
+  of: nodesField('The target nodes.'),
   promises: chanceField(
-    'Of the time they promise to be there so much. Less than 99.5% does not count. Default 99.9%.',
+    'The promised availability. Audits below 99.5% are ignored. Default 99.9%.',
   ).optional(),
   discloses: textField(
-    'What whoever runs them has disclosed of its finances; nothing does not count. Default: accounts.',
+    "The operator's financial disclosure. Audits with an empty one are ignored. Default: accounts.",
   ).optional(),
-  from: durationField('When it begins to hold. Default 0s.').optional(),
-  until: durationField('When it runs out. Default: 366 days after.').optional(),
+  from: durationField('Start of validity. Default 0s.').optional(),
+  until: durationField('End of validity. Default: 366 days after the start.').optional(),
 });
 export type Audits = z.output<typeof auditSchema>;

@@ -20,7 +20,7 @@ export function resolveAudits(items: readonly Item<Audits>[], stage: Ground): Re
     if (untilUs <= fromUs)
       stage.problems.add(
         place.at('until'),
-        'it ends before it begins',
+        'this ends before it begins',
         `a time after ${formatDuration(fromUs)}`,
       );
     return resolveNodeWords(value.of, place.at('of'), stage).map((subject) => {
@@ -30,7 +30,7 @@ export function resolveAudits(items: readonly Item<Audits>[], stage: Ground): Re
         stage.problems.add(
           place.at('of'),
           `${subject} has more than ${MAX_AUDITS} audits`,
-          `at most ${MAX_AUDITS} of one node`,
+          `at most ${MAX_AUDITS} per node`,
         );
       return { by, subject, promisedPpm, disclosure, fromUs, untilUs };
     });

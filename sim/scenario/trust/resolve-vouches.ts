@@ -21,7 +21,7 @@ export function resolveVouches(items: readonly Item<Vouches>[], stage: Ground): 
       if (endUs !== null && endUs <= fromUs)
         stage.problems.add(
           place.at(key),
-          'it ends before it begins',
+          'this ends before it begins',
           `a time after ${formatDuration(fromUs)}`,
         );
     const subjects = resolveNodeWords(value.for, place.at('for'), stage);
@@ -37,7 +37,7 @@ export function resolveVouches(items: readonly Item<Vouches>[], stage: Ground): 
           stage.problems.add(
             place.at('by'),
             `${by} vouches for more than ${MAX_SUBJECTS} nodes`,
-            `at most ${MAX_SUBJECTS}, and five at once`,
+            `at most ${MAX_SUBJECTS} in total, and five at a time`,
           );
         found.set(key, { by, subject, level: trustOf(value.as), fromUs, untilUs, withdrawnUs });
       }
