@@ -1,6 +1,6 @@
 import { traceBack, type Traced } from '../../viz/data/trace.ts';
 import { ViewError } from '../../viz/data/view.ts';
-import { at } from '../../viz/why/words.ts';
+import { at } from '../../viz/why/format.ts';
 import { complain, say } from '../terminal/lines.ts';
 import { USAGE } from '../terminal/usage.ts';
 

@@ -6,7 +6,7 @@ import { whyRun } from '../../cli/analysis/why.ts';
 import { loadScenario } from '../../sim/explore/load.ts';
 import { ViewError } from '../../viz/data/view.ts';
 import { explain, type Subject } from '../../viz/why/why.ts';
-import { at } from '../../viz/why/words.ts';
+import { at } from '../../viz/why/format.ts';
 import { podScenario } from '../sim/pod-scenario.ts';
 import { recordRun } from './recorded-run.ts';
 

@@ -11,7 +11,7 @@ import { mergeFrames } from './frame-merge.ts';
 import type { LatencyPart, LatencyQuery } from './latencies.ts';
 import { findDecisions, findEvents, type RunEvent } from './run-events.ts';
 import { parseLine, readLines } from './line-file.ts';
-import { StoryFile } from './story-file.ts';
+import { StoryFile } from './trace-file.ts';
 import { ViewError, type FrameQuery, type RequestQuery, type RequestRow, type View } from './view.ts';
 
 /** They are read later, and held open until then: the next run of the scenario puts its own under these names. */

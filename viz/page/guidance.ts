@@ -1,6 +1,6 @@
 /** What a council decides holds in the clusters that follow it, unless their operators have decided otherwise (R8.2-4). */
 import type { Decisions, RulesStory, ToldSetting } from '../../sim/record/decisions.ts';
-import { findRules } from './decided.ts';
+import { findRules } from './proposal-status.ts';
 
 /** What a council can decide for clusters; the rest is about itself. */
 const ACTING = ['parameter', 'limit', 'export', 'peering', 'model', 'release', 'protocol'];

@@ -1,6 +1,6 @@
 import type { Decisions, ProposalStory } from '../../sim/record/decisions.ts';
 import type { Store } from './store.ts';
-import { fetchDecisions } from './wire.ts';
+import { fetchDecisions } from './api.ts';
 
 let last: Decisions | null = null;
 

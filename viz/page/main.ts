@@ -1,15 +1,15 @@
 import './style.css';
-import { followAddress } from './address.ts';
+import { followAddress } from './url-state.ts';
 import { followSelection } from './inspector/side.ts';
-import { Story } from './inspector/story.ts';
+import { Story } from './inspector/request-trace.ts';
 import { WhyPanel } from './inspector/why-panel.ts';
-import { drawMasthead, showLine, showNotice, showSilence } from './masthead.ts';
+import { drawMasthead, showLine, showNotice, showSilence } from './header.ts';
 import { Player } from './player.ts';
 import { Store } from './store.ts';
 import { Timeline } from './timeline.ts';
 import { ViewSwitch } from './view-switch.ts';
 import { VIEWS } from './views.ts';
-import { fetchEvents, fetchFrames, fetchHeader, fetchSummary, listen, watchLine } from './wire.ts';
+import { fetchEvents, fetchFrames, fetchHeader, fetchSummary, listen, watchLine } from './api.ts';
 
 async function start(): Promise<void> {
   const header = await fetchHeader();

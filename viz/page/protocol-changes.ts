@@ -1,7 +1,7 @@
 /** A change of the protocol is in force some time after operators have voted for it: what it waits for until then. */
 import type { Decisions, ProposalStory, ToldChange } from '../../sim/record/decisions.ts';
 import { formatClock } from '../words/clock.ts';
-import { findCount, findRules } from './decided.ts';
+import { findCount, findRules } from './proposal-status.ts';
 
 /** So many programs must be able to do it, and so large a share of the clusters be ready. */
 const PROGRAMS = 2;

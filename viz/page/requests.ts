@@ -6,7 +6,7 @@ import { labelOf } from '../words/outcomes.ts';
 import type { Place } from './page-view.ts';
 import { labelOfCluster } from '../words/sentences.ts';
 import type { Store } from './store.ts';
-import { WAITING } from './wire.ts';
+import { WAITING } from './api.ts';
 
 export function drawOutcomeChoice(place: Place): HTMLSelectElement {
   const { store } = place;

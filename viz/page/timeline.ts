@@ -4,7 +4,7 @@ import { describeEvents, drawEventMarks, type EventMark } from './event-marks.ts
 import { arrangeFaults, describeFault, drawBands, LANE_HEIGHT, type Band } from './fault-bands.ts';
 import { describeBin, drawOutcomes, niceSpanAbove, type Bin } from './outcomes-chart.ts';
 import type { ShownFault, Store } from './store.ts';
-import { hideTip, showTip } from './tip.ts';
+import { hideTip, showTip } from './tooltip.ts';
 
 type Layer = Selection<SVGGElement, unknown, null, undefined>;
 

@@ -1,5 +1,5 @@
 import type { PageView } from './page-view.ts';
-import { rove } from './rove.ts';
+import { rove } from './roving-focus.ts';
 import type { Store } from './store.ts';
 
 /** A row of tabs for the views that have something to show, and the one that is open. */

@@ -1,5 +1,5 @@
 import type { Fact } from '../../sim/record/frame.ts';
-import { at, gather, listOf } from './words.ts';
+import { at, gather, listOf } from './format.ts';
 
 /** Why an agent is where it is, or does not act, in sentences. */
 export function tellAgent(facts: readonly Fact[]): string[] {

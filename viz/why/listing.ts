@@ -1,6 +1,6 @@
 import type { Fact, FrameHeader, FrameNode } from '../../sim/record/frame.ts';
 import type { Histories } from '../data/histories.ts';
-import { at, listOf } from './words.ts';
+import { at, listOf } from './format.ts';
 
 /** Which index nodes of its cluster list a node, so that it is asked at all, and why the others do not. */
 export function tellListing(node: FrameNode, histories: Histories, { nodes }: FrameHeader): string[] {

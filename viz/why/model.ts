@@ -1,6 +1,6 @@
 import type { Fact, FrameHeader } from '../../sim/record/frame.ts';
 import type { Histories, ModelHistory } from '../data/histories.ts';
-import { at, gather, listOf } from './words.ts';
+import { at, gather, listOf } from './format.ts';
 
 /** Why which version of a model is on which node, in sentences. */
 export function tellModel(model: string, histories: Histories, { nodes }: FrameHeader): string[] {

@@ -1,7 +1,7 @@
 import type { Fact, FrameHeader, RequestStory } from '../../sim/record/frame.ts';
 import type { Histories } from '../data/histories.ts';
 import { tellListing } from './listing.ts';
-import { at, gather, listOf } from './words.ts';
+import { at, gather, listOf } from './format.ts';
 
 const LEVELS = ['none', 'experimental', 'peer', 'community', 'verified'];
 /** Of what befell a node the last so many are told. */

@@ -2,7 +2,7 @@ import type { PodStory } from '../../sim/record/frame.ts';
 import { formatSpan } from '../words/clock.ts';
 import { OPEN, reasonOf } from '../words/outcomes.ts';
 import { tellSteps } from './request.ts';
-import { at } from './words.ts';
+import { at } from './format.ts';
 
 const WHAT: Readonly<Record<PodStory['what'], string>> = {
   write: 'to write',

@@ -1,6 +1,6 @@
 import type { Fact } from '../../sim/record/frame.ts';
 import { placementOf, standingOf, type Histories, type PodHistory } from '../data/histories.ts';
-import { at, gather, listOf } from './words.ts';
+import { at, gather, listOf } from './format.ts';
 
 /** Copies that have gone are told of the last few. */
 const MOST_GONE = 6;

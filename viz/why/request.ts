@@ -1,6 +1,6 @@
 import type { RequestStory, StoryStep } from '../../sim/record/frame.ts';
 import { OPEN, reasonOf } from '../words/outcomes.ts';
-import { at, gather, listOf } from './words.ts';
+import { at, gather, listOf } from './format.ts';
 
 /** Why a request was answered as it was, or not at all, in sentences. */
 export function tellRequest(story: RequestStory): string[] {

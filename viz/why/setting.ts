@@ -1,5 +1,5 @@
 import type { Fact } from '../../sim/record/frame.ts';
-import { at, listOf } from './words.ts';
+import { at, listOf } from './format.ts';
 
 /** Since when a node goes by what it does in one thing, by which decision, and what it was before. */
 export function tellSetting(node: string, setting: string, changes: readonly Fact[]): string[] {

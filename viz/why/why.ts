@@ -8,7 +8,7 @@ import { tellPod } from './pod.ts';
 import { tellBriefly, tellPodRequest } from './pod-request.ts';
 import { tellRequest } from './request.ts';
 import { tellSetting, tellSettings } from './setting.ts';
-import { at } from './words.ts';
+import { at } from './format.ts';
 
 export const SUBJECTS = ['pod', 'model', 'node', 'request', 'agent'] as const;
 export type Subject = (typeof SUBJECTS)[number];

@@ -1,7 +1,7 @@
 import type { Decisions, ProposalStory } from '../../../sim/record/decisions.ts';
 import { formatClock } from '../../words/clock.ts';
-import { findCount, findStanding, isVotedOn } from '../decided.ts';
-import { askWhy, sayChange, tellStanding, tellVoters } from '../decision-words.ts';
+import { findCount, findStanding, isVotedOn } from '../proposal-status.ts';
+import { askWhy, sayChange, tellStanding, tellVoters } from '../decision-text.ts';
 import { findProposal, loadDecisions } from '../load-decisions.ts';
 import { labelOfCluster } from '../../words/sentences.ts';
 import type { Store } from '../store.ts';

@@ -3,7 +3,7 @@ import type { AskedOfPod } from '../../data/view.ts';
 import { headingOf, rowOf, textOf } from '../elements.ts';
 import { labelOfCluster } from '../../words/sentences.ts';
 import type { Store } from '../store.ts';
-import { fetchReasons } from '../wire.ts';
+import { fetchReasons } from '../api.ts';
 import { findLink, titleOfLink } from '../link-state.ts';
 import { drawProposal, titleOfProposal } from './proposals.ts';
 import { drawFault } from './faults.ts';

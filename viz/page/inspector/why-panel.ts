@@ -1,6 +1,6 @@
-import { askAgain } from '../asking.ts';
+import { askAgain } from '../polling.ts';
 import { openOnClick, redraw } from '../elements.ts';
-import { rove } from '../rove.ts';
+import { rove } from '../roving-focus.ts';
 import type { Store, Subject } from '../store.ts';
 import { paragraphOf } from './members.ts';
 import { SUBJECTS } from './subjects.ts';

@@ -1,17 +1,17 @@
 import type { Decisions, ProposalStory } from '../../../../sim/record/decisions.ts';
-import { askAgain } from '../../asking.ts';
+import { askAgain } from '../../polling.ts';
 import { drawChoice } from '../../choice.ts';
-import { findStanding, isVotedOn } from '../../decided.ts';
+import { findStanding, isVotedOn } from '../../proposal-status.ts';
 import { openOnClick, redraw } from '../../elements.ts';
 import { loadDecisions } from '../../load-decisions.ts';
 import { clusterOf } from '../../nodes.ts';
 import type { PageView, Place } from '../../page-view.ts';
-import { rove } from '../../rove.ts';
+import { rove } from '../../roving-focus.ts';
 import { labelOfCluster } from '../../../words/sentences.ts';
-import { NotHeard } from '../../wire.ts';
+import { NotHeard } from '../../api.ts';
 import { drawBallots, listBallots } from './ballot-chart.ts';
 import './decisions.css';
-import { drawInForce } from './in-force.ts';
+import { drawInForce } from './current-rules.ts';
 import { drawProposals } from './proposal-list.ts';
 
 /** Between two questions to the server, ms. */

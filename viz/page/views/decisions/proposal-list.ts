@@ -1,7 +1,7 @@
 import type { Decisions, ProposalStory } from '../../../../sim/record/decisions.ts';
 import { formatClock } from '../../../words/clock.ts';
-import { endOf, findCount, findStanding, findTally, isVotedOn } from '../../decided.ts';
-import { sayChange, STANDING_LABELS } from '../../decision-words.ts';
+import { endOf, findCount, findStanding, findTally, isVotedOn } from '../../proposal-status.ts';
+import { sayChange, STANDING_LABELS } from '../../decision-text.ts';
 import { textOf } from '../../elements.ts';
 import { linkOf, tableOf } from '../../table.ts';
 

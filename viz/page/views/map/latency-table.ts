@@ -1,7 +1,7 @@
-import { askAgain } from '../../asking.ts';
+import { askAgain } from '../../polling.ts';
 import { formatSpan } from '../../../words/clock.ts';
 import type { Store } from '../../store.ts';
-import { fetchLatencies, NotHeard } from '../../wire.ts';
+import { fetchLatencies, NotHeard } from '../../api.ts';
 
 const ROWS = [
   ['p50Us', 'p50', 'half answered within'],

@@ -12,7 +12,7 @@ import {
   type LinkState,
 } from '../../link-state.ts';
 import type { MapLayout } from './map-layout.ts';
-import { hideTip, showTip } from '../../tip.ts';
+import { hideTip, showTip } from '../../tooltip.ts';
 
 export interface Link extends LinkState {
   readonly arc: Arc;

@@ -1,12 +1,12 @@
 import type { StatusView, ModelRow, PodRow, PodState, TrustRow } from '../../../data/status-view.ts';
-import { askAgain } from '../../asking.ts';
+import { askAgain } from '../../polling.ts';
 import { headingOf, messageOf, openOnClick, redraw, rowOf, textOf } from '../../elements.ts';
 import { drawLivePods } from '../../inspector/live-pods.ts';
 import type { Place } from '../../page-view.ts';
-import { rove } from '../../rove.ts';
+import { rove } from '../../roving-focus.ts';
 import { countOf, labelOfCluster, shortOf } from '../../../words/sentences.ts';
 import type { Store } from '../../store.ts';
-import { fetchStatus, NotHeard } from '../../wire.ts';
+import { fetchStatus, NotHeard } from '../../api.ts';
 import { drawEvents } from './events-list.ts';
 import { RequestList } from './request-list.ts';
 

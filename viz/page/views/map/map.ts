@@ -11,11 +11,11 @@ import { LINE_HEIGHT, placeLabels, type Box } from './map-labels.ts';
 import { layOutMap, type ClusterPlace, type MapLayout, type Mark } from './map-layout.ts';
 import { drawMarks, updateMarks } from './node-marks.ts';
 import { drawRoute } from './route.ts';
-import { rove } from '../../rove.ts';
+import { rove } from '../../roving-focus.ts';
 import { countOf, shortOf } from '../../../words/sentences.ts';
 import { drawShares, updateShares } from './shares.ts';
 import type { Store } from '../../store.ts';
-import { hideTip, showTip } from '../../tip.ts';
+import { hideTip, showTip } from '../../tooltip.ts';
 
 const topology = land as unknown as Topology<{ land: GeometryCollection }>;
 const LAND = feature(topology, topology.objects.land);

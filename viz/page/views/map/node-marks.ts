@@ -11,7 +11,7 @@ import {
 } from 'd3';
 import type { Frame, FrameHeader } from '../../../../sim/record/frame.ts';
 import { describeNode, MAIN_TYPES, mainTypeRank } from '../../nodes.ts';
-import { hideTip, showTip } from '../../tip.ts';
+import { hideTip, showTip } from '../../tooltip.ts';
 import type { Mark } from './map-layout.ts';
 
 const SHAPES: readonly SymbolType[] = [

@@ -1,14 +1,14 @@
 import type { RequestRow } from '../../../data/view.ts';
-import { askAgain } from '../../asking.ts';
+import { askAgain } from '../../polling.ts';
 import { formatClock, formatSpan } from '../../../words/clock.ts';
 import { messageOf, redraw, textOf } from '../../elements.ts';
 import { colourOf, labelOf, seriesOf } from '../../../words/outcomes.ts';
 import type { Place } from '../../page-view.ts';
 import { drawHomeChoice, drawOutcomeChoice, openRequest, wayOf } from '../../requests.ts';
-import { rove } from '../../rove.ts';
+import { rove } from '../../roving-focus.ts';
 import { shortOf } from '../../../words/sentences.ts';
 import type { Store } from '../../store.ts';
-import { fetchRows, NotHeard } from '../../wire.ts';
+import { fetchRows, NotHeard } from '../../api.ts';
 
 const MOST_ROWS = 100;
 /** Between two questions to the server while it plays, ms. */

@@ -3,12 +3,12 @@ import type { DayOfLifelines, Money, MonthOfMoney } from '../../../data/money.ts
 import { formatClock, formatCount } from '../../../words/clock.ts';
 import { describePrices, formatMoney } from '../../../words/money.ts';
 import { labelOfCluster } from '../../../words/sentences.ts';
-import { askAgain } from '../../asking.ts';
+import { askAgain } from '../../polling.ts';
 import { drawChoice } from '../../choice.ts';
 import { clusterOf } from '../../nodes.ts';
 import type { PageView, Place } from '../../page-view.ts';
 import { tableOf } from '../../table.ts';
-import { fetchMoney, NotHeard } from '../../wire.ts';
+import { fetchMoney, NotHeard } from '../../api.ts';
 import { drawFlows } from './flow-chart.ts';
 import { flowsOf } from './flows.ts';
 import { drawGauge } from './lifeline-gauge.ts';

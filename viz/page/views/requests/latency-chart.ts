@@ -9,13 +9,13 @@ import {
   type Selection,
 } from 'd3';
 import type { LatencyPart } from '../../../data/latencies.ts';
-import { askAgain } from '../../asking.ts';
+import { askAgain } from '../../polling.ts';
 import { formatClock, formatCount, formatSpan } from '../../../words/clock.ts';
 import { niceSpanAbove } from '../../outcomes-chart.ts';
 import type { Place } from '../../page-view.ts';
 import type { Store } from '../../store.ts';
-import { hideTip, showTip } from '../../tip.ts';
-import { fetchLatencyParts, NotHeard } from '../../wire.ts';
+import { hideTip, showTip } from '../../tooltip.ts';
+import { fetchLatencyParts, NotHeard } from '../../api.ts';
 
 /** As on the timeline, so that one moment lies below the other. */
 const LEFT = 44;

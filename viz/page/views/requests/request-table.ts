@@ -1,15 +1,15 @@
 import type { RequestRow } from '../../../data/view.ts';
-import { askAgain } from '../../asking.ts';
+import { askAgain } from '../../polling.ts';
 import { formatClock, formatCount, formatSpan } from '../../../words/clock.ts';
 import { redraw, textOf } from '../../elements.ts';
 import { colourOf, labelOf, seriesOf } from '../../../words/outcomes.ts';
 import type { Place } from '../../page-view.ts';
 import { openRequest, wayOf } from '../../requests.ts';
-import { rove } from '../../rove.ts';
+import { rove } from '../../roving-focus.ts';
 import { shortOf } from '../../../words/sentences.ts';
 import type { Store } from '../../store.ts';
 import { cellOf, type Layout } from '../../table.ts';
-import { fetchRows, NotHeard, WAITING } from '../../wire.ts';
+import { fetchRows, NotHeard, WAITING } from '../../api.ts';
 
 const MOST_ROWS = 200;
 /** Between two questions to the server while it plays, ms. */

@@ -6,8 +6,8 @@ import type {
   ToldSetting,
   ToldTally,
 } from '../../sim/record/decisions.ts';
-import { findStanding } from '../../viz/page/decided.ts';
-import { sayChange, tellStanding, tellVoters } from '../../viz/page/decision-words.ts';
+import { findStanding } from '../../viz/page/proposal-status.ts';
+import { sayChange, tellStanding, tellVoters } from '../../viz/page/decision-text.ts';
 import { findGuidance } from '../../viz/page/guidance.ts';
 import { tellWaiting } from '../../viz/page/protocol-changes.ts';
 

@@ -1,8 +1,8 @@
-import { showNotice } from './masthead.ts';
+import { showNotice } from './header.ts';
 import type { Store, Subject } from './store.ts';
-import { findTellingMoment } from './telling.ts';
+import { findTellingMoment } from './initial-time.ts';
 import type { ViewSwitch } from './view-switch.ts';
-import { fetchStory, runId } from './wire.ts';
+import { fetchStory, runId } from './api.ts';
 
 /** Between two changes of the address while it plays, ms. */
 const PAUSE_MS = 400;

@@ -4,7 +4,7 @@ import { MEMBERSHIP_LABELS, membershipIn } from '../nodes.ts';
 import { colourOf, labelOf, seriesOf } from '../../words/outcomes.ts';
 import { tellOutcome, tellQuestion, tellSteps, type Naming, type Sentence } from '../../words/sentences.ts';
 import type { Store } from '../store.ts';
-import { fetchStory } from '../wire.ts';
+import { fetchStory } from '../api.ts';
 
 const STAGE_LABELS: Readonly<Record<Sentence['stage'], string>> = {
   local: 'At the gateway',

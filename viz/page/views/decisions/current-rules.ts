@@ -6,9 +6,9 @@ import type {
   ToldTrack,
 } from '../../../../sim/record/decisions.ts';
 import { formatClock } from '../../../words/clock.ts';
-import { findRules, isContested, isVotedOn } from '../../decided.ts';
+import { findRules, isContested, isVotedOn } from '../../proposal-status.ts';
 import { findGuidance } from '../../guidance.ts';
-import { sayDuration, sayShare, sayThing, sayValue } from '../../decision-words.ts';
+import { sayDuration, sayShare, sayThing, sayValue } from '../../decision-text.ts';
 import { nodesOf } from '../../nodes.ts';
 import { countOf, shortOf } from '../../../words/sentences.ts';
 import type { Store } from '../../store.ts';

@@ -17,7 +17,7 @@ import {
   findVoters,
   isContested,
   type Standing,
-} from './decided.ts';
+} from './proposal-status.ts';
 import { countOf } from '../words/sentences.ts';
 
 const UNITS = [
