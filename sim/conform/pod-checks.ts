@@ -30,13 +30,13 @@ import {
 import { codeOf, describeAnswer, type Speaker } from './test-client.ts';
 import type { Heard } from './wire.ts';
 
-/** A test pod, of a person whom nobody has heard of before, is written, read and deleted: what else may be done with it is refused. */
+/** These checks write, read and delete a small pod of a new owner, and verify that forbidden accesses are rejected. */
 
 const POD_BYTES = 64;
 const TIME_US = 15 * SECOND_US;
-/** For what nobody should take: whoever looks for somebody who does gives up with it. */
+/** A short deadline for writes that must fail, so that the search for a host ends quickly. */
 const SHORT_US = 2 * SECOND_US;
-/** A pod host takes writes of those pods alone whose primary it is: other numbers are tried. */
+/** A pod host accepts writes only for pods whose primary it is, so try up to this many pod numbers. */
 const MOST_NUMBERS = 24;
 
 const HOME: DataLocationPolicy = {
@@ -47,12 +47,12 @@ const HOME: DataLocationPolicy = {
   retention: { maxDays: null, legalHold: false },
 };
 
-/** The pod that stands, by exam. */
+/** The test pod that each session has written. */
 const pods = new WeakMap<Exam, { readonly number: number; readonly content: Ref }>();
-/** Every pod of which the node has been told something. */
+/** All pod numbers sent to the node, for cleanup. */
 const told = new WeakMap<Exam, Set<number>>();
 
-/** A gateway hears owners themselves; a pod host hears gateways, of which the test node plays one. */
+/** A gateway is called by the owner. A pod host is called by the test node, acting as a gateway. */
 function speakerFor(exam: Exam): { readonly by: Speaker; readonly origin: number } {
   const origin = exam.person.peer;
   return { by: exam.is('gateway') ? exam.person : exam.node, origin };
@@ -121,7 +121,7 @@ const storesNothingElsewhere: Check = {
     const obstacle = findObstacle(exam);
     if (obstacle !== null) return obstacle;
     const content = exam.wire.makeContent(POD_BYTES, 3);
-    // A pod host may keep silent about what it does not take. A gateway owes an answer, and a busy one is given time for it.
+    // A pod host may ignore the write. A gateway must reply, and gets extra time in case it is busy.
     const isOwed = exam.is('gateway');
     const policy = signPolicy(exam, 1_002, ELSEWHERE, HOME);
     const heard = await write(exam, policy, content, SHORT_US, isOwed ? TIME_US : SECOND_US);
@@ -158,7 +158,7 @@ const keepsPods: Check = {
   },
 };
 
-/** In the name of the owner, unless somebody else is to be the one who reads. */
+/** Reads the test pod on behalf of `origin`, which defaults to the owner. */
 async function read(
   exam: Exam,
   by: Speaker,
@@ -192,7 +192,7 @@ const readsWhereAllowed: Check = {
   },
 };
 
-/** The test node runs models; the owner lets one of them be given the pod, here and elsewhere. */
+/** The test node acts as a compute node with the owner's consent, first from a forbidden region and then from an allowed one. */
 const computesWhereAllowed: Check = {
   what: 'gives a pod to no compute node that lies where the pod may not be',
   rule: 'R6.1-2',
@@ -252,7 +252,7 @@ const deletesPods: Check = {
     const { wire, person } = exam;
     if (pods.get(exam) === undefined) return findObstacle(exam) ?? untested('no test pod was written');
     let finding = passed();
-    // What was refused may still be known somewhere as a rule without a copy.
+    // Delete the rejected pods too, because hosts may have stored their policies.
     for (const number of told.get(exam) ?? []) {
       const heard = await erase(exam, number, person, wire.pure);
       if (number !== pods.get(exam)!.number) continue;
@@ -295,5 +295,5 @@ export const POD_CHECKS: readonly Check[] = [
   computesWhereAllowed,
 ];
 export const POD_CLOSING: readonly Check[] = [deletesPods];
-/** That data stay has been seen where a pod was kept. */
+/** Data residency counts as tested once a pod has been stored. */
 export const POD_CORE: readonly Check[] = [keepsPods];

@@ -54,7 +54,7 @@ const keepsPromptsIn: Check = {
   },
 };
 
-/** Where the answer comes from by its own word, and by the manifest of whoever gave it. */
+/** Checks the region that an answer claims against the allowed region and the serving node's manifest. */
 function judgePlace({ node, region: allowed }: Exam, { region, servedBy }: Answer): Finding {
   if (!coversRegion(allowed, region)) return failed(`it was computed in ${region}, and may be in ${allowed}`);
   const declared = node.manifests.get(servedBy)?.manifest.region;

@@ -1,12 +1,12 @@
-/** What a tester found. Plain JSON; the signature is over the text of all but itself. */
+/** The result of a check or suite. Reports are plain JSON, and a report's signature covers all its other fields. */
 export type Outcome = 'passed' | 'failed' | 'not tested' | 'not applicable';
 
 export interface CheckReport {
   readonly what: string;
-  /** The rule that it is about: see test/spec/RULES.md. */
+  /** The id of the rule in test/spec/RULES.md. */
   readonly rule: string;
   readonly outcome: Outcome;
-  /** What was seen; or why it was not tested, or is nothing that the node does. */
+  /** What was observed, or why the check was skipped. */
   readonly detail: string;
 }
 
@@ -28,16 +28,16 @@ export interface ConformanceReport {
     readonly region: string;
     readonly types: readonly string[];
   };
-  /** Wall time at the tester when it began and ended, µs. */
+  /** The tester's wall-clock time at the start and the end. */
   readonly beganWallUs: number;
   readonly endedWallUs: number;
   readonly verdict: 'conforms' | 'does not conform' | 'not fully tested';
   readonly suites: readonly SuiteReport[];
-  /** What is left at the node of the test, in words. */
+  /** Descriptions of the data that the test left on the node. */
   readonly left: readonly string[];
 }
 
-/** A suite fails with any of its checks. It passes if what it cannot do without has passed: all of that, or some of it. */
+/** A suite fails if any check fails. It passes if its core checks pass: all or any of them, according to `core.of`. */
 export function outcomeOf(
   checks: readonly CheckReport[],
   core: { readonly of: 'all' | 'any'; readonly checks: readonly { readonly what: string }[] },
@@ -53,7 +53,7 @@ export function outcomeOf(
   return isPlayed ? 'not tested' : 'not applicable';
 }
 
-/** What has not been tested is never taken for passed; what is no task of the node is not asked of it. */
+/** An untested suite prevents `conforms`. A suite that does not apply to the node's roles does not. */
 export function verdictOf(suites: readonly SuiteReport[]): ConformanceReport['verdict'] {
   if (suites.some(({ outcome }) => outcome === 'failed')) return 'does not conform';
   return suites.some(({ outcome }) => outcome === 'not tested') ? 'not fully tested' : 'conforms';
@@ -66,7 +66,7 @@ const MARKS: Readonly<Record<Outcome, string>> = {
   'not applicable': '·',
 };
 
-/** The report for people. */
+/** Formats a report as lines for the terminal. */
 export function tellReport({ node, suites, verdict, left, driver }: ConformanceReport): string[] {
   const lines = [
     `${node.name}, ${driver}: ${node.types.length === 0 ? 'types unknown' : node.types.join(', ')} of ${node.cluster === '' ? 'an unknown cluster' : node.cluster}${node.region === '' ? '' : ` in ${node.region}`}`,

@@ -13,13 +13,13 @@ import type { Heard, Mouth, Operator, Wire } from './wire.ts';
 const TEST_NODE = 'conform-node';
 const TEST_PERSON = 'conform-person';
 const TEST_PUBLISHER = 'conform publisher';
-/** Before a tester comes, the cluster has found itself. */
+/** Time for the cluster to converge before the test starts. */
 const SETTLED_US = 10_000_000;
 const LOOK_US = 100_000;
-/** Each envelope takes its own time on its way. */
+/** Upper bound on delivery time. Envelopes can overtake each other. */
 const HEARD_US = 1_000_000;
 
-/** A world with a tester in it, beside one of its nodes. `prepare` may change the world before it begins. */
+/** Creates a world with a tester in the named node's cluster. `prepare` may modify the world before it starts. */
 export function putTesterBeside(
   scenario: ResolvedScenario,
   name: string,
@@ -67,7 +67,7 @@ export function putTesterBeside(
   return { world, wire };
 }
 
-/** Two more nodes of the cluster that nobody has admitted, and a publisher whose word counts there. */
+/** Adds two unadmitted nodes and a trusted publisher to the scenario. */
 function withTester(scenario: ResolvedScenario, target: ResolvedNode): ResolvedScenario {
   const { cluster, region } = target;
   const tester = (name: string): ResolvedNode => ({
@@ -93,7 +93,7 @@ function withTester(scenario: ResolvedScenario, target: ResolvedNode): ResolvedS
   };
 }
 
-/** A machine whose node is silent and hears nothing: a tester speaks in its place. */
+/** Takes over a machine: its node is cut off, and the tester sends and receives in its place. */
 class Puppet implements Mouth, Guise {
   readonly tickUs = 0;
   readonly peer: number;
@@ -132,7 +132,7 @@ class Puppet implements Mouth, Guise {
   }
 
   tick(): void {
-    // It speaks when the tester does.
+    // A puppet has no periodic behaviour.
   }
 }
 

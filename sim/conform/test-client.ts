@@ -3,10 +3,10 @@ import { REFUSED, type Refused } from '../../core/schema/kinds.ts';
 import { ERROR_CODES, NOT_READY } from '../../core/schema/outcomes.ts';
 import type { Heard, Mouth, Wire } from './wire.ts';
 
-/** What was heard longest ago is forgotten. */
+/** Maximum number of stored messages. The oldest are dropped first. */
 const MAX_HEARD = 4_096;
 
-/** Somebody who speaks and waits for answers. */
+/** Sends requests to the node under test and waits for its replies. */
 export class Speaker {
   readonly heard: Heard[] = [];
   readonly mouth: Mouth;
@@ -16,7 +16,7 @@ export class Speaker {
   constructor(wire: Wire, mouth: Mouth) {
     this.wire = wire;
     this.mouth = mouth;
-    // Whoever comes a second time under the same key must not be taken for its earlier self.
+    // Number requests from the clock, so that a second test with the same key does not reuse request ids.
     this.nextN = Math.floor(wire.wallUs() / 1_000);
     mouth.onHear = (heard) => this.hear(heard);
   }
@@ -25,7 +25,7 @@ export class Speaker {
     return this.mouth.peer;
   }
 
-  /** Says something to the node under test; returns the number by which it will be answered. */
+  /** Sends a message to the node under test and returns its request number. */
   say(kind: number, body: unknown, rest: Partial<Pick<Heard, 'origin' | 'attempt'>> = {}): number {
     const n = this.nextN++;
     const id = { origin: this.peer, originBoot: 1, n, attempt: 0, ...rest };
@@ -33,12 +33,12 @@ export class Speaker {
     return n;
   }
 
-  /** Answers something that was heard. */
+  /** Replies to a received message. */
   answer({ from, origin, originBoot, n, attempt }: Heard, kind: number, body: unknown): void {
     this.mouth.send(from, { kind, origin, originBoot, n, attempt, body });
   }
 
-  /** What is answered with one of these kinds, or refused; null: nothing in time. Time passes meanwhile. */
+  /** Sends a request and waits for a reply of one of `kinds`, or a rejection. Returns null on timeout. */
   async ask(
     kind: number,
     body: unknown,
@@ -53,7 +53,7 @@ export class Speaker {
     );
   }
 
-  /** The same, of a node that may have just started: it is asked again until it is ready, so long as that is in time. */
+  /** Like `ask`, but retries on `NOT_READY` until the timeout. */
   async askReady(
     kind: number,
     body: unknown,
@@ -68,7 +68,7 @@ export class Speaker {
     }
   }
 
-  /** The first that is so, of all that was heard: what came before this was asked counts, too. */
+  /** Waits for a matching message, including one received before this call. Returns null on timeout. */
   async listen(isIt: (heard: Heard) => boolean, withinUs: number): Promise<Heard | null> {
     const untilUs = this.wire.wallUs() + withinUs;
     for (;;) {
@@ -85,7 +85,7 @@ export class Speaker {
   }
 }
 
-/** Lets time go by until it is so. */
+/** Polls until a condition holds. Returns false on timeout. */
 export async function until(wire: Wire, isSo: () => boolean, withinUs: number): Promise<boolean> {
   const untilUs = wire.wallUs() + withinUs;
   while (!isSo()) {
@@ -95,7 +95,7 @@ export async function until(wire: Wire, isSo: () => boolean, withinUs: number): 
   return true;
 }
 
-/** An answer in words: what was refused and why, or that there was none. */
+/** Describes a reply for a report. */
 export function describeAnswer(heard: Heard | null): string {
   if (heard === null) return 'no answer';
   if (heard.kind !== REFUSED) return 'accepted';
@@ -103,7 +103,7 @@ export function describeAnswer(heard: Heard | null): string {
   return `refused with ${ERROR_CODES[code]}${detail === '' ? '' : `: ${detail}`}`;
 }
 
-/** The code of a refusal; −1: it was none. */
+/** Returns the error code of a rejection, or −1 for any other result. */
 export function codeOf(heard: Heard | null): number {
   return heard?.kind === REFUSED ? (heard.body as Refused).code : -1;
 }

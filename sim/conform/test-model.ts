@@ -10,7 +10,7 @@ import {
 import { channelHash, hashOfPage, idOfEntry, pagesOf, withdrawalHash } from '../../core/models/hashes.ts';
 import type { Wire } from './wire.ts';
 
-/** The model that a tester publishes for the time of the test. Two small chunks: enough that there is an order to get wrong. */
+/** The model that the tester publishes. It has two small chunks, so that their order matters. */
 export const TEST_MODEL = 'conform/probe-v1';
 const CHUNK_BYTES = 4_096;
 const SIZE_BYTES = 6_000;
@@ -37,7 +37,7 @@ export function publish(wire: Wire, version: number, region: string): TestVersio
     pages: pages.map((page) => hashOfPage(pure, page)),
     requiredMemoryBytes: MEMORY_BYTES,
     licence: 'Apache-2.0',
-    // What an earlier test has withdrawn stays so: no two tests have the same versions.
+    // The timestamp makes each test's version ids unique, because withdrawals are permanent.
     purpose: `to see whether a node pulls, updates and rolls back, at ${wire.wallUs()}; of no other use`,
     approvals: [],
     regions: [region],
@@ -47,7 +47,7 @@ export function publish(wire: Wire, version: number, region: string): TestVersio
   return { id, version, entry: { ...terms, signature: publisher!.sign(id) }, pages, chunks };
 }
 
-/** Numbers of pointers rise with time: a second test goes beyond the first. */
+/** The sequence number is the current time, so that a later test supersedes an earlier one. */
 export function pointTo(wire: Wire, { id }: TestVersion, previous: string): Channel {
   const { pure, publisher } = wire;
   const sequence = wire.wallUs();

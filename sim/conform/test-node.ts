@@ -12,30 +12,29 @@ import { Speaker } from './test-client.ts';
 import type { TestVersion } from './test-model.ts';
 import type { Heard, Wire } from './wire.ts';
 
-/** Each start of a node begins a block of incarnations. */
+/** Each boot of a node starts a new block of incarnation numbers. */
 const FIRST_INCARNATION = 65_536;
 
 /**
- * The node that a tester puts beside the node under test. It is a member as far as it must: it answers probes, denies that it
- * is gone, listens as an index node to what others say of themselves, and hands out chunks of the test model. It serves nobody,
- * and says so, and it leaves when it is done.
+ * A minimal cluster member that the tester controls. It answers probes, refutes suspicions, collects heartbeats as an
+ * index node and serves the test model's chunks. It rejects all other work.
  */
 export class TestNode extends Speaker {
   readonly types = ['compute', 'index'];
-  /** Known from what the node under test asks of a stranger. */
+  /** Learned from the membership query that the node under test sends to unknown peers. */
   cluster = '';
-  /** That of the node under test, as soon as it has said so. */
+  /** Set to the region of the node under test once that is known. */
   region = 'conform/nowhere';
   certificate: Certificate | null = null;
-  /** What the node under test last said of members. */
+  /** The membership table as last reported by the node under test. */
   readonly members = new Map<Peer, Member>();
   readonly beats = new Map<Peer, { count: number; last: kinds.Beat }>();
   readonly manifests = new Map<Peer, kinds.Announcement>();
   pings = 0;
-  /** Versions of the test model that this node hands out, by id. */
+  /** The test model versions that this node serves, by id. */
   readonly versions = new Map<string, TestVersion>();
   private readonly at: Wire;
-  /** A node without a past takes its epoch from the calendar (R3-2). */
+  /** A node without stored state derives its epoch from the wall clock (R3-2). */
   private readonly epoch: number;
   private lastVersion = 0;
   private incarnation = FIRST_INCARNATION;
@@ -47,7 +46,7 @@ export class TestNode extends Speaker {
     this.epoch = Math.floor(wire.wallUs() / 1_000_000);
   }
 
-  /** What it says of itself, each time under a version of its own; `claimedTrust` is a claim. */
+  /** Returns a signed manifest with a new version number. */
   application(claimedTrust = 1): Application {
     const version: ManifestVersion = { epoch: this.epoch, version: ++this.lastVersion };
     const manifest: Manifest = {
@@ -64,13 +63,13 @@ export class TestNode extends Speaker {
     return { manifest, version, signature, address: this.mouth.address };
   }
 
-  /** Shows its certificate to the node under test, which tells it of the members. */
+  /** Presents the certificate to the node under test, which replies with its members. */
   introduce(): void {
     const body: FindMembers = { cluster: this.cluster, own: this.ownMember(), liveHigh: 0, liveLow: 0 };
     this.say(kinds.FIND_MEMBERS, body);
   }
 
-  /** Says that it leaves. */
+  /** Announces that this node is leaving. */
   leave(): void {
     this.isLeaving = true;
     this.incarnation++;
@@ -118,7 +117,7 @@ export class TestNode extends Speaker {
     }
   }
 
-  /** What is not about who is there. */
+  /** Handles the messages that are not about membership. */
   private hearWork(heard: Heard): void {
     const { kind, from, body } = heard;
     const isTarget = from === this.at.target;

@@ -10,7 +10,7 @@ import { Speaker } from './test-client.ts';
 import { TestNode } from './test-node.ts';
 import type { Wire } from './wire.ts';
 
-/** No node lies there: whatever may only be there must be refused. */
+/** A region without nodes. Any request restricted to it must be rejected. */
 export const ELSEWHERE = 'conform/elsewhere';
 const PROMPT_BYTES = 256;
 
@@ -21,17 +21,17 @@ export interface Finding {
 
 export const passed = (detail = ''): Finding => ({ outcome: 'passed', detail });
 export const failed = (detail: string): Finding => ({ outcome: 'failed', detail });
-/** `reason` goes on from “not tested, because”. */
+/** `reason` completes the phrase "not tested, because". */
 export const untested = (reason: string): Finding => ({ outcome: 'not tested', detail: reason });
-/** What the node does not play is not asked of it. `reason` as above. */
+/** The check needs a role that the node lacks. `reason` completes "not applicable, because". */
 export const notPlayed = (reason: string): Finding => ({ outcome: 'not applicable', detail: reason });
 
 export interface Check {
   readonly what: string;
   readonly rule: string;
-  /** What only a member can see. */
+  /** Set if the test node must be a member for this check. */
   readonly isForMembers?: true;
-  /** What only a node can be tested for that plays it. */
+  /** The role that the node under test must have. */
   readonly role?: NodeType;
   find(exam: Exam): Promise<Finding>;
 }
@@ -40,20 +40,20 @@ export interface Suite {
   readonly name: string;
   readonly requirement: string;
   readonly checks: readonly Check[];
-  /** Without these the requirement has not been tested: all of them, or any. */
+  /** The checks that must pass, all or any, for the requirement to count as tested. */
   readonly core: { readonly of: 'all' | 'any'; readonly checks: readonly Check[] };
-  /** Made when all suites are done: what ends the test, and is a part of it. */
+  /** Checks that also clean up. They run after all suites. */
   readonly closing: readonly Check[];
 }
 
-/** One test of one node: who takes part, and what has been found out of the node so far. */
+/** The state of one conformance test: its participants and what they have learned about the node. */
 export class Exam {
   readonly wire: Wire;
   readonly node: TestNode;
   readonly person: Speaker;
-  /** Whether the node under test has the test node for a member. */
+  /** True once the node under test regards the test node as a member. */
   isMember = false;
-  /** What the test leaves at the node, in words. */
+  /** Descriptions of the data that the test leaves on the node. */
   readonly left: string[] = [];
 
   constructor(wire: Wire) {
@@ -62,7 +62,7 @@ export class Exam {
     this.person = new Speaker(wire, wire.person);
   }
 
-  /** What the node under test says of itself among members. */
+  /** The membership entry that the node under test reports for itself. */
   get member(): Member | null {
     return this.node.members.get(this.wire.target) ?? null;
   }
@@ -84,7 +84,7 @@ export class Exam {
     return this.types.includes(type);
   }
 
-  /** R8.1-2, by the attestations that the node under test has shown: what these do not permit it may refuse. */
+  /** Returns true if the attestations of the node under test permit an operation (R8.1-2). Otherwise it may refuse. */
   mayDo(operation: Operation): boolean {
     const announced = this.node.manifests.get(this.wire.target);
     if (announced === undefined) return false;
@@ -92,7 +92,7 @@ export class Exam {
     return mayDo(effectiveTrust(now, announced.manifest, announced.attestations), operation);
   }
 
-  /** Live members of a type besides the test node, as the node under test has said. */
+  /** Returns the live members with a role, excluding the test node. */
   membersOf(type: NodeType): Member[] {
     return [...this.node.members.values()].filter(
       ({ peer, state, types }) =>
@@ -100,12 +100,12 @@ export class Exam {
     );
   }
 
-  /** A model that a node offers by its own heartbeat, or null. */
+  /** Returns a model from a node's latest heartbeat, or null. */
   modelAt(peer: number): string | null {
     return this.node.beats.get(peer)?.last.load.installedModels[0] ?? null;
   }
 
-  /** A model that anybody in the cluster offers. */
+  /** Returns a model that any node in the cluster offers, or null. */
   modelAnywhere(): string | null {
     for (const { last } of this.node.beats.values())
       if (last.load.installedModels.length > 0) return last.load.installedModels[0];
@@ -149,5 +149,5 @@ function obstacleTo(exam: Exam, { isForMembers, role }: Check): Finding | null {
   return role === undefined || exam.is(role) ? null : notPlayed(`it is no ${ROLES[role]}`);
 }
 
-/** For what only a member can see. */
+/** The result of a members-only check if the test node was not admitted. */
 export const NOT_MEMBER = untested('the test node has not been admitted');

@@ -27,14 +27,14 @@ const SERVED_US = 25 * SECOND_US;
 const EXPERIMENTAL = 1;
 const COMMUNITY = 3;
 const VERIFIED = 4;
-/** The test node offers it, so that it is listed; nobody asks for it. */
+/** A dummy model that the test node advertises in order to be listed. */
 const BAIT = 'conform/bait-v1';
 
-/** Has the test node say what it is, and asks the index node for it. */
+/** Announces the test node to the index node, then looks it up. */
 async function listBait(exam: Exam, announced: Announcement): Promise<Candidate | Finding> {
   const { node } = exam;
   node.say(MANIFEST, announced);
-  // What is said at once may be heard in another order.
+  // Wait for delivery, because messages sent together can be reordered.
   await exam.wire.pass(exam.wire.heardUs);
   const load = {
     running: 0,
@@ -152,7 +152,7 @@ const servesByTheTrusted: Check = {
   },
 };
 
-/** What a node shows of attestations: the test node knows no attestors, so it is no more than this. */
+/** Returns an upper bound on a node's trust level. The test node does not know the attestors, so it accepts any issuer. */
 function attestedLevel({ manifest, attestations }: Announcement, wallUs: number): number {
   const levels = attestations
     .filter(

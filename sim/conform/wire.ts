@@ -1,7 +1,7 @@
 import type { Peer, Pure } from '../../core/kernel/peers.ts';
 import type { Ref } from '../../core/kernel/shape.ts';
 
-/** What was said to a tester: an envelope without its size. */
+/** A message that the tester has received. */
 export interface Heard {
   readonly kind: number;
   readonly from: Peer;
@@ -12,52 +12,49 @@ export interface Heard {
   readonly body: unknown;
 }
 
-/** Somebody with a key of its own who speaks the protocol: the test node, or the person who asks and owns a test pod. */
+/** A protocol endpoint with its own key: the test node or the test user. */
 export interface Mouth {
   readonly peer: Peer;
-  /** Where it is found, in the words of the driver. */
+  /** The endpoint's address, in the driver's format. */
   readonly address: string;
   sign(hash: string): string;
   send(to: Peer, envelope: Omit<Heard, 'from'>): void;
-  /** Called with all that is said to it. */
+  /** Called with every received message. */
   onHear: ((heard: Heard) => void) | null;
 }
 
-/** Who runs the node under test, or admits nodes to its cluster, and lends the tester their hand. */
+/** An operator of the cluster under test, whose key the tester may use. */
 export interface Operator {
   readonly peer: Peer;
   sign(hash: string): string;
-  /** Says something to the node under test; `hear` is told what it answers. */
+  /** Sends an order to the node under test and passes the replies to `hear`. */
   order(kind: number, body: unknown, hear: (kind: number, body: unknown) => void): void;
 }
 
-/**
- * How a tester reaches the node under test, simulated or live. It knows of the node what anybody can find out by the protocol,
- * and nothing else.
- */
+/** Connects the tester to a simulated or live node. The tester learns about the node only through the protocol. */
 export interface Wire {
   readonly driver: 'simulated' | 'live';
   readonly pure: Pure;
-  /** The node under test, and what people call it. */
+  /** The node under test. */
   readonly target: Peer;
   readonly name: string;
   readonly node: Mouth;
   readonly person: Mouth;
-  /** Empty: nobody who runs the node takes part. */
+  /** Empty if the tester has no operator keys. */
   readonly operators: readonly Operator[];
-  /** A key that the node under test takes for one of a publisher of models; null: none. */
+  /** A model publisher that the node under test trusts, or null if the tester has no such key. */
   readonly publisher: { readonly peer: Peer; sign(hash: string): string } | null;
   wallUs(): number;
-  /** How often somebody who waits for an answer looks. */
+  /** Polling interval while waiting for a reply. */
   readonly lookUs: number;
-  /** After so long, what was said has been heard, whatever is said next. */
+  /** Time after which a sent message is assumed to have arrived. */
   readonly heardUs: number;
-  /** Lets so much time go by. */
+  /** Waits for a duration of real or simulated time. */
   pass(us: number): Promise<void>;
-  /** A content of so many bytes that this tester can hand out: its bytes are its own. */
+  /** Creates a content of the given size that the tester can serve. */
   makeContent(sizeBytes: number, seed: number): Ref;
-  /** The chunks of a model that a node of this driver can load, of so many bytes, another for each version. */
+  /** Creates the chunks of a model that this driver's nodes can load. Each version has different chunks. */
   makeModel(version: number, sizeBytes: number, chunkBytes: number): Ref[];
-  /** Further checks that only this driver can make of the node's metrics; null: there are none to be had. */
+  /** Fetches the node's Prometheus metrics. Null if the driver has none. */
   readonly metrics: (() => Promise<string>) | null;
 }

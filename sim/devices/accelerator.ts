@@ -18,25 +18,25 @@ import { drawKeyed, keyOfName } from '../engine/seeds.ts';
 import type { World } from '../world/world.ts';
 import type { DeviceAnswer } from './device-answer.ts';
 
-/** The hash of a prompt that is too long for any model starts with this. */
+/** A prompt whose hash starts with this is too long for every model. */
 export const OVERLONG = 'overlong';
 
-/** Until an accelerator that fails says so. */
+/** Time for a failing accelerator to report its error. */
 const FAILURE_US = 1_000;
 
-/** The name of the content that a model makes of a prompt and of what it is given besides: the world's record of what derives from what. */
+/** Derives the simulated answer's hash from its inputs, so that invariants can verify its provenance. */
 export function hashOfAnswer(promptHash: string, model: string, contexts: readonly Ref[] = []): string {
   let word = mixWord(keyOfName(promptHash), keyOfName(model));
   for (const { hash } of contexts) word = mixWord(word, keyOfName(hash));
   return `answer-${hexWord(word)}`;
 }
 
-/** Whether an answer is what that model makes of that prompt; otherwise some device has made it up. */
+/** Returns true if `answer` is the correct output of the model for this prompt. */
 export function isDerived(answer: Ref, prompt: Ref, model: string): boolean {
   return answer.hash === hashOfAnswer(prompt.hash, model);
 }
 
-/** A request takes as long as reading its prompt and writing its answer, and what any takes; whatever else is at work, unless nodes share a processor. */
+/** Simulates inference. It takes a fixed overhead plus a time per token, independent of other jobs unless nodes share a CPU. */
 export function infer(world: World, machine: Machine, n: number, body: Infer): DeviceAnswer {
   const { model, prompt, contexts, contextTokens, maxTokens } = body;
   const error = failureOf(machine, n);
@@ -75,7 +75,7 @@ export function infer(world: World, machine: Machine, n: number, body: Infer): D
   );
 }
 
-/** Assumed: weights are read into memory at 2 GB/s, and let go of in a hundredth of a second. */
+/** Assumed costs: weights load at 2 GB/s and unload in 10 ms. */
 const LOAD_BYTES_PER_US = 2_000;
 const UNLOAD_US = 10_000;
 
@@ -118,7 +118,7 @@ function failureOf(machine: Machine, n: number): string {
     : '';
 }
 
-/** Whether a fault that strikes by chance strikes at this job; counted if so. */
+/** Samples whether a probabilistic fault hits this job, and counts it if so. */
 function strikes(
   armed: ArmedFault & { readonly fault: { readonly ppm: number } },
   machine: Machine,

@@ -1,7 +1,7 @@
-/** What a device answers, and after how long. */
+/** A device's reply and its delay. */
 export interface DeviceAnswer {
   readonly kind: number;
   readonly body: unknown;
-  /** NEVER_US: not before the fault that keeps it waiting has ended. */
+  /** `NEVER_US` holds the reply until the stall ends. */
   readonly delayUs: number;
 }

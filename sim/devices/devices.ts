@@ -38,7 +38,7 @@ import { dial } from './network-device.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
 
-/** The devices of a simulated node, with their delays and their faults. Null: there is nothing to be answered. */
+/** Dispatches a request to a node's simulated disk, accelerator, key store or network device. Returns null if it has no reply. */
 export function answerOf(world: World, machine: Machine, envelope: Envelope): DeviceAnswer | null {
   switch (envelope.kind) {
     case LOAD:
@@ -54,7 +54,7 @@ export function answerOf(world: World, machine: Machine, envelope: Envelope): De
       assert(envelope.to === NETWORK, 'DIAL is asked of NETWORK');
       return dial(world, machine, envelope);
     case ROUTE:
-      // Here every envelope finds its way by the number of who is to have it.
+      // The simulator routes by peer number, so it ignores routes.
       return null;
     case LOAD_MODEL:
       assert(envelope.to === ACCELERATOR, 'LOAD_MODEL is asked of the accelerator');

@@ -20,18 +20,18 @@ import type { World } from '../world/world.ts';
 import type { DeviceAnswer } from './device-answer.ts';
 import { RecordInventory } from './record-inventory.ts';
 
-/** Assumed: an NVMe disk that syncs in a millisecond and reads in a fifth of one, and writes and reads contents at 500 MB/s. */
+/** Assumed NVMe performance: 1 ms per sync, 0.2 ms per read, and 500 MB/s for contents. */
 export const SYNC_US = 1_000;
 const READ_US = 200;
 const CONTENT_BYTES_PER_US = 500;
 
-/** Asked to be written and not synced yet. */
+/** A write that has not been synced yet. */
 interface Writing {
   readonly n: number;
   readonly writes: readonly DiskWrite[];
 }
 
-/** What a loss of power would bring back; null where nothing was. */
+/** The state that a key reverts to on power loss. `record` is null if the key did not exist. */
 interface Before {
   readonly record: DiskRecord | null;
   readonly isRotten: boolean;
@@ -39,7 +39,7 @@ interface Before {
 
 const NONE: readonly never[] = [];
 
-/** Parts that most disks never need. */
+/** State that most disks never need. */
 class Rest {
   readonly contents = new Map<string, number>();
   readonly rotten = new Set<string>();
@@ -49,17 +49,14 @@ class Rest {
   held: readonly number[] = NONE;
 }
 
-/**
- * A disk and its state. Most of a million disks hold two records and never fail, so other parts are created on first
- * use.
- */
+/** A simulated disk. Most disks hold two records and never fail, so the remaining state is created lazily. */
 export class Platter {
   readonly records = new RecordInventory();
-  /** In order: a loss of power takes them. A list is replaced, and never changed. */
+  /** Unsynced writes in order, which a power loss discards. The list is replaced, never mutated. */
   writes: readonly Writing[] = NONE;
   private ownRest: Rest | null = null;
 
-  /** Slots of answers that wait for a stall to end. A list is replaced, and never changed. */
+  /** Pool slots of the replies that a stall is holding. The list is replaced, never mutated. */
   get held(): readonly number[] {
     return this.ownRest === null ? NONE : this.ownRest.held;
   }
@@ -68,7 +65,7 @@ export class Platter {
     if (this.ownRest !== null || slots.length > 0) this.rest.held = slots;
   }
 
-  /** Contents on it by hash, with how often records name them: what none names any more is erased. */
+  /** Reference counts of the stored contents, by hash. A content is erased when its count reaches 0. */
   get contents(): Map<string, number> {
     return this.rest.contents;
   }
@@ -77,7 +74,7 @@ export class Platter {
     return this.ownRest !== null && this.ownRest.contents.has(hash);
   }
 
-  /** Keys whose records fail their checksums. */
+  /** The keys of records that fail their checksums. */
   get rotten(): Set<string> {
     return this.rest.rotten;
   }
@@ -90,17 +87,17 @@ export class Platter {
     return this.ownRest !== null && this.ownRest.rotten.size > 0;
   }
 
-  /** By key: what a loss of power would bring back, if the disk says that it has synced what it has not. */
+  /** The previous state of each key whose sync was falsely acknowledged. A power loss restores it. */
   get unflushed(): Map<string, Before> {
     return this.rest.unflushed;
   }
 
-  /** Files of KEYS: names of keys, and the pods that they are of. */
+  /** The key store's files: the pod of each key id. */
   get keys(): Map<number, string> {
     return this.rest.keys;
   }
 
-  /** By name of the key: what a loss of power would bring back. */
+  /** Like `unflushed`, for the key store. */
   get unflushedKeys(): Map<number, string | null> {
     return this.rest.unflushedKeys;
   }
@@ -109,7 +106,7 @@ export class Platter {
     return (this.ownRest ??= new Rest());
   }
 
-  /** Answers that a stall has held back, to be delivered now. */
+  /** Removes and returns the replies that a stall was holding. */
   takeHeld(): readonly number[] {
     const { held } = this;
     this.held = NONE;
@@ -132,12 +129,12 @@ export function load(machine: Machine, { after }: Load): DeviceAnswer {
     next: keys.length > page.length ? page[page.length - 1] : '',
     condition: DISK_FINE,
   };
-  // Models are read when they are loaded.
+  // Model contents are not read until the model is loaded.
   const small = body.entries.filter(({ record }) => record.model === null);
   return { kind: LOADED, body, delayUs: delayOf(machine, READ_US + contentUs(small)) };
 }
 
-/** Takes effect when the sync completes: see completeWrite. */
+/** Starts a write, which takes effect in `completeWrite`. */
 export function store(machine: Machine, { n, body }: Envelope): DeviceAnswer {
   const { writes } = body as Store;
   const full = actingOn(machine, 'fullDisk');
@@ -151,16 +148,13 @@ export function store(machine: Machine, { n, body }: Envelope): DeviceAnswer {
   };
 }
 
-/**
- * The moment at which a write is synced and STORED is about to be said. False if the machine loses its power just
- * then, before or after the records are on disk, so that nobody hears of it.
- */
+/** Completes a sync just before `STORED` is delivered. Returns false if a fault crashes the node before or after the sync. */
 export function completeWrite(world: World, machine: Machine, { n }: Envelope): boolean {
   const { platter } = machine;
   const at = platter.writes.findIndex((write) => write.n === n);
   if (at < 0) return true;
   if (isTrapped(world, machine, 'before-sync')) return false;
-  // A disk writes in the order in which it is asked: what came before is synced with it.
+  // Writes are ordered, so a sync also completes all earlier writes.
   const synced = platter.writes.slice(0, at + 1);
   platter.writes = platter.writes.length === synced.length ? NONE : platter.writes.slice(at + 1);
   const lying = actingOn(machine, 'lostWrite');
@@ -177,7 +171,7 @@ export function completeWrite(world: World, machine: Machine, { n }: Envelope): 
   return !isTrapped(world, machine, 'before-ack');
 }
 
-/** What a loss of power does to a disk. */
+/** Applies a power loss: unsynced and falsely synced writes are lost, and a write in progress may be torn. */
 export function losePower(machine: Machine, nowUs: number): void {
   const { platter } = machine;
   if (platter.unflushed.size > 0 || platter.unflushedKeys.size > 0) machine.loseDisk(nowUs, false);
@@ -190,7 +184,7 @@ export function losePower(machine: Machine, nowUs: number): void {
   platter.unflushedKeys.clear();
   const [torn] = platter.writes;
   for (const fault of torn === undefined ? [] : actingOn(machine, 'tornWrite')) {
-    // Half of a new record over half of the old one.
+    // A torn write leaves a corrupt record.
     for (const { key, record } of torn.writes) if (record !== null) put(platter, key, record, true);
     machine.loseDisk(nowUs, false);
     fault.affected++;
@@ -198,7 +192,7 @@ export function losePower(machine: Machine, nowUs: number): void {
   platter.writes = NONE;
 }
 
-/** Nothing is on it any more, and nothing is under way. */
+/** Erases all records, keys and pending writes. */
 export function wipeDisk({ platter }: Machine): void {
   platter.records.clear();
   platter.contents.clear();
@@ -209,7 +203,7 @@ export function wipeDisk({ platter }: Machine): void {
   platter.writes = NONE;
 }
 
-/** What is on a disk, keys apart: they are kept out of backups (R6.2-2). */
+/** A snapshot of a disk's records. Backups exclude keys (R6.2-2). */
 export interface Backup {
   readonly records: readonly DiskEntry[];
   readonly rotten: readonly string[];
@@ -223,7 +217,7 @@ export function backUp(machine: Machine, armed: ArmedFault): void {
   });
 }
 
-/** Puts a backup back, as far as a node may go on from it: live nodes see to that themselves. */
+/** Restores a backup, omitting the records that a live node would discard after a restore. */
 export function restoreBackup(machine: Machine, armed: ArmedFault): void {
   const { records, rotten } = machine.backups.get(armed)!;
   const { platter } = machine;
@@ -245,7 +239,7 @@ function put(platter: Platter, key: string, record: DiskRecord | null, isRotten:
   else if (platter.isRotten(key)) platter.rotten.delete(key);
 }
 
-/** What a node has on its disk before it is first booted. */
+/** Writes the models that a node has before its first boot. */
 export function stockDisk({ spec, platter }: Machine, catalogue: ModelCatalogue): void {
   for (const model of spec.stockedModels ?? [])
     for (const { key, record } of catalogue.stockOf(model)) put(platter, key, record, false);
@@ -253,7 +247,7 @@ export function stockDisk({ spec, platter }: Machine, catalogue: ModelCatalogue)
     for (const { key, record } of catalogue.archiveOf(model)) put(platter, key, record, false);
 }
 
-/** How long contents take to be written that are not on the disk yet, µs. */
+/** Returns the time to write the contents that are not yet on the disk. */
 function newContentUs(platter: Platter, writes: readonly DiskWrite[]): number {
   let bytes = 0;
   for (const { record } of writes)
@@ -263,7 +257,7 @@ function newContentUs(platter: Platter, writes: readonly DiskWrite[]): number {
   return Math.ceil(bytes / CONTENT_BYTES_PER_US);
 }
 
-/** How long the contents that records name take to be read, µs. */
+/** Returns the time to read the contents that these records reference. */
 function contentUs(entries: readonly { readonly record: DiskRecord | null }[]): number {
   let bytes = 0;
   for (const { record } of entries) visitContents(record, ({ sizeBytes }) => (bytes += sizeBytes));
@@ -271,7 +265,7 @@ function contentUs(entries: readonly { readonly record: DiskRecord | null }[]): 
 }
 
 function visitContents(record: DiskRecord | null, visit: (content: Ref) => void): void {
-  // What features keep names none, and most records are theirs.
+  // Fast path: feature records are the most common, and never reference contents.
   if (record === null || record.feature !== null) return;
   const found: Ref[] = [];
   readContents(record, found);
@@ -289,7 +283,7 @@ function countContents(platter: Platter, record: DiskRecord | null, by: 1 | -1):
 
 const readContents = readerOf(diskRecordShape as Shape)!;
 
-/** Whether a fault waits for just this moment; it then takes the power, once. */
+/** Crashes the node and returns true if a fault is waiting for this crash point. Each such fault fires once. */
 export function isTrapped(world: World, machine: Machine, point: 'before-sync' | 'before-ack'): boolean {
   const trap = actingOn(machine, 'crash').find(({ fault }) => fault.point === point);
   if (trap === undefined) return false;

@@ -27,7 +27,7 @@ import type { World } from '../world/world.ts';
 import type { DeviceAnswer } from './device-answer.ts';
 import { delayOf, isTrapped, SYNC_US } from './disk.ts';
 
-/** Assumed: a signature, and a key agreement, in software; AES-256-GCM at 1 GB/s with the processor's help, and what calling it costs. */
+/** Assumed costs: signing and key agreement in software, and AES-256-GCM at 1 GB/s plus a call overhead. */
 const SIGN_US = 60;
 const AGREE_US = 60;
 const CIPHER_US = 10;
@@ -38,7 +38,7 @@ export function sign(world: World, machine: Machine, { hash }: Sign): DeviceAnsw
   return { kind: SIGNED, body: { signature }, delayUs: SIGN_US };
 }
 
-/** What keys are wrapped with for a machine since it was last booted. */
+/** Returns the machine's key-agreement public key, which changes at every boot. */
 function agreementOf({ key, lives }: Machine): string {
   return `agreement-${hexWord(key)}-${lives}`;
 }
@@ -47,12 +47,12 @@ export function agree(machine: Machine): DeviceAnswer {
   return { kind: AGREED, body: { agreement: agreementOf(machine) }, delayUs: AGREE_US };
 }
 
-/** Tells what a machine makes apart from all else in the world. */
+/** Returns a globally unique name for the output of a request. */
 function nameOf({ key, lives }: Machine, n: number): string {
   return `${hexWord(key)}-${lives}-${n}`;
 }
 
-/** A key is there when the file that holds it is synced: see completeKeys. */
+/** Creates a key. It exists only after `completeKeys` has synced its file. */
 export function newKey(machine: Machine, n: number, { pod }: NewKey): DeviceAnswer {
   const { key, lives } = machine;
   const keyId = 1 + (drawKeyed(key, lives, n, 1) % 2 ** 20) * 2 ** 32 + drawKeyed(key, lives, n, 2);
@@ -107,10 +107,7 @@ function cipherUs({ content }: Seal): number {
   return AGREE_US + CIPHER_US + Math.ceil(content.sizeBytes / CIPHER_BYTES_PER_US);
 }
 
-/**
- * The moment at which KEYS is about to say what it has done: what was to be on disk is there now. False if the machine loses its
- * power just then, so that nobody hears of it.
- */
+/** Syncs a key's creation or destruction just before the reply is delivered. Returns false if a fault crashes the node. */
 export function completeKeys(world: World, machine: Machine, { kind, body }: Envelope): boolean {
   if (kind !== KEYED && kind !== KEYS_DESTROYED) return true;
   if (isTrapped(world, machine, 'before-sync')) return false;

@@ -7,10 +7,9 @@ import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
 import type { DeviceAnswer } from './device-answer.ts';
 
-/** Until a machine that hears no answer gives up. */
 export const DIAL_TIMEOUT_US = 3_000_000;
 
-/** Whoever is at an address answers after a round trip; a machine that is down refuses; a cut and a wall are silence. */
+/** Simulates a dial. A reply or refusal takes one round trip. A partition or an unreachable node causes a timeout. */
 export function dial(world: World, from: Machine, envelope: Envelope): DeviceAnswer {
   const { peer, address } = envelope.body as Dial;
   const to = world.machines[world.identities.find(address) ?? NOBODY];

@@ -2,7 +2,7 @@ import { diskEntryShape, type DiskEntry, type DiskRecord } from '../../core/sche
 import { list } from '../../core/kernel/shape.ts';
 import type { Interner } from '../base/interner.ts';
 
-/** Up to so many records are held in a list: of itself, of its members, of its affiliation. */
+/** Maximum number of records in list form. A typical node stores its own state, its members and its affiliation. */
 const FEW = 3;
 const fewShape = list(diskEntryShape, FEW);
 const NONE: DiskEntry[] = [];
@@ -10,10 +10,7 @@ const NONE: DiskEntry[] = [];
 const KEYS = { pod: new Map<string, string>(), 'pod-law': new Map<string, string>() };
 const MOST_KEYS = 1 << 16;
 
-/**
- * The records of a disk by key. Most of a million disks hold the same two records all their lives. So a few records are
- * an immutable list that disks share, and more are a map.
- */
+/** A disk's records by key. Small inventories are immutable lists, which identical disks share. Larger ones are maps. */
 export class RecordInventory {
   private few = NONE;
   private many: Map<string, DiskRecord> | null = null;
@@ -27,7 +24,7 @@ export class RecordInventory {
     return this.few.find((entry) => entry.key === key)?.record;
   }
 
-  /** The record of a pod, or its metadata. Judges ask for these all the time, and a key that is joined anew is hashed anew. */
+  /** Returns a pod's record or metadata. Invariants call this often, so key strings are cached to avoid rehashing them. */
   under(sort: 'pod' | 'pod-law', pod: string): DiskRecord | undefined {
     const keys = KEYS[sort];
     let key = keys.get(pod);

@@ -7,12 +7,12 @@ import type { ResolvedModel } from '../scenario/resolved.ts';
 /** A stream that has begun sends an empty piece after this long without a token. */
 const KEEP_ALIVE_US = 5_000_000;
 
-/** What a running job does at one moment. */
+/** The result of advancing a job. */
 export interface Progress {
   readonly piece: Piece | null;
-  /** Its INFERRED, if it has ended. */
+  /** The final result, if the job has ended. */
   readonly inferred: Inferred | null;
-  /** Otherwise, the time until it is to be advanced again. */
+  /** Time until the next call of `advance`, if the job has not ended. */
   readonly nextUs: number;
 }
 

@@ -1,6 +1,6 @@
 /**
- * Quantiles of the exponential distribution of mean 1, in ppm: the value at i / 256 is −ln(1 − i / 256). The last, which
- * would be infinite, is the one at 511 / 512. Figures rather than Math.log, whose last bit differs between engines.
+ * Quantiles of the exponential distribution with mean 1, in ppm. Entry i is −ln(1 − i / 256), and the last is capped at
+ * quantile 511 / 512. A table is used because `Math.log` differs between JavaScript engines in the last bit.
  */
 export const EXPONENTIAL_PPM: readonly number[] = [
   0, 3_914, 7_843, 11_788, 15_748, 19_725, 23_717, 27_725, 31_749, 35_789, 39_846, 43_919, 48_009, 52_116,
@@ -29,5 +29,5 @@ export const EXPONENTIAL_PPM: readonly number[] = [
   3_753_418, 3_935_740, 4_158_883, 4_446_565, 4_852_030, 5_545_177, 6_238_325,
 ];
 
-/** Its 95th percentile, −ln 0.05, ppm. */
+/** The distribution's 95th percentile, −ln 0.05, in ppm. */
 export const EXPONENTIAL_P95_PPM = 2_995_732;

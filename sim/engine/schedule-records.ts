@@ -1,25 +1,22 @@
 /**
- * Where a schedule keeps its events: records of 32 bytes, by value, in chunks of 16, chained into buckets.
+ * Event storage for the schedule: 32-byte records in chunks of 16, with one chain of chunks per bucket.
  *
- * A record is 8 words of 32 bits: time (float64), counter (float64), source, slot, kind, link. It is named by its
- * first word. A chain is named by its end: the number of records from the start of the pool up to and including its
- * last one; 0 is the empty chain. The link, used in the first record of a chunk only, is the end of the chain before
- * that chunk, so a chain is walked from its newest chunk to its oldest.
+ * A record is eight 32-bit words: time (float64), counter (float64), source, slot, kind and link. Its id is the index
+ * of its first word. A chain is identified by its end, the pool index of its last record plus one, so 0 is the empty
+ * chain. The link in a chunk's first record holds the end of the previous chain, so chains are walked from newest to
+ * oldest.
  */
 const RECORD_WORDS = 8;
 const CHUNK_RECORDS = 16;
 const CHUNK_WORDS = RECORD_WORDS * CHUNK_RECORDS;
-const LINE_WORDS = 16; // of a cache line of 64 bytes
-const COUNTER = 1; // in float64s; the others are in words
+const LINE_WORDS = 16; // words per 64-byte cache line
+const COUNTER = 1; // offset in float64s; the other offsets are in words
 const SOURCE = 4;
 const SLOT = 5;
 const KIND = 6;
 const LINK = 7;
 
-/**
- * Sizes and offsets. Modules take what they need into constants of their own: those are compiled into the code,
- * whereas an imported one is read from memory each time.
- */
+/** Record sizes and offsets. Importers copy them to local constants, because V8 inlines those but not imported bindings. */
 export const LAYOUT = {
   RECORD_WORDS,
   CHUNK_RECORDS,
@@ -31,7 +28,7 @@ export const LAYOUT = {
   LINK,
 } as const;
 
-/** Called once for each pending event; the arguments are those of `Schedule.push`. */
+/** Called once per pending event, with the arguments of `Schedule.push`. */
 export type EventVisitor = (
   time: number,
   source: number,
@@ -40,19 +37,19 @@ export type EventVisitor = (
   slot: number,
 ) => void;
 
-/** A pool of records and `buckets` chains in it (a multiple of 32). The state lies in fields of one object for speed. */
+/** A pool of records with one chain per bucket. `buckets` must be a multiple of 32. Subclasses share one object for speed. */
 export class RecordChains {
   protected words: Int32Array;
   protected floats: Float64Array;
   /** End of each bucket's chain. */
   protected readonly ends: Int32Array;
-  /** One bit a bucket: whether it holds a record. */
+  /** A bitmap of the non-empty buckets. */
   private readonly occupied: Int32Array;
   private poolChunks = 64;
   private usedChunks = 0;
-  /** Chain of chunks given back; the one given back last is taken first, while the cache still has it. */
+  /** The free list of chunks. It is LIFO, so that reused chunks are still in the CPU cache. */
   private free = 0;
-  /** Without meaning: it keeps the compiler from removing reads whose results are not needed. */
+  /** Prevents the compiler from eliminating prefetch reads. */
   protected touched = 0;
 
   constructor(buckets: number) {
@@ -62,12 +59,12 @@ export class RecordChains {
     this.occupied = new Int32Array(buckets / 32);
   }
 
-  /** Number of records the pool has room for. It grows when it must and never shrinks. */
+  /** The pool's capacity in records. It grows on demand and never shrinks. */
   get capacity(): number {
     return this.poolChunks * CHUNK_RECORDS;
   }
 
-  /** Takes a chunk from the pool for a bucket whose chain ends with a full chunk, or is empty; end of the new chain. */
+  /** Appends a chunk to an empty or full chain, and returns the new end. */
   protected extendChain(bucket: number, end: number): number {
     if (end === 0) this.occupied[bucket >> 5]! |= 1 << (bucket & 31);
     let chunk: number;
@@ -90,7 +87,7 @@ export class RecordChains {
     this.floats = new Float64Array(words.buffer);
   }
 
-  /** Empties a bucket without giving its chunks back; the chain it had. */
+  /** Detaches and returns a bucket's chain without freeing its chunks. */
   protected takeChain(bucket: number): number {
     const end = this.ends[bucket]!;
     this.ends[bucket] = 0;
@@ -98,7 +95,7 @@ export class RecordChains {
     return end;
   }
 
-  /** Gives the newest chunk of a chain back to the pool; the chain before it. */
+  /** Frees a chain's newest chunk and returns the rest of the chain. */
   protected freeChunk(end: number): number {
     const chunk = (end - 1) >> 4;
     const link = chunk * CHUNK_WORDS + LINK;
@@ -112,10 +109,7 @@ export class RecordChains {
     while (end !== 0) end = this.freeChunk(end);
   }
 
-  /**
-   * Prefetches a chain's newest chunk, one read for each cache line, so that the misses overlap with one another and
-   * with other work.
-   */
+  /** Prefetches each cache line of a chain's newest chunk, so that the misses overlap. */
   protected touchChunk(end: number): void {
     if (end === 0) return;
     const { words } = this;
@@ -125,7 +119,7 @@ export class RecordChains {
     this.touched = mixed;
   }
 
-  /** Puts a whole chain behind that of a bucket. */
+  /** Appends a whole chain to a bucket. */
   protected joinChain(bucket: number, end: number): void {
     let oldest = ((end - 1) >> 4) * CHUNK_WORDS + LINK;
     while (this.words[oldest] !== 0) oldest = ((this.words[oldest]! - 1) >> 4) * CHUNK_WORDS + LINK;
@@ -148,7 +142,7 @@ export class RecordChains {
     words[to + KIND] = words[record + KIND]!;
   }
 
-  /** The first bucket in [start, limit) that holds a record, or -1; `limit` is a multiple of 32. */
+  /** Returns the first non-empty bucket in [start, limit), or −1. `limit` must be a multiple of 32. */
   protected findOccupied(start: number, limit: number): number {
     if (start >= limit) return -1;
     const occupied = this.occupied;

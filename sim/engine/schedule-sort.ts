@@ -1,13 +1,10 @@
-/**
- * Ordering of records by (time, source, counter) without moving them: what moves is an index, a list of times with
- * the list of records they belong to, named as in `schedule-records.ts`.
- */
+/** Sorts records by (time, source, counter) indirectly, through an index of two parallel arrays: times and record ids. */
 import { LAYOUT } from './schedule-records.ts';
 
 const { COUNTER, SOURCE } = LAYOUT;
 const RUN = 16;
 
-/** Whether record `a` comes before record `b` of the same time. */
+/** Returns true if record `a` precedes record `b`, given that their times are equal. */
 export function isTiedBefore(floats: Float64Array, words: Int32Array, a: number, b: number): boolean {
   const sourceA = words[a + SOURCE]!;
   const sourceB = words[b + SOURCE]!;
@@ -15,7 +12,7 @@ export function isTiedBefore(floats: Float64Array, words: Int32Array, a: number,
   return floats[(a >> 1) + COUNTER]! < floats[(b >> 1) + COUNTER]!;
 }
 
-/** Sorts entries [start, end) of the index by insertion; for a few dozen entries. */
+/** Insertion-sorts the index entries [start, end). Intended for a few dozen entries. */
 function sortRun(
   times: Float64Array,
   records: Int32Array,
@@ -40,10 +37,7 @@ function sortRun(
   }
 }
 
-/**
- * Sorts the first `length` entries of the index by merging runs. `spareTimes` and `spareRecords` hold `length`
- * entries; what they contain is overwritten. Runs already in order cost one comparison a merge.
- */
+/** Merge-sorts the first `length` index entries, using the spare arrays as scratch space. Sorted input is cheap. */
 export function sortIndex(
   times: Float64Array,
   records: Int32Array,
@@ -87,14 +81,14 @@ export function sortIndex(
   }
 }
 
-/** How many of the first `length` sorted times equal the one before. */
+/** Counts the sorted times that equal their predecessor. */
 export function countTies(times: Float64Array, length: number): number {
   let ties = 0;
   for (let i = 1; i < length; i++) if (times[i] === times[i - 1]) ties++;
   return ties;
 }
 
-/** Puts an entry into the binary heap that the first `count` entries of the index form. */
+/** Adds an entry to the binary heap in the first `count` index entries. */
 export function pushHeap(
   times: Float64Array,
   records: Int32Array,
@@ -118,7 +112,7 @@ export function pushHeap(
   records[at] = record;
 }
 
-/** Takes the first entry out of the binary heap that the first `count` entries of the index form. */
+/** Removes the minimum from the binary heap in the first `count` index entries. */
 export function popHeap(
   times: Float64Array,
   records: Int32Array,

@@ -1,9 +1,9 @@
 /**
- * Where in the future a record lies: buckets by time, in levels that get coarser with distance.
+ * A hierarchical timing wheel, whose buckets get coarser with distance.
  *
- * Time is cut into ticks of a power of two; 2^30 ticks are an era. Levels 0, 1 and 2 hold the present era in 1,024
- * buckets of 1, 2^10 and 2^20 ticks each; level 3 holds the present 1,024 eras, level 4 whatever comes after them up
- * to the last safe integer. So nothing is ever searched or scanned, and a record moves at most four times.
+ * A tick is a power of two of time units, and an era is 2^30 ticks. Levels 0, 1 and 2 cover the current era with 1,024
+ * buckets of 1, 2^10 and 2^20 ticks. Level 3 covers the current 1,024 eras, and level 4 the rest of the safe integers.
+ * A record moves at most four times.
  */
 import { LAYOUT, RecordChains } from './schedule-records.ts';
 
@@ -14,20 +14,20 @@ const ERA_TICKS = 2 ** 30;
 const LEVEL_1 = BUCKETS;
 const LEVEL_2 = 2 * BUCKETS;
 const LEVEL_3 = 3 * BUCKETS;
-const LEVEL_4 = 4 * BUCKETS; // 8 times as long as the others: 2^13 × 2^10 eras are 2^53 ticks
-const UNSORTED = 12 * BUCKETS; // the bucket of all records while the wheel is not built
-const OPEN = UNSORTED + 32; // the bucket whose turn it is, with what came too late to be sorted with it
+const LEVEL_4 = 4 * BUCKETS; // level 4 is 8 times as long: 2^13 × 2^10 eras are 2^53 ticks
+const UNSORTED = 12 * BUCKETS; // UNSORTED holds all records while the wheel is not built
+const OPEN = UNSORTED + 32; // OPEN is the bucket being consumed, including late arrivals
 const ALL_BUCKETS = OPEN + 32;
 
-/** First buckets of the levels, the two buckets apart from them, and the ticks of an era. See `LAYOUT` for its use. */
+/** Bucket offsets and the era length, exported as one object for the same reason as `LAYOUT`. */
 export const LEVELS = { LEVEL_1, LEVEL_2, UNSORTED, OPEN, ERA_TICKS } as const;
 
-/** How many events a bucket should hold. From 8 to 32 it makes no difference. */
+/** Target number of events per bucket. Any value from 8 to 32 performs the same. */
 export const EVENTS_PER_BUCKET = 16;
 const LONGEST_SHIFT = 43;
 const SAMPLE_EVENTS = 512;
 
-/** The power of two nearest to a positive ratio, by its exponent. */
+/** Returns log2 of a positive ratio, rounded to the nearest integer. */
 export function nearestShift(ratio: number): number {
   let shift = 0;
   for (; ratio > Math.SQRT2; ratio /= 2) shift++;
@@ -36,19 +36,19 @@ export function nearestShift(ratio: number): number {
 }
 
 export class TimingWheel extends RecordChains {
-  // A field that starts as a fraction is stored as a double for good, in place and without allocation.
-  /** Time of the event popped last; 0 before the first. */
+  // Fields initialized with 0.5 make V8 store them as doubles from the start, so that updates do not allocate.
+  /** Time of the last popped event, initially 0. */
   time = 0.5;
   /** Width of a tick is 2^shift. */
   protected shift = 0;
   protected ticksPerUnit = 0.5;
-  /** Number of the present era. */
+  /** Number of the current era. */
   private era = 0;
-  /** First tick of the present era; NaN while the wheel is not built. */
+  /** First tick of the current era, or NaN while the wheel is not built. */
   protected base = 0.5;
-  /** The tick opened last, within the era. */
+  /** The last opened tick, relative to the era. */
   protected tick = 0;
-  /** The first tick not opened yet, within the era. */
+  /** The first unopened tick, relative to the era. */
   protected from = 0;
 
   constructor() {
@@ -58,7 +58,7 @@ export class TimingWheel extends RecordChains {
     this.base = NaN;
   }
 
-  /** Width of a bucket in units of time: a power of two that follows the load and never affects the order. */
+  /** Bucket width in time units. It adapts to the load and never affects the event order. */
   get bucketWidth(): number {
     return 2 ** this.shift;
   }
@@ -67,7 +67,7 @@ export class TimingWheel extends RecordChains {
     return !Number.isNaN(this.base);
   }
 
-  /** Builds the wheel around the present time from the unsorted records. */
+  /** Distributes the unsorted records into the wheel, relative to the current time. */
   protected build(shift: number): void {
     this.shift = shift;
     this.ticksPerUnit = 2 ** -shift;
@@ -79,7 +79,7 @@ export class TimingWheel extends RecordChains {
     this.cascade(this.takeChain(UNSORTED));
   }
 
-  /** Brings the records of all levels into one chain. */
+  /** Moves all records into the unsorted chain. */
   protected dismantle(): void {
     let bucket = this.findOccupied(0, UNSORTED);
     for (; bucket >= 0; bucket = this.findOccupied(bucket, UNSORTED)) {
@@ -88,7 +88,7 @@ export class TimingWheel extends RecordChains {
     this.base = NaN;
   }
 
-  /** Bucket of a time outside the rest of the era, given in ticks from the era's start. */
+  /** Returns the bucket for a time outside the remainder of the era. `relative` is in ticks from the era's start. */
   protected findRareBucket(relative: number): number {
     if (relative < this.from) return OPEN;
     if (Number.isNaN(relative)) return UNSORTED;
@@ -96,7 +96,7 @@ export class TimingWheel extends RecordChains {
     return (era ^ this.era) < BUCKETS ? LEVEL_3 + (era & 1023) : LEVEL_4 + (era >> 10);
   }
 
-  /** Moves on to the next bucket of level 0 that holds records, and takes its chain. There must be one. */
+  /** Advances to the next non-empty level 0 bucket and returns its chain. The wheel must not be empty. */
   protected takeNextChain(): number {
     for (;;) {
       const bucket = this.findOccupied((this.tick & 1023) + this.from - this.tick, LEVEL_1);
@@ -111,7 +111,7 @@ export class TimingWheel extends RecordChains {
     }
   }
 
-  /** Moves on to the next bucket that holds records in the lowest of the levels above 0 that has one. */
+  /** Advances to the next non-empty bucket in the lowest possible level above 0. */
   private stepUp(): number {
     let bucket = this.findOccupied(LEVEL_1 + ((this.tick >> 10) & 1023) + 1, LEVEL_2);
     if (bucket >= 0) {
@@ -135,7 +135,7 @@ export class TimingWheel extends RecordChains {
     return bucket;
   }
 
-  /** Spreads a chain over the levels, as seen from the present tick. */
+  /** Redistributes a chain over the levels, relative to the current tick. */
   private cascade(end: number): void {
     const { ends, ticksPerUnit, base, tick: present } = this;
     let { words, floats } = this;
@@ -171,7 +171,7 @@ export class TimingWheel extends RecordChains {
     }
   }
 
-  /** The shift that suits the nearer half of the unsorted records, `count` of them, by a sample of their times. */
+  /** Estimates a shift that suits the earlier half of the `count` unsorted records, from a sample of their times. */
   protected estimateShift(count: number): number {
     const step = Math.ceil(count / SAMPLE_EVENTS);
     const times = new Float64Array(SAMPLE_EVENTS);

@@ -1,9 +1,8 @@
 /**
- * A run's future: every event still to come, given back in the exact order (time, source, counter).
+ * The event queue. It returns events in exact (time, source, counter) order.
  *
- * A timing wheel (`schedule-wheel.ts`) over a pool of records (`schedule-records.ts`). The bucket whose turn has come
- * is sorted through an index while its records stay where they are; what is pushed into it afterwards is late and
- * goes to a small heap beside it. The width of the buckets follows the load.
+ * It is a timing wheel (`schedule-wheel.ts`) over a record pool (`schedule-records.ts`). The open bucket is sorted
+ * through an index, and events pushed into it afterwards go to a small heap. The bucket width adapts to the load.
  */
 import { LAYOUT } from './schedule-records.ts';
 import type { EventVisitor } from './schedule-records.ts';
@@ -16,32 +15,28 @@ const { CHUNK_RECORDS, CHUNK_WORDS, COUNTER, KIND, LINK, RECORD_WORDS, SLOT, SOU
 const { ERA_TICKS, LEVEL_1, LEVEL_2, OPEN, UNSORTED } = LEVELS;
 const FEW_PER_BUCKET = 6;
 const MANY_PER_BUCKET = 44;
-const SMALL_BUCKET = 64; // up to here a bucket is sorted by distribution, beyond by merging
-const SPREAD = 128; // places over which a small bucket is distributed
+const SMALL_BUCKET = 64; // SMALL_BUCKET is the limit for distribution sort; larger buckets use merge sort
+const SPREAD = 128; // SPREAD is the number of slots for distribution sort
 const TUNE_EVENTS = 2048;
 
 export class Schedule extends TimingWheel {
-  /** Source of the event popped last. */
+  /** Source of the last popped event. */
   source = 0;
-  /** Counter of the event popped last. */
+  /** Counter of the last popped event. */
   counter = 0.5;
-  /** Kind of the event popped last. */
+  /** Kind of the last popped event. */
   kind = 0;
-  /** Slot of the event popped last. */
+  /** Slot of the last popped event. */
   slot = 0;
 
-  /**
-   * Called whenever a bucket has been opened, with the slots and kinds of the events that come next, at most 64. Who keeps what
-   * they stand for in memory that is far away reads it there and then: reads that follow each other closely are waited
-   * for together, those of single events one by one.
-   */
+  /** Called when a bucket is opened, with up to 64 upcoming events, so that the caller can prefetch their data. */
   onUpcoming: ((slots: Int32Array, count: number, kinds: Uint8Array) => void) | null = null;
   private readonly upcoming = new Int32Array(SMALL_BUCKET);
   private readonly upcomingKinds = new Uint8Array(SMALL_BUCKET);
 
   private pending = 0;
 
-  // The open bucket: an index of its records in order, of which [next, end) are still to come, and the late ones.
+  // The sorted index of the open bucket. Entries [next, end) are pending. Late arrivals are in the heap below.
   private sorted = new Int32Array(SMALL_BUCKET);
   private next = 0;
   private end = 0;
@@ -56,7 +51,7 @@ export class Schedule extends TimingWheel {
   private spareTimes = new Float64Array(0);
   private spareRecords = new Int32Array(0);
 
-  // The load since the width was fitted last.
+  // Load statistics since the width was last tuned.
   private openedBuckets = 0;
   private openedEvents = 0;
   private lateEvents = 0;
@@ -73,17 +68,17 @@ export class Schedule extends TimingWheel {
   }
 
   /**
-   * Adds an event. `time` is a safe integer not below the time of the event popped last; `source` and `slot` are
-   * int32; `counter` is a non-negative safe integer; `kind` is 0..255. (time, source, counter) should be unique:
-   * events equal in all three come in an unspecified order. Throws RangeError when the
-   * time is in the past or an argument is out of its range; `kind` and fractions of `counter` are not checked.
+   * Adds an event. `time` is a safe integer, not before the last popped event. `source` and `slot` are int32, `counter`
+   * is a non-negative safe integer, and `kind` is 0 to 255. Events with equal time, source and counter have no defined
+   * order.
+   * @throws RangeError if an argument is out of range; `kind` and fractional counters are not checked
    */
   push(time: number, source: number, counter: number, kind: number, slot: number): void {
     const isTime = time >= this.time && time <= Number.MAX_SAFE_INTEGER && Math.floor(time) === time;
     const isKey = source === (source | 0) && counter >= 0 && counter <= Number.MAX_SAFE_INTEGER;
     if (!(isTime && isKey && slot === (slot | 0))) this.refuse(time, source, counter, slot);
     this.pending++;
-    // In one piece, and the same lines as in `cascade`: a call with the time or the counter would box them.
+    // This duplicates `cascade` on purpose: passing the time or counter to a function would box them.
     const relative = time * this.ticksPerUnit - this.base;
     let bucket: number;
     if (relative >= this.from && relative < ERA_TICKS) {
@@ -107,7 +102,7 @@ export class Schedule extends TimingWheel {
     if (bucket === OPEN) this.addLate(record);
   }
 
-  /** Takes the next event into `time`, `source`, `counter`, `kind` and `slot`; false when none is pending. */
+  /** Loads the next event into `time`, `source`, `counter`, `kind` and `slot`. Returns false if there is none. */
   pop(): boolean {
     let record: number;
     if (this.lateCount > 0) record = this.takeEarlier();
@@ -142,7 +137,7 @@ export class Schedule extends TimingWheel {
       this.visitChain(this.ends[bucket]!, visit);
   }
 
-  /** An independent schedule with the same pending events, the same time and the same event popped last. */
+  /** Returns an independent copy, including the last popped event. */
   clone(): Schedule {
     const copy = new Schedule();
     copy.time = this.time;
@@ -170,7 +165,7 @@ export class Schedule extends TimingWheel {
     );
   }
 
-  /** Opens the next bucket that holds events; false when none is pending. Nothing of the open one may be left. */
+  /** Opens the next non-empty bucket, or returns false if there is none. The open bucket must be exhausted. */
   private advance(): boolean {
     this.freeChain(this.takeChain(OPEN));
     this.lateSinceOpen = 0;
@@ -181,7 +176,7 @@ export class Schedule extends TimingWheel {
     return true;
   }
 
-  /** Orders a chain through the index. */
+  /** Builds the sorted index for a chain. */
   private open(chain: number): void {
     this.ends[OPEN] = chain;
     let count = 0;
@@ -206,7 +201,7 @@ export class Schedule extends TimingWheel {
     this.onUpcoming!(upcoming, count, upcomingKinds);
   }
 
-  /** Distributes the records over places by time; the few that find theirs taken are inserted afterwards. */
+  /** Distribution sort by time. Records that collide in a slot are inserted afterwards. */
   private sortSmall(chain: number, count: number): void {
     const { words, floats, places, taken, sorted, base, tick, ticksPerUnit } = this;
     let collided = count;
@@ -237,7 +232,7 @@ export class Schedule extends TimingWheel {
     for (; ordered < count; ordered++) this.insertSorted(ordered);
   }
 
-  /** Moves entry `at` of the index to its place among those before it. */
+  /** Inserts index entry `at` into the sorted entries before it. */
   private insertSorted(at: number): void {
     const { words, floats, sorted } = this;
     const record = sorted[at]!;
@@ -262,8 +257,7 @@ export class Schedule extends TimingWheel {
       this.spareRecords = new Int32Array(room);
     }
     const { words, floats, sorted, sortedTimes } = this;
-    // A chain begins with its newest chunk: filled from the back, the index is in the order of pushing, which often
-    // is the right one already.
+    // Chains start with the newest chunk, so filling backwards gives insertion order, which is often already sorted.
     let start = count;
     for (let end = chain; end !== 0;) {
       const chunk = ((end - 1) >> 4) * CHUNK_WORDS;
@@ -279,7 +273,7 @@ export class Schedule extends TimingWheel {
     this.ties += countTies(sortedTimes, count);
   }
 
-  /** Notes an event that belongs into the bucket that is open, or before it. */
+  /** Adds an event that falls in or before the open bucket to the heap. */
   private addLate(record: number): void {
     if (this.lateCount === this.lateTimes.length) this.growLate();
     const { words, floats } = this;
@@ -287,7 +281,7 @@ export class Schedule extends TimingWheel {
     if (time === this.time) this.ties++;
     pushHeap(this.lateTimes, this.lateRecords, this.lateCount++, time, record, floats, words);
     this.lateEvents++;
-    // Records of the open bucket are kept until it is done, so a bucket that does not end must be given up.
+    // The open bucket's records are freed only when it closes, so abandon a bucket that keeps growing.
     if (++this.lateSinceOpen >= TUNE_EVENTS && 2 * this.lateSinceOpen >= this.pending) this.giveUp();
   }
 
@@ -299,7 +293,7 @@ export class Schedule extends TimingWheel {
     this.lateRecords.set(lateRecords);
   }
 
-  /** The next record where late ones wait: the first of the sorted or the first of the late. */
+  /** Takes the earlier of the next sorted record and the next late record. */
   private takeEarlier(): number {
     const late = this.lateRecords[0]!;
     if (this.next < this.end) {
@@ -316,12 +310,12 @@ export class Schedule extends TimingWheel {
     return late;
   }
 
-  /** Fits the width to what the buckets held since the last time, at most once for half of the pending events. */
+  /** Adapts the bucket width to the recent load. To amortize the cost, it waits for half as many events as are pending. */
   private tune(): void {
     const events = this.openedEvents + this.lateEvents;
     if (2 * events < this.pending) return;
     const perBucket = events / this.openedBuckets;
-    // Equal times share a bucket of any width, so only different ones are a reason to narrow it.
+    // Equal times share a bucket at any width, so only distinct times justify narrowing.
     const differentPerBucket = (events - this.ties) / this.openedBuckets;
     let shift = this.shift;
     if (differentPerBucket > MANY_PER_BUCKET) shift -= nearestShift(differentPerBucket / EVENTS_PER_BUCKET);
@@ -346,7 +340,7 @@ export class Schedule extends TimingWheel {
     this.ties = 0;
   }
 
-  /** Gives up the open bucket and the wheel, which is built anew when the next event is asked for. */
+  /** Moves all records to the unsorted chain. The wheel is rebuilt at the next pop. */
   private giveUp(): void {
     this.dismantle();
     for (; this.next < this.end; this.next++) this.appendCopy(UNSORTED, this.sorted[this.next]!);

@@ -1,7 +1,7 @@
 import seedrandom from 'seedrandom';
 import { mixInteger, mixWord } from '../../core/kernel/rng.ts';
 
-/** What chance is needed for. Each purpose has root words of its own, so that none disturbs another. */
+/** One root seed per purpose, so that the random streams are independent. */
 export interface Roots {
   readonly network: number;
   readonly users: number;
@@ -10,10 +10,10 @@ export interface Roots {
   readonly nemesis: number;
 }
 
-/** Those of the last seed: each part of a storm asks for them. */
+/** Caches the last seed's roots, because fault generation requests them repeatedly. */
 let last: { readonly seed: number; readonly roots: Roots } | null = null;
 
-/** The root words of a run. All other chance of the world is integer mixing of these. */
+/** Derives a run's root seeds. All other randomness comes from integer hashing of these. */
 export function createRoots(seed: number): Roots {
   if (last?.seed !== seed) last = { seed, roots: drawRoots(seed) };
   return last.roots;
@@ -30,25 +30,25 @@ function drawRoots(seed: number): Roots {
   };
 }
 
-/** A number that stands for a named thing and does not change when others are added. */
+/** Hashes a name to a random key, which is stable when other names are added. */
 export function keyOfName(name: string): number {
   let key = name.length;
   for (let i = 0; i < name.length; i++) key = mixWord(key, name.charCodeAt(i));
   return key;
 }
 
-/** 32 bits of chance that depend on `root` and the parts, and on nothing else. 0 … 2^32 − 1. */
+/** Returns an unsigned 32-bit random word that depends only on the arguments. */
 export function drawKeyed(root: number, first: number, second: number, third = 0): number {
   return mixInteger(mixInteger(mixInteger(root, first), second), third) >>> 0;
 }
 
-/** Whole numbers from 0 to `most`, a word of chance each, in the order in which they are asked for. */
+/** Returns a sequential generator of integers from 0 to `most`, inclusive. */
 export function createDice(root: number, purpose: number): (most: number) => number {
   let words = 0;
   return (most) => Math.floor((drawKeyed(root, purpose, words++) * (most + 1)) / 4294967296);
 }
 
-/** The value at quantile word / 2^32 of a table of evenly spaced quantiles, rounded down. */
+/** Interpolates a table of evenly spaced quantiles at `word / 2^32`, rounding down. */
 export function valueAtQuantile(table: readonly number[], word: number): number {
   const place = (word * (table.length - 1)) / 4294967296;
   const below = Math.floor(place);
@@ -56,7 +56,7 @@ export function valueAtQuantile(table: readonly number[], word: number): number 
   return Math.floor(low + (table[below + 1] - low) * (place - below));
 }
 
-/** Four words for the random generator of a node's boot. */
+/** Returns the four words that seed a node's random generator for one boot. */
 export function seedWordsOf(root: number, key: number, bootCount: number): number[] {
   return [1, 2, 3, 4].map((part) => drawKeyed(root, key, bootCount, part));
 }

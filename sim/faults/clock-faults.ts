@@ -30,6 +30,6 @@ function drift(world: World, machine: Machine): void {
   let driftPpm = 0;
   for (const { fault } of actingOn(machine, 'clock')) driftPpm += fault.driftPpm;
   setDrift(machine.clock, world.nowUs, driftPpm);
-  // What is due by the steady clock may now be due earlier.
+  // The new drift may make the node's alarm due earlier.
   world.stepper.setAlarm(machine);
 }

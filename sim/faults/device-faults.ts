@@ -19,7 +19,7 @@ type DeviceFault = Extract<
   }
 >;
 
-/** The device looks for these when it is asked, and counts what they touch: see sim/devices. */
+/** These faults only mark the machine. The devices in sim/devices check for them on each request and count the effects. */
 const whileAsked = <F extends ResolvedNodeFault>(): Harm<F> => ({
   label: labelOfNodes,
   begin(world, armed) {
@@ -35,7 +35,7 @@ export const DEVICE_HARMS: Harms<DeviceFault> = {
   lostWrite: {
     ...whileAsked(),
     end(world, armed) {
-      // At last what it claims to have synced is synced.
+      // When the last such fault ends, the falsely acknowledged writes become durable.
       for (const machine of liftFrom(world, armed))
         if (actingOn(machine, 'lostWrite').length === 0) machine.platter.unflushed.clear();
     },

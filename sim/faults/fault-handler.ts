@@ -1,48 +1,48 @@
 import type { FaultKind, ResolvedFault } from '../scenario/faults/resolved-faults.ts';
 import type { World } from '../world/world.ts';
 
-/** What became of a fault: whether it was to come, how often it came on, and what it touched. */
+/** Statistics of a fault: how often it was scheduled (armed) and started (fired), and what it affected. */
 export interface FaultCount {
   readonly label: string;
   readonly kind: FaultKind;
-  /** Whether the run has shown nothing if this did not fire, or touched nothing. */
+  /** If true, the verdict is `vacuous` unless the fault fires and affects something. */
   readonly mustFire: boolean;
   armed: number;
   fired: number;
-  /** When it first began and when it last ended, µs; −1: it has not. What does not last ends as it begins. */
+  /** Time of the first start and the last end, or −1. An instantaneous fault ends when it starts. */
   beganUs: number;
   endedUs: number;
-  /** Envelopes that were touched, or nodes, or whatever else its kind harms. */
+  /** Number of envelopes, nodes or other targets affected. */
   affected: number;
 }
 
-/** A fault in a run. */
+/** The runtime state of a fault. */
 export interface ArmedFault<F extends ResolvedFault = ResolvedFault> extends FaultCount {
-  /** Its place among the faults of the scenario. */
+  /** Index in the scenario's fault list. */
   readonly index: number;
   readonly fault: F;
-  /** Stands for it in draws: other faults in the scenario do not change it. */
+  /** The fault's random key, which does not depend on the other faults. */
   readonly key: number;
-  /** From its beginning to its end; a moment never does. */
+  /** True between the fault's start and end. Never true for an instantaneous fault. */
   isActing: boolean;
-  /** Whether it harms just now: one that flaps acts and is off by turns. */
+  /** True while the fault has an effect. A flapping fault alternates between on and off while it is acting. */
   isOn: boolean;
-  /** How often it has turned on or off. */
+  /** Number of times that a flapping fault has switched. */
   turns: number;
-  /** When it turned on, off, on …, µs. */
+  /** The times at which the fault switched on and off, alternately. */
   readonly turnedUs: number[];
-  /** Nodes that it has stopped and that do not run again yet, though it is over. */
+  /** Nodes that have not restarted since the fault ended. */
   stopped: readonly string[];
-  /** When it was over and all that it had stopped ran again, µs. */
+  /** When the fault had ended and all the nodes that it stopped were ready again. */
   healedUs: number;
 }
 
-/** What a kind of fault does. It counts what it touches in `affected`; who begins and ends it counts the rest. */
+/** Implements one kind of fault. A handler updates only `affected`; `Faults` keeps the other counters. */
 export interface Harm<F extends ResolvedFault> {
-  /** In a few words, for people. */
+  /** Returns a short description. */
   label(fault: F): string;
   begin(world: World, armed: ArmedFault<F>): void;
-  /** Undoes what `begin` did; `endNothing` for what does not last. Both are called again and again if the fault flaps. */
+  /** Undoes `begin`. Instantaneous faults use `endNothing`. A flapping fault calls both repeatedly. */
   end(world: World, armed: ArmedFault<F>): void;
 }
 
@@ -50,5 +50,5 @@ export type Harms<F extends ResolvedFault> = {
   readonly [K in F['kind']]: Harm<Extract<F, { readonly kind: K }>>;
 };
 
-/** Nothing to undo. */
+/** Marks a fault as instantaneous. */
 export function endNothing(): void {}

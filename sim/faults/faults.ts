@@ -7,25 +7,25 @@ import { drawKeyed, keyOfName, valueAtQuantile } from '../engine/seeds.ts';
 import type { WorldEvent } from '../base/world-events.ts';
 import type { World } from '../world/world.ts';
 
-/** Every kind of harm there is. A new kind is an entry in one of these, and in the scenario language. */
+/** The handlers for all fault kinds. A new kind needs an entry in one of these tables and in the scenario language. */
 const HARMS: Harms<ResolvedFault> = { ...LINK_HARMS, ...NODE_HARMS };
 
-/** The harm of one fault: a kind and its fault always go together, which a type cannot tell here. */
+/** The cast is needed because TypeScript cannot correlate a fault with the handler for its kind. */
 function harmOf(fault: ResolvedFault): Harm<ResolvedFault> {
   return HARMS[fault.kind] as Harm<ResolvedFault>;
 }
 
-/** What is to be done with a fault; its slot in the schedule is four times its number, and this. */
+/** Fault actions. The schedule slot is `4 * index + action`. */
 const BEGIN = 0;
 const END = 1;
-/** It flaps: on if it is off, off if it is on. */
+/** Toggles a flapping fault. */
 const TURN = 2;
 
-/** The harm that a scenario plans, carried out: each fault is counted as armed, fired, and by what it touched. */
+/** Injects a scenario's faults: schedules them, calls their handlers and keeps their statistics. */
 export class Faults {
   readonly counts: readonly ArmedFault[];
   private readonly world: World;
-  /** Faults that wait for an event, by its kind, and how many of those that they wait for each has still to see. */
+  /** For each event type, the faults that it triggers and the number of occurrences that each still awaits. */
   private readonly waiting = new Map<string, Map<ArmedFault, number>>();
 
   constructor(world: World) {
@@ -81,14 +81,14 @@ export class Faults {
     }
   }
 
-  /** Ends those that act and are meant. Returns how many they are. */
+  /** Ends the matching active faults and returns their number. */
   endAll(isMeant: (armed: ArmedFault) => boolean): number {
     const meant = this.counts.filter((armed) => armed.isActing && isMeant(armed));
     for (const armed of meant) this.end(armed);
     return meant.length;
   }
 
-  /** An event of the world has come, for which faults may wait. */
+  /** Schedules the faults that a world event triggers. */
   onAnnounced(event: WorldEvent, subject: string): void {
     if (event === 'node.ready') this.noteReady(subject);
     const waiting = this.waiting.get(event);
@@ -103,7 +103,7 @@ export class Faults {
         continue;
       }
       waiting.delete(armed);
-      // At least one µs later: faults go first at their time, and events of this time have already begun.
+      // Wait at least 1 µs, because faults run first among simultaneous events and this instant has already begun.
       const beginsUs = nowUs + Math.max(1, delayUs);
       this.schedule(armed, beginsUs, BEGIN);
       if (forUs !== null) this.schedule(armed, beginsUs + forUs, END);
@@ -125,7 +125,7 @@ export class Faults {
     this.noteStopped(armed);
   }
 
-  /** Turns it on or off; one that flaps will turn again. */
+  /** Toggles a fault. If it flaps, schedules the next toggle. */
   private turn(armed: ArmedFault): void {
     const { fault } = armed;
     this.setOn(armed, !armed.isOn);
@@ -144,7 +144,7 @@ export class Faults {
     armed.isOn = isOn;
   }
 
-  /** How long it stays as it is. */
+  /** Samples the duration of the current on or off period. */
   private turnUs({ isOn, key, turns }: ArmedFault, { onUs, offUs }: ResolvedFlap): number {
     return valueAtQuantile(isOn ? onUs : offUs, drawKeyed(this.world.roots.nemesis, key, turns));
   }
@@ -180,12 +180,12 @@ export class Faults {
   }
 }
 
-/** What does not change what a fault does while it acts. */
+/** Fields that are excluded from a fault's random key. */
 const TIMES: readonly string[] = ['untilUs', 'flap', 'after', 'name', 'mustFire'];
 
 /**
- * Identifies a fault in random draws. It depends neither on the other faults nor on the fault's end, so that adding or
- * prolonging one leaves all other draws as they are. Equal faults get different keys.
+ * Returns a fault's random key. It ignores other faults and the end time, so adding or extending a fault leaves other
+ * samples unchanged. Identical faults get different keys.
  */
 function keyOf(fault: ResolvedFault, taken: Set<number>): number {
   const fields = Object.entries(fault)
@@ -197,7 +197,7 @@ function keyOf(fault: ResolvedFault, taken: Set<number>): number {
   return keyOfName(text);
 }
 
-/** A fault in a few words, for people. */
+/** Returns a short description of a fault. */
 export function labelOfFault(fault: ResolvedFault): string {
   const label = harmOf(fault).label(fault);
   return fault.name === undefined ? label : `${fault.name}: ${label}`;

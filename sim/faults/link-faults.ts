@@ -53,13 +53,13 @@ function labelOf({ kind, from, to, bothWays, more, only }: LinkFault): string {
   return `${kind} ${sides.join('; ')}${only === undefined ? '' : ` (${only.join(', ')})`}`;
 }
 
-/** The nodes of one cluster on one side, by index; null: all of them. */
+/** The affected node indexes in one cluster. Null means the whole cluster. */
 interface Side {
   readonly cluster: number;
   readonly nodes: Set<number> | null;
 }
 
-/** One harm for each link that the fault is on, in the order of the scenario's words. */
+/** Creates one state for each link that the fault covers, in scenario order. */
 function harmsOf(world: World, armed: ArmedFault<LinkFault>): Laid {
   const { fault } = armed;
   const sideOf = sideReader(world);
@@ -84,7 +84,7 @@ function harmsOf(world: World, armed: ArmedFault<LinkFault>): Laid {
   return [...ends].map(([link, pairs]) => [link, new LinkHarm(armed, kinds, pairs)] as const);
 }
 
-/** Reads names of clusters and nodes: each cluster once, whole if it is named itself. */
+/** Returns a function that groups cluster and node names by cluster. */
 function sideReader({ scenario, machines }: World): (names: readonly string[]) => Side[] {
   const clusters = new Map(scenario.clusters.map(({ name }, i) => [name, i]));
   const nodes = new Map<string, number>();
@@ -106,7 +106,7 @@ function sideReader({ scenario, machines }: World): (names: readonly string[]) =
   };
 }
 
-/** 1 for each kind of message that is of one of these types or operations. */
+/** Returns a mask of the message kinds that match these types or operations. */
 function kindsOf(only: readonly string[]): Uint8Array {
   const kinds = new Uint8Array(KINDS.length);
   for (const entry of KINDS) {

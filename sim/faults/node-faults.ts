@@ -116,7 +116,7 @@ function setSpeed(machine: Machine): void {
     machine.speedPpm = Math.max(1, Math.floor((machine.speedPpm * fault.toPpm) / 1_000_000));
 }
 
-/** What each speaks is known to all, also to parts of the world that do not run it: whoever hears it must refuse it. */
+/** Applies in every part of a partitioned world, because receivers must know the sender's version to reject it. */
 function versionHarm(): Harm<Extract<ResolvedNodeFault, { kind: 'otherVersion' }>> {
   const speakAgain = (world: World, machines: readonly Machine[]): void => {
     for (const machine of machines) {
@@ -131,7 +131,7 @@ function versionHarm(): Harm<Extract<ResolvedNodeFault, { kind: 'otherVersion' }
   };
 }
 
-/** Whether two nodes speak the same version. If not, what passes between them is refused, on account of these faults. */
+/** Returns true if two nodes use the same wire version. Otherwise counts the rejection against the responsible faults. */
 export function speakAlike(left: Machine, right: Machine): boolean {
   if (left.wireVersion === right.wireVersion) return true;
   const faults = new Set([...actingOn(left, 'otherVersion'), ...actingOn(right, 'otherVersion')]);

@@ -7,13 +7,13 @@ export function labelOfNodes({ kind, nodes }: ResolvedNodeFault): string {
   return `${kind} ${nodes.join(', ')}`;
 }
 
-/** The machines of a fault that run in this world, in the order of its words; all of them where others must know. */
+/** Returns a fault's target machines in this part of the world, or in all parts if `isForAll` is set. */
 export function machinesOf(world: World, { nodes }: ResolvedNodeFault, isForAll = false): Machine[] {
   const named = nodes.map((name) => world.machines.find(({ spec }) => spec.name === name)!);
   return isForAll ? named : named.filter((machine) => world.owns(machine));
 }
 
-/** Lets a fault act on its machines, from now on. */
+/** Marks a fault as active on its machines, and returns them. */
 export function layOn<F extends ResolvedNodeFault>(
   world: World,
   armed: ArmedFault<F>,
@@ -24,7 +24,7 @@ export function layOn<F extends ResolvedNodeFault>(
   return machines;
 }
 
-/** The machines on which it acted until now. */
+/** Removes a fault from its machines, and returns those on which it was active. */
 export function liftFrom<F extends ResolvedNodeFault>(world: World, armed: ArmedFault<F>): Machine[] {
   return machinesOf(world, armed.fault, true).filter((machine) => {
     const at = machine.faults.indexOf(armed as ArmedFault<ResolvedNodeFault>);

@@ -12,33 +12,33 @@ import type { World } from '../world/world.ts';
 import type { Payer } from './payer.ts';
 import type { Treasurer } from './treasurer.ts';
 
-/** What a draw is for. */
+/** Salt for random sampling. */
 const MOMENT = 4;
 
-/** A person's requests are numbered from 1, so an answer under this number is mistaken for none of theirs. */
+/** Requests are numbered from 1, so a reply with this number cannot be mistaken for a real one. */
 const NO_REQUEST = 0;
 
-/** Gateways have so long to say what was used, and until one of them shows a tariff they are asked again after as long. */
+/** Timeout for usage queries, and the retry interval until a gateway has a tariff. */
 const READ_US = 5 * SECOND_US;
 
-/** What operators know of a subscriber. */
+/** The operators' records about a subscriber. */
 export interface Account {
   readonly payer: Payer;
-  /** In the order of their dates: the first opens it, and a later one takes its place. */
+  /** In date order. The first opens the account, and each later one supersedes the previous. */
   readonly subscriptions: readonly Subscription[];
   readonly payments: Payment[];
   readonly rebates: Spending[];
-  /** Its last bill, and how many rebates operators knew of; null: there was none yet. */
+  /** The latest bill and the number of rebates known at that time. Null before the first bill. */
   bill: { readonly wallUs: number; readonly micros: number; readonly rebates: number } | null;
-  /** What it does not pay of that. */
+  /** The unpaid part of that bill. */
   owesMicros: number;
-  /** As gateways have said, each once. */
+  /** Deduplicated usage records from the gateways. */
   uses: readonly Use[];
-  /** What they say now; null: nobody has asked. */
+  /** Records received for the current query, or null if none is in progress. */
   heard: Use[] | null;
 }
 
-/** What follows from the account with these uses. */
+/** Assembles the billing records of an account with the given usage. */
 export function readAccount(
   { payers }: World,
   cluster: number,
@@ -55,14 +55,15 @@ export function readAccount(
 }
 
 /**
- * Each month operators ask their gateways what a subscriber has used, and send it a bill, which it pays as far as it can: at once, late, or
- * never. Bills and money go by post and bank: nodes hear of a payment when an operator enters it.
+ * Simulates monthly billing. Operators fetch each subscriber's usage from the gateways and send a bill, which is paid
+ * on time, late or never. Bills and money travel outside the network, so nodes learn of a payment when an operator
+ * enters it.
  */
 export class Billing {
   readonly accounts: readonly Account[];
   private readonly world: World;
   private readonly treasurer: Treasurer;
-  /** What gateways were asked, by the key under which they answer: which gateway, and about which account. */
+  /** Pending usage queries, by reply key. */
   private readonly asked = new Map<string, readonly [gateway: number, account: number]>();
 
   constructor(world: World, treasurer: Treasurer, accounts: readonly Account[]) {
@@ -76,7 +77,7 @@ export class Billing {
     this.accounts.forEach((account, i) => this.plan(i, nowUs + READ_US + this.momentOf(account)));
   }
 
-  /** Bills are spread over the first tenth of a month. */
+  /** Spreads the bills over the first tenth of each month. */
   private momentOf({ payer }: Account): number {
     const { world } = this;
     const word = drawKeyed(world.roots.users, world.keyOf(payer.user), MOMENT);
@@ -92,7 +93,7 @@ export class Billing {
     this.treasurer.planBill(i, atUs);
   }
 
-  /** First the gateways are asked, and then the bill is written. */
+  /** Alternates between querying the gateways and issuing the bill. */
   act(i: number): void {
     const { world, accounts, treasurer } = this;
     const account = accounts[i];
@@ -100,7 +101,7 @@ export class Billing {
     const month = monthOf(parameters, WALL_EPOCH_US + world.nowUs);
     if (account.heard === null) {
       account.heard = [];
-      // What an agent does counts when it was to begin: a month may have been billed by then.
+      // Agent usage is dated by the agent's start, so it can land in a month that has already been billed.
       const from = month - (world.scenario.agents === undefined ? 1 : 2);
       for (let gateway = 0; gateway < world.client.countGateways(treasurer.cluster); gateway++)
         this.ask(i, gateway, { subscriber: account.payer.user, month: from, id: '' });
@@ -125,7 +126,7 @@ export class Billing {
     this.asked.set(world.operators.say(speaker, machine, USES_ASKED, body), [gateway, account]);
   }
 
-  /** A gateway answers one of the operators. */
+  /** Handles a gateway's reply to an operator. */
   hear(key: string, { kind, body }: Envelope): void {
     const asked = this.asked.get(key);
     if (asked === undefined || kind !== USES_PAGE) return;
@@ -136,7 +137,7 @@ export class Billing {
     if (next !== null) this.ask(account, gateway, next);
   }
 
-  /** What somebody owes is all that was charged so far, with the fixed charge of the month that has begun. */
+  /** Bills the outstanding balance, including the current month's fixed fee, and schedules the payment. */
   private collect(account: Account, month: number): void {
     const { world, treasurer } = this;
     const { payer, payments, rebates, uses } = account;
@@ -145,7 +146,7 @@ export class Billing {
     const nowWallUs = WALL_EPOCH_US + world.nowUs;
     const balance = balanceOf(records, world.scenario.parameters, user, nowWallUs) ?? 0;
     const billedMicros = Math.max(0, -balance);
-    // Who gets a bill looks up the tariff, and what it has paid.
+    // On receiving a bill, the subscriber reads the ledger.
     const gateway = world.client.gatewayOf(user, treasurer.cluster, 0);
     world.client.sendTo(gateway, user, LEDGER_ASKED, NO_REQUEST, { after: '' });
     account.bill = { wallUs: nowWallUs, micros: billedMicros, rebates: rebates.length };
@@ -156,7 +157,7 @@ export class Billing {
     payments.push(treasurer.enterPayment(user, micros, world.nowUs + inUs, `bill of month ${month}`));
   }
 
-  /** What has come in after one time and until another. */
+  /** Sums the payments in the interval (afterUs, untilUs]. */
   paidBetween(afterUs: number, untilUs: number): number {
     let sum = 0;
     for (const { payments } of this.accounts)

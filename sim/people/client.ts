@@ -3,15 +3,15 @@ import { Envelope } from '../../core/kernel/envelope.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
 
-/** What somebody says again until it is answered. */
+/** A message that is retried until it is answered. */
 export interface PendingMessage {
   readonly n: number;
-  /** Which gateway is asked now, counted from the person's own. */
+  /** The current gateway, as an offset from the person's default gateway. */
   readonly gateway: number;
   attempt: number;
 }
 
-/** How people speak with a cluster: through a gateway of their own, and through the next ones where that one does not help. */
+/** Sends a person's messages to their default gateway, or to a later one after failover. */
 export class Client {
   private readonly world: World;
   private readonly gateways: readonly (readonly Machine[])[];
@@ -32,11 +32,11 @@ export class Client {
 
   gatewayOf(person: Peer, cluster: number, gateway: number): Machine {
     const gateways = this.gateways[cluster];
-    // By the person's key, not its number: another node in the scenario must not send people elsewhere.
+    // Use the person's key, because peer numbers shift when nodes are added to the scenario.
     return gateways[((this.world.keyOf(person) >>> 0) + gateway) % gateways.length];
   }
 
-  /** @param boot tells apart what a person numbers anew for different purposes */
+  /** Sends one attempt of a message. `boot` separates a person's independent request sequences. */
   say(person: Peer, cluster: number, message: PendingMessage, kind: number, body: unknown, boot = 0): void {
     const gateway = this.gatewayOf(person, cluster, message.gateway);
     this.sendTo(gateway, person, kind, message.n, body, message.attempt++, boot);

@@ -36,25 +36,27 @@ import type { Actor } from './population.ts';
 import type { World } from '../world/world.ts';
 import { isGone } from './pod-actions.ts';
 
-/** Both sides look again after so long how it stands. */
+/** Polling interval of both parties. */
 const LOOK_US = 2_000_000;
-/** What is deferred is looked at again after so long. */
+/** Delay before the owner decides on a deferred proposal. */
 const DEFERRED_US = 5_000_000;
-/** A proposer gives up so long after it has begun. */
+/** Time after which a proposer gives up. */
 const PATIENCE_US = 60_000_000;
 
-/** At the second lock, on the wire. */
+/** Wire value of a rejection at the second lock (the decision). */
 const REJECTED = 3;
 
-/** Every so many-th proposer wants nothing that is written later. Wall clocks differ by so much at most. */
+/** Every third proposer asks only for existing data. `CLOCKS_APART_US` allows for wall-clock skew. */
 const ASKS_FOR_PRESENT = 3;
 const CLOCKS_APART_US = 16_000_000;
 
 const [OWNER_LOOKS, PROPOSER_LOOKS, WITHDRAWS, DECIDES, VETOES] = [0, 1, 2, 3, 4];
 
 /**
- * People who ask others for the use of their pods, and those others (R6.2-4). What an owner says is drawn; all that both sides know of
- * each other they have from the pod hosts. Schedule slots: even ones are the next step of a consent flow, odd ones a look at a request.
+ * Simulates consent negotiations between proposers and pod owners, who communicate only through pod hosts (R6.2-4).
+ *
+ * Consent has two "locks": the owner first confirms understanding and then decides. Even schedule slots advance a flow,
+ * and odd ones poll a request.
  */
 export class ConsentFlows implements Actor {
   readonly all: ConsentFlow[] = [];
@@ -68,7 +70,7 @@ export class ConsentFlows implements Actor {
     this.requests = new ConsentRequests(world);
   }
 
-  /** The consent flow in which a proposal was made; undefined: nobody has made it. */
+  /** Returns the flow that created the proposal with this signature, if any. */
   flowOf(signature: string): ConsentFlow | undefined {
     return this.bySignature.get(signature);
   }
@@ -82,7 +84,7 @@ export class ConsentFlows implements Actor {
     const number = 1 + this.all.filter((other) => other.proposer === proposer).length;
     const root = this.rootOf(pod, proposer, number);
     const { fate, lastsUs, noticesAfterUs, ...intentions } = drawIntentions(consent, root);
-    // Who asks has some time to go on when what was authorised is over.
+    // Request twice the authorised duration, so that the proposer keeps trying after the consent expires.
     const untilWallUs = Math.min(wanted.untilWallUs, WALL_EPOCH_US + this.world.nowUs + 2 * lastsUs);
     const isDelegated = fate === 'delegated' || fate === 'emergency';
     const flow: ConsentFlow = {
@@ -118,7 +120,7 @@ export class ConsentFlows implements Actor {
   act(slot: number): void {
     if ((slot & 1) === 1) {
       const unanswered = this.requests.lookAfter(slot >> 1);
-      // It is begun anew.
+      // Retry after a timeout.
       if (unanswered !== null && unanswered.flow !== null) this.goOnRefused(unanswered.flow, unanswered.act);
       return;
     }
@@ -131,7 +133,7 @@ export class ConsentFlows implements Actor {
     else this.decideLater(flow);
   }
 
-  /** Something that is said to either side. */
+  /** Handles a reply to either party. */
   receive(envelope: Envelope): void {
     const request = this.requests.close(envelope);
     if (request === null) return;
@@ -142,7 +144,7 @@ export class ConsentFlows implements Actor {
       if (code === null && act === 'receipts') this.takeOver(pod, body as PodConsented);
     } else if (code === null) this.goOn(flow, act, (body as PodConsented).book);
     else if (code === CONSENT_REQUIRED && act === 'ask') this.learn(flow, EMPTY_CONSENT_LOG);
-    // The pod is no more: there is nothing left to ask for, or to take back.
+    // The pod has been deleted or has expired.
     else if (code === NO_ELIGIBLE_NODE && isGone(this.world, pod)) this.giveUp(flow);
     else this.goOnRefused(flow, act);
   }
@@ -160,7 +162,7 @@ export class ConsentFlows implements Actor {
     else if (act === 'veto') flow.rounds[flow.rounds.length - 1].vetoedUs = this.world.nowUs;
   }
 
-  /** What takes something back is said until it is in force, all else for as long as the proposer waits. */
+  /** Retries withdrawals and vetoes until they are in force, and other messages until the proposer's timeout. */
   private goOnRefused(flow: ConsentFlow, act: ConsentAct): void {
     if (act === 'withdraw') this.schedule(flow, WITHDRAWS, LOOK_US);
     else if (act === 'veto') this.schedule(flow, VETOES, LOOK_US);
@@ -170,7 +172,7 @@ export class ConsentFlows implements Actor {
     else this.schedule(flow, PROPOSER_LOOKS, LOOK_US);
   }
 
-  /** The proposer hears how it stands. */
+  /** Updates the proposer's state from the consent log. */
   private learn(flow: ConsentFlow, log: ConsentLog): void {
     if (flow.state !== 'open') return;
     const last = flow.rounds[flow.rounds.length - 1];
@@ -203,13 +205,13 @@ export class ConsentFlows implements Actor {
     this.open--;
   }
 
-  /** Some ask for what is there, others for what comes, too. By whichever clock it was written, what is there counts. */
+  /** Returns the latest write time that a proposal covers: either all future data, or existing data plus clock skew. */
   private writtenBy({ index, wanted }: ConsentFlow): number {
     if (index % ASKS_FOR_PRESENT !== 0) return wanted.untilWallUs;
     return Math.min(wanted.untilWallUs, WALL_EPOCH_US + this.world.nowUs + CLOCKS_APART_US);
   }
 
-  /** @param isNew a new round; otherwise the same is said again */
+  /** Sends the proposal, as a new round if `isNew` is set. */
   private propose(flow: ConsentFlow, isNew = true): void {
     const { rounds, wanted, proposer, pod } = flow;
     const { identities, scenario, podOwners } = this.world;
@@ -242,7 +244,7 @@ export class ConsentFlows implements Actor {
     });
   }
 
-  /** The owner has looked, and says something to what is new. */
+  /** Lets the owner respond to the latest round in the log. */
   private answer(flow: ConsentFlow, log: ConsentLog): void {
     const last = flow.rounds[flow.rounds.length - 1];
     const consentRequest = matterOf(log, last);
@@ -267,7 +269,7 @@ export class ConsentFlows implements Actor {
     else if (fate === 'clarify' || fate === 'modify') this.schedule(flow, OWNER_LOOKS, LOOK_US);
   }
 
-  /** The owner signs beforehand what the proposal is to fit, and says so until it is in force. */
+  /** Signs the owner's advance authorisation (pattern) once, and sends it. */
   private allow(flow: ConsentFlow): void {
     const isOver = flow.state !== 'open' || this.world.nowUs > flow.begunUs + PATIENCE_US;
     if (flow.pattern !== null && isOver) return;
@@ -280,18 +282,18 @@ export class ConsentFlows implements Actor {
       if (!left.includes(FIRST_LOCK)) first.understoodUs = nowUs;
       if (!left.includes(SECOND_LOCK)) this.noteAuthorised(flow, first);
     }
-    // A host that has not heard what the pattern comes after would take it for withdrawn.
+    // Include the preceding blanket withdrawal, or a host that lacks it would treat the pattern as withdrawn.
     const { owner, revokedTo } = flow.pod;
     const withdrawals = revokedTo > 0 ? [this.withdrawalOfAll(flow.pod)] : [];
     this.requests.say(flow, 'allow', owner, { patterns: [flow.pattern], withdrawals });
   }
 
-  /** What takes back all that was authorised of a pod up to its last such withdrawal. */
+  /** Signs the blanket withdrawal of all consents up to `revokedTo`. */
   private withdrawalOfAll({ owner, id, revokedTo }: OwnedPod): Withdrawal {
     return signWithdrawal(this.world.identities, owner, id, EVERYTHING, revokedTo);
   }
 
-  /** An owner asks for the receipts of all uses, and takes over those that are there: nobody else need keep them any more. */
+  /** Fetches and acknowledges the access receipts, so that hosts can discard them. */
   takeReceipts(pod: OwnedPod): void {
     this.requests.sayOfReceipts(pod, 'receipts');
   }
@@ -311,7 +313,7 @@ export class ConsentFlows implements Actor {
     this.tell(flow, last);
   }
 
-  /** The owner signs something at a lock, or who does so in the owner's place. From now on it is said, whoever hears of it when. */
+  /** Signs the owner's or delegate's response at one lock. It counts as given from now, before any host receives it. */
   private sign(flow: ConsentFlow, round: SaidOfRound, lock: 1 | 2, said: number): void {
     const { identities, nowUs } = this.world;
     const { owner, id } = flow.pod;
@@ -341,7 +343,7 @@ export class ConsentFlows implements Actor {
     if (flow.vetoesAfterUs < Infinity) this.schedule(flow, VETOES, flow.vetoesAfterUs);
   }
 
-  /** The owner refuses just this proposal, whatever was authorised, by whomever and beforehand; and says so until it is in force. */
+  /** Sends the owner's veto of this proposal, which overrides any earlier or delegated authorisation. */
   private veto(flow: ConsentFlow): void {
     const { identities, podOwners } = this.world;
     const { pod, index, rounds } = flow;
@@ -382,7 +384,7 @@ export class ConsentFlows implements Actor {
     this.requests.say(flow, 'withdraw', pod.owner, told);
   }
 
-  /** An owner takes back at once all that was authorised of a pod until now, and says so for each that has asked. */
+  /** Withdraws all existing consents for a pod, sending the withdrawal once per affected flow. */
   withdrawAll(pod: OwnedPod): void {
     pod.revokedTo = Math.max(pod.revokedTo + 1, WALL_EPOCH_US + this.world.nowUs);
     const all = this.withdrawalOfAll(pod);

@@ -4,12 +4,12 @@ import type { ResolvedConsent } from '../scenario/pods/resolved-pods.ts';
 import { drawKeyed } from '../engine/seeds.ts';
 import type { World } from '../world/world.ts';
 
-/** Words of chance of a proposal are told apart by these. */
+/** Salts for a proposal's random samples. */
 const [FATE, NOTICE, CHANGE, WHEN, VETO, VETO_WHEN] = [1, 2, 3, 4, 5, 6];
-/** An owner who is asked notices a second later, or up to so long after that. */
+/** An owner notices a proposal after one second plus a random delay of up to this. */
 const NOTICE_US = 4_000_000;
 
-/** What an owner is going to do about a proposal. @param root the word of chance of the proposal */
+/** Samples how an owner will respond to a proposal. `root` is the proposal's random word. */
 export function drawIntentions(
   consent: ResolvedConsent,
   root: number,
@@ -30,7 +30,7 @@ export function drawIntentions(
   };
 }
 
-/** How an owner takes a proposal: by its place among all, in parts of a million. */
+/** Maps a uniform sample in ppm to a response. */
 function fateOf(
   {
     clarifiedPpm,
@@ -68,7 +68,7 @@ const FATES: Readonly<Record<Fate, string>> = {
   emergency: 'consent-emergency',
 };
 
-/** What was seen of consent flows, one by one: what owners have said, and what was used on that ground. */
+/** Returns one witness name per owner response and per consented access. */
 export function witnessesOfConsent({ consentFlows, podOwners, owners }: World): string[] {
   const seen = consentFlows.all.flatMap(({ fate, rounds, withdrawnUs }) => {
     const isSaid = rounds[0].understood !== null || rounds[0].authorisedUs < Infinity;

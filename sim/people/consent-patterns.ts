@@ -18,7 +18,7 @@ import { signPattern } from './signed-consent.ts';
 import type { ConsentFlow, Fate } from './consent-flow.ts';
 import type { World } from '../world/world.ts';
 
-/** What owners allow beforehand, and who then says what in their place (R6.2-4). */
+/** The kinds of advance authorisation (R6.2-4). */
 
 const AUTHORISATIONS: Readonly<Partial<Record<Fate, number>>> = {
   standing: STANDING,
@@ -30,7 +30,7 @@ export function authorisationOf({ fate }: Pick<ConsentFlow, 'fate'>): number {
   return AUTHORISATIONS[fate] ?? EXPLICIT;
 }
 
-/** The pattern that fits just the request of a consent flow, signed by the owner now. */
+/** Signs an advance authorisation (pattern) that matches exactly this flow's request. */
 export function allowBeforehand(world: World, flow: ConsentFlow): Pattern {
   const { pod, proposer, wanted, delegate } = flow;
   const { use, purpose, uses } = wanted;
@@ -50,18 +50,18 @@ export function allowBeforehand(world: World, flow: ConsentFlow): Pattern {
   });
 }
 
-/** Until when something holds that is authorised now. */
+/** Returns the expiry of an authorisation given at `wallUs`. */
 export function endOf({ wanted, lastsUs }: Pick<ConsentFlow, 'wanted' | 'lastsUs'>, wallUs: number): number {
   return Math.min(wanted.untilWallUs, wallUs + lastsUs);
 }
 
-/** The locks at which somebody still has to say something, and who. */
+/** Returns the locks that still need an explicit response under the flow's pattern. */
 export function locksLeft({ fate }: ConsentFlow): readonly Lock[] {
   if (fate === 'standing') return [];
   return fate === 'delegated' ? [SECOND_LOCK] : [FIRST_LOCK, SECOND_LOCK];
 }
 
-/** By whom, and how, a word is said that a pattern asks for: for as long as is asked, however soon the pattern runs out. An emergency is over soon. */
+/** Returns the terms of a delegate's response. It lasts as long as requested, even beyond the pattern, except in an emergency. */
 export function wordUnder(world: World, flow: ConsentFlow): Partial<Word> & { readonly by: Peer } {
   const wallUs = WALL_EPOCH_US + world.nowUs;
   const { emergencyUs } = world.scenario.parameters;
@@ -74,7 +74,7 @@ export function wordUnder(world: World, flow: ConsentFlow): Partial<Word> & { re
   };
 }
 
-/** What a proposer can go by who finds this in the log; null: not all that it takes has been said. */
+/** Assembles a permission from the log, or returns null if the pattern or a response is missing. */
 export function permissionUnder(
   flow: ConsentFlow,
   { patterns }: ConsentLog,

@@ -10,9 +10,8 @@ import type { World } from '../world/world.ts';
 import type { ConsentFlow } from './consent-flow.ts';
 import type { OwnedPod } from './owned-pod.ts';
 
-/** Requests of consent flows are told from others of the same person by their boot. */
+/** A distinct boot number separates consent requests from the same person's other requests. */
 export const CONSENT_FLOW_BOOT = 1;
-/** What met silence is said again after so long, until somebody has waited so long for an answer. */
 const AGAIN_US = 3_000_000;
 const TIME_US = 10_000_000;
 
@@ -27,11 +26,11 @@ export type ConsentAct =
   | 'receipts'
   | 'take';
 
-/** Something that one side of a consent flow says, and has to be answered. */
+/** An open request from either party of a consent flow. */
 export interface PendingRequest {
   readonly index: number;
   readonly pod: OwnedPod;
-  /** Null: it is about the receipts of all uses. */
+  /** Null for requests about receipts. */
   readonly flow: ConsentFlow | null;
   readonly act: ConsentAct;
   readonly person: Peer;
@@ -43,7 +42,7 @@ export interface PendingRequest {
   endedUs: number;
 }
 
-/** What both sides of consent flows ask of gateways, until it is answered or given up. */
+/** Sends consent messages to gateways, with retries and a timeout. */
 export class ConsentRequests {
   private readonly world: World;
   private readonly all: PendingRequest[] = [];
@@ -57,7 +56,7 @@ export class ConsentRequests {
     this.open({ pod: flow.pod, flow, act, person }, told, []);
   }
 
-  /** An owner asks for the receipts of a pod, or says up to where it has taken them over. */
+  /** Fetches a pod's receipts, or acknowledges them up to `taken`. */
   sayOfReceipts(pod: OwnedPod, act: 'receipts' | 'take', taken: readonly Dot[] = []): void {
     this.open({ pod, flow: null, act, person: pod.owner }, {}, taken);
   }
@@ -90,14 +89,14 @@ export class ConsentRequests {
     this.send(request);
   }
 
-  /** Ends the request that an envelope answers; null: it answers none that is open. */
+  /** Completes and returns the request that an envelope answers, or returns null. */
   close({ kind, to, origin, n, body }: Envelope): PendingRequest | null {
     const request = this.ofPerson.get(origin)?.[n - 1];
     if (request === undefined || request.endedUs > 0 || to !== request.person) return null;
     if (kind !== REFUSED && kind !== POD_CONSENTED) return null;
     const code = kind === REFUSED ? (body as Refused).code : OK;
     if (code === NOT_READY) {
-      // It may be so for long: another gateway is asked next.
+      // The gateway may stay unready for long, so fail over.
       request.gateway++;
       return null;
     }
@@ -105,12 +104,12 @@ export class ConsentRequests {
     return request;
   }
 
-  /** Says again what met silence. What is not answered in time is given up, and returned. */
+  /** Retries an unanswered request. Returns the request if it has timed out. */
   lookAfter(index: number): PendingRequest | null {
     const request = this.all[index];
     if (request.endedUs > 0) return null;
     if (this.world.nowUs < request.dueUs) {
-      // Whoever is silent may be so for long.
+      // Fail over after the second unanswered attempt.
       if (request.attempt > 1) request.gateway++;
       this.send(request);
       return null;
@@ -119,7 +118,7 @@ export class ConsentRequests {
     return request;
   }
 
-  /** Nobody listens there: another gateway is asked next. */
+  /** Fails over to the next gateway. */
   onConnectionRefused({ origin, n }: Envelope): void {
     const request = this.ofPerson.get(origin)?.[n - 1];
     if (request !== undefined) request.gateway++;
@@ -128,7 +127,7 @@ export class ConsentRequests {
   private send(request: PendingRequest): void {
     const { world } = this;
     const { person, body, pod } = request;
-    // Both sides turn to gateways of the cluster of the pod.
+    // Both parties use the gateways of the pod's cluster.
     const cluster = world.podOwners.clusterOf(pod.owner);
     world.client.say(person, cluster, request, POD_CONSENT, body, CONSENT_FLOW_BOOT);
     world.schedulePlan(world.consentFlows, world.nowUs + AGAIN_US, person, 2 * request.index + 1);

@@ -5,8 +5,8 @@ import { SEATS_TRACK } from '../../core/governance/rules/tracks.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 
 /**
- * What a region has decided on its seats in a council, which does not know it yet, and which this operator brings: that it has been elected; and
- * if it sits there, that another one has been recalled.
+ * Returns the regional decisions that this operator must submit to the council: their own election and, if they are
+ * seated, recalls.
  */
 export function findSeatings(council: Chain, region: Chain, operator: Peer): Change[] {
   const track = council.rules.tracks.find(({ name }) => name === SEATS_TRACK);

@@ -20,33 +20,33 @@ import type { Machine } from '../world/machine.ts';
 import type { Actor } from './population.ts';
 import type { World } from '../world/world.ts';
 
-/** How often they look whether there is a statement, and whether the money for it has come. */
+/** Interval for polling statements and payments. */
 const LOOK_US = 5_000_000;
 const ALL_PPM = 1_000_000;
 
-/** What one cluster is owed by another, as one of its operators goes about it. */
+/** The state of one cluster's claim against another. */
 interface Claim {
   readonly cluster: number;
   readonly debtor: number;
   readonly creditor: Peer;
   readonly account: Account;
-  /** Whether the creditor is `left` there. */
+  /** True if the creditor is the `left` side of the account. */
   readonly isLeft: boolean;
-  /** How the other one pays. */
+  /** The debtor's payment behaviour. */
   readonly paying: ResolvedPaying;
   readonly bridges: readonly Machine[];
-  /** Which statement comes next, and which bridge is asked. */
+  /** The next statement's number, and the bridge to query. */
   number: number;
   place: number;
-  /** The last statement for which the creditor's levy has paid. */
+  /** The last statement that the creditor's levy has paid for. */
   levied: number;
-  /** Under which key the answer comes to what was said last; '' if it has. */
+  /** Reply key of the pending request, or '' if there is none. */
   saidAs: string;
-  /** What was entered last. */
+  /** The amount last entered. */
   micros: number;
 }
 
-/** Money that a cluster has paid another one. */
+/** A payment from one cluster to another. */
 export interface Remitted {
   readonly atUs: number;
   readonly from: number;
@@ -55,10 +55,7 @@ export interface Remitted {
   readonly micros: number;
 }
 
-/**
- * Operators who see to it that other clusters pay for what they were served: they read each statement at one of their bridges, and enter what
- * comes in for it.
- */
+/** Simulates operators collecting debts between clusters: they read statements from a bridge and enter incoming payments. */
 export class Creditors implements Actor {
   readonly remitted: Remitted[] = [];
   private readonly world: World;
@@ -69,7 +66,7 @@ export class Creditors implements Actor {
     this.claims = world.scenario.peerings.flatMap((peering) => this.claimsOf(peering));
   }
 
-  /** Of both sides. */
+  /** Creates the claims of both sides of a peering. */
   private claimsOf({ between, price, pays }: ResolvedPeering): Claim[] {
     const { machines, identities, operators, scenario } = this.world;
     if (price === undefined) return [];
@@ -105,7 +102,7 @@ export class Creditors implements Actor {
 
   act(slot: number): void {
     const claim = this.claims[slot];
-    // Whoever has not answered by now is passed over.
+    // Fail over if the previous request got no reply.
     if (claim.saidAs !== '') claim.place++;
     const { account, number } = claim;
     this.say(claim, SETTLEMENT_ASKED, { account, number, untilWallUs: 0, after: '' });
@@ -117,7 +114,7 @@ export class Creditors implements Actor {
     claim.saidAs = this.world.operators.say(creditor, bridges[place % bridges.length], kind, body);
   }
 
-  /** A node answers an operator. */
+  /** Handles a node's reply to an operator. */
   hear(key: string, { kind, body }: Envelope): void {
     const claim = this.claims.find(({ saidAs }) => saidAs === key);
     if (claim === undefined) return;
@@ -129,14 +126,14 @@ export class Creditors implements Actor {
     }
   }
 
-  /** What the creditor's own levy has paid for crosses no border. */
+  /** Records a payment, unless the creditor's own levy funded it. */
   private note({ cluster, debtor, account, paying, micros }: Claim): void {
     if (paying.isByLevy === true) return;
     const { currency } = account;
     this.remitted.push({ atUs: this.world.nowUs, from: debtor, to: cluster, currency, micros });
   }
 
-  /** Enters what has come in, once it has. */
+  /** Enters the payment for a signed statement once the debtor has paid. */
   private read(claim: Claim, statement: Statement | null): void {
     if (statement === null || statement.signatures.length < 2) return;
     const { identities, nowUs } = this.world;
@@ -163,7 +160,7 @@ export class Creditors implements Actor {
     }
   }
 
-  /** Whether the money for the next statement is there: where the creditor's own levy pays, that has to be enough. */
+  /** Returns true if the payment is funded. If the creditor's levy pays, this deducts the amount from it. */
   private hasMoney(claim: Claim, micros: number): boolean {
     const { paying, number, levied, cluster } = claim;
     if (paying.isByLevy !== true || levied === number) return true;
@@ -173,5 +170,5 @@ export class Creditors implements Actor {
   }
 }
 
-/** Where nothing else is said. */
+/** The default behaviour: pay in full immediately. */
 const AT_ONCE: ResolvedPaying = { fromUs: 0, afterUs: 0, sharePpm: ALL_PPM };

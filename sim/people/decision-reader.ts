@@ -4,25 +4,25 @@ import type { Proposal } from '../../core/governance/documents/documents.ts';
 import type { Page } from '../../core/governance/governance.ts';
 import type { Pure } from '../../core/kernel/peers.ts';
 
-/** What is not decided yet, as a node has shown it. */
+/** The undecided documents that a node has returned. */
 class Open {
-  /** Names of all documents. */
+  /** Hashes of all the documents. */
   readonly names = new Set<string>();
   readonly proposals = new Map<string, Proposal>();
-  /** Names of two entries that come after one: operators must choose. */
+  /** Hashes of two conflicting log entries, between which operators must choose. */
   rivals: readonly string[] = [];
 }
 
-/** What somebody has read of the decisions of a cluster, page by page: they can check them by themselves, as anybody can. */
+/** An operator's copy of a decision log, read from nodes page by page. */
 export class DecisionsRead {
-  /** Null: nobody has shown them a charter. */
+  /** Null until a node has returned the charter. */
   chain: Chain | null = null;
-  /** As it was when they last read to the end. */
+  /** The undecided documents as of the last complete read. */
   open = new Open();
-  /** By the title of a proposal, the entry that has counted it last. */
+  /** The hash of the latest entry for each proposal title. */
   readonly entries = new Map<string, string>();
   private readonly pure: Pure;
-  /** Of the genesis record of the cluster. */
+  /** The threshold in the cluster's genesis record. */
   private readonly threshold: number;
   private reading = new Open();
 
@@ -31,18 +31,18 @@ export class DecisionsRead {
     this.threshold = threshold;
   }
 
-  /** From which place on they ask: the last entry that they know, to see whether it still stands. */
+  /** Starts a read and returns its offset. It rereads the last known entry, to detect that it was replaced. */
   begin(): number {
     this.reading = new Open();
     return this.chain?.height ?? 0;
   }
 
-  /** Returns from which place on they go on, or null: that was all. */
+  /** Processes a page. Returns the next offset, or null at the end. */
   take(from: number, { documents, next }: Page): number | null {
     const { pure, reading } = this;
     const isFirst = this.chain !== null && from === this.chain.height;
     if (isFirst && (documents.length === 0 || nameOfDocument(pure, documents[0]) !== this.chain!.head)) {
-      // Another entry has taken its place, or this node knows less than the last one.
+      // The last entry was replaced or this node is behind, so start again.
       this.chain = null;
       return this.begin();
     }

@@ -9,49 +9,49 @@ import type { ResolvedScenario } from '../scenario/resolved.ts';
 import type { Machine } from '../world/machine.ts';
 import type { Scope } from './scopes.ts';
 
-/** What an entry has settled, and from when until when. */
+/** A decided change and its period of validity. */
 export interface Effect {
   readonly what: number;
   readonly name: string;
-  /** The id of the node or the operator that it is about, or ''. */
+  /** Id of the affected node or operator, or ''. */
   readonly whom: string;
   readonly value: number | null;
-  /** The entry that has settled it, and its place in the chain. */
+  /** Hash and height of the deciding entry. */
   readonly entry: string;
   readonly height: number;
   readonly fromWallUs: number;
   untilWallUs: number;
-  /** Of who is admitted: the node that counts for it, and when its probation is over. */
+  /** For an admitted operator: the validator (teller), and the end of probation. */
   readonly teller: string;
   readonly votesFromWallUs: number;
 }
 
-/** Who can admit nodes: ids of operators, and how many of them it takes; and since when that is so. */
+/** The operators who can admit nodes, the number of signatures needed, and since when. */
 interface Term {
   readonly operators: readonly string[];
   readonly threshold: number;
   readonly sinceWallUs: number;
 }
 
-/** All that a node holds of a chain, read by the world. */
+/** The simulator's interpretation of one node's decision log. */
 interface Reading {
   readonly effects: readonly Effect[];
-  /** Who can vote on the entry of a height, up to the next one. */
+  /** The electorate for each height, including the next entry. */
   readonly voters: readonly (readonly Voter[])[];
-  /** How a kind of question is decided at a height; undefined: it is none. */
+  /** Returns a track's rules at a height, or undefined if there is no such track. */
   trackFor(name: string, height: number): Track | undefined;
   termAt(wallUs: number): Term;
 }
 
-/** Somebody who can vote, and the node that counts for it, by their ids. */
+/** The ids of an eligible operator and its validator. */
 export interface Voter {
   readonly whom: string;
   readonly teller: string;
-  /** Of a council: the seat, as `eu.2`; else ''. */
+  /** The council seat, e.g. `eu.2`, or '' outside a council. */
   readonly place: string;
 }
 
-/** What the cluster of a node has decided, and what its council has. */
+/** The changes decided by a node's cluster and by its council. */
 export interface Settled {
   readonly own: readonly Effect[];
   readonly council: readonly Effect[];
@@ -79,18 +79,15 @@ const UNVOTED = [
 ];
 
 const NOTHING: readonly Effect[] = [];
-/** By the chain, which is replaced with each entry. */
+/** Cache keyed by the `Chain` object, which is replaced with every entry. */
 const known = new WeakMap<Chain, Reading>();
 
-/**
- * What clusters go by, read from the entries that their nodes hold: the world's own reckoning, by which it judges what nodes make of
- * them.
- */
+/** Derives the settings in force from the nodes' decision logs, independently of the core. Invariants use it as an oracle. */
 export class Settlements {
   private readonly scopes: readonly Scope[];
   private readonly scenario: ResolvedScenario;
   private readonly machines: readonly Machine[];
-  /** By cluster, scope and last entry: all who hold the same read the same. */
+  /** Cache keyed by cluster, scope and head, because nodes with the same log give the same result. */
   private readonly readings = new Map<string, Reading>();
 
   constructor(scenario: ResolvedScenario, scopes: readonly Scope[], machines: readonly Machine[]) {
@@ -99,7 +96,7 @@ export class Settlements {
     this.machines = machines;
   }
 
-  /** By what a node itself has heard, where its clock shows that. */
+  /** Returns the decisions in a node's own logs, as of `wallUs`. */
   heardBy(machine: Machine, wallUs: number): Settled {
     const own = this.effectsOf(
       machine,
@@ -110,7 +107,7 @@ export class Settlements {
     return { own, council: isFollowing ? this.effectsOf(machine, council) : NOTHING };
   }
 
-  /** Whether a node is to know what is decided there: its cluster has decided to follow it, or follows a council that has. */
+  /** Returns true if a node should have a scope's log, because its cluster follows that scope directly or through a council. */
   isFollowed(machine: Machine, scope: Scope, nowUs: number): boolean {
     if (scope.cluster !== null) return scope.cluster === machine.spec.cluster;
     const wallUs = WALL_EPOCH_US + nowUs;
@@ -118,7 +115,7 @@ export class Settlements {
     return isJoined(own, scope, wallUs) || isJoined(council, scope, wallUs);
   }
 
-  /** Whether any node of a cluster goes by it that no peering is in force with another. */
+  /** Returns true if any node of `cluster` has a decision that suspends the peering with `other`. */
   isSuspended(cluster: string, other: string, nowUs: number): boolean {
     return this.isOff(cluster, PEERING, other, nowUs);
   }
@@ -127,7 +124,7 @@ export class Settlements {
     return this.isOff(cluster, EXPORT, model, nowUs);
   }
 
-  /** Whether a node may run a version of a model: where one has been approved, no other. */
+  /** Returns true if a node may run a model version. Once any version is approved, only approved versions may run. */
   mayRun(machine: Machine, model: string, id: string, nowUs: number): boolean {
     if (this.scopes.length === 0) return true;
     const wallUs = WALL_EPOCH_US + nowUs;
@@ -141,12 +138,12 @@ export class Settlements {
     return (values.get(`${model}@sha256:${id}`) ?? (isOtherApproved ? 0 : 1)) === 1;
   }
 
-  /** Whether operators have decided that a node is no member. */
+  /** Returns true if a decision that removes the node is in force. */
   isRemoved({ spec, node }: Machine, nowUs: number): boolean {
     return this.scopes.length > 0 && this.isOff(spec.cluster, NODE, node.pure.idOf(node.self), nowUs);
   }
 
-  /** Whether operators have ever decided so, for however long. */
+  /** Returns true if such a decision has ever been in force. */
   wasRemoved({ spec, node }: Machine, nowUs: number): boolean {
     const wallUs = WALL_EPOCH_US + nowUs;
     const id = node.pure.idOf(node.self);
@@ -172,23 +169,23 @@ export class Settlements {
     });
   }
 
-  /** Who could vote on an entry that a node holds, or can on the next. */
+  /** Returns the electorate for an entry in a node's log, or for the next entry. */
   votersOn(machine: Machine, scope: Scope, height: number): readonly Voter[] {
     return this.read(machine, scope)!.voters[height];
   }
 
-  /** How a kind of question was decided at a height of a chain that a node holds. */
+  /** Returns a track's rules at a height of a node's log. */
   trackOn(machine: Machine, scope: Scope, name: string, height: number): Track | undefined {
     return this.read(machine, scope)!.trackFor(name, height);
   }
 
-  /** Who could admit nodes to the cluster of a node at some time, as far as it has heard, and how many of them it took. */
+  /** Returns the operators who could admit nodes at `wallUs`, according to this node's log. */
   termAt(machine: Machine, wallUs: number): Term | null {
     const scope = this.scopes.find(({ cluster }) => cluster === machine.spec.cluster);
     return this.read(machine, scope)?.termAt(wallUs) ?? null;
   }
 
-  /** What the entries that a node holds of a chain have settled, in the order in which it begins. */
+  /** Returns the decided changes in a node's log, ordered by start time. */
   effectsOf(machine: Machine, scope: Scope | undefined): readonly Effect[] {
     return this.read(machine, scope)?.effects ?? NOTHING;
   }
@@ -214,7 +211,7 @@ export class Settlements {
 
 function isJoined(effects: readonly Effect[], { name, charter }: Scope, wallUs: number): boolean {
   const { scope } = charter!.document.charter!;
-  // Whoever joins another council leaves the one before.
+  // Joining a council replaces the previous one.
   const place = name === 'council' ? 'council ' : `${scope}@`;
   const last = effects.findLast(
     (one) => one.what === JOIN && one.name.startsWith(place) && isOn(one, wallUs),
@@ -231,13 +228,13 @@ export function isOn(
 
 interface About {
   readonly tracks: readonly Track[];
-  /** Where the node lies: versions of models are tried in one. */
+  /** The node's region, which matters because releases are trialled in one region. */
   readonly region: string;
-  /** How many operators it takes at first to admit a node. */
+  /** The initial number of signatures needed to admit a node. */
   readonly threshold: number;
 }
 
-/** Effects are in the order in which they begin. */
+/** Interprets a decision log. The resulting effects are ordered by start time. */
 function readChain(
   { archive }: Governance,
   { tracks, region, threshold }: About,
@@ -253,9 +250,9 @@ function readChain(
   }));
   const appointed = new Map<string, string>();
   const voters: Voter[][] = [[]];
-  /** By height: the date at which it is judged how an entry is decided. */
+  /** For each height, the time whose rules apply to that entry. */
   const datesUs = [0];
-  // An entry is judged by what was in force at the date of the one before.
+  // An entry follows the rules in force at the previous entry's timestamp.
   let lastWallUs = archive.charter.wallUs;
   archive.decisions.forEach(({ entry: { proposal, count, wallUs, appointments } }, i) => {
     const judgedUs = lastWallUs;
@@ -286,7 +283,7 @@ function readChain(
       const whom = subject === null ? '' : idOf(subject);
       const isCounting = ({ whom: one, teller: own }: Seat): boolean =>
         (appointed.get(one) ?? own) === idOf(teller!);
-      // Another entry has made it impossible since it was proposed.
+      // Skip changes that another entry has invalidated since they were proposed.
       if (what === ADMIT && seats.some((seat) => seat.whom === whom || isCounting(seat))) continue;
       if (what === REMOVE && !seats.some((seat) => seat.whom === whom)) continue;
       if (what === THRESHOLD && value! > seats.length) continue;
@@ -304,7 +301,7 @@ function readChain(
         effects.push(teller === null ? one : { ...one, teller: idOf(teller) });
       }
     }
-    // Sorting is stable.
+    // The sort is stable, so simultaneous effects stay in log order.
     effects.sort((left, right) => left.fromWallUs - right.fromWallUs);
   });
   voters.push(votersAmong(seatsAt(founders, effects, lastWallUs), appointed, lastWallUs));
@@ -331,13 +328,13 @@ function readChain(
 
 type Seat = Voter & Pick<Effect, 'votesFromWallUs'>;
 
-/** `eu.2`, for the second of a council in which Europe comes first. */
+/** Names a council seat, e.g. `eu.2`. Each region has three seats. */
 function placeAt(scope: string, at: number): string {
   const [kind, ...regions] = scope.split(' ');
   return kind === 'council' ? `${regions[Math.floor(at / 3)]}.${(at % 3) + 1}` : '';
 }
 
-/** The operators at some time. The last of them cannot be removed. */
+/** Returns the seated operators at `wallUs`. The last operator cannot be removed. */
 function seatsAt(founders: readonly Seat[], effects: readonly Effect[], wallUs: number): readonly Seat[] {
   const isCouncil = founders[0].place !== '';
   let seats = founders;
@@ -356,7 +353,7 @@ function seatsAt(founders: readonly Seat[], effects: readonly Effect[], wallUs: 
   return seats;
 }
 
-/** Those whose probation is over, or all where that is nobody. Of two for whom one node counts only who has chosen it later has a vote. */
+/** Returns the operators past probation, or all if there are none. If two share a validator, only the later appointer votes. */
 function votersAmong(
   seats: readonly Seat[],
   appointed: ReadonlyMap<string, string>,
@@ -375,7 +372,7 @@ function votersAmong(
   }));
 }
 
-/** Whatever is decided on a version while one region tries it ends that. */
+/** Any new decision about a version ends its regional trial. */
 function endTrial(effects: Effect[], { what, name }: Change, wallUs: number): Effect[] {
   if (what !== MODEL && what !== RELEASE) return effects;
   const version = name.split(' ').at(-1);
@@ -386,7 +383,7 @@ function endTrial(effects: Effect[], { what, name }: Change, wallUs: number): Ef
   });
 }
 
-/** How a kind of question is decided at some time, by what has been decided on that. */
+/** Returns a track's rules at `wallUs`, with decided changes applied. */
 function trackAt(track: Track, effects: readonly Effect[], wallUs: number): Track {
   const changed = effects
     .filter(({ what }) => what === TRACK)

@@ -1,10 +1,10 @@
-/** Exponents are found in steps of 1 / 2^10, up to 2^4. */
+/** The exponent is searched in steps of 2^-10, up to 16. */
 const ROOTS = 10;
 const MOST_STEPS = 1 << 14;
 
 /**
- * Incomes of so many people, the lowest first. They are spread as incomes often are, log-logistically: the odds of being poorer than
- * somebody, to some power. That power is the one that gives the Gini coefficient, as far as so few people can be so unequal.
+ * Returns log-logistically distributed incomes in ascending order. The exponent is fitted to the Gini coefficient
+ * `inequalityPpm`, as far as the population size allows.
  */
 export function incomesOf(count: number, meanMicros: number, inequalityPpm: number): number[] {
   const roots = Array.from({ length: count }, (_, i) => rootOf((i + 0.5) / (count - i - 0.5)));
@@ -16,14 +16,15 @@ export function incomesOf(count: number, meanMicros: number, inequalityPpm: numb
   return shares.map((share) => Math.floor((share / sum) * meanMicros * count));
 }
 
-/** From 0, all have the same, to nearly 1, one has all. The lowest come first. */
+/** Returns the Gini coefficient of incomes in ascending order: 0 for equality, nearly 1 if one person has everything. */
 export function giniOf(incomes: readonly number[]): number {
   const { length } = incomes;
   const sum = incomes.reduce((all, income) => all + income, 0);
   return incomes.reduce((all, income, i) => all + (2 * i + 1 - length) * income, 0) / (length * sum);
 }
 
-// Engines agree on sums, products and quotients to the last bit, and on no root or power of their own.
+// Returns the 1,024th root using only basic arithmetic, because built-in roots and powers differ between JavaScript
+// engines.
 
 function rootOf(value: number): number {
   let root = value;
@@ -31,7 +32,7 @@ function rootOf(value: number): number {
   return root;
 }
 
-/** By Newton's method, from above. */
+/** Newton's method, converging from above. */
 function squareRootOf(value: number): number {
   let root = Math.max(1, value);
   for (;;) {

@@ -19,19 +19,16 @@ import type { OwnedPod } from './owned-pod.ts';
 import { permit, signPattern, signProposal, signWord, type Notary, consentTo } from './signed-consent.ts';
 import type { Plan, ProposedPlan } from '../../core/schema/agent-plan.ts';
 
-/**
- * What people bring who want to read a pod to whose reading nobody has consented (R6.2-4): nothing; signatures of their own; or what an owner
- * has truly signed, for something else. A pod host that checks all but one thing lets one of them in.
- */
+/** Invalid permissions for reading a pod (R6.2-4). Each has one defect, so a pod host that omits any check accepts one of them. */
 
-/** Long ago, by any clock. */
+/** Longer than any clock skew. */
 const LONG_US = 100_000_000;
-/** That it is rejected at the first lock, and at the second, on the wire. */
+/** Wire values of a rejection at the first and second lock. */
 const [NOT_UNDERSTOOD, REJECTED] = [2, 3];
 
 type Forgery = (at: Scene) => Permission | null;
 
-/** Somebody before a pod, with a proposal to read it, and one that is changed in something. */
+/** The inputs of a forgery: the reader, the pod and a valid proposal to alter. */
 interface Scene {
   readonly notary: Notary;
   readonly pod: OwnedPod;
@@ -40,7 +37,7 @@ interface Scene {
   readonly terms: Proposed;
 }
 
-/** An owner has opened both locks, for a proposal that is not what happens. */
+/** The owner has really consented, but to a different proposal. */
 const forOther =
   (change: (scene: Scene) => Partial<Proposed>): Forgery =>
   (scene) => {
@@ -49,7 +46,7 @@ const forOther =
     return permit(notary, pod.owner, pod.id, proposal, wallUs, pod.revokedTo);
   };
 
-/** An owner has allowed something beforehand that does not fit, or left it to somebody who has said nothing. */
+/** The owner's advance authorisation does not match, or the wrong person has responded under it. */
 const under =
   (
     change: (scene: Scene) => Partial<PatternTerms>,
@@ -98,7 +95,7 @@ const FORGERIES: readonly Forgery[] = [
   forOther(() => ({ use: COMPUTE_USE, plan: 'a model' })),
   forOther(({ wallUs }) => ({ untilWallUs: wallUs - LONG_US })),
   forOther(() => ({ regions: ['nowhere'] })),
-  // The intruder has signed for the owner, and has said itself what only the owner may say.
+  // The intruder forges the owner's signatures, or responds in the owner's place.
   ({ notary, pod, reader, wallUs, terms }) => {
     const forger = Object.create(notary, {
       mint: { value: (_: Peer, hash: string) => notary.mint(reader, hash) },
@@ -107,7 +104,7 @@ const FORGERIES: readonly Forgery[] = [
   },
   ({ notary, pod, reader, wallUs, terms }) =>
     permit(notary, reader, pod.id, signProposal(notary, terms), wallUs, pod.revokedTo),
-  // One lock is open, and the other not.
+  // Only one of the two locks is open.
   (scene) => ({ ...forOther(() => ({}))(scene)!, understood: null }),
   (scene) => ({ ...forOther(() => ({}))(scene)!, decided: null }),
   (scene) => {
@@ -126,10 +123,10 @@ const FORGERIES: readonly Forgery[] = [
     () => ({ authorisation: DELEGATED }),
     ({ reader }) => reader,
   ),
-  // What anybody may use by itself, and what is neither standing nor left to anybody.
+  // A standing authorisation without a proposer, and a pattern of the explicit kind.
   under(() => ({ proposer: null })),
   under(() => ({ authorisation: EXPLICIT })),
-  // What is allowed beforehand with the intruder's own signatures, and a proposal that nobody has signed.
+  // A pattern signed by the intruder, and an unsigned proposal.
   (scene) => {
     const permission = under(() => ({}))(scene)!;
     return {
@@ -141,17 +138,17 @@ const FORGERIES: readonly Forgery[] = [
     const permission = forOther(() => ({}))(scene)!;
     return { ...permission, proposal: { ...permission.proposal, signature: '' } };
   },
-  // Allowed beforehand, or authorised, and at the first lock its owner has said no.
+  // An authorised proposal that the owner rejected at the first lock.
   (scene) => rejected(scene, under(() => ({}))(scene)!),
   (scene) => rejected(scene, forOther(() => ({}))(scene)!),
-  // An emergency that is to last for as long as anything else.
+  // An emergency authorisation that lasts too long.
   under(
     ({ reader }) => ({ authorisation: EMERGENCY, delegate: reader }),
     ({ reader }) => reader,
   ),
 ];
 
-/** @param n the number of the request: one after the other they are all tried */
+/** Returns an invalid permission. Successive request numbers `n` cycle through all the forgeries. */
 export function forge(
   world: World,
   pod: OwnedPod,
@@ -180,10 +177,7 @@ export function forge(
   return FORGERIES[n % FORGERIES.length]({ notary: identities, pod, reader, wallUs, terms });
 }
 
-/**
- * What goes with an agent to which its owner has not consented: nothing, one lock only, or the consent to a smaller plan.
- * @param word of chance
- */
+/** Returns an invalid consent for an agent, chosen by the random `word`: none, one lock only, or consent to a smaller plan. */
 export function forgeConsent(notary: Notary, owner: Peer, plan: ProposedPlan, word: number): Plan['consent'] {
   const forgeries: (() => Plan['consent'])[] = [
     () => null,

@@ -12,22 +12,22 @@ import { SECOND_US } from '../../core/kernel/time.ts';
 import type { DecisionsRead } from './decision-reader.ts';
 import type { SignedDocument } from './signed-governance.ts';
 
-/** Who has heard nothing for so long turns to another node. */
+/** Timeout after which an operator tries another node. */
 const PATIENCE_US = 5 * SECOND_US;
 
-/** Something that an operator wants its cluster to have, and brings until it sees it there. */
+/** A document that an operator resubmits until the cluster has it. */
 export interface Delivery {
   readonly paper: SignedDocument;
-  /** When it brings it next, and from when on that has no purpose. */
+  /** When to submit it next, and when to give up. */
   dueUs: number;
   readonly untilUs: number;
-  /** Which node it goes to besides the one that the operator speaks with: a thief brings what it forges elsewhere. */
+  /** Offset from the operator's current node. A key thief submits forgeries to a different node. */
   readonly aside: number;
-  /** Under which number it was brought last; 0: never. */
+  /** Request number of the last submission, or 0. */
   n: number;
 }
 
-/** What is said to a node; `place` says which one, counted from the operator's own. */
+/** A message to a node. `place` is that node's offset from the operator's own. */
 export interface Said {
   readonly kind: number;
   readonly n: number;
@@ -35,10 +35,10 @@ export interface Said {
   readonly body: unknown;
 }
 
-/** How an operator speaks with its cluster: it reads the decisions now and then, and brings documents, here or there, until they are in. */
+/** An operator's governance client. It polls the decision log and submits documents, with retries and failover. */
 export class Messenger {
   private readonly read: DecisionsRead;
-  /** Which chain it reads; null: that of the cluster. */
+  /** The log to read. Null means the cluster's own. */
   private readonly chain: string | null;
   private readonly everyUs: number;
   private deliveries: Delivery[] = [];
@@ -47,7 +47,7 @@ export class Messenger {
   private place = 0;
   private askedN = 0;
   private askedFrom = 0;
-  /** Since when it has waited for any answer; null: it waits for none. */
+  /** When the oldest unanswered request was sent, or null. */
   private waitsSinceUs: number | null = null;
 
   constructor(read: DecisionsRead, chain: string | null, firstUs: number, everyUs: number) {
@@ -61,7 +61,7 @@ export class Messenger {
     this.deliveries.push({ paper, dueUs, untilUs, aside, n: 0 });
   }
 
-  /** When it has something to say next. */
+  /** The time at which `speak` should be called next. */
   get nextUs(): number {
     let nextUs = this.lookUs;
     if (this.waitsSinceUs !== null) nextUs = Math.min(nextUs, this.waitsSinceUs + PATIENCE_US);
@@ -69,7 +69,7 @@ export class Messenger {
     return nextUs;
   }
 
-  /** All that it has to say now. */
+  /** Returns the messages that are due. */
   speak(nowUs: number): Said[] {
     if (this.waitsSinceUs !== null && nowUs >= this.waitsSinceUs + PATIENCE_US) this.turnToNext(nowUs);
     this.deliveries = this.deliveries.filter(({ untilUs }) => nowUs < untilUs);
@@ -95,12 +95,12 @@ export class Messenger {
     return { kind: GOVERNANCE_ASKED, n: this.n, place: this.place, body: { from, chain: this.chain } };
   }
 
-  /** Takes in an answer. Returns what it says to that, or whether it has read to the end. */
+  /** Handles a reply. Returns the next page request, true if the log has been read to the end, or otherwise false. */
   hear({ kind, n, body }: Envelope, nowUs: number): Said | boolean {
     if (kind === GOVERNANCE_TAKEN) {
       this.waitsSinceUs = null;
       const [fault] = (body as Taken).faults;
-      // A node may not have heard yet what a document is about: another may have.
+      // The node may lack a document that this one depends on, so try another node.
       const isRefused =
         fault !== '' && fault !== KNOWN && this.deliveries.some((delivery) => delivery.n === n);
       if (isRefused) this.turnToNext(nowUs);
@@ -114,7 +114,7 @@ export class Messenger {
     return true;
   }
 
-  /** Whether the cluster has a document, or has no use for it any more. */
+  /** Returns true if the cluster has a document or no longer needs it. */
   private isIn({ name, document }: SignedDocument): boolean {
     const { chain, open } = this.read;
     if (open.names.has(name) || chain?.id === name) return true;
@@ -125,7 +125,7 @@ export class Messenger {
     return this.read.isDecided(about);
   }
 
-  /** The node that it speaks with is no help: what is not seen to be in is brought to the next. */
+  /** Fails over to the next node, and resubmits the unconfirmed documents soon. */
   turnToNext(nowUs: number): void {
     this.place++;
     this.waitsSinceUs = null;

@@ -3,9 +3,9 @@ import type { Taken } from '../../core/economy/ledger/ledger.ts';
 import { MAX_TOLD } from '../../core/economy/ledger/state.ts';
 import { SECOND_US } from '../../core/kernel/time.ts';
 
-/** Who has heard nothing for so long, or was refused, turns to another node. */
+/** Delay before trying another node after a timeout or rejection. */
 const PATIENCE_US = 5 * SECOND_US;
-/** A node may lack what a document follows, or room on its disk; if so many refuse it, it is wrong. */
+/** One node may lack a prerequisite or disk space. After this many rejections, the document is considered invalid. */
 const MOST_REFUSALS = 4;
 
 interface Delivery {
@@ -14,20 +14,20 @@ interface Delivery {
   refusals: number;
 }
 
-/** What no node takes, and why. */
+/** A document that was finally rejected, with the reason. */
 export interface RefusedMoney {
   readonly atUs: number;
   readonly document: LedgerDocument;
   readonly fault: string;
 }
 
-/** How documents about money come to a cluster: some at a time, to one node after the other, until each is on a disk. */
+/** Submits billing documents in batches, failing over between nodes until each document is stored. */
 export class MoneyCourier {
   readonly refused: RefusedMoney[] = [];
-  /** Which node is asked, counted from the first. */
+  /** Index of the current node. */
   place = 0;
   private readonly deliveries = new Set<Delivery>();
-  /** Those that a node has been told of, and has yet to answer. */
+  /** The batch that awaits a reply. */
   private told: Delivery[] = [];
   private toldUs = 0;
 
@@ -35,7 +35,7 @@ export class MoneyCourier {
     this.deliveries.add({ document, dueUs, refusals: 0 });
   }
 
-  /** When there is something to say next. */
+  /** Returns the time at which `speak` should be called next. */
   nextUs(nowUs: number): number {
     if (this.told.length > 0) return this.toldUs + PATIENCE_US;
     let nextUs = Infinity;
@@ -46,7 +46,7 @@ export class MoneyCourier {
     return nextUs;
   }
 
-  /** What to bring now. */
+  /** Returns the next batch. */
   speak(nowUs: number): readonly LedgerDocument[] {
     if (this.told.length > 0) this.place++;
     this.told = [];
@@ -56,7 +56,7 @@ export class MoneyCourier {
     return this.told.map(({ document }) => document);
   }
 
-  /** A node has answered to what it was told last. Returns what it has taken. */
+  /** Handles the reply to the last batch, and returns the accepted documents. */
   hear({ faults }: Taken, nowUs: number): LedgerDocument[] {
     const { told } = this;
     this.told = [];

@@ -11,10 +11,10 @@ import type { Population } from './population.ts';
 import type { World } from '../world/world.ts';
 
 const YEAR_US = 365 * 24 * 3_600 * 1_000_000;
-/** An order that has not been carried out is given again after so long, where the time is running. */
+/** Retry interval for renewing or restoring an admission. */
 const AGAIN_US = 10_000_000;
 
-/** What operators do with a node, a slot of the schedule for each: then come orders about models. */
+/** Tasks, each with one schedule slot per node. Model rollouts use the slots after these. */
 const TO_JOIN = 0;
 const TO_LEAVE = 1;
 const TO_RENEW = 2;
@@ -22,29 +22,29 @@ const TO_APPROVE = 3;
 const TO_RESTORE = 4;
 const TASKS = 5;
 
-/** What an operator is told on account of an order. */
+/** Receives the replies to an order. */
 export type Listener = (envelope: Readonly<Envelope>) => void;
 
-/** The people who run clusters, at their consoles: they tell their nodes to join and to leave, and admit nodes. */
+/** Simulates the operators who admit nodes and order them to join or leave. */
 export class Operators implements Population {
-  /** Nodes that do not belong to their cluster, by index: those that nobody has admitted yet. Nobody in the world may think otherwise. */
+  /** Indexes of the nodes that have never been admitted. Invariants treat this as ground truth. */
   private readonly outside = new Set<number>();
-  /** Until when, by index, by the clock of the world: what was signed last; absent: to the end. */
+  /** Expiry of each node's latest signed admission, in world time. Absent if it never expires. */
   private readonly admittedUntilUs = new Map<number, number>();
-  /** Of what was signed for them, what nodes have said that they hold. */
+  /** Expiry of the latest admission that each node has confirmed. */
   private readonly heldUntilUs = new Map<number, number>();
   readonly firstPeer: Peer;
   private readonly world: World;
-  /** The cluster of each, by peer. */
+  /** The cluster of each operator. */
   private readonly clusters = new Map<Peer, number>();
   private readonly listeners = new Map<string, Listener>();
-  /** Orders that renew an admission, and of which node, by index. */
+  /** The node index of each pending renewal, by reply key. */
   private readonly renewing = new Map<string, number>();
   private readonly counts = new Map<Peer, number>();
-  /** What nodes wait with, by index. */
+  /** Pending admission tickets, by node index. */
   private readonly tickets = new Map<number, Pending>();
   private readonly signed = new Map<string, Set<Peer>>();
-  /** Nodes that were last told to leave, and those that were told to join, by index. */
+  /** Indexes of the nodes last ordered to leave (`dismissed`), and of those ordered to rejoin (`called`). */
   private readonly dismissed = new Set<number>();
   private readonly called = new Set<number>();
 
@@ -65,20 +65,20 @@ export class Operators implements Population {
     }
   }
 
-  /** Whether operators of its cluster have ever admitted a node, by index. */
+  /** Returns true if the node has ever been admitted. */
   hasAdmitted(index: number): boolean {
     return this.outside.size === 0 || !this.outside.has(index);
   }
 
-  /** Whether operators of its cluster have admitted a node, and that had not run out `graceUs` ago. */
+  /** Returns true if the node's admission is valid or expired less than `graceUs` ago. */
   isAdmitted({ index }: Machine, graceUs = 0): boolean {
     const untilUs = this.admittedUntilUs.get(index) ?? Infinity;
     return this.hasAdmitted(index) && this.world.nowUs < untilUs + graceUs;
   }
 
   /**
-   * Whether a node belongs to its cluster now: it has been let in, and nobody has told it to go. Who is told to join does once it has
-   * heard so: an order that harm has swallowed is not given again.
+   * Returns true if the node is admitted and has not been ordered to leave. A joining node counts only once it has
+   * joined, because a lost join order is not retried.
    */
   isMember(machine: Machine): boolean {
     const { index, node } = machine;
@@ -92,7 +92,7 @@ export class Operators implements Population {
     return this.world.scenario.clusters[cluster].operators?.termUs ?? null;
   }
 
-  /** Orders of the scenario about models come after those about nodes. */
+  /** Schedules the scenario's model rollouts. */
   private scheduleRollouts(): void {
     const { world } = this;
     world.rollouts.list.forEach(({ atUs, node }, place) => {
@@ -103,7 +103,7 @@ export class Operators implements Population {
     });
   }
 
-  /** Who runs a node: the first operator of its cluster. */
+  /** Returns the operator who runs a node, which is the first operator of its cluster. */
   operatorOf({ spec }: Machine): Peer {
     return this.world.identities.find(`operator 1 of ${spec.cluster}`)!;
   }
@@ -135,7 +135,7 @@ export class Operators implements Population {
     this.world.schedulePlan(this, atUs, this.operatorOf(machine), TASKS * machine.index + task);
   }
 
-  /** What a node holds is renewed in time; nothing, where nothing runs out or nobody sees to it. */
+  /** Schedules the renewal of a node's admission, if the scenario has renewals. */
   private planRenewal(machine: Machine): void {
     const { operators } = this.world.scenario.clusters[machine.cluster];
     const heldUntilUs = this.heldUntilUs.get(machine.index);
@@ -161,7 +161,7 @@ export class Operators implements Population {
     else this.approve(this.tickets.get(machine.index)!);
   }
 
-  /** A node waits with a ticket: its operators sign it when the scenario says so. */
+  /** Schedules the approval of an admission ticket after the scenario's delay. */
   private hearPending(pending: Pending): void {
     const machine = this.world.machines[pending.terms.subject];
     const { approvedAfterUs } = machine.spec;
@@ -170,7 +170,7 @@ export class Operators implements Population {
     this.plan(this.world.nowUs + approvedAfterUs, machine, TO_APPROVE);
   }
 
-  /** Brings a node a certificate that holds longer than the one it has; again and again, until it says that it holds it. */
+  /** Sends a node a renewed certificate, retrying until the node confirms it. */
   private renew(machine: Machine): void {
     const { index, cluster } = machine;
     const { nowUs, scenario } = this.world;
@@ -180,7 +180,7 @@ export class Operators implements Population {
     this.planRenewal(machine);
   }
 
-  /** A node whose disk was wiped has lost what renewed its admission: its operators see that it is no member. */
+  /** A wiped node has lost its renewed certificate, so schedule a new join order. */
   onReady(name: string): void {
     const machine = this.world.machines[this.world.identities.find(name) ?? -1];
     const isInForce = machine !== undefined && this.heldUntilUs.has(machine.index);
@@ -193,14 +193,14 @@ export class Operators implements Population {
       this.renewing.set(this.join(machine), machine.index);
   }
 
-  /** A node says what it holds. */
+  /** Records the certificate that a node has confirmed. */
   private hearHeld(index: number, { kind, body }: Readonly<Envelope>): void {
     if (kind !== JOINED) return;
     const untilUs = (body as Joined).certificate.untilWallUs - WALL_EPOCH_US;
     this.heldUntilUs.set(index, Math.max(untilUs, this.heldUntilUs.get(index) ?? 0));
   }
 
-  /** Tells a node to join, with a certificate if it has been admitted; returns the key under which it answers. */
+  /** Orders a node to join, with a certificate if it is admitted. Returns the reply key. */
   join(machine: Machine, listener: Listener | null = null): string {
     if (this.dismissed.delete(machine.index)) this.called.add(machine.index);
     const isAdmitted = this.hasAdmitted(machine.index);
@@ -209,17 +209,17 @@ export class Operators implements Population {
     return this.send(this.operatorOf(machine), machine, JOIN, body, listener);
   }
 
-  /** Says anything to a node in the name of whoever runs it. */
+  /** Sends an order to a node from the operator who runs it. */
   order(machine: Machine, kind: number, body: unknown, listener: Listener | null): void {
     this.send(this.operatorOf(machine), machine, kind, body, listener);
   }
 
-  /** Says anything to a node in the name of one of the operators of its cluster. */
+  /** Sends an order to a node from a specific operator. */
   orderBy(operator: Peer, machine: Machine, kind: number, body: unknown, listener: Listener): void {
     this.send(operator, machine, kind, body, listener);
   }
 
-  /** The same, to be heard by treasurers and creditors; returns the key under which the answer comes. */
+  /** Sends an order whose reply goes to the treasurers and creditors. Returns the reply key. */
   say(operator: Peer, machine: Machine, kind: number, body: unknown): string {
     return this.send(operator, machine, kind, body, null);
   }
@@ -229,7 +229,7 @@ export class Operators implements Population {
     this.send(this.operatorOf(machine), machine, LEAVE, {}, listener);
   }
 
-  /** All operators of the node's cluster sign what it waits for. */
+  /** Has all operators of the node's cluster sign its admission ticket. */
   approve({ ticket, sponsor, terms }: Pending): void {
     const { identities, machines } = this.world;
     const subject = machines[terms.subject];
@@ -263,7 +263,7 @@ export class Operators implements Population {
     this.world.creditors.hear(key, envelope);
   }
 
-  /** Nothing runs there: an order to it is as good as never given. */
+  /** An order to a stopped node is simply lost. */
   onConnectionRefused(): void {}
 
   private admitUntil(machine: Machine, untilWallUs: number): void {
@@ -277,25 +277,25 @@ export class Operators implements Population {
     this.planRenewal(machine);
   }
 
-  /** What founded the cluster of a node, in the numbers of the world. */
+  /** Returns the genesis record of a node's cluster, using the world's peer numbers. */
   genesisOf({ node, wire }: Machine): Genesis {
     const { genesis } = node.given;
     return wire === null ? genesis : { ...genesis, operators: this.inWorld(node, genesis.operators) };
   }
 
-  /** Operators by the numbers of the world: a node may have others for them. */
+  /** Translates operators from a node's peer numbers to the world's. */
   private inWorld({ pure }: Machine['node'], operators: readonly Peer[]): Peer[] {
     return operators.map((operator) => this.world.identities.peerOf(pure.idOf(operator)));
   }
 
-  /** The certificate of a node that has been admitted, from now on for a term. */
+  /** Issues a certificate that is valid for one term from now. */
   certificateFor(machine: Machine): Certificate {
     const { identities, nowUs } = this.world;
     const untilWallUs =
       WALL_EPOCH_US + (this.termUsOf(machine) === null ? YEAR_US : nowUs + this.termUsOf(machine)!);
     this.admitUntil(machine, untilWallUs);
     const { genesis } = machine.node.config;
-    // Those sign who are operators now, as far as its node knows, and not for the time of others.
+    // The current operators sign, as the node knows them, and the certificate starts with their term of office.
     const fromWallUs = presentSinceWallUs(genesis);
     const signers = this.inWorld(machine.node, genesis.operators.slice(0, genesis.threshold));
     const terms = { subject: machine.peer, fromWallUs, untilWallUs };
@@ -303,7 +303,7 @@ export class Operators implements Population {
     return certify(identities, this.genesisOf(machine), terms, sign, signers);
   }
 
-  /** Returns the key under which the answer comes. */
+  /** Returns the reply key. */
   private send(operator: Peer, to: Machine, kind: number, body: unknown, listener: Listener | null): string {
     const n = (this.counts.get(operator) ?? 0) + 1;
     this.counts.set(operator, n);

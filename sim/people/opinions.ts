@@ -6,7 +6,7 @@ import type {
   ResolvedProposal,
 } from '../scenario/resolved-governance.ts';
 
-/** What draws are for. */
+/** Salts for random sampling. */
 const WISH = 1;
 const MOOD = 2;
 const TURNOUT = 3;
@@ -16,15 +16,16 @@ const COMMENT = 5;
 const HONEST: ResolvedPeople = { operators: [], are: 'honest', votesPpm: 1_000_000 };
 const WORDS = 4_294_967_296;
 
-/** Those who decide together: how, and what each of them is called wherever it decides, by number. */
+/** A voting body's rules, and its operators' names by number. */
 export interface Electors {
   readonly governance: ResolvedGovernance;
   nameOf(number: number): string;
 }
 
 /**
- * What operators truly want, and who truly decides for each. Nodes and other operators never see it: only metrics and
- * invariants may ask. All is drawn by names, so that one more operator or proposal changes nobody's mind.
+ * A spatial model of the operators' private preferences, and of who controls each vote. Nodes never see it.
+ *
+ * Samples are keyed by name, so adding an operator or proposal does not change anyone else's opinion.
  */
 export class Opinions {
   private readonly root: number;
@@ -35,7 +36,7 @@ export class Opinions {
     this.electors = electors;
   }
 
-  /** What an operator is like. */
+  /** Returns an operator's behaviour profile. */
   peopleOf(number: number): ResolvedPeople {
     return this.electors.governance.people.findLast(({ operators }) => operators.includes(number)) ?? HONEST;
   }
@@ -46,7 +47,7 @@ export class Opinions {
     return are === habit || also?.some((one) => one === habit) === true;
   }
 
-  /** Who decides for an operator: itself, who leads it, who has bribed it, or whose other name it is. */
+  /** Returns the operator who controls this one's vote: itself, its ringleader, its briber or its Sybil owner. */
   controllerOf(number: number): number {
     const { are, operators, whom, pays } = this.peopleOf(number);
     if (are === 'colluding') return operators[0];
@@ -54,17 +55,17 @@ export class Opinions {
     return are === 'bribed' && pays! >= this.priceOf(number) ? whom! : number;
   }
 
-  /** What a bribed operator asks for: evenly from 0 to 2. */
+  /** Samples an operator's bribe price uniformly from 0 to 2. */
   private priceOf(number: number): number {
     return 2 * this.draw(number, PRICE, 0, 0);
   }
 
-  /** What an operator wishes for in two questions, where the cluster is at 0, 0. */
+  /** Returns an operator's ideal point in a two-dimensional policy space. The status quo is at the origin. */
   wishOf(number: number): readonly [number, number] {
     return [this.normal(number, WISH, 0), this.normal(number, WISH, 1)];
   }
 
-  /** How much better than what there is a proposal seems to an operator. */
+  /** Returns an operator's utility of a proposal relative to the status quo. */
   utilityOf(number: number, { appeal, position, name }: ResolvedProposal): number {
     const [x, y] = this.wishOf(number);
     const [toX, toY] = position;
@@ -72,19 +73,19 @@ export class Opinions {
     return nearer + appeal + this.normal(number, MOOD, keyOfName(name));
   }
 
-  /** Whether an operator itself wants what is proposed. */
+  /** Returns true if an operator privately favours a proposal. */
   wants(number: number, proposal: ResolvedProposal): boolean {
     if (proposal.unwantedBy.includes(number)) return false;
     return proposal.wantedBy.includes(number) || this.utilityOf(number, proposal) > 0;
   }
 
-  /** Whether it votes for that, as whoever decides for it wants. */
+  /** Returns true if an operator votes yes, which depends on who controls its vote. */
   isFor(number: number, proposal: ResolvedProposal): boolean {
     if (this.hasHabit(number, 'rubber-stamping')) return true;
     return this.wants(this.controllerOf(number), proposal);
   }
 
-  /** Places of candidates on a ballot, those first who wish for what the operator does: itself, if it stands. */
+  /** Ranks the candidates' indexes by distance from the controller's ideal point. A candidate ranks itself first. */
   prefer(number: number, candidates: readonly number[]): number[] {
     const places = candidates.map((_, place) => place);
     if (this.hasHabit(number, 'rubber-stamping')) return places;
@@ -96,7 +97,7 @@ export class Opinions {
     return places.sort((one, other) => distances[one] - distances[other]);
   }
 
-  /** Whether an operator takes part in a ballot, having been asked to cast so many others lately; null: it has been alarmed, and does. */
+  /** Samples turnout, which falls with the number of `others` (recent ballots). Null means an extended vote, which all attend. */
   takesPart(number: number, { name }: ResolvedProposal, others: number | null): boolean {
     const { are, votesPpm } = this.peopleOf(number);
     if (are === 'absent' || (are === 'delegating' && votesPpm === 0)) return false;
@@ -106,19 +107,19 @@ export class Opinions {
     return this.draw(number, TURNOUT, keyOfName(name), 0) < share;
   }
 
-  /** Whether an operator has something to say about a proposal. */
+  /** Samples whether an operator comments on a proposal. */
   comments(number: number, { name }: ResolvedProposal): boolean {
     const { commentsPpm = 0 } = this.peopleOf(number);
     return this.draw(number, COMMENT, keyOfName(name), 0) < commentsPpm / 1_000_000;
   }
 
-  /** From 0 to 1. */
+  /** Returns a uniform sample in [0, 1). */
   private draw(number: number, what: number, about: number, part: number): number {
     const key = keyOfName(this.electors.nameOf(number));
     return drawKeyed(drawKeyed(this.root, key, what), about, part) / WORDS;
   }
 
-  /** Around 0, about 1 away: a sum of twelve, since the last digit of a logarithm differs between engines. */
+  /** Approximates a standard normal sample by summing twelve uniforms, because `Math.log` differs between engines. */
   private normal(number: number, what: number, about: number): number {
     let sum = -6;
     for (let part = 0; part < 12; part++) sum += this.draw(number, what, about, part);

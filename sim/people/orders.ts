@@ -13,23 +13,23 @@ import type { ResolvedOrder } from '../scenario/orders/resolved-orders.ts';
 import type { Actor } from './population.ts';
 import type { World } from '../world/world.ts';
 
-/** Whoever still waits for an answer about a pod orders the next thing so much later. */
+/** Retry delay if a pod's owner still has an open request. */
 const BUSY_US = 1_000_000;
-/** By then somebody at another console brings what was signed before, and has not heard of the last. */
+/** Delay after which another operator submits the previous peering version, which is stale by then. */
 const STALE_US = 5_000_000;
-/** Operators look this often whether their bridges know what was signed: a restart forgets it. */
+/** Interval at which operators check that their bridges have the peering, because a restart loses it. */
 const LOOK_US = 10_000_000;
 
-/** One order as far as it concerns one cluster, and of pods one pod. */
+/** An order, restricted to one cluster or one pod. */
 interface Task {
   readonly order: ResolvedOrder;
   readonly cluster: number;
   readonly pod: number;
 }
 
-/** What operators, publishers and owners order besides what they do anyway, at the times of the scenario. */
+/** Executes the scenario's timed orders of operators, publishers and owners. */
 export class Orders implements Actor {
-  /** How often each kind was carried out. */
+  /** Number of executed orders, by kind. */
   readonly counts = new Map<string, number>();
   private readonly world: World;
   private readonly tasks: readonly Task[];
@@ -41,7 +41,7 @@ export class Orders implements Actor {
 
   start(): void {
     this.tasks.forEach(({ order, cluster }, slot) => {
-      // What publishers say is told in each part of a world to whoever is there.
+      // A publisher's order (cluster −1) runs in every part of a partitioned world.
       const isHere = cluster < 0 || this.world.owns({ cluster });
       if (isHere) this.schedule(slot, order.atUs);
     });
@@ -152,7 +152,7 @@ export class Orders implements Actor {
     return this.world.machines.filter((one) => one.cluster === cluster && nodes.includes(one.spec.name));
   }
 
-  /** Operators bring their own bridges what was last signed with the other cluster, until they have it; or what was signed before that. */
+  /** Sends the latest peering to the cluster's bridges that lack it, or the previous version to all of them if `isStale` is set. */
   private tellBridges(between: readonly [string, string], cluster: number, isStale: boolean): void {
     const { world } = this;
     const { name } = world.scenario.clusters[cluster];

@@ -6,37 +6,37 @@ import type { AgentTask } from '../checks/lineage.ts';
 
 /** One agent, as its owner sees it. */
 export interface OwnedAgent {
-  /** Its place in `agents`: the order of asking. */
+  /** Index in `agents`, in request order. */
   readonly index: number;
   readonly owner: Peer;
-  /** Numbers the agents of its owner from 1: with the owner, its id. */
+  /** The owner's sequence number, from 1. Together with the owner it identifies the agent. */
   readonly n: number;
   readonly group: number;
-  /** With what the owners of the pods that it touches have said, once it has begun. */
+  /** The plan. Pod owners' permissions are added before it is sent. */
   plan: Plan;
-  /** Whether its owner has consented to just this plan. */
+  /** True if the owner has validly consented to this plan. */
   readonly isConsented: boolean;
-  /** In which they are asked; it begins when all have consented. */
+  /** Consent flows with the owners of the pods that it reads. The agent starts once all have consented. */
   readonly consentFlows: readonly ConsentFlow[];
   isAsking: boolean;
-  /** What is to be known of it to judge what is done with its prompts. */
+  /** The task, for tracking the provenance of its prompts. */
   readonly asked: AgentTask;
   readonly askedUs: number;
-  /** What the owner is going to do: nothing, stop it, or withdraw the consent, so long after it has begun. */
+  /** Whether the owner will stop the agent or revoke consent, `interruptsAfterUs` after it starts. */
   interruption: 'none' | 'stop' | 'revoke';
   interruptsAfterUs: number;
-  /** When the owner has first asked for its stop; Infinity: never. */
+  /** When the owner first requested a stop, or Infinity. */
   stopAskedUs: number;
   gateway: number;
   attempt: number;
   lastHeardUs: number;
   begunUs: number;
   host: Peer;
-  /** As last heard; null before it has begun. */
+  /** The last reported state, or null before the agent starts. */
   state: AgentState | null;
-  /** What its steps have made, as they came: by step. */
+  /** The results received so far, by step. */
   readonly results: (Ref | undefined)[];
   endedUs: number;
-  /** Of one that never began, or of which nobody knows: why. −1 while it is open or begun. */
+  /** The final code, or −1 while the agent is open. */
   code: number;
 }

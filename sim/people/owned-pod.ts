@@ -14,35 +14,35 @@ import {
 
 export type PodAct = 'write' | 'read' | 'rule' | 'delete' | 'log';
 
-/** One thing that somebody has asked of a pod, and what came of it. */
+/** A pod request and its outcome. */
 export interface PodRequest {
   readonly index: number;
   readonly pod: OwnedPod;
   readonly act: PodAct;
-  /** Who asks: the owner, or somebody who reads. */
+  /** The requester: the owner or another reader. */
   readonly person: Peer;
   readonly n: number;
-  /** Whether the owner wants it. */
+  /** True if the owner has consented to the request. */
   readonly isConsented: boolean;
-  /** In which the owner has consented to it; null: in none. */
+  /** The consent flow that authorised the request, if any. */
   readonly flow: ConsentFlow | null;
-  /** By which of the owner's devices: a place in `contexts`. */
+  /** The owner's device, as an index into `contexts`. */
   readonly device: number;
-  /** What a write brings. */
+  /** The content of a write. */
   content: Ref | null;
   policyVersion: number;
-  /** The version of the policy that it is a step to bring into force; 0: none. */
+  /** The policy version that this request helps to bring into force, or 0. */
   toward: number;
   kind: number;
   body: unknown;
   readonly askedUs: number;
   readonly dueUs: number;
   gateway: number;
-  /** The gateways to which it has been said. */
+  /** The gateways tried so far. */
   askedOf: Peer[];
   attempt: number;
   isFragile: boolean;
-  /** −1 while it is open. */
+  /** −1 while the request is open. */
   code: number;
   endedUs: number;
 }
@@ -55,39 +55,39 @@ const DONE = {
   log: 'log taken over',
 } as const;
 
-/** How it ended: by what was asked for, or by the error. */
+/** Describes a request's result or error. */
 export function endOf({ act, code, isFragile }: PodRequest): string {
   return code === OK ? `${DONE[act]}${isFragile ? ', fragile' : ''}` : ERROR_CODES[code];
 }
 
-/** A policy as its owner knows it. */
+/** A policy, as its owner sees it. */
 export interface OwnedPolicy {
   readonly document: PodPolicy;
   readonly askedUs: number;
-  /** When the owner was told that it is in force; Infinity: not yet. */
+  /** When the owner learned that the policy is in force, or Infinity. */
   inForceUs: number;
 }
 
 /** A pod, as its owner sees it. */
 export interface OwnedPod {
   readonly index: number;
-  /** As people call it, `france/pod-3`. */
+  /** Display name, e.g. `france/pod-3`. */
   readonly name: string;
   readonly group: number;
   readonly owner: Peer;
   readonly number: number;
   readonly id: string;
-  /** By version, from 1. */
+  /** Index 0 holds version 1. */
   readonly policies: OwnedPolicy[];
   readonly requests: PodRequest[];
-  /** By device of the owner: the writes that it has seen. */
+  /** The version vector of each of the owner's devices. */
   readonly contexts: Dot[][];
-  /** The number of the last withdrawal of all that others may do with it; 0: there was none. */
+  /** The number of the latest blanket consent withdrawal, or 0. */
   revokedTo: number;
-  /** Uses by others that the owner has taken over from hosts, and up to which receipt of each host. */
+  /** The access receipts that the owner has fetched. `taken` is the last one from each host. */
   readonly log: Receipt[];
   taken: readonly Dot[];
-  /** When its deletion was first asked for, and when it was certified; Infinity: never. */
+  /** When deletion was first requested, and when it was certified. Infinity until then. */
   deletedUs: number;
   certifiedUs: number;
   open: PodRequest | null;
@@ -110,7 +110,7 @@ export function createPod(
   };
 }
 
-/** What a request has only once it is made, said and answered. */
+/** Initial values of a request's mutable fields. */
 const UNSAID = {
   content: null,
   policyVersion: 0,
@@ -127,12 +127,12 @@ export function createPodRequest(asked: Omit<PodRequest, keyof typeof UNSAID | '
   return Object.assign(asked, UNSAID, { askedOf: [] });
 }
 
-/** A read has no effect: nothing is in doubt when no answer comes. */
+/** Returns the error code for a timeout. A read has no side effects, so its outcome is never unknown. */
 export function codeOfSilence({ act }: PodRequest): ErrorCode {
   return act === 'read' ? DEADLINE_EXCEEDED : UNKNOWN_OUTCOME;
 }
 
-/** What is to come of a request: a policy may take more than one step. */
+/** Returns a request's overall goal. Changing a policy can take several requests. */
 export function aimOf({ act, toward }: PodRequest): PodAct {
   return toward > 0 ? 'rule' : act;
 }

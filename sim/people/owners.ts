@@ -36,20 +36,19 @@ import type { OwnedAgent } from './owned-agent.ts';
 import { consentTo } from './signed-consent.ts';
 import { forgeConsent } from './intruders.ts';
 
-/** An owner says again what met silence for so long, and asks after its agents this often. */
 const SILENCE_US = 3_000_000;
 const LOOK_US = 5_000_000;
-/** It gives an agent up so long after its time must be over. */
+/** Time past an agent's latest possible end after which its owner gives up. */
 const PATIENCE_US = 30_000_000;
-/** An agent is to begin within so long. */
+/** Deadline for an agent to start. */
 const BEGIN_US = 20_000_000;
-/** And so much later where others have to be asked for their pods. */
+/** Extra time to start if other people's consent is needed. */
 const ASKING_US = 70_000_000;
-/** Who changes its mind does so within so long. */
+/** Maximum delay before an owner stops or revokes an agent. */
 const LATEST_INTERRUPTION_US = 10_000_000;
 const BYTES_PER_TOKEN = 4;
 
-/** Words of chance of an agent are told apart by these. */
+/** Salts for an agent's random samples. */
 const GAP = 1;
 const WHO = 2;
 const FATE = 3;
@@ -57,8 +56,8 @@ const WHEN = 4;
 const WHICH = 5;
 
 /**
- * People who have agents act for them (R4-6). When, and what for, depends on the seed and on nothing that the federation does.
- * Schedule slots: even ones are the next agent of a group, odd ones a look at one that has been asked for.
+ * Simulates people who run agents (R4-6). Their arrivals depend only on the seed. Even schedule slots start a group's
+ * next agent, and odd ones poll an agent.
  */
 export class Owners implements Population {
   readonly agents: OwnedAgent[] = [];
@@ -91,7 +90,7 @@ export class Owners implements Population {
     });
   }
 
-  /** Those of a cluster. */
+  /** Returns the owners in a cluster. */
   in(cluster: number): Peer[] {
     return this.groups.flatMap((group) => (group.cluster === cluster ? group.owners : []));
   }
@@ -104,12 +103,12 @@ export class Owners implements Population {
     return this.groups[this.groupOf[owner - this.firstPeer]].cluster;
   }
 
-  /** Whom its owner asks about it at the moment. */
+  /** Returns the gateway that the agent's owner currently uses. */
   gatewayOf({ owner, group, gateway }: OwnedAgent): Machine {
     return this.world.client.gatewayOf(owner, this.groups[group].cluster, gateway);
   }
 
-  /** The agent that an envelope is about, by its id; null if it is nobody's here. */
+  /** Returns the agent that an envelope belongs to, or null. */
   agentOf({ origin, originBoot, n }: Pick<Envelope, 'origin' | 'originBoot' | 'n'>): OwnedAgent | null {
     if (originBoot === CONSENT_FLOW_BOOT) return null;
     return this.ofOwner[origin - this.firstPeer]?.[n - 1] ?? null;
@@ -138,7 +137,7 @@ export class Owners implements Population {
     if (envelope.kind === AGENT_STATE) this.hear(agent, envelope.body as AgentState);
     else if (envelope.kind === STEP_RESULT) {
       const { step, answer } = envelope.body as StepResult;
-      // The same comes again after a crash of the host.
+      // The host may resend a result after a crash.
       agent.results[step] ??= answer;
       this.finish(agent);
     } else if (envelope.kind === REFUSED && agent.state === null && agent.endedUs === 0) {
@@ -147,8 +146,8 @@ export class Owners implements Population {
   }
 
   /**
-   * Nothing listens there. What was begun goes on without its desk. A start that was said once has reached nobody and is said
-   * to the next gateway; one that was said before may have begun the agent.
+   * Fails over to the next gateway. A start is resent only if every earlier attempt was refused, because otherwise the
+   * agent may already be running.
    */
   onConnectionRefused(envelope: Envelope): void {
     if (envelope.originBoot === CONSENT_FLOW_BOOT) this.world.consentFlows.onConnectionRefused(envelope);
@@ -161,7 +160,7 @@ export class Owners implements Population {
     else this.end(agent, UNKNOWN_OUTCOME);
   }
 
-  /** All owners of agents in a cluster stop them, withdraw their consent, or ask after them and for what their first step has made. */
+  /** Has all owners in a cluster stop their agents, revoke consent, or query the agents and their first results. */
   order(cluster: number, what: 'stopAgents' | 'revokeAgents' | 'askAgents'): void {
     for (const agent of this.agents) {
       if (this.groups[agent.group].cluster !== cluster || agent.endedUs > 0 || agent.isAsking) continue;
@@ -234,7 +233,7 @@ export class Owners implements Population {
     this.scheduleNext(group, i, n + 1, this.world.nowUs);
   }
 
-  /** Pods of others that an agent is given: drawn of those that have something in them. */
+  /** Samples the non-empty pods that an agent will read. */
   private podsFor({ agents, cluster, root }: Group, n: number): OwnedPod[] {
     const { podOwners } = this.world;
     const left = podOwners.pods.filter((pod) => podOwners.isFilled(pod, cluster));
@@ -254,7 +253,7 @@ export class Owners implements Population {
     return consentFlows.begin(pod, owner, consent, { use: AGENT_USE, plan: hash, untilWallUs });
   }
 
-  /** Begins what has waited for the owners of pods, when all have consented; one that does not ends it. */
+  /** Starts an agent once all pod owners have consented, or ends it if one has refused. */
   private hearOwners(agent: OwnedAgent): void {
     if (agent.consentFlows.some(({ state }) => state === 'refused')) this.end(agent, CONSENT_REQUIRED);
     else if (agent.consentFlows.every(({ state }) => state === 'permitted')) {
@@ -315,13 +314,13 @@ export class Owners implements Population {
       agent.begunUs = this.world.nowUs;
       agent.host = state.host;
     }
-    // What was said earlier may come later: steps only rise, and what has ended stays so.
+    // Ignore reordered updates: the step only increases, and a final state is permanent.
     const isOld = agent.state !== null && (agent.state.state !== 0 || state.step < agent.state.step);
     if (!isOld) agent.state = state;
     this.finish(agent);
   }
 
-  /** It has ended for its owner, too, when every result is there. */
+  /** Ends the agent once it has finished and all its results have arrived. */
   private finish(agent: OwnedAgent): void {
     const { state, results } = agent;
     if (state === null || state.state === 0 || agent.endedUs > 0) return;
@@ -329,7 +328,7 @@ export class Owners implements Population {
     this.end(agent, state.code);
   }
 
-  /** Says again what met silence, interrupts, fetches what is missing, asks after the agent, or gives it up. */
+  /** Polls an agent: retries, interrupts, fetches missing results or times out. */
   private look(agent: OwnedAgent, slot: number): void {
     if (agent.endedUs > 0) return;
     const { nowUs } = this.world;
@@ -371,7 +370,7 @@ export class Owners implements Population {
     agent.code = code;
     agent.endedUs = this.world.nowUs;
     this.open--;
-    // A sum, as that of the users: who is counted first means nothing.
+    // Outcomes are summed into the digest, so their order does not matter.
     const mark = new Digest().word(this.world.keyOf(agent.owner)).integer(agent.n).word(code);
     mark
       .word(agent.state?.state ?? -1)

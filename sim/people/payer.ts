@@ -6,11 +6,11 @@ import type { Peer } from '../../core/kernel/peers.ts';
 
 export type Habit = 'in time' | 'late' | 'never';
 
-/** Somebody with an account: what it can spend, and what it has used, as far as it has counted along. */
+/** A subscriber's budget, and their own running estimate of their usage. */
 export class Payer {
   readonly user: Peer;
   readonly incomeMicros: number;
-  /** What it spends on answers a month, at most. */
+  /** Maximum spending per month. */
   readonly budgetMicros: number;
   readonly habit: Habit;
   private readonly prepaidTokens: number;
@@ -29,7 +29,7 @@ export class Payer {
     this.prepaidTokens = prepaidTokens;
   }
 
-  /** What so many tokens more would cost now. */
+  /** Returns the marginal price of `tokens`. */
   priceOf(tokens: number, tariff: Tariff, billing: Billing, wallUs: number): number {
     this.turnPages(billing, wallUs);
     if (this.freeRequests < tariff.lifelineRequests) return 0;
@@ -37,12 +37,12 @@ export class Payer {
     return roundUp(chargeTokens(this.cost, tariff, this.metered, metered)) - roundUp(this.cost);
   }
 
-  /** Whether it can spend that besides the fixed charge, and what it has used in the month. */
+  /** Returns true if the budget covers `micros` on top of the fixed fee and this month's usage. */
   canSpend(micros: number, { fixedMicros }: Tariff): boolean {
     return fixedMicros + roundUp(this.cost) + micros <= this.budgetMicros;
   }
 
-  /** Notes an answer. */
+  /** Records an answered request. */
   note(tokens: number, tariff: Tariff, billing: Billing, wallUs: number): void {
     this.turnPages(billing, wallUs);
     if (this.freeRequests < tariff.lifelineRequests) {

@@ -13,7 +13,7 @@ import { incomesOf } from './incomes.ts';
 import { Payer, type Habit } from './payer.ts';
 import type { UserRequest } from './users.ts';
 
-/** What draws are for. */
+/** Salts for random sampling. */
 const ACCOUNT = 1;
 const INCOME = 2;
 const HABIT = 3;
@@ -23,22 +23,22 @@ const SAYS_SO = 7;
 
 const MILLION = 1_000_000;
 
-/** A request that was not made. */
+/** A request that a user decided not to send. */
 export interface Forgone {
   readonly user: Peer;
   readonly atUs: number;
-  /** What it would have cost. */
+  /** The price that it would have had. */
   readonly micros: number;
-  /** It was not worth that to whoever would have asked; or it was, but there is no money for it. */
+  /** Either the price exceeded the request's value to the user, or the budget was exhausted. */
   readonly why: 'too dear' | 'no money';
 }
 
-/** People with an account, in clusters where people pay for answers. */
+/** Simulates the subscribers in clusters that have billing. */
 export class Payers {
   readonly forgone: Forgone[] = [];
   private readonly world: World;
   private readonly byUser = new Map<Peer, Payer>();
-  /** By cluster, the tariffs that its gateways have shown last. */
+  /** The tariffs that each cluster's gateways last showed. */
   private readonly tariffs: (readonly TariffInForce[])[];
   /** A cache for `useIdsOf`. */
   private readonly useIds = new WeakMap<RequestSpec, readonly string[]>();
@@ -60,7 +60,7 @@ export class Payers {
     });
   }
 
-  /** How much somebody earns is drawn among all of a cluster; all else by the name. */
+  /** Incomes are assigned by random rank within the cluster. All other traits depend only on the user's name. */
   private add(users: readonly Peer[], { people, prepaidTokens }: ResolvedEconomy): void {
     const incomes = incomesOf(users.length, people.incomeMicros, people.inequalityPpm);
     const inOrder = users.toSorted((left, right) => this.draw(left, INCOME) - this.draw(right, INCOME));
@@ -78,30 +78,30 @@ export class Payers {
     return place < neverPpm + latePpm ? 'late' : 'in time';
   }
 
-  /** When somebody closes its account; null: it does not. */
+  /** Returns the time at which a user closes their account, or null if they keep it. */
   closesUs(user: Peer, { closesPpm }: ResolvedPayers): number | null {
     if (this.draw(user, CLOSES) >= closesPpm) return null;
     return 1 + Math.floor((this.draw(user, WHEN) * this.world.scenario.durationUs) / MILLION);
   }
 
-  /** Whether somebody who closes its account says so when it opens it. */
+  /** Returns true if the closing date is already stated when the account is opened. */
   namesEndAhead(user: Peer): boolean {
     return this.draw(user, SAYS_SO) < MILLION / 2;
   }
 
-  /** Whether somebody is asked for an account where it has none, or has closed it by the end. */
+  /** Returns true if a user needs an account but has none, or closes it during the run. */
   mayLackAccount(user: Peer, cluster: number): boolean {
     const { economy } = this.world.scenario.clusters[cluster];
     return economy !== undefined && (!this.byUser.has(user) || this.closesUs(user, economy.people) !== null);
   }
 
-  /** Less than a million. */
+  /** Returns a uniform sample in [0, 1,000,000). */
   private draw(user: Peer, what: number): number {
     const { roots } = this.world;
     return (drawKeyed(roots.users, this.world.keyOf(user), what) * MILLION) / 4294967296;
   }
 
-  /** Those of a cluster. */
+  /** Returns the subscribers in a cluster. */
   in(cluster: number): Payer[] {
     const { users, owners, podOwners } = this.world;
     return [...users.in(cluster), ...owners.in(cluster), ...podOwners.in(cluster)].flatMap(
@@ -110,9 +110,8 @@ export class Payers {
   }
 
   /**
-   * Whether somebody asks for an answer at its price: it has to be worth that, and there must be money for it. To who earns more it is worth
-   * more.
-   * @param draw a word of chance
+   * Decides whether a user sends a request. Its sampled value, which grows with income, and the budget must both cover
+   * the price.
    */
   asks(user: Peer, cluster: number, want: RequestSpec, draw: () => number): boolean {
     const payer = this.byUser.get(user);
@@ -131,7 +130,7 @@ export class Payers {
     return false;
   }
 
-  /** Who has been answered counts along. */
+  /** Adds an answered request to the user's own usage estimate. */
   note({ user, cluster, askedUs, answer }: UserRequest): void {
     const payer = this.byUser.get(user);
     if (payer === undefined) return;
@@ -160,7 +159,7 @@ export class Payers {
     return smallestCoinOf(currency);
   }
 
-  /** What is in force, as a gateway shows it to whoever looks; while all are down, as one did last. */
+  /** Returns the tariffs on a running gateway, or the last known tariffs if all gateways are down. */
   tariffsOf(cluster: number, person: Peer): readonly TariffInForce[] {
     const { client } = this.world;
     for (let i = 0; i < client.countGateways(cluster); i++) {

@@ -14,9 +14,9 @@ import type { ResolvedConsent, ResolvedPods } from '../scenario/pods/resolved-po
 import type { World } from '../world/world.ts';
 import { WALL_SKEW_BOUND_US } from '../../core/schema/request-spec.ts';
 
-/** What people do with pods, and what they say to gateways for it, with the signatures that go along. */
+/** Chooses pod operations and builds their signed requests. */
 
-/** How long somebody waits for an answer, and how long a consent holds. */
+/** Request timeout, and the lifetime of a consent. */
 export const TIME_US = 10_000_000;
 export const CONSENT_US = 86_400_000_000;
 
@@ -28,7 +28,7 @@ export const KIND_OF = {
   log: POD_CONSENT,
 } as const;
 
-/** Owners of whom nothing is said agree to what they are asked. */
+/** The default behaviour: owners consent to every proposal. */
 export const AGREEABLE: ResolvedConsent = {
   clarifiedPpm: 0,
   rejectedPpm: 0,
@@ -41,10 +41,7 @@ export const AGREEABLE: ResolvedConsent = {
   withinUs: 0,
 };
 
-/**
- * What is done next with a pod.
- * @param ppm a number drawn below a million
- */
+/** Chooses the next operation on a pod from a uniform sample in ppm. */
 export function chooseAct(pods: ResolvedPods, pod: OwnedPod, ppm: number): PodAct | 'visit' | 'intrude' {
   const hasWritten = pod.requests.some(
     ({ act, code }) => act === 'write' && (code === OK || code === UNKNOWN_OUTCOME),
@@ -63,8 +60,8 @@ export function chooseAct(pods: ResolvedPods, pod: OwnedPod, ppm: number): PodAc
 }
 
 /**
- * What an owner does next to bring the last policy into force. Where that asks for sealing, what may lie open in the pod is read and
- * written anew under it, since hosts seal nothing; and once more from the beginning if the policy is refused all the same.
+ * Returns the next step to bring the latest policy into force. Hosts never encrypt existing data, so if the policy
+ * requires encryption, the owner first reads and rewrites the pod. A failed step restarts the sequence.
  */
 export function stepToward({ policies, requests }: OwnedPod): 'read' | 'write' | 'rule' {
   const isSealing = ({ document }: OwnedPod['policies'][number]): boolean =>
@@ -72,13 +69,13 @@ export function stepToward({ policies, requests }: OwnedPod): 'read' | 'write' |
   const mayBeOpen = requests.some(({ act }) => act === 'write') && !policies.every(isSealing);
   if (!isSealing(policies[policies.length - 1]) || !mayBeOpen) return 'rule';
   const last = requests.findLast(({ toward }) => toward === policies.length);
-  // Of what nobody has there is nothing to seal.
+  // No host has the pod, so there is nothing to encrypt.
   if (last?.act === 'read' && last.code === NO_CAPABLE_NODE) return 'rule';
   if (last?.code !== OK) return 'read';
   return last.act === 'read' ? 'write' : 'rule';
 }
 
-/** A gateway may lie where the policy allows nothing, or reach nobody: another is asked then for the next step, or the next write. */
+/** Advances by one gateway per earlier failure, because a gateway may be in a forbidden region or cut off. */
 export function firstGatewayOf({ pod: { requests }, act, toward }: PodRequest): number {
   if (toward > 0) return requests.filter((one) => one.toward === toward && one.code !== OK).length;
   return act === 'write'
@@ -86,7 +83,7 @@ export function firstGatewayOf({ pod: { requests }, act, toward }: PodRequest): 
     : 0;
 }
 
-/** Whether the owner of a pod has deleted it, or its retention is over by some clock. */
+/** Returns true if a pod is deleted, or its retention period may have expired given clock skew. */
 export function isGone({ nowUs }: World, { deletedUs, policies }: OwnedPod): boolean {
   return (
     deletedUs < Infinity ||
@@ -97,7 +94,7 @@ export function isGone({ nowUs }: World, { deletedUs, policies }: OwnedPod): boo
   );
 }
 
-/** All that was done so far to bring a version of the policy into force, if that has taken more than to set it. */
+/** Returns the requests made for a policy version, or none if they only set the policy. */
 export function stepsToward({ requests }: OwnedPod, version: number): PodRequest[] {
   if (version === 0) return [];
   const steps = requests.filter(({ toward }) => toward === version);
@@ -117,10 +114,7 @@ export function signPolicy(
   return { terms, signature: identities.mint(owner, policyHash(identities, terms)) };
 }
 
-/**
- * The body of a request but for what is signed for a single gateway.
- * @param region of the cluster that has the pod
- */
+/** Builds a request's body, without the gateway-specific `opening`. `region` is the region of the pod's cluster. */
 export function bodyOf(world: World, request: PodRequest, policy: PodPolicy, region: string): object {
   const { identities, nowUs } = world;
   const { act, pod, person, content, isConsented, flow, device, n } = request;
@@ -185,7 +179,7 @@ function permitVisit(
   return permit(identities, owner, id, proposal, wallUs, revokedTo);
 }
 
-/** Where its contents are sealed an owner says to the gateway that it may open them: both locks, for just that one. */
+/** For an encrypted pod, adds the owner's signed permission for this one gateway to decrypt it. */
 export function withOpening(
   { identities, nowUs }: World,
   { act, person, pod, body }: PodRequest,

@@ -8,7 +8,7 @@ export interface PodName {
 
 const known = new WeakMap<readonly ResolvedPods[], readonly PodName[]>();
 
-/** All pods of a scenario in their order: the core knows them by hashes, people by these names. */
+/** Returns the display names of a scenario's pods, in order. The core knows pods only by hash. */
 export function podNamesOf(groups: readonly ResolvedPods[]): readonly PodName[] {
   let names = known.get(groups);
   if (names === undefined) {
@@ -19,7 +19,7 @@ export function podNamesOf(groups: readonly ResolvedPods[]): readonly PodName[] 
   return names;
 }
 
-/** `france/pod-3`: pods are counted over all clusters. */
+/** Returns e.g. `france/pod-3`. Pods are numbered across all clusters. */
 export function namePod(cluster: string, index: number): string {
   return `${cluster}/pod-${index + 1}`;
 }

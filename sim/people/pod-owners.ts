@@ -56,24 +56,23 @@ import { drawKeyed, keyOfName, valueAtQuantile } from '../engine/seeds.ts';
 import type { Population } from './population.ts';
 import type { World } from '../world/world.ts';
 
-/** Until what met silence is said again, how long somebody waits for an answer, and when an unfinished deletion is asked after. */
+/** The retry interval, the grace period after a deadline, and the delay before following up on an unfinished operation. */
 const LOOK_US = 3_000_000;
 const PATIENCE_US = 3_000_000;
 const AGAIN_US = 5_000_000;
-/** Between the steps that a policy takes. */
+/** Delay between the steps of a policy change. */
 const NEXT_STEP_US = 100_000;
-/** An owner who sees so many receipts takes them over. */
+/** An owner acknowledges the receipts once there are this many. */
 const MANY_USES = 64;
 
-/** Words of chance of an act are told apart by these. */
+/** Salts for an operation's random samples. */
 const GAP = 1;
 const WHICH = 2;
 const WHAT = 3;
 
 /**
- * People who entrust pods to their cluster (§6). When they write, read, change their minds and delete depends on the seed and on
- * nothing that the federation does; each does one thing at a time with a pod. Schedule slots: even ones are the next act of a
- * group, odd ones a look at a request.
+ * Simulates pod owners who write, read, change policies and delete, one operation per pod at a time. Arrivals depend
+ * only on the seed. Even schedule slots start a group's next operation, and odd ones poll a request.
  */
 export class PodOwners implements Population {
   readonly pods: OwnedPod[] = [];
@@ -123,7 +122,7 @@ export class PodOwners implements Population {
     return this.groups[this.groupOf[person - this.firstPeer]].region;
   }
 
-  /** Those of a cluster. */
+  /** Returns the pod owners in a cluster. */
   in(cluster: number): Peer[] {
     return this.groups.flatMap((group) => (group.cluster === cluster ? group.owners : []));
   }
@@ -137,18 +136,18 @@ export class PodOwners implements Population {
     return this.ofPerson[origin - this.firstPeer]?.[n - 1] ?? null;
   }
 
-  /** How the owner of a pod takes it when others ask for its use. */
+  /** Returns how a pod's owner responds to consent proposals. */
   consentOf({ group }: OwnedPod): ResolvedConsent {
     return this.groups[group].pods.consent ?? AGREEABLE;
   }
 
-  /** What the clock of the owner's device shows at which something is signed: they have two, and every other time it is the one that is ahead. */
+  /** Returns the wall clock of the signing device. Owners alternate between two devices, one of which runs ahead. */
   deviceWallUs({ group }: OwnedPod, signing: number): number {
     const aheadUs = signing % 2 === 1 ? (this.groups[group].pods.clockAheadUs ?? 0) : 0;
     return WALL_EPOCH_US + this.world.nowUs + aheadUs;
   }
 
-  /** To whom an owner leaves it what others may use a pod for: one of the others who have pods there, and not the one who asks. */
+  /** Returns the owner's delegate: another owner in the same group, but not the proposer. */
   delegateOf({ owner, group }: OwnedPod, proposer: Peer): Peer {
     const { owners } = this.groups[group];
     const at = owners.indexOf(owner);
@@ -156,19 +155,17 @@ export class PodOwners implements Population {
     return others.findLast((one) => one !== proposer) ?? owner;
   }
 
-  /** Whether something has been written to a pod of a cluster. */
+  /** Returns true if the pod is in this cluster and has been written successfully. */
   isFilled({ owner, requests }: OwnedPod, cluster: number): boolean {
     return (
       this.clusterOf(owner) === cluster && requests.some(({ act, code }) => act === 'write' && code === OK)
     );
   }
 
-  /** The pod of an id; undefined if it is nobody's. */
   podOf(id: string): OwnedPod | undefined {
     return this.byId.get(id);
   }
 
-  /** The pod that documents name by its owner, and by its number among those of the owner. */
   findPod({ owner, number }: Pick<OwnedPod, 'owner' | 'number'>): OwnedPod | undefined {
     return this.pods.find((pod) => pod.owner === owner && pod.number === number);
   }
@@ -210,24 +207,24 @@ export class PodOwners implements Population {
     }
   }
 
-  /** Takes over receipts, which only owners are told, before hosts hold so many that they refuse more. */
+  /** Stores and acknowledges the receipts, before hosts reach their limit and refuse further accesses. */
   private keepLog(pod: OwnedPod, { receipts, taken }: PodFound['copy']): void {
     pod.log.push(...receipts);
     pod.taken = takenWith(this.world.identities, taken, receipts);
     this.ask(pod, 'log', pod.owner, true);
   }
 
-  /** Of what was said more than once an earlier telling may have been heard, whatever is said to a later one. */
+  /** Handles a rejection. If a write was retried, an earlier attempt may have succeeded, so its outcome is unknown. */
   private refuse(request: PodRequest, code: ErrorCode): void {
     if (code === NOT_READY) {
-      // It may be so for long: another gateway is asked when the person looks next.
+      // The gateway may stay unready for long, so the next retry uses another.
       request.gateway++;
       return;
     }
     this.end(request, request.act === 'write' && request.attempt > 1 ? UNKNOWN_OUTCOME : code);
   }
 
-  /** Nothing listens there: it is said to another gateway when the person looks next. */
+  /** Makes the next retry use another gateway. */
   onConnectionRefused(envelope: Envelope): void {
     if (envelope.originBoot === CONSENT_FLOW_BOOT) this.world.consentFlows.onConnectionRefused(envelope);
     const request = this.requestOf(envelope);
@@ -255,7 +252,7 @@ export class PodOwners implements Population {
     this.scheduleNext(group, i, this.world.nowUs);
     const draw = (what: number): number => drawKeyed(group.root, n, what);
     const pod = this.pods[first + Math.floor((draw(WHICH) * owners.length * pods.each) / 4294967296)];
-    // One thing at a time: whoever waits for an answer does not begin anything else with the pod.
+    // Only one operation per pod may be open.
     if (pod.open !== null) return;
     const act = chooseAct(pods, pod, (draw(WHAT) * 1_000_000) / 4294967296);
     if (act === 'visit' || act === 'intrude') {
@@ -265,7 +262,7 @@ export class PodOwners implements Population {
     } else this.ask(pod, act, pod.owner, true);
   }
 
-  /** Reads under what was authorised, until that is refused; or asks for it. */
+  /** Reads the pod under an existing consent, or else requests consent. */
   private visit(pod: OwnedPod, visitor: Peer, consent: ResolvedConsent): void {
     const { consentFlows, nowUs } = this.world;
     const last = consentFlows.all.findLast((one) => one.pod === pod && one.proposer === visitor);
@@ -277,8 +274,8 @@ export class PodOwners implements Population {
   }
 
   /**
-   * An owner sets another policy, or deletes the pod where there is none, and says so at two gateways at once. False: the owner still
-   * waits for an answer about the pod.
+   * Sets a policy, or deletes the pod if `policy` is null, through two gateways at once. Returns false if a request is
+   * still open.
    */
   order(pod: OwnedPod, policy: DataLocationPolicy | null): boolean {
     if (pod.deletedUs < Infinity) return true;
@@ -296,7 +293,7 @@ export class PodOwners implements Population {
     pod.policies.push({ document, askedUs: this.world.nowUs, inForceUs: Infinity });
   }
 
-  /** @param aim what is to come of it; a policy may take more than one step */
+  /** Sends the next request towards `aim`. A policy change can take several requests. */
   private ask(
     pod: OwnedPod,
     aim: PodAct,
@@ -321,7 +318,7 @@ export class PodOwners implements Population {
       n: own.length + 1,
       isConsented,
       flow,
-      // What takes several steps is done by the first device.
+      // Policy changes always use the first device.
       device: aim !== 'rule' && usesSecondDevice(group, personKey, own.length) ? 1 : 0,
       toward: aim === 'rule' ? pod.policies.length : 0,
       askedUs: nowUs,
@@ -365,22 +362,22 @@ export class PodOwners implements Population {
     world.client.say(person, cluster, request, kind, body);
   }
 
-  /** Says again what met silence, gives it up in the end, or goes on with what has to be brought to an end. */
+  /** Retries or times out an open request, or continues an unfinished deletion or policy change. */
   private look(request: PodRequest): void {
     const { nowUs } = this.world;
     const { pod, person } = request;
     if (request.endedUs === 0) {
       if (nowUs >= request.dueUs + PATIENCE_US) this.end(request, codeOfSilence(request));
       else if (nowUs < request.dueUs) {
-        // Whoever is silent may be so for long.
+        // Fail over after the second unanswered attempt.
         if (request.attempt > 1) request.gateway++;
         this.say(request);
       }
       this.scheduleLook(request, LOOK_US);
       return;
     }
-    // A deletion is asked after until it is certified, a policy is set until it is in force.
-    // Only the last step is followed by another.
+    // Repeat a deletion until it is certified, and a policy change until it is in force. Only the latest step
+    // continues.
     if ((stepsToward(pod, request.toward).at(-1) ?? request) !== request) return;
     const aim = aimOf(request);
     const isUnfinished =
@@ -394,14 +391,14 @@ export class PodOwners implements Population {
 
   private end(request: PodRequest, code: ErrorCode): void {
     const { pod, act, flow } = request;
-    // What was withdrawn is asked for anew another time.
+    // The consent was withdrawn, so the next visit requests it again.
     if (flow !== null && code === CONSENT_REQUIRED) flow.state = 'refused';
     request.code = code;
     request.endedUs = this.world.nowUs;
-    // Its owner may have begun something while somebody else was reading.
+    // The owner may have started a write during another person's read.
     if (pod.open === request) pod.open = null;
     this.open--;
-    // A sum, as that of the users: who is counted first means nothing.
+    // Outcomes are summed into the digest, so their order does not matter.
     const mark = new Digest().word(this.world.keyOf(request.person)).integer(request.n).word(code);
     mark.integer(this.world.nowUs);
     this.world.users.digest.add(mark.high, mark.low);
@@ -444,7 +441,7 @@ interface Group {
   readonly cluster: number;
   readonly region: number;
   readonly root: number;
-  /** The place of its first pod among all. */
+  /** Index of the group's first pod in `pods`. */
   readonly first: number;
   acts: number;
 }

@@ -1,7 +1,7 @@
 import type { ResolvedPods } from '../scenario/pods/resolved-pods.ts';
 import { drawKeyed } from '../engine/seeds.ts';
 
-/** Words of chance of an act are told apart by these; those below are of `pod-owners.ts`. */
+/** Salts for random sampling. `pod-owners.ts` uses the lower numbers. */
 const DEVICE = 4;
 const AGAIN = 5;
 const MEANWHILE = 6;
@@ -11,7 +11,7 @@ interface Group {
   readonly root: number;
 }
 
-/** Chance by the seed, the person and the number of what that person does, and by nothing that the federation does. */
+/** Samples an event with probability `ppm`, keyed only by the seed, the person and the request number. */
 function isDrawn({ root }: Group, person: number, what: number, n: number, ppm = 0): boolean {
   return (drawKeyed(root, person, what, n) * 1_000_000) / 4294967296 < ppm;
 }
@@ -20,12 +20,12 @@ export function usesSecondDevice(group: Group, person: number, n: number): boole
   return isDrawn(group, person, DEVICE, n, group.pods.secondDevicePpm);
 }
 
-/** Whether an owner who has written something writes at once again. */
+/** Samples whether an owner writes again immediately after a write. */
 export function isWrittenAgain(group: Group, person: number, n: number): boolean {
   return isDrawn(group, person, AGAIN, n, group.pods.againPpm);
 }
 
-/** Whether an owner writes at the moment at which somebody else reads. */
+/** Samples whether an owner writes during another person's read. */
 export function isWrittenMeanwhile(group: Group, person: number, n: number): boolean {
   return isDrawn(group, person, MEANWHILE, n, group.pods.meanwhilePpm);
 }

@@ -1,29 +1,32 @@
+/**
+ * Simulated people: users, owners, operators and voters. Each `Actor` schedules its own actions, and each `Population`
+ * also exchanges envelopes with nodes.
+ */
 import type { Peer } from '../../core/kernel/peers.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import type { World } from '../world/world.ts';
 import { Voters } from './voters.ts';
 
-/** Whoever acts of its own accord in a world. What it wants to do later it schedules: see `World.schedulePlan`. */
+/** A participant that schedules its own actions with `World.schedulePlan`. */
 export interface Actor {
-  /** Before the first event. */
+  /** Called before the first event. */
   start?(): void;
-  /** A plan is due. */
+  /** Called when a scheduled action is due. */
   act(slot: number): void;
 }
 
-/** People of one kind. They get their numbers when the population is made, one after the other. */
+/** A group of people with consecutive peer numbers. */
 export interface Population extends Actor {
-  /** The number of the first of them. */
   readonly firstPeer: Peer;
   clusterOf(person: Peer): number;
   regionOf(person: Peer): number;
   receive(envelope: Envelope): void;
-  /** Nobody listens where one of them has sent this. */
+  /** Called when one of these people has sent an envelope to a stopped node. */
   onConnectionRefused(envelope: Envelope): void;
 }
 
-/** Populations besides those that every world has. Each is made when nodes, and the populations before it, have their numbers. */
+/** Factories for additional populations. They run in order, after the nodes and built-in populations have their peer numbers. */
 export const POPULATIONS: readonly ((world: World) => Population)[] = [
-  // One a line.
+  // Add one factory per line.
   (world) => new Voters(world),
 ];

@@ -9,18 +9,18 @@ import type { Machine } from '../world/machine.ts';
 import type { ResolvedRollout } from '../scenario/resolved.ts';
 import type { World } from '../world/world.ts';
 
-/** Nodes of each cluster that a publisher tells; the others hear from these. */
+/** Number of nodes per cluster that the publisher notifies. The others learn by gossip. */
 const TOLD = 3;
 
-/** What publishers and operators do with models, at the times of the scenario. */
+/** Executes the scenario's model releases, withdrawals and orders. */
 export class Rollouts {
-  /** What nodes have answered to orders, in order. */
+  /** The nodes' replies to orders, in arrival order. */
   readonly answers: { readonly from: Peer; readonly kind: number; readonly body: unknown }[] = [];
-  /** Versions that are withdrawn, and when their earliest bounds are by the world's time. */
+  /** The earliest withdrawal time of each withdrawn version, in world time. */
   readonly withdrawn = new Map<string, number>();
   private readonly removed = new Set<string>();
   private readonly world: World;
-  /** How often the channel of a model has been moved, and what it points at. */
+  /** Each model's current channel pointer. */
   private readonly pointers = new Map<string, Pick<Channel, 'sequence' | 'id' | 'previous'>>();
 
   constructor(world: World) {
@@ -31,13 +31,13 @@ export class Rollouts {
     return this.world.scenario.rollouts ?? [];
   }
 
-  /** What the stable channel of a model points at. */
+  /** Returns the version that a model's stable channel points at. */
   pointedAt(model: string): PublishedVersion {
     const catalogue = this.world.library!;
     return catalogue.find(this.pointers.get(model)?.id ?? '') ?? catalogue.versionOf(model, 1);
   }
 
-  /** How often it has pointed at something. */
+  /** Returns the sequence number of a model's channel. */
   sequenceOf(model: string): number {
     return this.pointers.get(model)?.sequence ?? 1;
   }
@@ -46,7 +46,7 @@ export class Rollouts {
     this.carryOut(this.list[place]);
   }
 
-  /** What it is to point back to, if what it points at comes to nothing; '' nothing. */
+  /** Returns the id of the channel's rollback version, or ''. */
   previousOf(model: string): string {
     return this.pointers.get(model)?.previous ?? '';
   }
@@ -62,12 +62,12 @@ export class Rollouts {
     this.world.operators.order(machine, MODEL, { order, model }, null);
   }
 
-  /** Whether a node was told to do without a model, and has not said since that it has it again: it may refuse to. */
+  /** Returns true if a node was ordered to remove a model and has not reported it as installed since. */
   isRemoved(node: string, model: string): boolean {
     return this.removed.has(`${node} ${model}`);
   }
 
-  /** What an operator is told by a node. */
+  /** Handles a node's reply to an operator. */
   hear({ from, kind, body }: Envelope): void {
     if (kind === MODEL_STATE || kind === REFUSED) this.answers.push({ from, kind, body });
     if (kind !== MODEL_STATE) return;
@@ -102,7 +102,7 @@ export class Rollouts {
     }
   }
 
-  /** A publisher tells whoever answers; nobody who is down does. */
+  /** Sends a publisher's news to the first running compute nodes of each cluster. */
   private tell(news: ModelNews): void {
     const { scenario, own, operators } = this.world;
     for (let cluster = 0; cluster < scenario.clusters.length; cluster++) {

@@ -6,22 +6,22 @@ import type { ResolvedAssembly, ResolvedGovernance } from '../scenario/resolved-
 import type { ResolvedCluster, ResolvedScenario } from '../scenario/resolved.ts';
 import { signCharter, type SignedDocument } from './signed-governance.ts';
 
-/** Of nodes that have never been restarted: none of them has counted before. */
+/** The boot number of a node that has never restarted. */
 const FIRST_BOOT = 1;
 
 /** Keys the random draw of how long before the run a charter was signed: up to 2^32 µs, or 72 minutes. */
 const CHARTER_DATE = keyOfName('charter date');
 
-/** Those who decide on one chain: the operators of a cluster, of a region, or a council. */
+/** A voting body with its own decision log: a cluster, a region or a council. */
 export class Scope {
   /** `france`, `region eu` or `council`. */
   readonly name: string;
   readonly governance: ResolvedGovernance;
-  /** Their cluster; null: they are of several. */
+  /** The cluster's name, or null for a region or council. */
   readonly cluster: string | null;
-  /** `operator 2 of france`: who found it, and who may be elected. Who is admitted later has the next number. */
+  /** Names of the founders and candidates, e.g. `operator 2 of france`. Operators admitted later take the next numbers. */
   readonly members: readonly string[];
-  /** What they follow, and have agreed on before the story begins; null: a cluster, which agrees when it founds its chain. */
+  /** The charter, signed before the run. Null for a cluster, whose operators sign it during the run. */
   readonly charter: SignedDocument | null;
 
   constructor(
@@ -37,18 +37,18 @@ export class Scope {
     this.charter = charter;
   }
 
-  /** Under which name nodes keep what they know of its decisions. */
+  /** The key under which nodes store this scope's log. */
   get key(): string {
     return this.charter?.name ?? CLUSTER;
   }
 
-  /** How an operator is called wherever it decides. */
+  /** Returns the name of an operator by its number in this scope. */
   nameOf(number: number): string {
     return this.members[number - 1] ?? `operator ${number} of ${this.name}`;
   }
 }
 
-/** All who decide in a scenario: clusters in their order, then regions, then the council. */
+/** Creates the scenario's voting bodies: clusters first, then regions, then the council. */
 export function createScopes(
   { clusters, assemblies = [], seed }: ResolvedScenario,
   identities: Identities,
@@ -71,7 +71,7 @@ function scopeOfAssembly(assembly: ResolvedAssembly, identities: Identities, see
   const charter = signCharter(identities, {
     scope,
     genesis: '',
-    // The lot of a first election is the hash of the charter, so the charter's date has to depend on the seed.
+    // The charter's hash seeds the lottery of the first election, so its date must depend on the run's seed.
     wallUs: WALL_EPOCH_US - drawKeyed(createRoots(seed).users, keyOfName(name), CHARTER_DATE),
     tellers: tellers.map((teller, i) => ({
       operator: identities.find(members[i])!,

@@ -24,7 +24,7 @@ import {
 import { locksOf } from '../../core/consent/agent-proposal.ts';
 import type { Plan, ProposedPlan } from '../../core/schema/agent-plan.ts';
 
-/** Who can sign for others: the world, and casts of tests. */
+/** Can sign as any peer. The simulator and test fixtures implement it. */
 export interface Notary extends Pure {
   mint(signer: Peer, hash: string): string;
 }
@@ -33,7 +33,7 @@ export function signProposal(notary: Notary, terms: Proposed): Proposal {
   return { terms, signature: notary.mint(terms.proposer, proposedHash(notary, terms)) } as Proposal;
 }
 
-/** What somebody says at one of the locks of a pod; what is left out is the plainest. */
+/** Signs a response at one of a pod's two consent locks. By default it is an explicit approval. */
 export function signWord(
   notary: Notary,
   lock: Lock,
@@ -69,7 +69,7 @@ export function signWithdrawal(
   return { ...said, signature: notary.mint(owner, withdrawalHash(notary, pod, said)) };
 }
 
-/** Both locks opened by an owner for just one proposal. @param revoked see EVERYTHING */
+/** Signs the owner's approval of one proposal at both locks. `revoked` is the latest blanket withdrawal (see `EVERYTHING`). */
 export function permit(
   notary: Notary,
   owner: Peer,
@@ -87,7 +87,7 @@ export function permit(
   } as Permission;
 }
 
-/** Both locks opened by an owner for just one plan. */
+/** Signs the owner's approval of one agent plan at both locks. */
 export function consentTo(notary: Notary, owner: Peer, plan: ProposedPlan): NonNullable<Plan['consent']> {
   const { terms, understanding, authorisation } = locksOf(notary, plan, owner);
   return {

@@ -12,16 +12,16 @@ import { nameOf } from '../../core/governance/documents/hashes.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import type { Identities } from '../base/identities.ts';
 
-/** A document that an operator has signed, and the name under which all know it. */
+/** A signed governance document and its hash (`name`). */
 export interface SignedDocument {
   readonly name: string;
   readonly document: GovernanceDocument;
 }
 
-/** What is signed of a document. */
+/** A document without its signatures. */
 type Terms<T> = Omit<T, 'signature' | 'signatures'>;
 
-/** All operators sign it. */
+/** Signs a charter as all its operators. */
 export function signCharter(identities: Identities, terms: Terms<Charter>): SignedDocument {
   const name = nameOf(identities, 'charter', terms);
   const signatures = terms.tellers.map(({ operator }) => ({

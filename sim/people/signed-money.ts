@@ -5,7 +5,7 @@ import type { Identities } from '../base/identities.ts';
 
 type Signed<Sort extends keyof LedgerDocument> = NonNullable<LedgerDocument[Sort]>;
 
-/** What these operators sign about the money of their cluster. */
+/** Signs a ledger document as the given operators. */
 export function signMoney<Sort extends keyof LedgerDocument>(
   identities: Identities,
   sort: Sort,

@@ -9,36 +9,36 @@ import type { World } from '../world/world.ts';
 import type { Treasurer } from './treasurer.ts';
 
 const MILLION = 1_000_000;
-/** For what the scenario does not say money is spent so late in each month: who pays late has paid by then. */
+/** Default spending happens this far into each month, when late payers have paid. */
 const USUAL_PPM = 750_000;
 const USUAL: readonly Purpose[] = ['jobs', 'levy', 'operations'];
 
-/** The share of the income that a tariff has for something; what is for nothing else is for operations. */
+/** Returns the share of income that a tariff allocates to a purpose. Operations get the remainder. */
 function sharePpmOf({ renewalPpm, jobsPpm, levyPpm }: Tariff, purpose: Purpose): number {
   if (purpose === 'jobs') return jobsPpm;
   if (purpose === 'levy') return levyPpm;
   return purpose === 'infrastructure' ? renewalPpm : MILLION - renewalPpm - jobsPpm - levyPpm;
 }
 
-/** Money that has gone out. */
+/** One expense. */
 export interface Spent extends Pick<ResolvedSpending, 'purpose' | 'isImport' | 'fairMicros'> {
   readonly atUs: number;
   readonly micros: number;
 }
 
-/** What operators spend the money of their cluster on. */
+/** Simulates a cluster's spending. */
 export class Outlays {
   readonly spent: Spent[] = [];
-  /** What has been spent on the levy, and has not paid for another cluster yet. */
+  /** Levy funds that have not yet paid for another cluster's usage. */
   levyMicros = 0;
-  /** The documents of that. */
+  /** The spending documents that nodes have accepted. */
   readonly taken: Spending[] = [];
-  /** What has been signed, and is no money spent before a node takes it. */
+  /** Signed documents that no node has accepted yet. They do not count as spent. */
   private readonly signed = new Map<Spending, ResolvedSpending>();
   private readonly planned: readonly ResolvedSpending[];
   private readonly world: World;
   private readonly treasurer: Treasurer;
-  /** Until when what people paid has been shared out, and what they used has been paid for, by the place of what it was for. */
+  /** For each planned expense, the time up to which income or usage has been accounted. */
   private readonly sharedUs: number[];
 
   constructor(world: World, treasurer: Treasurer, planned: readonly ResolvedSpending[]) {
@@ -89,7 +89,7 @@ export class Outlays {
     return shareOf(paid, sharePpm ?? (tariff === null ? 0 : sharePpmOf(tariff, purpose)));
   }
 
-  /** That people of the cluster were answered with by its own nodes. */
+  /** Sums the tokens that the cluster's own nodes have served to its users since `sinceUs`. */
   private tokensSince(sinceUs: number): number {
     let sum = 0;
     for (const { cluster, code, endedUs, answer } of this.world.users.requests)
@@ -103,7 +103,7 @@ export class Outlays {
     return sum;
   }
 
-  /** A rebate goes to all who have an account, in equal parts. */
+  /** A rebate is split equally among all subscribers. */
   private spend(planned: ResolvedSpending, micros: number, reference: string): void {
     const { accounts } = this.treasurer.billing;
     const payees = planned.purpose === 'rebate' ? accounts.map(({ payer }) => payer.user) : [null];
@@ -112,7 +112,7 @@ export class Outlays {
       this.signed.set(this.treasurer.enterSpending(planned, each, payee, reference), planned);
   }
 
-  /** A node has taken what operators have signed. */
+  /** Records an expense once a node has accepted its document. */
   onTaken(spending: Spending): void {
     const { purpose, isImport, fairMicros } = this.signed.get(spending)!;
     const { micros, wallUs, subscriber } = spending;

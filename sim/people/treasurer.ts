@@ -32,31 +32,31 @@ import { MoneyCourier } from './money-courier.ts';
 import { Outlays } from './spending.ts';
 import { signMoney } from './signed-money.ts';
 
-/** What is planned: to bring documents, then bills, then what is spent. */
+/** Task 0 submits documents. The following tasks are bills, then expenses. */
 const BRING = 0;
 /** Draws about a payment are keyed by this plus its number, to keep them apart from other draws about the payer. */
 const MISTAKES = 1_000;
 /** A mistyped payment is reversed within this time. */
 const NOTICED_S = 30;
 
-/** The operators of a cluster in which people pay, as far as its money goes: what they sign, and bring to its nodes. */
+/** Simulates the operators who manage a cluster's finances. They sign ledger documents and submit them to nodes. */
 export class Treasurer {
   readonly cluster: number;
   readonly courier = new MoneyCourier();
   readonly billing: Billing;
   readonly outlays: Outlays;
-  /** As they were closed last, and from which papers. */
+  /** The books as last closed, and the records (`papers`) that they were computed from. */
   books: Books | null = null;
   papers: (Records & { readonly wallUs: number }) | null = null;
   private readonly economy: ResolvedEconomy;
   private readonly world: World;
-  /** Operators by the genesis record. */
+  /** The operators in the genesis record. */
   private readonly founders: readonly Peer[];
   /** The hash of the genesis record. */
   readonly genesis: string;
-  /** Under which key a node answers to what it was brought last. */
+  /** Reply key of the last submission. */
   private broughtAs = '';
-  /** The same of the page of the ledger that they wait for. */
+  /** Reply key of the pending ledger query. */
   private askedAs = '';
   private wakeUs = Infinity;
   private paymentCount = 0;
@@ -92,11 +92,11 @@ export class Treasurer {
     if (closesUs === null) return [sign(WALL_EPOCH_US, NEVER_US)];
     const endWallUs = WALL_EPOCH_US + closesUs;
     if (closesUs === 1 || world.payers.namesEndAhead(subscriber)) return [sign(WALL_EPOCH_US, endWallUs)];
-    // As `ledger subscribe --end` does it.
+    // Mirrors `ledger subscribe --end`.
     return [sign(WALL_EPOCH_US, NEVER_US), sign(endWallUs - 1, endWallUs)];
   }
 
-  /** Who are operators now, as one of their gateways knows it. */
+  /** The current operators, according to a running gateway. */
   private get operators(): readonly Peer[] {
     const { client, operators } = this.world;
     const [first] = this.founders;
@@ -107,13 +107,13 @@ export class Treasurer {
     return this.founders;
   }
 
-  /** Who speaks for them: a founder, as long as one of them is an operator. */
+  /** The acting operator: the first founder who is still an operator, if any. */
   get speaker(): Peer {
     const { founders, operators } = this;
     return founders.find((one) => operators.includes(one)) ?? founders[0];
   }
 
-  /** Before the first event: what is signed then, and what will be later. */
+  /** Schedules the tariffs, subscriptions, bills and expenses. */
   start(): void {
     const { world, economy, billing, outlays } = this;
     for (const tariff of economy.tariffs)
@@ -130,7 +130,7 @@ export class Treasurer {
     return nameOf(this.world.identities, 'tariff', this.signTariff(planned));
   }
 
-  /** Works them out from what they have on paper, and reads what a node has. */
+  /** Computes the books from the operators' own records, and reads a node's ledger. */
   closeBooks(): void {
     const { world, billing, outlays, cluster, speaker } = this;
     const records = {
@@ -171,7 +171,7 @@ export class Treasurer {
     return signMoney(world.identities, 'tariff', terms, operators);
   }
 
-  /** Money that comes in at that time: an operator enters it then. */
+  /** Signs a payment and schedules its submission for `atUs`. */
   enterPayment(subscriber: Peer, micros: number, atUs: number, reference: string): Payment {
     const { world, genesis, speaker } = this;
     const terms = { genesis, subscriber, micros, wallUs: WALL_EPOCH_US + atUs, reference };
@@ -197,12 +197,12 @@ export class Treasurer {
       },
       ...{ subscriber: right.subscriber, wallUs: right.wallUs + afterUs, reason: 'mistyped' },
     };
-    // If both are due together the reversal goes first, so nodes see both orders.
+    // If both are due together, the reversal goes first, so that nodes see both orderings.
     this.bring({ reversal: signMoney(world.identities, 'reversal', terms, [speaker]) }, atUs + afterUs);
     this.bring({ payment }, atUs);
   }
 
-  /** Money that goes out now. */
+  /** Signs and submits an expense. */
   enterSpending(
     { purpose, payee, isImport, signers }: ResolvedSpending,
     micros: number,
@@ -234,7 +234,7 @@ export class Treasurer {
     this.planBringing();
   }
 
-  /** Sees to it that what is due is brought. */
+  /** Schedules the next submission. */
   private planBringing(): void {
     const atUs = this.courier.nextUs(this.world.nowUs);
     if (atUs >= this.wakeUs) return;
@@ -259,7 +259,7 @@ export class Treasurer {
 
   private bringDue(): void {
     const { world, courier, speaker } = this;
-    // Something was due earlier, and this has been planned anew.
+    // Ignore a stale wake-up that an earlier one has replaced.
     if (world.nowUs !== this.wakeUs) return;
     this.wakeUs = Infinity;
     const documents = courier.speak(world.nowUs);
@@ -270,7 +270,7 @@ export class Treasurer {
     this.planBringing();
   }
 
-  /** A gateway; where there is none, any node will do. */
+  /** Returns a gateway, or any node if the cluster has no gateway. */
   private nodeAt(place: number): Machine {
     const { world, cluster, speaker } = this;
     if (world.client.countGateways(cluster) > 0) return world.client.gatewayOf(speaker, cluster, place);
@@ -278,7 +278,7 @@ export class Treasurer {
     return own[place % own.length];
   }
 
-  /** A node answers one of the operators. */
+  /** Handles a node's reply to an operator. */
   hear(key: string, envelope: Envelope): void {
     this.billing.hear(key, envelope);
     if (key === this.askedAs && envelope.kind === LEDGER_PAGE) {

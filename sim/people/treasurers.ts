@@ -3,7 +3,7 @@ import type { World } from '../world/world.ts';
 import type { Actor } from './population.ts';
 import { Treasurer } from './treasurer.ts';
 
-/** Operators who keep the money of their clusters: those in which people pay. */
+/** One `Treasurer` for each cluster that has billing. */
 export class Treasurers implements Actor {
   readonly list: readonly Treasurer[];
   private readonly world: World;
@@ -19,7 +19,7 @@ export class Treasurers implements Actor {
     for (const treasurer of this.list) if (this.world.owns(treasurer)) treasurer.start();
   }
 
-  /** Has the levy of a cluster pay for another one, if there is enough of it. */
+  /** Deducts an amount from a cluster's levy funds. Returns false if they are insufficient. */
   payByLevy(cluster: number, micros: number): boolean {
     const outlays = this.list.find((one) => one.cluster === cluster)?.outlays;
     if (outlays === undefined || outlays.levyMicros < micros) return false;
@@ -27,7 +27,7 @@ export class Treasurers implements Actor {
     return true;
   }
 
-  /** Under which name nodes know a tariff of the scenario. */
+  /** Returns the hash of a tariff, given its name in the scenario. */
   nameOfTariff(cluster: number, name: string): string {
     return this.list.find((one) => one.cluster === cluster)!.nameOfTariff(name);
   }
@@ -41,7 +41,7 @@ export class Treasurers implements Actor {
     this.list[slot % this.list.length].act(Math.floor(slot / this.list.length));
   }
 
-  /** What an operator is told by a node, and under which key. */
+  /** Passes a node's reply to all treasurers. */
   hear(key: string, envelope: Envelope): void {
     for (const treasurer of this.list) treasurer.hear(key, envelope);
   }

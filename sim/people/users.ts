@@ -33,26 +33,26 @@ import type { World } from '../world/world.ts';
 
 /** One request, as its user sees it. */
 export interface UserRequest {
-  /** Its place in `requests`: the order of asking. */
+  /** Index in `requests`, in sending order. */
   readonly index: number;
   readonly user: Peer;
-  /** Numbers the requests of its user from 1: with the user, its id. */
+  /** The user's sequence number, from 1. Together with the user it identifies the request. */
   readonly n: number;
   readonly workload: number;
   readonly cluster: number;
   readonly want: RequestSpec;
-  /** In which the owners of the pods that the model is given have consented. */
+  /** The consent flows for the pods that the request reads. */
   readonly consentFlows: readonly ConsentFlow[];
   readonly askedUs: number;
-  /** Which of the cluster's gateways is asked now, counted from the user's own. */
+  /** The current gateway, as an offset from the user's default gateway. */
   gateway: number;
   attempt: number;
   lastHeardUs: number;
-  /** Whether a gateway has said that it holds the request. */
+  /** True once a gateway has acknowledged the request. */
   isHeld: boolean;
   /** When the first piece of a stream arrived, or its answer if that came first. Null if neither has. */
   firstTokenUs: number | null;
-  /** When the user will cancel it, or null, and whether that has happened. */
+  /** When the user will cancel the request, or null. */
   readonly cancelAtUs: number | null;
   isCancelled: boolean;
   endedUs: number;
@@ -62,17 +62,17 @@ export interface UserRequest {
   refused: Refused | null;
 }
 
-/** From asking to the first piece, in µs. Null if the request was not streamed, or if nothing of it arrived. */
+/** Returns the time to first token in µs, or null if the request was not streamed or no piece arrived. */
 export function timeToFirstToken({ askedUs, firstTokenUs }: UserRequest): number | null {
   return firstTokenUs === null ? null : firstTokenUs - askedUs;
 }
 
-/** A user asks again when its gateway has been silent for so long. */
+/** A user retries after this long without a message from the gateway. */
 const SILENCE_US = 3_000_000;
-/** A user waits so much longer than the deadline before giving up. */
+/** Time past the deadline after which a user gives up. */
 const PATIENCE_US = 5_000_000;
 
-/** Words of chance of a request are told apart by these. */
+/** Salts for a request's random samples. */
 const WORTH = 0;
 const GAP = 1;
 const WHO = 2;
@@ -85,12 +85,12 @@ const INVALID = 102;
 const CANCELLED = 103;
 const CANCEL_AFTER = 104;
 
-/** What an owner is asked for holds so long. */
+/** Requested lifetime of a consent. */
 const CONSENT_US = 86_400_000_000;
 
 /**
- * Users who ask. When they ask, and for what, depends on the seed and on nothing that the federation does.
- * Schedule slots: even ones are the next arrival of a workload, odd ones a look at an open request.
+ * Generates the inference workload. It is open-loop: arrivals depend only on the seed. Even schedule slots are a
+ * workload's next arrival, and odd ones poll an open request.
  */
 export class Users implements Population {
   readonly requests: UserRequest[] = [];
@@ -99,7 +99,7 @@ export class Users implements Population {
   onEnded: ((request: UserRequest) => void) | null = null;
   private readonly world: World;
   private readonly workloads: readonly Group[];
-  /** By user: the group, and the requests by n. */
+  /** Each user's workload index and requests. */
   private readonly groups: number[] = [];
   private readonly ofUser: UserRequest[][] = [];
   readonly firstPeer: Peer;
@@ -127,7 +127,7 @@ export class Users implements Population {
     });
   }
 
-  /** Those of a cluster. */
+  /** Returns the users in a cluster. */
   in(cluster: number): Peer[] {
     return this.workloads.filter((group) => group.cluster === cluster).flatMap(({ users }) => users);
   }
@@ -164,12 +164,12 @@ export class Users implements Population {
     }
   }
 
-  /** Nothing listens there: unlike silence, that is known after a round trip. */
+  /** Fails over to the next gateway if that is safe. */
   onConnectionRefused(envelope: Envelope): void {
     if (envelope.originBoot === CONSENT_FLOW_BOOT) this.world.consentFlows.onConnectionRefused(envelope);
     const request = this.requestOf(envelope);
     if (request === null || request.code >= 0) return;
-    // A gateway that held the request and is gone may have released the answer: nobody knows.
+    // A gateway that accepted the request may have served it before crashing, so the outcome is unknown.
     const isLast = request.gateway + 1 >= this.world.client.countGateways(request.cluster);
     if (request.isHeld || request.isCancelled || isLast) {
       this.end(request, UNKNOWN_OUTCOME, null, null);
@@ -233,10 +233,7 @@ export class Users implements Population {
     this.scheduleArrival(group, i, n + 1, this.world.nowUs);
   }
 
-  /**
-   * Pods of others in the cluster that the user may have a model work with: drawn of those that have something in them. Whose owner has not
-   * been asked yet is asked now, for another time.
-   */
+  /** Samples non-empty pods and returns the flows of those with consent. For the others, it requests consent for later use. */
   private permitted(user: Peer, model: string, count: number, draw: (what: number) => number): ConsentFlow[] {
     const { podOwners, consentFlows, nowUs } = this.world;
     const left = podOwners.pods.filter((pod) => podOwners.isFilled(pod, this.clusterOf(user)));
@@ -280,13 +277,13 @@ export class Users implements Population {
   private send(request: UserRequest): void {
     const { user, cluster, want, askedUs } = request;
     const timeLeftUs = Math.max(0, askedUs + want.timeLeftUs - this.world.nowUs);
-    // To a gateway, another attempt would be another call, which may neither continue nor cancel this one.
+    // A gateway treats a new attempt number as a new call, which could neither resume nor cancel this one.
     if (want.isStreamed === true || request.cancelAtUs !== null) request.attempt = 0;
     if (request.isCancelled) this.world.client.say(user, cluster, request, CANCEL, {});
     else this.world.client.say(user, cluster, request, ASK, { ...want, timeLeftUs });
   }
 
-  /** Silence: ask the same gateway again, under the same id; at the end of patience, give up. One extra look is scheduled to cancel. */
+  /** Polls an open request: cancels it, times it out, or retries it at the same gateway with the same id. */
   private look(request: UserRequest, slot: number): void {
     if (request.code >= 0) return;
     const { nowUs } = this.world;
@@ -295,7 +292,7 @@ export class Users implements Population {
       this.send(request);
       return;
     }
-    // A stream that has begun has no deadline, and its user does not ask again.
+    // Once a stream has started, it has only an idle timeout and is not retried.
     const isStreaming = request.firstTokenUs !== null;
     const dueUs = isStreaming ? request.lastHeardUs : request.askedUs + request.want.timeLeftUs;
     if (nowUs >= dueUs + PATIENCE_US) {
@@ -313,9 +310,9 @@ export class Users implements Population {
     request.refused = refused;
     if (code === OK) this.world.payers.note(request);
     this.open--;
-    // What was withdrawn is asked for anew another time.
+    // The consent was withdrawn, so a later request asks for it again.
     if (code === CONSENT_REQUIRED) for (const flow of request.consentFlows) flow.state = 'refused';
-    // A sum: who of two users that do not know of each other is counted first means nothing.
+    // Outcomes are summed into the digest, so their order does not matter.
     const mark = new Digest().word(this.world.keyOf(request.user)).integer(request.n);
     mark.word(code).integer(this.world.nowUs);
     this.digest.add(mark.high, mark.low);
@@ -334,7 +331,7 @@ export class Users implements Population {
     if (atUs < workload.untilUs) this.world.schedulePlan(this, atUs, group.users[0], 2 * i);
   }
 
-  /** The request that an envelope belongs to, by its id; null if it is no user's. */
+  /** Returns the user request that an envelope belongs to, or null. */
   requestOf({ origin, originBoot, n }: RequestId): UserRequest | null {
     if (originBoot === CONSENT_FLOW_BOOT || origin < this.firstPeer) return null;
     return this.ofUser[origin - this.firstPeer]?.[n - 1] ?? null;

@@ -21,24 +21,24 @@ import type { Opinions } from './opinions.ts';
 import { findSeatings } from './council-seats.ts';
 import type { Deciding, Voters } from './voters.ts';
 
-/** What draws are for. */
+/** Salts for random sampling. */
 const FIRST_LOOK = 1;
 const MOMENT = 2;
 
-/** Of the time for ballots, how much people let pass at most who are not after the last moment, and what is left when the others vote. */
+/** Normal voters vote within the first 80 % of the voting period. Late voters wait until 2 % or two seconds remain. */
 const IN_TIME = 0.8;
 const LAST = 0.02;
 const LEAST_LAST_US = 2 * SECOND_US;
 
-/** So many looks at what is decided it takes until a claim to a seat is made again. */
+/** Number of polling intervals after which a seat claim is repeated. */
 const PATIENCE = 4;
 
-/** An operator in person: it reads what there is to decide, makes up its mind, and brings what it signs to a node. */
+/** Simulates one operator in one voting body. It reads the open proposals, decides, and submits signed documents. */
 export class Voter {
   readonly cluster: number;
-  /** From 1. */
+  /** The operator's number in the body, from 1. */
   readonly number: number;
-  /** As whom it speaks, and as whom it signs. */
+  /** `peer` sends the messages, and `operator` signs the documents. */
   readonly peer: Peer;
   readonly operator: Peer;
   readonly read: DecisionsRead;
@@ -46,16 +46,16 @@ export class Voter {
   readonly deciding: Deciding;
   private readonly voters: Voters;
   private readonly opinions: Opinions;
-  /** Of each proposal that it has thought about, by name: when, and whether it is to vote. */
+  /** The proposals already considered, by hash. */
   private readonly considered = new Map<string, { readonly atUs: number; readonly takesPart: boolean }>();
   private wakeUs = Infinity;
-  /** Since when it has seen its own node down, and how often it has appointed another. */
+  /** Since when the operator's validator (teller) has been seen down. */
   private downSinceUs = Infinity;
   private appointments = 0;
   private moves = 0;
   private chosen = '';
   private delegations = 0;
-  /** Of seats that it has claimed, by name: when it does again. */
+  /** When each seat claim may be repeated, by seat name. */
   private readonly seatings = new Map<string, number>();
 
   constructor(
@@ -75,17 +75,17 @@ export class Voter {
     const { operators } = voters.world.scenario.clusters[who.cluster];
     this.read = new DecisionsRead(voters.world.identities, operators?.threshold ?? 1);
     const firstUs = fromUs + this.draw(lookUs, FIRST_LOOK, 0);
-    // Each looks at times of its own.
+    // The random first poll staggers the operators.
     this.messenger = new Messenger(this.read, scope.charter?.name ?? null, firstUs, lookUs);
   }
 
-  /** So much of a time, by chance that depends on nobody else. */
+  /** Samples a duration in [0, us), keyed by this voter. */
   private draw(us: number, what: number, about: number): number {
     const { world } = this.voters;
     return Math.floor((drawKeyed(world.roots.users, world.keyOf(this.peer), what, about) * us) / 4294967296);
   }
 
-  /** Sees to it that it acts when something is due. */
+  /** Schedules the next wake-up. */
   plan(): void {
     const atUs = Math.max(this.messenger.nextUs, this.voters.world.nowUs);
     if (atUs >= this.wakeUs) return;
@@ -95,7 +95,7 @@ export class Voter {
 
   act(): void {
     const { nowUs } = this.voters.world;
-    // Something was due earlier, and this has been planned anew.
+    // Ignore a stale wake-up that an earlier one has replaced.
     if (nowUs !== this.wakeUs) return;
     this.wakeUs = Infinity;
     this.say(this.messenger.speak(nowUs));
@@ -112,7 +112,7 @@ export class Voter {
     this.say(typeof answer === 'object' ? [answer] : []);
   }
 
-  /** It has read all that there is. */
+  /** Reacts to the decision log after a complete read. */
   private think(): void {
     const { chain, open } = this.read;
     if (chain === null) return;
@@ -124,7 +124,7 @@ export class Voter {
     for (const [name, proposal] of open.proposals) this.consider(name, proposal);
   }
 
-  /** Brings to a council what its region has decided on seats in it. */
+  /** Submits the region's elections and recalls to the council. */
   private takeSeats(): void {
     const { nowUs } = this.voters.world;
     const [home] = this.voters.world.scenario.clusters[this.cluster].region.split('/');
@@ -138,7 +138,7 @@ export class Voter {
     }
   }
 
-  /** Makes up its mind about a proposal, and plans when to vote. */
+  /** Decides whether to vote on a proposal, and schedules the ballot. */
   private consider(name: string, proposal: Proposal): void {
     const { nowUs } = this.voters.world;
     const chain = this.read.chain!;
@@ -150,13 +150,13 @@ export class Voter {
     const { opensWallUs, closesWallUs } = timesOf(chain, name, proposal, track);
     const meant = this.voters.meantBy(this.deciding, proposal);
     const lately = [...this.considered.values()].filter(({ atUs }) => nowUs < atUs + track.ballotUs).length;
-    // Who sees that others have changed the outcome at the last moment is tired no more.
+    // An extension signals a last-minute swing, which overrides voter fatigue.
     const takesPart = this.opinions.takesPart(this.number, meant, isExtended ? null : lately);
     this.considered.set(name, { atUs: known?.atUs ?? nowUs, takesPart });
     if (known === undefined && this.opinions.comments(this.number, meant)) this.comment(name);
     if (!takesPart) return;
     const opensUs = Math.max(nowUs, opensWallUs - WALL_EPOCH_US);
-    // Tellers leave time to answer an extension, however late it comes.
+    // Validators leave time to vote in an extension, however late it is announced.
     const leastUs = isExtended ? nowUs + Math.floor(track.extensionUs / 4) : 0;
     this.vote(name, meant, opensUs, Math.max(leastUs, closesWallUs - WALL_EPOCH_US));
   }
@@ -179,12 +179,12 @@ export class Voter {
       atUs = Math.max(opensUs, closesUs - Math.max(LEAST_LAST_US, Math.floor(leftUs * LAST)));
     else if (opinions.hasHabit(this.number, 'rubber-stamping')) atUs = opensUs;
     this.messenger.bring(signBallot(identities, name, this.operator, choice), atUs, closesUs);
-    // Whoever has stolen the key goes to another node, and says the contrary.
+    // A thief with the stolen key submits the opposite ballot to another node.
     if (opinions.hasHabit(this.number, 'captured'))
       this.messenger.bring(signBallot(identities, name, this.operator, contrary), atUs, closesUs, 1);
   }
 
-  /** What it says, and the contrary. */
+  /** Returns the operator's choice and its opposite. */
   private choicesOn(meant: ResolvedProposal): [choice: number[], contrary: number[]] {
     const candidates = meant.changes.flatMap(({ what, operator }) => (what === 'stand' ? operator! : []));
     if (candidates.length > 0) {
@@ -194,7 +194,7 @@ export class Voter {
     return this.opinions.isFor(this.number, meant) ? [[YES], [NO]] : [[NO], [YES]];
   }
 
-  /** Somebody else is to vote for it: once and for all, or by turns. */
+  /** Delegates the vote, either permanently or on and off every `everyUs`. */
   private delegate(): void {
     const { world } = this.voters;
     const { are, whom, everyUs = Infinity } = this.opinions.peopleOf(this.number);
@@ -211,7 +211,7 @@ export class Voter {
     this.messenger.bring(signDelegation(world.identities, contrary), world.nowUs, untilUs, 1);
   }
 
-  /** An operator whose node is down for long, or counts for somebody else by now, has another one count for it; and so has whoever likes to. */
+  /** Appoints a new validator if the current one has long been down or shared, or if the operator moves periodically. */
   private lookAfterNode(): void {
     const { world } = this.voters;
     const { nowUs, machines, identities } = world;
@@ -249,7 +249,7 @@ export class Voter {
     this.messenger.bring(signAppointment(identities, terms), nowUs, Infinity);
   }
 
-  /** Of two entries after one, all choose the one whose name comes first. */
+  /** Resolves a fork. All operators choose the entry with the smaller hash. */
   private choose(rivals: readonly string[]): void {
     const { identities, nowUs } = this.voters.world;
     const [entry] = [...rivals].sort((left, right) => (left < right ? -1 : 1));

@@ -15,33 +15,30 @@ import type { Population } from './population.ts';
 import type { Scope } from './scopes.ts';
 import { Voter } from './voter.ts';
 
-/** What is planned for one of them: to act, to found what they decide by, to spam, and then each proposal. */
+/** A voter's tasks. Proposal `i` uses `PROPOSE + i`. */
 const ACT = 0;
 const FOUND = 1;
 const SPAM = 2;
 const PROPOSE = 3;
 
-/** How a proposal is called that is to tire others. */
+/** Title of spam proposals. */
 const NOTHING_NEW = 'nothing-new';
 
-/** Those who decide together, and what they think. */
+/** A voting body and its members' opinions. */
 export interface Deciding {
   readonly scope: Scope;
   readonly opinions: Opinions;
-  /** Null until its operators have signed it. */
+  /** Null until the operators have signed the charter. */
   charter: SignedDocument | null;
 }
 
-/**
- * The operators of clusters that decide together, and once more for each region and council in which they do. They come with documents,
- * which say themselves who has signed them.
- */
+/** All simulated voters: one per operator and voting body. Their documents are signed, so the sender's identity does not matter. */
 export class Voters implements Population {
   readonly firstPeer: Peer;
   readonly world: World;
   readonly list: readonly Voter[];
   readonly deciding: readonly Deciding[];
-  /** Who has made a program, by its name. */
+  /** The author of each implementation, by program name. */
   private readonly makers: ReadonlyMap<string, Peer>;
 
   constructor(world: World) {
@@ -62,7 +59,7 @@ export class Voters implements Population {
     );
   }
 
-  /** Those who found it or may be elected, and those who are to be admitted. */
+  /** Creates voters for the founders, candidates and operators to be admitted later. */
   private createVoters(deciding: Deciding): Voter[] {
     const { world } = this;
     const { scope } = deciding;
@@ -99,12 +96,12 @@ export class Voters implements Population {
     }
   }
 
-  /** As whom an operator signs. */
+  /** Returns an operator's signing identity. */
   operatorOf({ scope }: Deciding, number: number): Peer {
     return this.world.identities.find(scope.nameOf(number))!;
   }
 
-  /** Whoever decides as the same operator elsewhere, as in `region eu`. */
+  /** Returns the same operator's voter in another body, e.g. `region eu`. */
   elsewhere({ operator }: Voter, scope: string): Voter | undefined {
     return this.list.find((one) => one.operator === operator && one.deciding.scope.name === scope);
   }
@@ -146,7 +143,7 @@ export class Voters implements Population {
     voter.plan();
   }
 
-  /** Says something to the node that counts for an operator, or to the gateways of its cluster, one after the other. */
+  /** Sends a message to the operator's validator (teller) or, after failover, to a gateway of its cluster. */
   say(voter: Voter, { kind, n, place, body }: Said): void {
     const { client } = this.world;
     const { peer, cluster } = voter;
@@ -155,7 +152,7 @@ export class Voters implements Population {
     client.sendTo(to, peer, kind, n, body);
   }
 
-  /** The node that counts for an operator, as far as it knows. */
+  /** Returns the operator's validator, according to its copy of the log. */
   private nodeOf({ cluster, number, operator, read, deciding }: Voter): Machine {
     const { machines } = this.world;
     const seat = read.chain?.rules.seats.find((one) => one.operator === operator);
@@ -164,7 +161,7 @@ export class Voters implements Population {
     return machines.find((one) => one.cluster === cluster && (name === undefined || one.spec.name === name))!;
   }
 
-  /** They have agreed on the charter before, and each brings a copy. */
+  /** Each founder submits a copy of the same signed charter. */
   private found(voter: Voter): void {
     const { world } = this;
     const { deciding } = voter;
@@ -192,7 +189,7 @@ export class Voters implements Population {
     });
   }
 
-  /** What is meant by a proposal: people in other clusters know it by its title. Of one that the scenario does not know they think what they like. */
+  /** Looks up a proposal in the scenario by title. An unknown proposal gets neutral appeal. */
   meantBy(deciding: Deciding, { title, track, author }: Proposal): ResolvedProposal {
     const planned = deciding.scope.governance.proposals.find(({ name }) => name === title);
     const isAuthor = (one: Voter): boolean => one.deciding === deciding && one.operator === author;
@@ -218,7 +215,7 @@ export class Voters implements Population {
     const changes = planned.changes.map((change) => this.changeOf(voter, change));
     const isReady = changes.every((change) => change !== null);
     const isFounded = scope.cluster !== null || voter.read.chain !== null;
-    // What it is about has not been decided yet, as far as it has read.
+    // Retry later if a decision that the proposal depends on has not been seen yet.
     if (isReady && isFounded) this.bringProposal(voter, planned, changes, Infinity);
     else this.schedule(voter, world.nowUs + scope.governance.lookUs, task);
   }
@@ -242,7 +239,7 @@ export class Voters implements Population {
     voter.plan();
   }
 
-  /** A change as documents have it; null: what it refers to is not there yet. */
+  /** Converts a planned change to document form. Returns null if it refers to an entry that does not exist yet. */
   private changeOf(voter: Voter, planned: ResolvedChange): Change | null {
     const { what, name, value, operator, teller, node } = planned;
     const { machines, library, identities } = this.world;
@@ -258,7 +255,7 @@ export class Voters implements Population {
       return { ...change, name: `${name}@${followed.charter!.name}` };
     }
     if (what === 'model' || what === 'release') {
-      // `lifeos/summary-v1@2`, with its hash in place of its number.
+      // Replace the version number in e.g. `lifeos/summary-v1@2` with the version's hash.
       const [, model, version] = /([^ ]+)@(\d+)$/.exec(name)!;
       const { id } = library!.versionOf(model, Number(version));
       return { ...change, name: name.replace(/\d+$/, `sha256:${id}`) };
@@ -274,7 +271,7 @@ export class Voters implements Population {
     return { ...change, subject, teller: peer, value: bootCount };
   }
 
-  /** The maker of a program has signed that it can do what the protocol is to do. */
+  /** Adds the author's signed claim that the program implements the protocol. */
   private implement({ deciding }: Voter, change: Change): Change {
     const { identities } = this.world;
     const [protocol, program] = change.name.split(' ');
@@ -284,12 +281,12 @@ export class Voters implements Population {
     return { ...change, name: `${change.name} ${signature}`, subject: maker };
   }
 
-  /** The node that would count for an operator in a council: that which does in its region. */
+  /** Returns a candidate's council validator, which is the same node as in its region. */
   private nodeFor({ scope }: Deciding, operator: number): Peer {
     return this.world.identities.find(scope.governance.tellers[operator - 1])!;
   }
 
-  /** It proposes that a parameter stay what it is, so that others tire of ballots. */
+  /** Proposes a change that has no effect, to cause voter fatigue. */
   private spam(voter: Voter): void {
     const { world } = this;
     const { scope, opinions } = voter.deciding;

@@ -1,7 +1,7 @@
-/** Why runs cannot be shared between machines, in a sentence for people. */
+/** An error in distributed execution, with a message for the user. */
 export class QueueFault extends Error {
   override readonly name = 'QueueFault';
 }
 
-/** One run came out in two ways. */
+/** Two executions of the same run gave different digests. */
 export class RunsDiffer extends QueueFault {}
