@@ -32,19 +32,27 @@ export type StartKind = (typeof START_KINDS)[number];
  * list is empty.
  */
 export interface ResolvedScenario {
+  /** The version of the resolved scenario format. */
   readonly format: 1;
+  /** The name of the scenario. */
   readonly name: string;
   /** A description for readers. It does not affect the simulation. */
   readonly about: string;
   /** Seeds all randomness in the run. */
   readonly seed: number;
+  /** The simulated duration. */
   readonly durationUs: number;
   /** `settled` nodes have already discovered each other at time 0. The default, `cold`, boots them at time 0. */
   readonly start?: StartKind;
+  /** The protocol parameters, with defaults applied. */
   readonly parameters: Parameters;
+  /** The regions that contain a cluster or node. */
   readonly regions: readonly ResolvedRegion[];
+  /** Latency and loss between regions. */
   readonly network: ResolvedNetwork;
+  /** The models that users can request. */
   readonly models: readonly ResolvedModel[];
+  /** The clusters, in definition order. */
   readonly clusters: readonly ResolvedCluster[];
   /** The regional voting bodies, followed by the council. */
   readonly assemblies?: readonly ResolvedAssembly[];
@@ -54,23 +62,31 @@ export interface ResolvedScenario {
   readonly computers?: readonly ResolvedComputer[];
   /** Node starts are spread over this duration. If absent, all nodes start at once. */
   readonly startsWithinUs?: number;
+  /** One agreement per pair of peered clusters. */
   readonly peerings: readonly ResolvedPeering[];
   /** Sorted by time. */
   readonly rollouts?: readonly ResolvedRollout[];
   /** Trusted model publishers in addition to the publisher of the scenario's own models. */
   readonly publishers?: readonly string[];
+  /** The inference workloads. */
   readonly workloads: readonly ResolvedWorkload[];
+  /** Vouches between nodes. */
   readonly vouches?: readonly ResolvedVouch[];
+  /** Third-party audits of nodes. */
   readonly audits?: readonly ResolvedAudit[];
+  /** The agent workloads. */
   readonly agents?: readonly ResolvedAgents[];
+  /** The pod workloads. */
   readonly pods?: readonly ResolvedPods[];
   /** Sorted by time. */
   readonly orders?: readonly ResolvedOrder[];
   /** Sorted by start time. */
   readonly faults: readonly ResolvedFault[];
+  /** The Byzantine nodes. */
   readonly malice?: readonly ResolvedMalice[];
   /** The bounds within which faults and adversaries were generated. Loading does not generate them again. */
   readonly swarm?: ResolvedSwarm;
+  /** The expected results of the run. */
   readonly expectations: ResolvedExpectations;
   /** The recovery phase, if the run has one. */
   readonly calm?: ResolvedCalm;
