@@ -21,19 +21,19 @@ export function describeHunts(results: readonly Result[]): string {
   const rows = results.map(({ mutant, seeds, finding }) => {
     const names = [...new Set(finding?.noticed.map(noticedBy))];
     const found = finding === null ? '**not found**' : finding.seed;
-    return `| ${mutant.id} | ${mutant.scenario} | ${found} | ${seeds} | ${names.join(', ')} |`;
+    return `| ${mutant.id} | ${mutant.name} | ${mutant.scenario} | ${found} | ${seeds} | ${names.join(', ')} |`;
   });
   return [
     '# Mutation testing results',
     '',
     '`npm run test:mutants` applies each bug in `test/mutants/bugs/blind.md` to a copy of the core, and fuzzes it',
-    'for up to 300 seeds or 90 s. That file describes each bug and gives its patch. To run only some bugs, name them:',
+    'for up to 300 seeds or 90 s. That file has the patches. To run only some bugs, name them:',
     '`npm run test:mutants -- H01 P02`. Add `--write docs/internals/mutation-testing.md` to regenerate this page.',
     '',
     'The [fuzzing guide](../guides/fuzzing.md#how-much-it-finds) summarises the results and explains the misses.',
     '',
-    '| Bug | Scenario | Failing seed | Seeds run | Detected by |',
-    '| --- | --- | --- | --- | --- |',
+    '| Bug | Description | Scenario | Failing seed | Seeds run | Detected by |',
+    '| --- | --- | --- | --- | --- | --- |',
     ...rows,
     '',
   ].join('\n');
