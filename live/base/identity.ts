@@ -72,7 +72,7 @@ export class KeyFault extends Error {
   override readonly name = 'KeyFault';
 }
 
-/** Reads the root key of a folder, or makes one on first start. Throws KeyFault if what lies there is no Ed25519 key. */
+/** Reads a folder's root key, creating it on first start. Throws KeyFault if the file is not an Ed25519 key. */
 export function openIdentity(folder: string): Identity {
   const path = join(folder, KEY_FILE);
   if (!existsSync(path)) {
