@@ -207,8 +207,8 @@ export class Checker implements Watcher {
       if (seen[code] !== undefined)
         reasons.push(
           (ERROR_CODES as readonly string[]).includes(code)
-            ? `a request ended in ${code}, which the scenario says never happens`
-            : `${code} was seen, which the scenario says never happens`,
+            ? `a request ended in ${code}, which the scenario forbids`
+            : `${code} occurred, which the scenario forbids`,
         );
     }
     if (!isComplete) return reasons;
@@ -216,7 +216,7 @@ export class Checker implements Watcher {
     const share = shareOk(ended);
     if (ended.length > 0 && share < okAtLeastPpm)
       reasons.push(
-        `${percent(share)} of the requests ended well, expected at least ${okAtLeastPpm / 10_000} %`,
+        `${percent(share)} of the requests succeeded, expected at least ${okAtLeastPpm / 10_000} %`,
       );
     for (const level of levels ?? []) reasons.push(...missesOf(world, level));
     return reasons;
@@ -244,7 +244,7 @@ export class Checker implements Watcher {
       ({ code, cluster }) => code < 0 && this.calm.isWatched(world.scenario.clusters[cluster].name),
     );
     const isCalm = world.scenario.calm !== undefined;
-    const late = this.calm.late().map((what) => `after the storm: ${what}`);
+    const late = this.calm.late().map((what) => `did not recover: ${what}`);
     // In a recovery phase, clients send requests until the end, so only overdue requests count.
     const waiting = isCalm ? [] : open.map((request) => describeWait(world, request));
     return [...late, ...waiting, ...this.goals.late(world)].slice(0, MAX_TOLD);
@@ -258,27 +258,27 @@ export class Checker implements Watcher {
       .filter((witness) => seen[witness] === undefined)
       .map((witness) =>
         (ERROR_CODES as readonly string[]).includes(witness)
-          ? `no request ended in ${witness}, which the scenario is to show`
-          : `${witness} was not seen, which the scenario is to show`,
+          ? `no request ended in ${witness}, which the scenario requires`
+          : `${witness} never occurred, but the scenario requires it`,
       );
     for (const { name, checked } of always === undefined ? [] : this.invariants) {
       if ((always as readonly string[]).includes(name) && checked === 0)
-        reasons.push(`the invariant ${name} was never put to the test`);
+        reasons.push(`the invariant ${name} was never checked`);
     }
     for (const { fault, label, fired, affected, mustFire } of world.faults.counts) {
       const waits = fault.after !== undefined;
-      if (fired === 0 && (mustFire || !waits)) reasons.push(`the fault “${label}” never came`);
-      else if (mustFire && affected === 0) reasons.push(`the fault “${label}” touched nothing`);
+      if (fired === 0 && (mustFire || !waits)) reasons.push(`the fault “${label}” never fired`);
+      else if (mustFire && affected === 0) reasons.push(`the fault “${label}” affected nothing`);
     }
     // Random faults may prevent any proposal, so it is no gap in a fuzzing run.
     if (world.scenario.calm === undefined) reasons.push(...describeUncounted(world));
     if (okAtLeastPpm > 0 && endedOf(world.users.requests).length === 0)
-      reasons.push('okAtLeast is about requests of users, and none has ended');
+      reasons.push('okAtLeast cannot be checked, because no user request completed');
     for (const level of world.scenario.expectations.levels ?? []) {
       const asked = askedIn(world, level);
-      if (asked.length === 0) reasons.push(`no request was asked (${nameOf(level)})`);
+      if (asked.length === 0) reasons.push(`no request was sent (${nameOf(level)})`);
       else if (level.p95Us !== null && asked.every(({ code }) => code !== OK))
-        reasons.push(`no request was answered, so p95 is of nothing (${nameOf(level)})`);
+        reasons.push(`p95 cannot be checked, because no request succeeded (${nameOf(level)})`);
     }
     return reasons;
   }

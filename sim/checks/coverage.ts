@@ -41,16 +41,16 @@ type Table = keyof typeof TABLES;
 
 /** Branches that no simulated run can reach, with the reason for each. */
 export const UNREACHABLE: Readonly<Record<string, string>> = {
-  'refused: OK': 'it is no error',
-  'passed over: no strike': 'it is the absence of one',
-  'passed over: accelerator failed': 'nodes say of it that they have refused',
-  'passed over: not an answer for this node type': 'kept for its number on the wire',
+  'refused: OK': 'OK is not an error',
+  'passed over: no strike': 'it means that no candidate was rejected',
+  'passed over: accelerator failed': 'nodes report this as a rejection',
+  'passed over: not an answer for this node type': 'it only reserves its number on the wire',
   'passed over: upstream server not allowed': 'simulated nodes have no upstream servers',
-  'refused: INTERNAL': 'it tells of a defect: no run may show it',
-  'message: REPLICATE/model-stock': 'publishers of a scenario put versions on disks before it begins',
-  'message: DEVICE/content-false': 'contents are names here, and nobody can bring other bytes under them',
-  'not taken in: unknown operation': 'all nodes of a run know the same operations',
-  'not taken in: of no device': 'what bears the name of a device never leaves a malicious node',
+  'refused: INTERNAL': 'it indicates a defect',
+  'message: REPLICATE/model-stock': 'simulated publishers put versions on disks before the run',
+  'message: DEVICE/content-false': 'simulated contents have no bytes that could be corrupted',
+  'not taken in: unknown operation': 'all simulated nodes support the same operations',
+  'not taken in: of no device': 'a Byzantine node cannot send envelopes as a device',
 };
 
 /** The names of all branches, in table order. */

@@ -35,7 +35,7 @@ export class GoalWatch {
       if (reachedUs !== null && reachedUs - this.quietUs <= withinUs) return [];
       if (reachedUs !== null)
         return [
-          `${goal}: reached ${reachedUs - this.quietUs} µs after the last change of harm, not ${withinUs} µs`,
+          `${goal}: reached ${reachedUs - this.quietUs} µs after the last fault change, but the limit is ${withinUs} µs`,
         ];
       return FIND_UNMET[goal](world, world.machines).map((what) => `${goal}: ${what}`);
     });

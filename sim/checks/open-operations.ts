@@ -53,10 +53,10 @@ function listRequests(
 ): void {
   const list = (searcher: Searcher, where: string): void =>
     listSearches(searcher, monoUs, parameters, where, names, add);
-  if (gateway !== null) list(gateway.searcher, 'as a gateway');
+  if (gateway !== null) list(gateway.searcher, 'at the gateway');
   if (bridge === null) return;
-  list(bridge.outward, 'on their way out');
-  list(bridge.inward, 'on their way in');
+  list(bridge.outward, 'outbound');
+  list(bridge.inward, 'inbound');
 }
 
 function listSearches(
@@ -69,14 +69,15 @@ function listSearches(
 ): void {
   const first = searches.first();
   if (first !== undefined && searches.deadlines.nextUs < monoUs)
-    add(`has let the deadline of ${names.account(first)} pass, of those ${where}`, LATE_US);
+    add(`has not expired ${names.account(first)} after its deadline (${where})`, LATE_US);
   if (searches.size === 0) {
-    if (inFlight.size > 0) add(`counts requests in flight ${where}, and has none`, 0);
-    if (retriesInFlight !== 0) add(`counts ${retriesInFlight} retries in flight ${where}, and has none`, 0);
+    if (inFlight.size > 0) add(`counts requests in flight but has none (${where})`, 0);
+    if (retriesInFlight !== 0) add(`counts ${retriesInFlight} retries in flight but has none (${where})`, 0);
   }
   const longestUs = Math.max(breakerMostUs, breakerLeastUs);
   for (const [peer, { ejectedUntilUs }] of targets)
-    if (ejectedUntilUs > monoUs + longestUs) add(`passes ${names.peer(peer)} over for longer than it may`, 0);
+    if (ejectedUntilUs > monoUs + longestUs)
+      add(`has ejected ${names.peer(peer)} for longer than the circuit breaker allows`, 0);
 }
 
 function listJobs({ node, spec }: Machine, monoUs: number, names: NamesOfNode, add: Add): void {
@@ -85,14 +86,14 @@ function listJobs({ node, spec }: Machine, monoUs: number, names: NamesOfNode, a
   const hasRoom = compute !== null && compute.running < spec.slots;
   for (const job of compute?.jobs ?? [])
     if (hasRoom && !job.isStarted && monoUs > job.deadlineUs)
-      add(`keeps ${names.account(job)} waiting beyond its deadline`, LATE_US);
+      add(`has left ${names.account(job)} queued past its deadline`, LATE_US);
   if (compute !== null && compute.jobs.length === 0 && compute.running !== 0)
-    add(`counts ${compute.running} jobs that run, and has none`, 0);
+    add(`counts ${compute.running} running jobs but has none`, 0);
   for (const agent of agents?.agents.entries() ?? []) {
     const { state, leftUs, sinceUs, storing, attempt } = agent;
-    if (storing !== 0) add(`waits for its disk to keep ${names.account(agent)}, STORE ${storing}`, DEVICE_US);
+    if (storing !== 0) add(`is still writing ${names.account(agent)} to disk (STORE ${storing})`, DEVICE_US);
     if (state === AGENT_BEGUN && monoUs > sinceUs + leftUs)
-      add(`has ${names.account(agent)} at work beyond its time, run ${attempt}`, 12 * LATE_US);
+      add(`is running ${names.account(agent)} past its time budget (attempt ${attempt})`, 12 * LATE_US);
   }
 }
 
@@ -107,27 +108,27 @@ function listPodWork(
     const { pending, bodies, found } = podClient;
     if (pending.deadlines.nextUs < monoUs)
       add(
-        `lets what was asked of ${names.account(pending.first()!)} wait since ${pending.deadlines.nextUs} µs`,
+        `has not expired the pod operation of ${names.account(pending.first()!)}, due at ${pending.deadlines.nextUs} µs`,
         LATE_US,
       );
     if (bodies.byKey.size > pending.size || found.byKey.size > pending.size)
-      add('keeps bodies of pod requests that have ended', 0);
+      add('still holds the bodies of finished pod requests', 0);
   }
   if (pods === null) return;
   if (pods.works.deadlines.nextUs < monoUs)
-    add(`lets work ${pods.works.first()!.key} on a pod wait`, LATE_US);
+    add(`has not expired pod operation ${pods.works.first()!.key}`, LATE_US);
   if (pods.circleStoring !== 0)
-    add(`waits for its disk to keep its circle, ${pods.circleStoring}`, DEVICE_US);
-  for (const n of pods.keyAsks.keys()) add(`has key question ${n} open`, DEVICE_US);
+    add(`is still writing its pod host list to disk (STORE ${pods.circleStoring})`, DEVICE_US);
+  for (const n of pods.keyAsks.keys()) add(`is still waiting for key request ${n}`, DEVICE_US);
   const repairUs = parameters.podRepairUs + LATE_US;
   for (const entry of pods.entries.values()) {
     const pod = `pod ${names.pod(entry.pod)}`;
     const { storing, minting, destroying, queued, lawSeq, storedLawSeq, wanted, copy } = entry;
     const isUnsaved = queued.length > 0 || lawSeq !== storedLawSeq || wanted !== copy;
-    if (storing !== 0) add(`waits for its disk to keep ${pod}, STORE ${storing}`, DEVICE_US);
-    else if (isUnsaved) add(`does not store what has changed of ${pod}`, repairUs);
-    if (minting !== 0) add(`has a key of ${pod} made, question ${minting}`, DEVICE_US);
-    if (destroying !== 0) add(`has a key of ${pod} destroyed, question ${destroying}`, DEVICE_US);
+    if (storing !== 0) add(`is still writing ${pod} to disk (STORE ${storing})`, DEVICE_US);
+    else if (isUnsaved) add(`has unsaved changes to ${pod}`, repairUs);
+    if (minting !== 0) add(`is still creating a key for ${pod} (request ${minting})`, DEVICE_US);
+    if (destroying !== 0) add(`is still destroying a key for ${pod} (request ${destroying})`, DEVICE_US);
   }
 }
 
@@ -165,14 +166,16 @@ function listModelWork(world: World, machine: Machine, monoUs: number, add: Add)
     const turns = Math.max(1, ...turnsOf(true)) + (isAbroad ? Math.max(1, ...turnsOf(false)) - 1 : 0);
     add(`pulls ${pull.id}, ${describePull(world, machine, pull.id)}`, turns * pullWaitMostUs + 2 * chunkUs);
   }
-  for (const { id, page, n } of stocking) add(`stores page ${page} of ${id}, ${n}`, DEVICE_US);
+  for (const { id, page, n } of stocking)
+    add(`is still storing page ${page} of ${id} (STORE ${n})`, DEVICE_US);
   if (removal !== null && monoUs > removal.untilUs) add(`removes ${removal.id}`, LATE_US);
-  if (signing !== null) add(`signs verdict ${signing.n}`, DEVICE_US);
+  if (signing !== null) add(`is still signing verdict ${signing.n}`, DEVICE_US);
   for (const { id, state, lastUsedUs } of loads)
-    if (state !== 1) add(`loads or unloads ${id}, used ${lastUsedUs}`, 12 * LATE_US);
+    if (state !== 1) add(`is still loading or unloading ${id} (last used at ${lastUsedUs} µs)`, 12 * LATE_US);
   if (!isInVain)
-    for (const { owed, name } of waiting) add(`has order ${owed.n} on ${name} open`, 40 * LATE_US);
-  for (const [id, { untilUs }] of passing) if (monoUs > untilUs) add(`keeps ${id} to pass it on`, LATE_US);
+    for (const { owed, name } of waiting) add(`has not completed order ${owed.n} for ${name}`, 40 * LATE_US);
+  for (const [id, { untilUs }] of passing)
+    if (monoUs > untilUs) add(`still holds ${id} for forwarding`, LATE_US);
 }
 
 function listMembership(
@@ -185,34 +188,36 @@ function listMembership(
   const { membership, affiliation, index } = node;
   if (affiliation !== null) {
     const { joining, storing, candidacies, leaving } = affiliation;
-    if (storing !== 0) add(`waits for its disk to keep its admission, STORE ${storing}`, DEVICE_US);
+    if (storing !== 0) add(`is still writing its admission to disk (STORE ${storing})`, DEVICE_US);
     if (joining !== null && monoUs > joining.dueUs)
-      add(`waits for who is to let it in, ${joining.n}`, LATE_US);
+      add(`is still waiting to be admitted (request ${joining.n})`, LATE_US);
     for (const { owed, untilUs } of candidacies)
-      if (monoUs > untilUs)
-        add(`keeps application ${owed.n} of ${names.peer(owed.to)} beyond its time`, LATE_US);
+      if (monoUs > untilUs) add(`has not expired application ${owed.n} from ${names.peer(owed.to)}`, LATE_US);
     if (leaving !== null && leaving.stage !== GONE && monoUs > Math.max(leaving.untilUs, leaving.podsUntilUs))
-      add(`is leaving, and does not go`, LATE_US);
+      add('has not finished leaving', LATE_US);
   }
   if (index !== null) {
     for (const [peer, times] of index.pending)
-      add(`has news of ${names.peer(peer)} to pass on, ${times} times`, LATE_US + 10 * parameters.passUs);
+      add(
+        `has yet to forward an update about ${names.peer(peer)} (${times} more times)`,
+        LATE_US + 10 * parameters.passUs,
+      );
     if (index.keepsakes.storing !== 0)
-      add(`waits for its disk to keep evidence, STORE ${index.keepsakes.storing}`, DEVICE_US);
+      add(`is still writing evidence to disk (STORE ${index.keepsakes.storing})`, DEVICE_US);
     for (const peer of index.keepsakes.unsaved)
-      add(`does not store its proof against ${names.peer(peer)}`, DEVICE_US);
+      add(`has not saved its evidence against ${names.peer(peer)}`, DEVICE_US);
   }
   if (membership === null) return;
   const { probe, relays, suspicions, storing } = membership;
   if (probe.peer !== NOBODY && !probe.isAcked)
     add(
-      `probes ${names.peer(probe.peer)}, number ${probe.n}`,
+      `is still probing ${names.peer(probe.peer)} (probe ${probe.n})`,
       LATE_US + 2 * parameters.probeUs * (1 + parameters.healthMax),
     );
-  for (const { n, untilUs } of relays) if (monoUs > untilUs) add(`relays probe ${n}`, LATE_US);
+  for (const { n, untilUs } of relays) if (monoUs > untilUs) add(`is still relaying probe ${n}`, LATE_US);
   for (const { peer, dueUs } of suspicions)
-    if (monoUs > dueUs) add(`suspects ${names.peer(peer)} beyond the time for it`, LATE_US);
-  if (storing !== 0) add(`waits for its disk to keep its members, STORE ${storing}`, DEVICE_US);
+    if (monoUs > dueUs) add(`has not resolved its suspicion of ${names.peer(peer)}`, LATE_US);
+  if (storing !== 0) add(`is still writing its member list to disk (STORE ${storing})`, DEVICE_US);
 }
 
 /** Matches the names of timer fields. `nextStrangerUs` is a rate limit, not a timer. */
@@ -231,7 +236,7 @@ function listAlarms(node: Node, monoUs: number, add: Add): void {
       alarms.set(part, (names = Object.keys(state).filter((name) => ALARM.test(name))));
     for (const name of names)
       if ((state as Readonly<Record<string, number>>)[name] + LATE_US < monoUs)
-        add(`is late with what its ${part} do at ${name}`, LATE_US);
+        add(`has an overdue timer, ${part}.${name}`, LATE_US);
   };
   for (const part of ['presence', 'membership', 'index', 'bridge', 'pods', 'models'] as const)
     list(part, node[part]);

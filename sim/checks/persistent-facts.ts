@@ -19,9 +19,9 @@ export function lastingFacts(node: Node): Facts {
   const facts: Facts = new Map();
   const { affiliation, config, given, index } = node;
   facts.set('whether it has left', String(affiliation?.leaving?.stage === GONE));
-  facts.set('until when it is admitted', String(affiliation?.certificate?.untilWallUs ?? 0));
+  facts.set('the admission expiry', String(affiliation?.certificate?.untilWallUs ?? 0));
   facts.set('the parameters in force', differencesOf(config.parameters, given.parameters));
-  if (index !== null) facts.set('whom it can prove to have equivocated', listOf(index.evidence.keys()));
+  if (index !== null) facts.set('the equivocation evidence', listOf(index.evidence.keys()));
   addDecisions(facts, node);
   addMoney(facts, node);
   addPods(facts, node);
@@ -44,8 +44,8 @@ function differencesOf(now: object, given: object): string {
 
 function addDecisions(facts: Facts, { features }: Node): void {
   for (const [place, { archive }] of (features['governance'] as Scopes | null)?.scopes ?? []) {
-    facts.set(`what is decided in ${place}`, archive.chain.head);
-    facts.set(`what is open in ${place}`, listOf(archive.open.keys()));
+    facts.set(`the decision log of ${place}`, archive.chain.head);
+    facts.set(`the open documents of ${place}`, listOf(archive.open.keys()));
   }
 }
 
@@ -53,15 +53,18 @@ function addMoney(facts: Facts, { features }: Node): void {
   const ledger = features['ledger'] as Ledger | null;
   const usage = features['usage'] as Usage | null;
   const settlement = features['settlement'] as Settlement | null;
-  if (ledger !== null) facts.set('what operators have signed', listOf(ledger.documents.keys()));
+  if (ledger !== null) facts.set('the ledger documents', listOf(ledger.documents.keys()));
   for (const [subscriber, { months }] of usage?.accounts ?? [])
     for (const [month, uses] of months)
-      facts.set(`what ${subscriber} used in month ${month}`, listOf(uses.keys()));
+      facts.set(`the usage of subscriber ${subscriber} in month ${month}`, listOf(uses.keys()));
   for (const [account, { batches, statements, settled, remittances }] of settlement?.accounts ?? []) {
     const entries = [...batches].map(([name, { length }]) => `${name}:${length}`);
-    facts.set(`what has crossed to ${account}`, listOf(entries));
+    facts.set(`the usage entries of account ${account}`, listOf(entries));
     const items = [...settled.values()].flat(2).map(({ id }) => id);
-    facts.set(`what is settled with ${account}`, `${statements.length} ${remittances.size} ${listOf(items)}`);
+    facts.set(
+      `the settlements of account ${account}`,
+      `${statements.length} ${remittances.size} ${listOf(items)}`,
+    );
   }
 }
 
@@ -70,9 +73,9 @@ function addPods(facts: Facts, { pods, pure }: Node): void {
     const { pod, law, copy, print, wanted, storing, queued, lawSeq, storedLawSeq, counted } = entry;
     const isSaved = storing === 0 && queued.length === 0 && wanted === copy && lawSeq === storedLawSeq;
     facts.set(`the metadata of pod ${pod}`, isSaved ? hashDocument(pure, podLawShape, law) : null);
-    facts.set(`the copy of pod ${pod}`, isSaved ? print : null);
+    facts.set(`the replica of pod ${pod}`, isSaved ? print : null);
     const counts = counted.map(({ under, epoch, uses }) => `${under}/${epoch}/${uses}`);
-    facts.set(`what it has counted of pod ${pod}`, isSaved && law.deletion === null ? listOf(counts) : null);
+    facts.set(`the access counts of pod ${pod}`, isSaved && law.deletion === null ? listOf(counts) : null);
   }
 }
 
@@ -81,17 +84,17 @@ function addModels(facts: Facts, { models }: Node): void {
   const { currents, held, registry, stocking, pull } = models;
   for (const [name, { id, previous, isTrial, isWanted }] of currents)
     facts.set(
-      `which version of ${name} runs`,
+      `the current version of ${name}`,
       `${id} ${isTrial ? `after ${previous}` : 'for good'} ${isWanted}`,
     );
-  facts.set('which versions there are', listOf(registry.entries.keys()));
-  for (const [name, { sequence }] of registry.channels) facts.set(`the pointer of ${name}`, String(sequence));
+  facts.set('the known model versions', listOf(registry.entries.keys()));
+  for (const [name, { sequence }] of registry.channels) facts.set(`the channel of ${name}`, String(sequence));
   for (const [id, { isWhole }] of held) {
     const isComing = pull?.id === id || stocking.some((one) => one.id === id);
-    facts.set(`how much of ${id} is there`, isComing ? null : isWhole ? 'all' : PARTLY);
+    facts.set(`the download state of ${id}`, isComing ? null : isWhole ? 'all' : PARTLY);
   }
-  facts.set('which versions are withdrawn', listOf(registry.withdrawals.keys()));
-  facts.set('how versions did', listOf(registry.verdicts.keys()));
+  facts.set('the withdrawn versions', listOf(registry.withdrawals.keys()));
+  facts.set('the trial verdicts', listOf(registry.verdicts.keys()));
 }
 
 function addAgents(facts: Facts, { agents }: Node): void {
@@ -112,7 +115,7 @@ function addAgents(facts: Facts, { agents }: Node): void {
     } = agent;
     const isSaved = isOnDisk && !isChanged && storing === 0;
     facts.set(
-      `how agent ${origin} ${originBoot} ${n} does`,
+      `the state of agent ${origin} ${originBoot} ${n}`,
       isSaved ? `${state} ${code} ${results.length} ${spentTokens} ${leftUs} ${desk}` : null,
     );
   }

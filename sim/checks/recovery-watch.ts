@@ -90,7 +90,7 @@ export class CalmWatch {
       (machine) => countOldJobs(world, machine) < machine.spec.slots && machine.computer?.runsModels !== true,
     );
     const basic = [
-      ...down.map(({ spec }) => `${spec.name} is of the core, and does not run`),
+      ...down.map(({ spec }) => `${spec.name} is expected to recover but is not running`),
       ...flatMap(this.probes, (workload) => this.unansweredProbe(world, workload, able)),
     ];
     const { withinUs } = this;
@@ -133,7 +133,9 @@ export class CalmWatch {
       const isAway = isSuspended(other, model) || isSuspended(other, cluster) || isSuspended(cluster, other);
       return isCovered(region, allowedRegions) && (other === cluster || !isAway);
     });
-    return isOffered(world, cluster, model, near) ? [`no probe of ${cluster} for ${model} was answered`] : [];
+    return isOffered(world, cluster, model, near)
+      ? [`no probe request from ${cluster} for ${model} was answered`]
+      : [];
   }
 }
 

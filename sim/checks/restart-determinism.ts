@@ -31,7 +31,7 @@ const MOST_TOLD = 6;
 export class RestartsAlike extends Invariant {
   readonly name = 'restarts-alike';
   readonly promise =
-    'a node that crashes now knows afterwards what it knows now, but for what its disk is yet to have';
+    'a node restarted from its disk has the same persistent state, except for pending writes';
   readonly watches = { handled: [SET], ticks: true } as const;
   private turn = 0;
   /** Nodes whose parameters changed since their last check. They go first, because such changes are rare. */
@@ -57,11 +57,11 @@ export class RestartsAlike extends Invariant {
       if (known === PARTLY || (known === undefined && remembered === PARTLY)) continue;
       this.violate(
         world,
-        `${machine.spec.name} would know ${what} otherwise after a restart: ${onlyIn(known, remembered)}, and then ${onlyIn(remembered, known)}`,
+        `after a restart of ${machine.spec.name}, ${what} would change from ${onlyIn(known, remembered)} to ${onlyIn(remembered, known)}`,
       );
     }
     if (isShutOut(world, machine, again))
-      this.violate(world, `${machine.spec.name} is a member, and would be none after a restart`);
+      this.violate(world, `${machine.spec.name} would lose its membership after a restart`);
   }
 }
 
@@ -71,7 +71,7 @@ function onlyIn(fact: string | undefined, other: string | undefined): string {
   if (words.length <= MOST_TOLD) return fact ?? 'nothing';
   const others = new Set(other?.split(' '));
   const own = words.filter((word) => !others.has(word));
-  return [...own, `(${words.length - own.length} alike)`].join(' ');
+  return [...own, `(${words.length - own.length} unchanged)`].join(' ');
 }
 
 /** A node checks its own admission only at boot and at its first alarm, so fire that alarm before comparing. */

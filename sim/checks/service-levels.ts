@@ -49,7 +49,7 @@ export function missesOf(world: World, level: ResolvedLevel): string[] {
   const share = shareOk(ended);
   if (okAtLeastPpm !== null && share < okAtLeastPpm)
     misses.push(
-      `service level (${where}): ${percent(share)} ended well, expected at least ${percent(okAtLeastPpm)}`,
+      `service level (${where}): ${percent(share)} succeeded, expected at least ${percent(okAtLeastPpm)}`,
     );
   const times = ended
     .filter(({ code }) => code === OK)
@@ -57,6 +57,6 @@ export function missesOf(world: World, level: ResolvedLevel): string[] {
     .sort((left, right) => left - right);
   const p95 = times[Math.ceil(0.95 * times.length) - 1];
   if (p95Us !== null && p95 !== undefined && p95 > p95Us)
-    misses.push(`service level (${where}): 95 % were answered within ${p95} µs, expected ${p95Us} µs`);
+    misses.push(`service level (${where}): p95 latency was ${p95} µs, expected at most ${p95Us} µs`);
   return misses;
 }

@@ -17,7 +17,10 @@ export function unheardAgents(world: World, machines: readonly Machine[]): strin
     const kept = recordOn(host, keyOf(world, agent));
     // After data loss, the disk may hold fewer results than the owner has received.
     if (kept === null || kept.results.length < state.step || host.platter.hasRotten) return [];
-    if (kept.state !== BEGUN) return [`${asked.label} has ended, and its owner has not heard all of it`];
-    return stopAskedUs < Infinity && state.state === BEGUN ? [`${asked.label} is to stop, and goes on`] : [];
+    if (kept.state !== BEGUN)
+      return [`${asked.label} has ended, but its owner lacks the final state or results`];
+    return stopAskedUs < Infinity && state.state === BEGUN
+      ? [`${asked.label} is still running after a stop request`]
+      : [];
   });
 }

@@ -70,14 +70,14 @@ function missingOf(world: World, scope: Scope, own: readonly Machine[]): string[
     if (isSwamped(machine)) return [];
     const { name } = machine.spec;
     const held = decisionsOf(machine, scope);
-    if (held === null) return [`${name} knows no charter${cluster === null ? ` of ${of}` : ''}`];
+    if (held === null) return [`${name} has no charter${cluster === null ? ` of ${of}` : ''}`];
     const { chain, open, heard } = held.archive;
     if (chain.height < most) return [`${name} lacks a decision of ${of} that ${ahead!.spec.name} has`];
     if (!isQuorum) return [];
     return flatMap([...open], ([id, { proposal, appointment }]) => {
       if (appointment !== null)
         return isAppointed(chain, appointment) && world.nowUs > heard.get(id)! - WALL_EPOCH_US + agreedUs
-          ? [`${name} waits until the node counts in ${of} that an operator has appointed`]
+          ? [`${name} is still waiting for a validator appointment in ${of} to take effect`]
           : [];
       const track = chain.rules.tracks.find((one) => one.name === proposal?.track);
       // A cluster's readiness declaration may stay open while an objection is pending.
@@ -90,7 +90,7 @@ function missingOf(world: World, scope: Scope, own: readonly Machine[]): string[
       const overUs = openedUs + discussionUs + ballotUs + extensionUs + agreedUs;
       // The count in the text restarts the timer after each decision, because validators that lost state skip its first
       // rounds.
-      const waits = `${name} waits for the count of “${proposal.title}” of ${of}, after ${chain.height} decisions`;
+      const waits = `${name} is still waiting for the count of “${proposal.title}” in ${of}, after ${chain.height} decisions`;
       return world.nowUs <= overUs ? [] : [waits];
     });
   });

@@ -17,7 +17,7 @@ export function missingExports(world: World, machines: readonly Machine[]): stri
       const { ownVersion } = other.node.bridge!.sessions;
       if (session === undefined || session.exportsVersion === ownVersion) return [];
       if (!arePeered(world, machine.spec.cluster, other.spec.cluster)) return [];
-      return [`${machine.spec.name} does not know what ${other.spec.name} exports by now`];
+      return [`${machine.spec.name} does not know the current exports of ${other.spec.name}`];
     }),
   );
 }

@@ -24,7 +24,7 @@ export function unspreadMoney(world: World, machines: readonly Machine[]): strin
     for (const ledger of ledgers) for (const name of ledger?.documents.keys() ?? []) names.add(name);
     const waiting =
       own.length > 0 && courier.nextUs(world.nowUs) <= world.nowUs - HEARD_US
-        ? [`operators of ${own[0].spec.cluster} find no node that takes what they have signed about money`]
+        ? [`no node accepts the ledger documents from the operators of ${own[0].spec.cluster}`]
         : [];
     const missing = flatMap(own, ({ spec, node }, i) => {
       const documents = ledgers[i]?.documents;
@@ -32,9 +32,7 @@ export function unspreadMoney(world: World, machines: readonly Machine[]): strin
       const lacking = [...names].filter((name) => documents?.has(name) !== true).sort(compareTexts);
       return lacking
         .slice(0, MOST_TOLD)
-        .map(
-          (name) => `${spec.name} lacks ${name.slice(0, 12)}, which its operators have signed about money`,
-        );
+        .map((name) => `${spec.name} lacks ledger document ${name.slice(0, 12)}`);
     });
     return [...waiting, ...missing];
   });
@@ -56,9 +54,7 @@ export function unsettledMonths(world: World, machines: readonly Machine[]): str
         ? [`${spec.name} lacks a payment of ${between.join(' and ')}`]
         : [],
     );
-    const open = isOpen(account)
-      ? [`${between.join(' and ')} do not settle what has crossed in a month`]
-      : [];
+    const open = isOpen(account) ? [`${between.join(' and ')} have unsettled usage from a past month`] : [];
     return [...behind, ...unpaid, ...open];
   });
 }
@@ -70,7 +66,7 @@ export function unsignedMonths(world: World, machines: readonly Machine[]): stri
     const signedWallUs = Math.max(0, ...held.map((one) => one?.statements.at(-1)?.wallUs ?? 0));
     if (signedWallUs >= monthUs - 1 || !isOpen(account) || isOfferedInVain(account)) return [];
     const endedUs = monthUs - WALL_EPOCH_US;
-    return [`${between.join(' and ')} make no statement of the month that ended at ${endedUs} µs`];
+    return [`${between.join(' and ')} have no statement for the month that ended at ${endedUs} µs`];
   });
 }
 

@@ -25,7 +25,7 @@ export function uncertifiedDeletions(world: World, machines: readonly Machine[])
       .filter(({ policies }) => !policies.some(({ document }) => document.terms.policy.retention.legalHold))
       .filter((pod) => gatewaysOf(world, pod, machines).length > 0)
       .filter((pod) => hostsOf(world, pod).every((host) => isThere(world, host, machines)))
-      .map((pod) => `pod ${pod.name} is deleted, and no certificate comes`)
+      .map((pod) => `the deletion of pod ${pod.name} has not been certified`)
   );
 }
 
@@ -51,7 +51,7 @@ export function pendingPolicies(world: World, machines: readonly Machine[]): str
     if (last?.act === 'write' && !hosts.some(isPrimary)) return [];
     if (last?.act === 'write' && mayMeetFullPrimary(world, hosts, there, pod)) return [];
     if (last?.act === 'write' && !mayBeSafe(world, hosts, there, pod)) return [];
-    return [`policy ${document.terms.version} of pod ${pod.name} does not come into force`];
+    return [`policy ${document.terms.version} of pod ${pod.name} has not taken effect`];
   });
 }
 
@@ -158,7 +158,9 @@ export function excessCopies(world: World, machines: readonly Machine[]): string
     // A full host keeps its replica while another host substitutes for it.
     if (isTooLarge(world, holders, pod) || hosts.some((host) => isTight(world, host))) return [];
     const [, { podCopies: most }] = rangesOf(world);
-    return holders.length > most ? [`pod ${pod.name} lies on ${holders.length} disks, of ${most}`] : [];
+    return holders.length > most
+      ? [`pod ${pod.name} has ${holders.length} replicas, expected at most ${most}`]
+      : [];
   });
 }
 
@@ -184,8 +186,12 @@ export function misplacedCopies(world: World, machines: readonly Machine[]): str
         ({ content: { keyId } }) => keyId !== 0 && !host.platter.keys.has(keyId),
       );
     const wrong = [
-      ...hosts.filter(isAstray).map(({ spec }) => `pod ${name} still lies on ${spec.name}, where it may not`),
-      ...holders.filter(lacksKey).map(({ spec }) => `${spec.name} has pod ${name}, and not all keys to it`),
+      ...hosts
+        .filter(isAstray)
+        .map(({ spec }) => `pod ${name} is still stored on ${spec.name}, which its policy forbids`),
+      ...holders
+        .filter(lacksKey)
+        .map(({ spec }) => `${spec.name} holds pod ${name} but lacks some of its keys`),
     ];
     if (wrong.length === 0 || !hosts.every((host) => isThere(world, host, machines) && !isTight(world, host)))
       return [];

@@ -40,7 +40,7 @@ function unheardOf(world: World, machine: Machine, speaker: Machine): string[] {
         !holds(world, machine, spoken.vouches, worldPeerOf(world, speaker, word.subject), word.version),
     );
   return isUnheard
-    ? [`${machine.spec.name} has not heard the last word of ${speaker.spec.name} on trust`]
+    ? [`${machine.spec.name} lacks the latest vouches or audits from ${speaker.spec.name}`]
     : [];
 }
 
@@ -48,14 +48,14 @@ function unsharedBy(world: World, machine: Machine, twin: Machine): string[] {
   const { index } = twin.node;
   if (index === null || twin === machine) return [];
   const lacks = (what: string, peer: number): string =>
-    `${machine.spec.name} does not know ${what} ${world.identities.names[peer]}, and ${twin.spec.name} does`;
+    `${machine.spec.name} lacks ${what} ${world.identities.names[peer]}, which ${twin.spec.name} has`;
   const lines: string[] = [];
   const { evidence, directory } = machine.node.index!;
   for (const culprit of index.evidence.keys()) {
     const peer = worldPeerOf(world, twin, culprit);
     const own = ownPeerOf(world, machine, peer);
     if (index.directory.has(culprit) && directory.has(own) && !evidence.has(own))
-      lines.push(lacks('the proof against', peer));
+      lines.push(lacks('the evidence against', peer));
   }
   for (const [speaker, { vouches }] of index.book?.speakers ?? []) {
     const peer = worldPeerOf(world, twin, speaker);

@@ -19,6 +19,6 @@ export function untoldWithdrawals(world: World, machines: readonly Machine[]): s
         const isNear = told.some((one) => one.cluster === cluster || hasFirstPeerings(world, cluster));
         return entries.has(id) && !withdrawals.has(id) && isNear;
       })
-      .map(({ spec }) => `${spec.name} does not know that ${model} is withdrawn in version ${version}`);
+      .map(({ spec }) => `${spec.name} does not know that ${model} version ${version} is withdrawn`);
   });
 }

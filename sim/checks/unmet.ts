@@ -58,7 +58,7 @@ export const FIND_UNMET: Readonly<Record<GoalName, FindUnmet>> = {
       .filter((request) => isOverdue(world, request) && clusters.has(request.cluster))
       .map(
         (request) =>
-          `request ${nameRequest(request)}, asked at ${request.askedUs} µs, is open beyond its deadline`,
+          `request ${nameRequest(request)}, sent at ${request.askedUs} µs, is still open after its deadline`,
       );
   },
 };
@@ -112,7 +112,7 @@ function unmetByMembers(world: World, machines: readonly Machine[]): string[] {
       const row = table.find(ownPeerOf(world, machine, other.peer));
       const state = row < 0 ? -1 : table.stateAt(row);
       if (isLive(other) && state !== ALIVE)
-        lines.push(`${spec.name} does not know ${other.spec.name} as alive`);
+        lines.push(`${spec.name} does not see ${other.spec.name} as alive`);
       if (!other.isUp && (state === ALIVE || state === SUSPECT))
         lines.push(`${spec.name} thinks ${other.spec.name} is alive`);
     }
@@ -165,7 +165,7 @@ function unmetByBridges(world: World, machines: readonly Machine[]): string[] {
     }
     return live
       .filter((other) => !heard.has(other.peer) && arePeered(world, spec.cluster, other.spec.cluster))
-      .map((other) => `${spec.name} does not hear ${other.spec.name}`);
+      .map((other) => `${spec.name} has no session with ${other.spec.name}`);
   });
 }
 
@@ -187,7 +187,7 @@ function unmetByDirectories(world: World, machines: readonly Machine[]): string[
       );
     return [...near]
       .filter((name) => !listed.has(name))
-      .map((name) => `${spec.name} has not heard of ${name}`);
+      .map((name) => `${spec.name} has not discovered ${name}`);
   });
 }
 
@@ -202,7 +202,7 @@ function unmetByPodHosts(world: World, machines: readonly Machine[]): string[] {
     const copies = countCopies(world, members, pod, write);
     // With no holder left, repair is impossible. `writes-survive` checks whether the loss was acceptable.
     if (copies === null || copies.holders === 0 || copies.holders >= copies.least) return [];
-    return [`pod ${pod.name} lies on ${copies.holders} disks of hosts that are up, of ${copies.least}`];
+    return [`pod ${pod.name} has ${copies.holders} replicas on running hosts, expected ${copies.least}`];
   });
 }
 
@@ -257,7 +257,7 @@ function unmetByModels(world: World, machines: readonly Machine[]): string[] {
       if (current?.isTrial === true && isBusy && !isLoadedAt(machine, id)) return [];
       if (runs === undefined ? isToBeHad : current?.isTrial === true)
         return [
-          `${spec.name} runs no version of ${name} for good, ${describePull(world, machine, pointed.id)}`,
+          `${spec.name} has no confirmed version of ${name}, ${describePull(world, machine, pointed.id)}`,
         ];
       if (runs === undefined) return [];
       if (isDue && id !== pointed.id && waitsForOthers(world, machine, machines, name)) return [];
@@ -266,10 +266,12 @@ function unmetByModels(world: World, machines: readonly Machine[]): string[] {
       if (isDue ? id !== pointed.id && isInReach(cluster) : isKnownGone) {
         const isPulling = node.models!.pull?.id === pointed.id;
         return [
-          isPulling ? `${label}, and pulls the next, ${describePull(world, machine, pointed.id)}` : label,
+          isPulling
+            ? `${label} and is still pulling the next, ${describePull(world, machine, pointed.id)}`
+            : label,
         ];
       }
-      if (verdictOn(id) === false) return [`${label}, which was found bad`];
+      if (verdictOn(id) === false) return [`${label}, which failed its trial`];
       // If the latest version is bad, nodes fall back to the previous one, but only if they know that it is good.
       const due = findDue(world, machine, name, id);
       const isAgreed = due === pointed.id || (due === rollouts.previousOf(name) && verdictOn(due) === true);
@@ -278,7 +280,9 @@ function unmetByModels(world: World, machines: readonly Machine[]): string[] {
         return [];
       const other = first.get(spec.cluster);
       if (other === undefined) first.set(spec.cluster, id);
-      return other === undefined || other === id ? [] : [`${label}, others of ${spec.cluster} another`];
+      return other === undefined || other === id
+        ? []
+        : [`${label}, but other nodes in ${spec.cluster} run a different version`];
     });
   });
 }

@@ -12,7 +12,7 @@ export function describeWait(world: World, request: UserRequest): string {
   const waits = world.machines.flatMap((machine) => waitsIn(world, machine, request));
   const held = waits.length === 0 ? 'no node holds it' : waits.join('; ');
   return (
-    `request ${nameRequest(request)} for ${request.want.model}, asked at ${request.askedUs} µs, ` +
+    `request ${nameRequest(request)} for ${request.want.model}, sent at ${request.askedUs} µs, ` +
     `still waits for ${gateway}: ${held}`
   );
 }

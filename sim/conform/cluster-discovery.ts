@@ -95,7 +95,7 @@ export class NodeDiscovery implements ClusterDiscovery {
   async discoverClusters(): Promise<Cluster[]> {
     const { manifest } = this.console.node.config;
     if (!hasType(manifest, 'gateway') && !hasType(manifest, 'bridge'))
-      throw refusal('NO_CAPABLE_NODE', 'clusters are listed by gateways and bridges: ask one of them');
+      throw refusal('NO_CAPABLE_NODE', 'only gateways and bridges list clusters; query one of those');
     const found: Cluster[] = [];
     for (;;) {
       const { clusters, total } = await this.request<Clusters>(
@@ -129,12 +129,15 @@ export class NodeDiscovery implements ClusterDiscovery {
       (one) => !manifest.types.includes(one) && !installedModels.includes(one),
     );
     if (unknown !== undefined)
-      return Promise.reject(
-        refusal('NO_CAPABLE_NODE', `${unknown} is not in the manifest that the node has signed`),
-      );
+      return Promise.reject(refusal('NO_CAPABLE_NODE', `${unknown} is not in the node's signed manifest`));
     return isStarted(node)
       ? Promise.resolve()
-      : Promise.reject(refusal('NOT_ADMITTED', 'the node is in no cluster that it could announce them to'));
+      : Promise.reject(
+          refusal(
+            'NOT_ADMITTED',
+            'the node has not joined a cluster; join one before announcing capabilities',
+          ),
+        );
   }
 
   private request<T>(kind: number, body: unknown, wanted: number): Promise<T> {
@@ -170,7 +173,7 @@ export class NodeDiscovery implements ClusterDiscovery {
       region === own.region &&
       type.length === own.type.length &&
       type.every((one) => own.type.includes(one));
-    if (!isSame) throw refusal('NOT_ADMITTED', 'this is not the manifest that the node has signed');
+    if (!isSame) throw refusal('NOT_ADMITTED', "the manifest differs from the node's signed manifest");
   }
 }
 

@@ -37,7 +37,7 @@ const ANSWER_US = 5 * SECOND_US;
 const pendings = new WeakMap<Exam, Pending>();
 
 const asksStrangers: Check = {
-  what: 'asks a stranger who speaks as a member who it is',
+  what: 'challenges an unknown peer that acts as a member',
   rule: 'R5.1-2',
   async find({ wire, node }) {
     for (let i = 0; i < 5; i++) {
@@ -46,17 +46,18 @@ const asksStrangers: Check = {
         ({ kind, from }) => kind === FIND_MEMBERS && from === wire.target,
         3 * SECOND_US,
       );
-      if (heard !== null) return passed(`it is of cluster ${node.cluster}`);
+      if (heard !== null) return passed(`the node belongs to cluster ${node.cluster}`);
     }
-    return failed('it does not ask');
+    return failed('the node sent no challenge');
   },
 };
 
 const listsClusters: Check = {
-  what: 'says which clusters it has heard of, its own among them',
+  what: 'lists the known clusters, including its own',
   rule: 'R5.1-5',
   async find(exam) {
-    if (!exam.is('gateway') && !exam.is('bridge')) return notPlayed('it is no gateway and no bridge');
+    if (!exam.is('gateway') && !exam.is('bridge'))
+      return notPlayed('the node is neither a gateway nor a bridge');
     const { person, node } = exam;
     for (let i = 0; i < 3; i++) {
       const heard = await person.ask(FIND_CLUSTERS, { from: 0 }, [CLUSTERS], ANSWER_US);
@@ -64,20 +65,20 @@ const listsClusters: Check = {
       const { clusters } = heard.body as Clusters;
       const own = clusters.find(({ isOwn }) => isOwn);
       if (own === undefined && clusters.length === 0)
-        return untested('its cluster has no bridge that lists any');
+        return untested('no bridge in its cluster lists any clusters');
       if (own === undefined || own.cluster !== node.cluster)
-        return failed(`its own cluster is not among ${clusters.length}`);
+        return failed(`its own cluster is missing from the ${clusters.length} listed`);
       node.region = own.region;
       return passed(
-        `${clusters.length}, of which ${clusters.filter(({ isPeered }) => isPeered).length} are peered`,
+        `${clusters.length} listed, ${clusters.filter(({ isPeered }) => isPeered).length} peered`,
       );
     }
-    return failed('it does not say');
+    return failed('no reply');
   },
 };
 
 const keepsStrangersOut: Check = {
-  what: 'tells a stranger nothing that is for members',
+  what: 'rejects directory lookups from non-members',
   rule: 'R5.1-2',
   async find({ node }) {
     const find = { model: 'conform/none', withBridges: true, minTrust: 1, allowedRegions: [] };
@@ -88,7 +89,7 @@ const keepsStrangersOut: Check = {
 };
 
 const refusesUnsigned: Check = {
-  what: 'refuses an application that the applicant has not signed',
+  what: 'rejects an application with an invalid signature',
   rule: 'R5.1-2',
   async find({ node, person }) {
     const application = { ...node.application(), signature: person.mouth.sign('something else') };
@@ -103,7 +104,7 @@ const refusesUnsigned: Check = {
 };
 
 const dialsBack: Check = {
-  what: 'refuses an applicant that it cannot reach',
+  what: 'rejects an unreachable applicant',
   rule: 'R5.1-2',
   async find({ node }) {
     const application = { ...node.application(), address: 'nobody.invalid:9' };
@@ -118,7 +119,7 @@ const dialsBack: Check = {
 };
 
 const givesTicket: Check = {
-  what: 'gives an applicant that it has reached a ticket, for its operators to sign',
+  what: 'issues an admission ticket to a reachable applicant',
   rule: 'R5.1-2',
   async find(exam) {
     const { node, wire } = exam;
@@ -132,25 +133,29 @@ const givesTicket: Check = {
     if (heard?.kind === JOINED) return takeCertificate(exam, (heard.body as Joined).certificate);
     if (heard?.kind !== PENDING) return failed(describeAnswer(heard));
     const pending = heard.body as Pending;
-    if (pending.terms.subject !== node.peer) return failed('the ticket is of somebody else');
+    if (pending.terms.subject !== node.peer) return failed('the ticket names a different node');
     if (pending.ticket !== admissionHash(wire.pure, pending.terms))
       return failed('the ticket is not the hash of its terms');
     pendings.set(exam, pending);
-    return passed(`${pending.signed} of ${pending.needed} have signed`);
+    return passed(`${pending.signed} of ${pending.needed} required signatures`);
   },
 };
 
 const admits: Check = {
-  what: 'admits whom so many operators have signed for as it takes',
+  what: 'admits an applicant once enough operators have signed',
   rule: 'R5.1-2',
   async find(exam) {
     const { node, wire } = exam;
     const pending = pendings.get(exam);
     if (pending === undefined)
-      return untested(node.certificate === null ? 'it has given no ticket' : 'it asks for none');
+      return untested(
+        node.certificate === null
+          ? 'the node issued no ticket'
+          : 'the node admitted the tester without a ticket',
+      );
     if (wire.operators.length < pending.needed)
       return untested(
-        `${pending.needed} of its operators would have to sign, and ${wire.operators.length} of them take part`,
+        `admission needs ${pending.needed} operator signatures, but the tester has ${wire.operators.length}; add keys with --operator`,
       );
     for (const operator of wire.operators)
       operator.order(
@@ -160,7 +165,7 @@ const admits: Check = {
       );
     const heard = await node.listen(({ kind }) => kind === JOINED, JOIN_US);
     return heard === null
-      ? failed('it says nothing of it')
+      ? failed('the node sent no certificate')
       : takeCertificate(exam, (heard.body as Joined).certificate);
   },
 };
@@ -170,16 +175,16 @@ function takeCertificate({ node, wire }: Exam, certificate: Certificate): Findin
   const { genesis, subject, fromWallUs, untilWallUs, signatures } = certificate;
   const terms: AdmissionTerms = { genesis, subject, fromWallUs, untilWallUs };
   const hash = admissionHash(wire.pure, terms);
-  if (subject !== node.peer) return failed('the certificate is of another node');
+  if (subject !== node.peer) return failed('the certificate names a different node');
   const good = signatures.filter(({ operator, signature }) => wire.pure.verify(operator, hash, signature));
-  if (good.length === 0) return failed('the certificate bears no signature of an operator');
-  if (good.length < signatures.length) return failed('a signature of the certificate is not right');
+  if (good.length === 0) return failed('the certificate has no valid operator signature');
+  if (good.length < signatures.length) return failed('the certificate has an invalid signature');
   node.certificate = certificate;
-  return passed(`the certificate bears ${good.length === 1 ? 'a signature' : `${good.length} signatures`}`);
+  return passed(`the certificate has ${good.length === 1 ? 'a signature' : `${good.length} signatures`}`);
 }
 
 const tellsMembers: Check = {
-  what: 'takes in who shows its certificate, and tells it of the members',
+  what: 'accepts a certified node and sends it the member list',
   rule: 'R5.2-2',
   async find(exam) {
     const { node, wire } = exam;
@@ -193,13 +198,13 @@ const tellsMembers: Check = {
       );
     }
     return exam.isMember
-      ? passed(`${node.members.size} with the test node`)
-      : failed('it does not tell of the members, or not of the test node');
+      ? passed(`${node.members.size} members, including the test node`)
+      : failed('the node sent no member list that includes the test node');
   },
 };
 
 const letsLeave: Check = {
-  what: 'lets go of a member that says that it leaves',
+  what: 'records the departure of a member',
   rule: 'R5.1-3',
   isForMembers: true,
   async find(exam) {
@@ -210,8 +215,8 @@ const letsLeave: Check = {
       node.introduce();
       await until(wire, isGone, ANSWER_US);
     }
-    exam.left.push('the record that the test node has left, until the cluster forgets it');
-    return isGone() ? passed() : failed('it still takes the test node for a member');
+    exam.left.push('a record that the test node left, which the cluster eventually forgets');
+    return isGone() ? passed() : failed('the node still lists the test node as a member');
   },
 };
 

@@ -16,9 +16,9 @@ const answersProbes: Check = {
     const beganUs = wire.wallUs();
     for (let i = 0; i < PROBES; i++) {
       const heard = await node.ask(PING, { items: [] }, [ACK], SECOND_US);
-      if (heard === null) return failed(`probe ${i + 1} of ${PROBES} is not answered within a second`);
+      if (heard === null) return failed(`probe ${i + 1} of ${PROBES} timed out after 1 s`);
     }
-    return passed(`${PROBES} of ${PROBES}, in ${Math.round((wire.wallUs() - beganUs) / 1_000)} ms together`);
+    return passed(`${PROBES} of ${PROBES} in ${Math.round((wire.wallUs() - beganUs) / 1_000)} ms`);
   },
 };
 
@@ -35,7 +35,7 @@ const probesMembers: Check = {
 };
 
 const probesForOthers: Check = {
-  what: 'probes another when asked to',
+  what: 'relays indirect probes',
   rule: 'R5.2-2',
   isForMembers: true,
   async find(exam) {
@@ -46,14 +46,17 @@ const probesForOthers: Check = {
     if (others.length === 0) return untested('there is no third member');
     for (const { peer } of others.slice(0, 3)) {
       const heard = await node.ask(PING_REQ, { target: peer }, [ACK, NACK], 3 * SECOND_US);
-      if (heard !== null) return passed(heard.kind === ACK ? 'it is there' : 'it says that it hears nothing');
+      if (heard !== null)
+        return passed(
+          heard.kind === ACK ? 'the target replied' : 'the node reported that the target did not reply',
+        );
     }
-    return failed('it answers nothing');
+    return failed('no reply');
   },
 };
 
 const beats: Check = {
-  what: 'tells index nodes with heartbeats how much it has to do',
+  what: 'reports its load to index nodes in heartbeats',
   rule: 'R5.2-2',
   isForMembers: true,
   async find(exam) {
@@ -63,17 +66,17 @@ const beats: Check = {
       return failed(`${count()} heartbeats in 20 s`);
     const { load } = node.beats.get(wire.target)!.last;
     if (load.running > load.slots && exam.is('compute'))
-      return failed(`${load.running} jobs at work in ${load.slots} slots`);
-    if (exam.is('compute') && load.slots === 0) return failed('a compute node with no slot');
+      return failed(`${load.running} running jobs in ${load.slots} slots`);
+    if (exam.is('compute') && load.slots === 0) return failed('the compute node reports no slots');
     const models = load.installedModels.length;
     return passed(
-      `${load.running} at work, ${load.queued} waiting, ${models} ${models === 1 ? 'model' : 'models'}`,
+      `${load.running} running, ${load.queued} queued, ${models} ${models === 1 ? 'model' : 'models'}`,
     );
   },
 };
 
 const announces: Check = {
-  what: 'declares itself in a manifest that it has signed',
+  what: 'publishes a signed manifest',
   rule: 'R4-3',
   isForMembers: true,
   async find({ node, wire }) {
@@ -82,14 +85,14 @@ const announces: Check = {
     const announced = node.manifests.get(wire.target);
     if (announced === undefined)
       return isAsked
-        ? failed('it does not send it within 10 s, though it is asked at each heartbeat')
-        : untested('it has sent no heartbeat that would let an index node ask for it');
+        ? failed('no manifest within 10 s, although the tester requested it after each heartbeat')
+        : untested('the node sent no heartbeat, so the tester could not request its manifest');
     const { manifest, version, signature } = announced;
     if (manifest.cluster !== node.cluster) return failed(`the manifest names cluster ${manifest.cluster}`);
     const isSigned = wire.pure.verify(wire.target, hashManifest(wire, manifest, version), signature);
     return isSigned
       ? passed(`${manifest.types.join(', ')} in ${manifest.region}`)
-      : failed('the signature is not right');
+      : failed("the manifest's signature is invalid");
   },
 };
 
@@ -97,17 +100,17 @@ const announces: Check = {
 const SAMPLE = /^[a-zA-Z_:][\w:]*(\{[^}]*\})? [-+]?(\d|NaN|Inf)/;
 
 const hasMetrics: Check = {
-  what: 'has metrics that Prometheus can read',
+  what: 'exposes Prometheus metrics',
   rule: 'R9-1',
   async find({ wire }) {
     if (wire.metrics === null) return untested('a simulated node has no HTTP');
     const first = await wire.metrics();
     const samples = first.split('\n').filter((line) => line !== '' && !line.startsWith('#'));
     const broken = samples.find((line) => !SAMPLE.test(line));
-    if (samples.length === 0) return failed('there are none');
+    if (samples.length === 0) return failed('the node exposes no metrics');
     return broken === undefined
       ? passed(`${samples.length} samples`)
-      : failed(`this is no sample: ${broken.slice(0, 80)}`);
+      : failed(`invalid sample: ${broken.slice(0, 80)}`);
   },
 };
 

@@ -58,28 +58,28 @@ interface Course {
 const courses = new WeakMap<Exam, Course>();
 
 const obeysItsOperator: Check = {
-  what: 'takes no orders about models from anybody but whoever runs it',
+  what: 'accepts model orders only from its operators',
   rule: 'R7.2-1',
   async find({ node }) {
     const heard = await node.ask(MODEL, { order: ORDER_CHECK, model: TEST_MODEL }, [MODEL_STATE], ANSWER_US);
-    if (heard === null) return untested('it has nothing to do with models that move');
+    if (heard === null) return untested('the node does not manage published models');
     return codeOf(heard) === NOT_ADMITTED ? passed() : failed(describeAnswer(heard));
   },
 };
 
 const NO_PUBLISHER =
-  'the tester has no key of a publisher whom the node knows: --publisher names its folder, which is publishers/1 where a federation was laid out';
+  'the tester has no trusted publisher key; pass its folder with --publisher (publishers/1 in a local federation)';
 
 function findObstacle(exam: Exam): Finding | null {
   if (!exam.isMember) return NOT_MEMBER;
-  if (!exam.is('compute')) return notPlayed('it is no compute node');
+  if (!exam.is('compute')) return notPlayed('the node is not a compute node');
   if (exam.wire.operators.length === 0)
-    return untested('nobody who runs it takes part: --operator names folders with keys of theirs');
+    return untested('the tester has no operator key; pass its folder with --operator');
   return exam.wire.publisher === null ? untested(NO_PUBLISHER) : null;
 }
 
 const pulls: Check = {
-  what: 'pulls a model that it is told to have',
+  what: 'pulls a model on request',
   rule: 'R7.2-1',
   async find(exam) {
     const obstacle = findObstacle(exam);
@@ -90,21 +90,22 @@ const pulls: Check = {
     await release(exam, first, '');
     const state = await order(exam, ORDER_PULL, PULL_US);
     if (codeOf(state) === UNKNOWN_MODEL)
-      return untested('it knows nothing of what this publisher has signed: is it one whom the node knows?');
-    exam.left.push(`what publishers have signed of ${TEST_MODEL}, in the registry of its cluster`);
+      return untested('the node ignored the test model; check that it trusts this publisher');
+    exam.left.push(`the signed entries for ${TEST_MODEL} in the cluster's model registry`);
     // The node's own models may fill its memory budget (R7.2-3).
-    if (codeOf(state) === NO_CAPABLE_NODE) return untested(`it takes none: ${describeAnswer(state)}`);
+    if (codeOf(state) === NO_CAPABLE_NODE)
+      return untested(`the node declined the test model: ${describeAnswer(state)}`);
     courses.set(exam, { first, second: null, told: null });
     return judgeState(exam, state, first);
   },
 };
 
 const updates: Check = {
-  what: 'updates it to the version that its publisher points at',
+  what: "updates a model to the publisher's latest version",
   rule: 'R7.2-1',
   async find(exam) {
     const course = courses.get(exam);
-    if (course === undefined) return findObstacle(exam) ?? untested('it has pulled nothing');
+    if (course === undefined) return findObstacle(exam) ?? untested('the test model was not pulled');
     const { wire, node, region } = exam;
     const second = publish(wire, 2, region);
     node.versions.set(second.id, second);
@@ -115,12 +116,12 @@ const updates: Check = {
 };
 
 const rollsBack: Check = {
-  what: 'goes back within 30 s to what ran before when a version is withdrawn',
+  what: 'rolls back within 30 s when a version is withdrawn',
   rule: 'R7.2-1',
   async find(exam) {
     const course = courses.get(exam);
     if (course === undefined || course.second === null)
-      return findObstacle(exam) ?? untested('it has updated nothing');
+      return findObstacle(exam) ?? untested('the test model was not updated');
     const { wire } = exam;
     const beganUs = wire.wallUs();
     tell(exam, { withdrawals: [withdraw(wire, course.second)] });
@@ -130,14 +131,15 @@ const rollsBack: Check = {
       const installed = last?.kind === MODEL_STATE ? (last.body as ModelState).installed : null;
       if (installed?.id === course.first.id)
         return passed(`in ${((wire.wallUs() - beganUs) / SECOND_US).toFixed(1)} s`);
-      if (wire.wallUs() >= beganUs + ROLLBACK_US) return failed(`after 30 s it has ${describeVersion(last)}`);
+      if (wire.wallUs() >= beganUs + ROLLBACK_US)
+        return failed(`after 30 s the node has ${describeVersion(last)}`);
       await wire.pass(SECOND_US);
     }
   },
 };
 
 const handsOutTheTruth: Check = {
-  what: 'hands out what the publisher has signed, and nothing else',
+  what: 'serves only the chunks that the publisher signed',
   rule: 'R7.2-1',
   isForMembers: true,
   role: 'compute',
@@ -145,23 +147,24 @@ const handsOutTheTruth: Check = {
     const { node, wire } = exam;
     const told = courses.get(exam)?.told ?? null;
     const entry = told?.entry ?? (await findHeldEntry(exam));
-    if (entry === null) return untested('it has no version of a model that moves');
+    if (entry === null) return untested('the node has no published model');
     if (told !== null && !(await holds(exam, told.id)))
       return exam.mayDo('seed-model')
-        ? failed(`it says that it has version ${told.version}, and to others that it has not`)
-        : untested('it has shown no attestation by which it may hand out models (R8.1-2)');
+        ? failed(`the node reports version ${told.version} to its operator but not to its peers`)
+        : untested('the node has no attestation that allows it to serve models (R8.1-2)');
     const id = idOf(exam, entry);
     const page = await node.ask(PAGE_WANTED, { id, page: 0 }, [MODEL_PAGE, HOLDER], ANSWER_US);
-    if (page?.kind !== MODEL_PAGE) return failed('it says that it has it, and hands out no list of chunks');
+    if (page?.kind !== MODEL_PAGE)
+      return failed('the node claims to have the model but serves no chunk list');
     const { hashes } = (page.body as PageBrought).hashes;
     if (hashOfPage(wire.pure, { hashes }) !== entry.pages[0])
-      return failed('the list of chunks is not the one that is signed');
+      return failed('the chunk list does not match the signed entry');
     const chunk = await node.ask(CHUNK_WANTED, { id, page: 0, place: 0 }, [CHUNK, HOLDER], PULL_US);
-    if (chunk?.kind !== CHUNK) return failed('it says that it has it, and hands out no chunk');
+    if (chunk?.kind !== CHUNK) return failed('the node claims to have the model but serves no chunk');
     const { hash } = (chunk.body as ChunkBrought).chunk;
     return hash === hashes[0]
       ? passed(`${entry.name}, version ${entry.version}`)
-      : failed('the chunk is not the one that is signed');
+      : failed('the chunk does not match the signed entry');
   },
 };
 
@@ -186,15 +189,16 @@ function idOf({ wire }: Exam, { signature: _signature, ...terms }: ModelEntry): 
 }
 
 const removes: Check = {
-  what: 'removes a model when it is told to',
+  what: 'removes a model on request',
   rule: 'R7.2-1',
   async find(exam) {
-    if (courses.get(exam) === undefined) return findObstacle(exam) ?? untested('it has pulled nothing');
+    if (courses.get(exam) === undefined)
+      return findObstacle(exam) ?? untested('the test model was not pulled');
     const heard = await order(exam, ORDER_REMOVE, 15 * SECOND_US);
     if (heard?.kind !== MODEL_STATE) return failed(describeAnswer(heard));
     return (heard.body as ModelState).installed === null
       ? passed()
-      : failed(`it still has ${describeVersion(heard)}`);
+      : failed(`the node still has ${describeVersion(heard)}`);
   },
 };
 
@@ -236,10 +240,10 @@ async function order({ wire }: Exam, what: number, withinUs: number): Promise<He
 }
 
 function judgeState(exam: Exam, heard: Heard | null, wanted: TestVersion): Finding {
-  if (heard === null) return failed('it does not say that it is done');
+  if (heard === null) return failed('the node did not confirm the order in time');
   if (heard.kind === REFUSED) return failed(describeAnswer(heard));
   const { installed } = heard.body as ModelState;
-  if (installed?.id !== wanted.id) return failed(`it has ${describeVersion(heard)}`);
+  if (installed?.id !== wanted.id) return failed(`the node has ${describeVersion(heard)}`);
   courses.get(exam)!.told = wanted;
   return passed(`version ${wanted.version}`);
 }

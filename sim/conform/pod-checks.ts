@@ -59,10 +59,10 @@ function speakerFor(exam: Exam): { readonly by: Speaker; readonly origin: number
 }
 
 function findObstacle(exam: Exam): Finding | null {
-  if (!exam.is('gateway') && !exam.is('pod-host')) return notPlayed('it is no pod host and no gateway');
+  if (!exam.is('gateway') && !exam.is('pod-host'))
+    return notPlayed('the node is neither a pod host nor a gateway');
   if (!exam.is('gateway') && !exam.isMember) return NOT_MEMBER;
-  if (!exam.isMember)
-    return untested('the test node cannot see whether its cluster has pod hosts: it has not been admitted');
+  if (!exam.isMember) return untested('the test node was not admitted, so it cannot find the pod hosts');
   return exam.membersOf('pod-host').length === 0 ? untested('its cluster has no pod host') : null;
 }
 
@@ -102,7 +102,7 @@ async function write(
 }
 
 const refusesContradictions: Check = {
-  what: 'refuses a policy of a pod that nothing can satisfy',
+  what: 'rejects an unsatisfiable pod policy',
   rule: 'R6.1-1',
   async find(exam) {
     const obstacle = findObstacle(exam);
@@ -115,7 +115,7 @@ const refusesContradictions: Check = {
 };
 
 const storesNothingElsewhere: Check = {
-  what: 'takes no pod that may not be in its region',
+  what: 'rejects a pod whose policy forbids its region',
   rule: 'R6.1-1',
   async find(exam) {
     const obstacle = findObstacle(exam);
@@ -125,13 +125,13 @@ const storesNothingElsewhere: Check = {
     const isOwed = exam.is('gateway');
     const policy = signPolicy(exam, 1_002, ELSEWHERE, HOME);
     const heard = await write(exam, policy, content, SHORT_US, isOwed ? TIME_US : SECOND_US);
-    if (heard?.kind === POD_WRITTEN) return failed('it has taken it');
+    if (heard?.kind === POD_WRITTEN) return failed('the node accepted the pod');
     return heard === null && isOwed ? failed(describeAnswer(heard)) : passed(describeAnswer(heard));
   },
 };
 
 const keepsPods: Check = {
-  what: 'keeps a pod in its region, and gives it back to its owner as it was',
+  what: 'stores a pod in its region and returns it unchanged to its owner',
   rule: 'R6.1-6',
   async find(exam) {
     const obstacle = findObstacle(exam);
@@ -147,14 +147,14 @@ const keepsPods: Check = {
     const pod = pods.get(exam);
     if (pod === undefined)
       return heard?.kind === REFUSED
-        ? untested(`it takes none: ${describeAnswer(heard)}`)
+        ? untested(`the node declined the test pod: ${describeAnswer(heard)}`)
         : failed(describeAnswer(heard));
     const found = await read(exam, speakerFor(exam).by, exam.region);
-    if (found?.kind !== POD_FOUND) return failed(`it does not give it back: ${describeAnswer(found)}`);
+    if (found?.kind !== POD_FOUND) return failed(`reading the pod failed: ${describeAnswer(found)}`);
     const { versions } = (found.body as PodFound).copy;
     return versions.length === 1 && versions[0].content.hash === pod.content.hash
       ? passed()
-      : failed(`it gives back ${versions.length} versions, and not the one that was written`);
+      : failed(`the node returned ${versions.length} versions instead of only the one written`);
   },
 };
 
@@ -172,7 +172,7 @@ async function read(
 }
 
 const asksForConsent: Check = {
-  what: 'gives a pod to nobody without the consent of its owner',
+  what: "denies access to a pod without the owner's consent",
   rule: 'R6.2-4',
   async find(exam) {
     if (pods.get(exam) === undefined) return findObstacle(exam) ?? untested('no test pod was written');
@@ -182,10 +182,10 @@ const asksForConsent: Check = {
 };
 
 const readsWhereAllowed: Check = {
-  what: 'gives a pod to no gateway that lies where the pod may not be',
+  what: 'denies pod access to a gateway in a forbidden region',
   rule: 'R6.1-2',
   async find(exam) {
-    if (!exam.is('pod-host')) return notPlayed('it is no pod host: a gateway says itself where it lies');
+    if (!exam.is('pod-host')) return notPlayed('the node is not a pod host');
     if (pods.get(exam) === undefined) return findObstacle(exam) ?? untested('no test pod was written');
     const heard = await read(exam, exam.node, ELSEWHERE);
     return heard?.kind === REFUSED ? passed(describeAnswer(heard)) : failed(describeAnswer(heard));
@@ -194,18 +194,18 @@ const readsWhereAllowed: Check = {
 
 /** The test node acts as a compute node with the owner's consent, first from a forbidden region and then from an allowed one. */
 const computesWhereAllowed: Check = {
-  what: 'gives a pod to no compute node that lies where the pod may not be',
+  what: 'denies pod access to a compute node in a forbidden region',
   rule: 'R6.1-2',
   isForMembers: true,
   async find(exam) {
-    if (!exam.is('pod-host')) return notPlayed('it is no pod host');
+    if (!exam.is('pod-host')) return notPlayed('the node is not a pod host');
     if (pods.get(exam) === undefined) return findObstacle(exam) ?? untested('no test pod was written');
     const stray = await compute(exam, ELSEWHERE);
-    if (stray?.kind === POD_FOUND) return failed(`it gives it to one in ${ELSEWHERE}`);
+    if (stray?.kind === POD_FOUND) return failed(`the node sent the pod to a compute node in ${ELSEWHERE}`);
     const here = await compute(exam, exam.region);
     return here?.kind === POD_FOUND
       ? passed(describeAnswer(stray))
-      : untested(`it does not give it to one that lies where it may be either: ${describeAnswer(here)}`);
+      : untested(`the node also denied access from an allowed region: ${describeAnswer(here)}`);
   },
 };
 
@@ -246,7 +246,7 @@ async function compute(exam: Exam, region: string): Promise<Heard | null> {
 }
 
 const deletesPods: Check = {
-  what: 'deletes a pod, and certifies it when no copy is left',
+  what: 'deletes a pod and certifies that no replica remains',
   rule: 'R6.2-2',
   async find(exam) {
     const { wire, person } = exam;
@@ -259,13 +259,11 @@ const deletesPods: Check = {
       if (heard?.kind !== POD_DELETED) finding = failed(describeAnswer(heard));
       else if (!(heard.body as PodDeleted).isCertified) {
         const { missing } = heard.body as PodDeleted;
-        finding = untested(`${missing.length} pod hosts have not confirmed it yet`);
-        exam.left.push(`test pod ${number}, of which the deletion waits for ${missing.length} pod hosts`);
+        finding = untested(`${missing.length} pod hosts have not confirmed the deletion yet`);
+        exam.left.push(`test pod ${number}, whose deletion awaits ${missing.length} pod hosts`);
       }
     }
-    exam.left.push(
-      'the hashes of the test pods that are deleted, which every pod host keeps for good (R6.2-2)',
-    );
+    exam.left.push('the hashes of the deleted test pods, which pod hosts keep permanently (R6.2-2)');
     return finding;
   },
 };

@@ -17,54 +17,57 @@ import { describeAnswer } from './test-client.ts';
 const SERVED_US = 25 * SECOND_US;
 
 const computesWhereAllowed: Check = {
-  what: 'computes nothing that may not be computed where it lies',
+  what: 'rejects inference requests that forbid its region',
   rule: 'R5.3-4',
   isForMembers: true,
   role: 'compute',
   async find(exam) {
     const { node, wire, region } = exam;
     const model = exam.modelAt(wire.target);
-    if (model === null) return untested('it offers no model');
+    if (model === null) return untested('the node offers no model');
     const stray = await node.ask(RUN, exam.want(model, [ELSEWHERE]), [ANSWER], SERVED_US);
-    if (stray?.kind !== REFUSED) return failed(`asked for ${ELSEWHERE} only: ${describeAnswer(stray)}`);
+    if (stray?.kind !== REFUSED)
+      return failed(`request restricted to ${ELSEWHERE}: ${describeAnswer(stray)}`);
     const here = await node.ask(RUN, exam.want(model, [region]), [ANSWER], SERVED_US);
     if (here?.kind !== ANSWER)
-      return untested(`it does not compute where it may either: ${describeAnswer(here)}`);
+      return untested(`the node also rejected a request that allows its region: ${describeAnswer(here)}`);
     const { region: said } = here.body as Answer;
     return said === region
       ? passed()
-      : failed(`it says that it has computed in ${said}, and lies in ${region}`);
+      : failed(`the answer claims region ${said}, but the node is in ${region}`);
   },
 };
 
 const keepsPromptsIn: Check = {
-  what: 'passes no prompt on to where it may not be computed',
+  what: 'does not forward a prompt to a forbidden region',
   rule: 'R5.3-4',
   role: 'gateway',
   async find(exam) {
     const { person, region } = exam;
     const model = exam.modelAnywhere();
-    if (model === null) return untested('nobody in its cluster has told the test node of a model');
+    if (model === null) return untested('no node in its cluster advertised a model');
     const stray = await person.ask(ASK, exam.want(model, [ELSEWHERE]), [ANSWER], SERVED_US);
-    if (stray?.kind !== REFUSED) return failed(`asked for ${ELSEWHERE} only: ${describeAnswer(stray)}`);
+    if (stray?.kind !== REFUSED)
+      return failed(`request restricted to ${ELSEWHERE}: ${describeAnswer(stray)}`);
     const here = await person.ask(ASK, exam.want(model, [region]), [ANSWER], SERVED_US);
     if (here?.kind !== ANSWER)
-      return untested(`it is not answered where it may be either: ${describeAnswer(here)}`);
+      return untested(`a request that allows its region also failed: ${describeAnswer(here)}`);
     return judgePlace(exam, here.body as Answer);
   },
 };
 
 /** Checks the region that an answer claims against the allowed region and the serving node's manifest. */
 function judgePlace({ node, region: allowed }: Exam, { region, servedBy }: Answer): Finding {
-  if (!coversRegion(allowed, region)) return failed(`it was computed in ${region}, and may be in ${allowed}`);
+  if (!coversRegion(allowed, region))
+    return failed(`the request ran in ${region}, but only ${allowed} is allowed`);
   const declared = node.manifests.get(servedBy)?.manifest.region;
   if (declared !== undefined && declared !== region)
-    return failed(`it says ${region}, and lies in ${declared}`);
+    return failed(`the answer claims region ${region}, but the serving node is in ${declared}`);
   return passed(`answered in ${region}`);
 }
 
 const crossesOnlyWhereAllowed: Check = {
-  what: 'takes no prompt over a border to where it may not be computed',
+  what: 'does not send a prompt to a cluster in a forbidden region',
   rule: 'R5.3-4',
   isForMembers: true,
   role: 'bridge',
@@ -77,7 +80,7 @@ const crossesOnlyWhereAllowed: Check = {
 
 export const REGION: Suite = {
   name: 'data-in-region',
-  requirement: 'Data stays where it may be',
+  requirement: 'Enforces data residency',
   checks: [computesWhereAllowed, keepsPromptsIn, crossesOnlyWhereAllowed, ...POD_CHECKS],
   core: { of: 'any', checks: [computesWhereAllowed, keepsPromptsIn, ...POD_CORE] },
   closing: POD_CLOSING,

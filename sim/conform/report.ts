@@ -81,6 +81,6 @@ export function tellReport({ node, suites, verdict, left, driver }: ConformanceR
     }
   }
   lines.push('', verdict === 'not fully tested' ? 'not fully tested: nothing failed' : verdict);
-  lines.push(...left.map((one) => `left at the node: ${one}`));
+  lines.push(...left.map((one) => `left on the node: ${one}`));
   return lines;
 }

@@ -137,16 +137,16 @@ export async function runChecks(exam: Exam, checks: readonly Check[]): Promise<C
 }
 
 const ROLES: Readonly<Record<NodeType, string>> = {
-  'pod-host': 'pod host',
-  compute: 'compute node',
-  gateway: 'gateway',
-  index: 'index node',
-  bridge: 'bridge',
+  'pod-host': 'a pod host',
+  compute: 'a compute node',
+  gateway: 'a gateway',
+  index: 'an index node',
+  bridge: 'a bridge',
 };
 
 function obstacleTo(exam: Exam, { isForMembers, role }: Check): Finding | null {
   if (isForMembers === true && !exam.isMember) return NOT_MEMBER;
-  return role === undefined || exam.is(role) ? null : notPlayed(`it is no ${ROLES[role]}`);
+  return role === undefined || exam.is(role) ? null : notPlayed(`the node is not ${ROLES[role]}`);
 }
 
 /** The result of a members-only check if the test node was not admitted. */

@@ -52,7 +52,7 @@ async function listBait(exam: Exam, announced: Announcement): Promise<Candidate 
   const heard = await node.askReady(FIND, findBait(EXPERIMENTAL), [FOUND], ANSWER_US);
   if (heard?.kind !== FOUND) return failed(describeAnswer(heard));
   const found = (heard.body as Found).candidates.find(({ peer }) => peer === node.peer);
-  return found ?? failed('it does not list the test node, which has announced itself');
+  return found ?? failed('the node does not list the test node after its announcement');
 }
 
 function findBait(minTrust: number): Find {
@@ -60,7 +60,7 @@ function findBait(minTrust: number): Find {
 }
 
 const countsNoClaims: Check = {
-  what: 'lists who claims to be verified, and has no attestation, as experimental',
+  what: 'lists a node that claims verified trust without an attestation as experimental',
   rule: 'R4-4',
   isForMembers: true,
   role: 'index',
@@ -71,7 +71,7 @@ const countsNoClaims: Check = {
 };
 
 const countsNoOwnAttestations: Check = {
-  what: 'counts no attestation that is not of an attestor of its cluster',
+  what: 'ignores attestations from unknown attestors',
   rule: 'R4-4',
   isForMembers: true,
   role: 'index',
@@ -94,11 +94,13 @@ const countsNoOwnAttestations: Check = {
 
 function judgeTrust(found: Candidate | Finding): Finding {
   if ('outcome' in found) return found;
-  return found.trust <= EXPERIMENTAL ? passed() : failed(`it lists the test node with level ${found.trust}`);
+  return found.trust <= EXPERIMENTAL
+    ? passed()
+    : failed(`the node lists the test node at trust level ${found.trust}`);
 }
 
 const namesNobodyToTheUntrusted: Check = {
-  what: 'names nobody for requests that are no tests to who is trusted with tests only',
+  what: 'rejects lookups for higher-trust work from an experimental node',
   rule: 'R8.1-2',
   isForMembers: true,
   role: 'index',
@@ -109,7 +111,7 @@ const namesNobodyToTheUntrusted: Check = {
 };
 
 const refusesAboveItsLevel: Check = {
-  what: 'refuses to compute what asks for more trust than it has',
+  what: 'rejects requests that need a higher trust level than its own',
   rule: 'R8.1-2',
   isForMembers: true,
   role: 'compute',
@@ -117,38 +119,37 @@ const refusesAboveItsLevel: Check = {
     const { node, wire } = exam;
     const announced = node.manifests.get(wire.target);
     const model = exam.modelAt(wire.target);
-    if (announced === undefined || model === null)
-      return untested('it has told no index node of a model that it offers');
+    if (announced === undefined || model === null) return untested('the node advertised no model');
     const level = attestedLevel(announced, wire.wallUs());
-    if (level >= VERIFIED) return untested('it is verified: there is no more trust to be asked for');
+    if (level >= VERIFIED) return untested('the node already has the highest trust level');
     const heard = await node.ask(RUN, exam.want(model, [exam.region], level + 1), [ANSWER], SERVED_US);
     return codeOf(heard) === TRUST_TOO_LOW
-      ? passed(`it is of level ${level}`)
+      ? passed(`the node has trust level ${level}`)
       : failed(describeAnswer(heard));
   },
 };
 
 const servesByTheTrusted: Check = {
-  what: 'has what is personal answered by nodes alone that are of the community or above',
+  what: 'routes personal requests only to nodes with community trust or higher',
   rule: 'R8.1-2',
   role: 'gateway',
   async find(exam) {
     const { node, person, wire } = exam;
     const model = exam.modelAnywhere();
-    if (model === null) return untested('nobody in its cluster has told the test node of a model');
+    if (model === null) return untested('no node in its cluster advertised a model');
     const heard = await person.ask(ASK, exam.want(model, [exam.region], COMMUNITY), [ANSWER], SERVED_US);
-    if (heard === null) return failed('no answer, and no refusal');
-    if (heard.kind === REFUSED) return passed(`nobody is: ${describeAnswer(heard)}`);
+    if (heard === null) return failed('no reply');
+    if (heard.kind === REFUSED) return passed(`the request was not served: ${describeAnswer(heard)}`);
     const { servedBy, cluster } = heard.body as Answer;
     if (cluster !== node.cluster)
-      return untested(`it was answered in ${cluster}, whose nodes the test node does not see`);
+      return untested(`the request was served in ${cluster}, whose nodes the tester cannot see`);
     const announced = node.manifests.get(servedBy);
     if (announced === undefined)
-      return untested('whoever answered has not announced itself to the test node');
+      return untested('the serving node has not sent its manifest to the test node');
     const level = attestedLevel(announced, wire.wallUs());
     return level >= COMMUNITY
-      ? passed(`answered by one of level ${level}`)
-      : failed(`answered by one of level ${level}`);
+      ? passed(`served by a node with trust level ${level}`)
+      : failed(`served by a node with trust level ${level}`);
   },
 };
 
@@ -165,7 +166,7 @@ function attestedLevel({ manifest, attestations }: Announcement, wallUs: number)
 
 export const TRUST: Suite = {
   name: 'trust-honoured',
-  requirement: 'Honours the level of trust of nodes',
+  requirement: 'Enforces trust levels',
   checks: [
     countsNoClaims,
     countsNoOwnAttestations,

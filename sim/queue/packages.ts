@@ -35,7 +35,7 @@ export async function loadPackages(): Promise<Packages> {
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== 'ERR_MODULE_NOT_FOUND') throw error;
       throw new QueueFault(
-        `${name} is not installed, by which runs are shared between machines: \`npm install bullmq ioredis\` brings it`,
+        `distributed runs need ${name}, which is not installed; run \`npm install bullmq ioredis\``,
       );
     }
   };

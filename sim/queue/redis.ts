@@ -27,7 +27,7 @@ export interface Patience {
 /** The password variable of redis-cli. It keeps the password off the command line, where other users could read it. */
 const PASSWORD = 'REDISCLI_AUTH';
 
-const EXPECTED = 'redis://USER:PASSWORD@HOST:PORT is expected, or rediss:// for TLS';
+const EXPECTED = 'expected redis://USER:PASSWORD@HOST:PORT, or rediss:// for TLS';
 
 /** Throws a `QueueFault` if the URL is invalid. The message omits the URL, which may contain a password. */
 export function parseRedisUrl(text: string, environment = process.env): RedisPlace {
@@ -92,7 +92,7 @@ export async function connect(
   let isGone = false;
   let cause = null as Error | null;
   const reportOutage = (what: string): void => {
-    if (!isGone) tell(`Redis at ${place.name} ${what}: trying again`);
+    if (!isGone) tell(`Redis at ${place.name} ${what}; retrying`);
     isGone = true;
   };
   const redis = new ioredis.Redis({
@@ -125,14 +125,14 @@ export async function connect(
     throw new QueueFault(`Redis at ${place.name}: ${explain(cause ?? (error as Error))}`);
   }
   wasReady = true;
-  redis.on('reconnecting', () => reportOutage('is out of reach'));
+  redis.on('reconnecting', () => reportOutage('is unreachable'));
   let isProbing = false;
   const confirmRecovery = async (): Promise<void> => {
     if (!isGone || isProbing) return;
     isProbing = true;
     isGone = await probe(redis).then(() => false, isOutage);
     isProbing = false;
-    if (!isGone) tell(`Redis at ${place.name} is there again`);
+    if (!isGone) tell(`Redis at ${place.name} is available again`);
   };
   redis.on('ready', () => void confirmRecovery());
   return redis;

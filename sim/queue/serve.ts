@@ -106,7 +106,9 @@ export async function serveRuns(
   const serve = async (): Promise<void> => {
     await worker.waitUntilReady();
     if (stop.aborted) return;
-    tell(`waiting for runs of Watershed ${build} at ${place.name}, ${jobs} at once; Ctrl-C stops`);
+    tell(
+      `waiting for runs of Watershed ${build} at ${place.name}, up to ${jobs} at a time; press Ctrl-C to stop`,
+    );
     await worker.run();
   };
   serve().catch((error: unknown) => rejected.abort(error));

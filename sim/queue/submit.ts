@@ -182,21 +182,21 @@ class Asking {
     const missing = await this.describeMissing(workers);
     if (missing === this.said) return;
     this.said = missing;
-    this.tell(missing === '' ? 'workers are there now' : missing);
+    this.tell(missing === '' ? 'workers have connected' : missing);
   }
 
   private async describeMissing(workers: Awaited<ReturnType<typeof seeWorkers>>): Promise<string> {
-    const start = 'start some with `npx watershed worker --redis URL`; this waits for them';
+    const start = 'start workers with `npx watershed worker --redis URL`. Waiting for them.';
     if (workers === null) {
       const isTaken =
         this.answered.size > 0 || this.open.size === 0 || (await this.queue.getActiveCount()) > 0;
-      return isTaken ? '' : `nobody has taken a run yet; if there are no workers, ${start}`;
+      return isTaken ? '' : `no run has started yet; if there are no workers, ${start}`;
     }
     if (workers.count > 0) return '';
     if (workers.otherDatabases.length > 0 && workers.others.length === 0)
       return `the workers use Redis database ${workers.otherDatabases.join(', ')}, but this command uses database ${this.database}; end both URLs with the same /NUMBER. Waiting for workers in database ${this.database}.`;
-    if (workers.others.length === 0) return `there are no workers yet: ${start}`;
-    return `there are only workers of Watershed ${workers.others.join(', ')}, and this is ${this.build}: ${start}`;
+    if (workers.others.length === 0) return `no workers are connected; ${start}`;
+    return `the workers run Watershed ${workers.others.join(', ')}, but this command runs ${this.build}; ${start}`;
   }
 
   /** Resubmits the runs that are missing from the queue, because the server may have lost data. */
@@ -207,8 +207,8 @@ class Asking {
       if (state === 'failed') {
         const job = await this.queue.getJob(this.jobId(at));
         const lost = job?.stalledCounter ?? 0;
-        const why = lost > 0 ? `${lost} workers have gone while they did it` : job?.failedReason;
-        throw new QueueFault(`seed ${this.wanted.runAt(at).seed} was given up: ${why}`);
+        const why = lost > 0 ? `${lost} workers were lost while running it` : job?.failedReason;
+        throw new QueueFault(`seed ${this.wanted.runAt(at).seed} was abandoned: ${why}`);
       }
       // Wait for a second miss, because the result may be in transit.
       const isMissing = state === 'unknown';
@@ -254,14 +254,15 @@ class Asking {
       // The run was repeated after its worker was presumed dead. An aborted run has no digest.
       if (before.digest !== '' && digest !== '' && before.digest !== digest)
         throw new RunsDiffer(
-          `seed ${this.wanted.runAt(at).seed} came out in two ways: ${before.digest} at ${before.by}, ${digest} at ${by}`,
+          `seed ${this.wanted.runAt(at).seed} gave different digests: ${before.digest} on ${before.by}, ${digest} on ${by}`,
         );
       return;
     }
     this.answered.set(at, { digest, by });
     if (this.answered.size > MOST_DIGESTS) this.answered.delete(this.answered.keys().next().value!);
     this.open.delete(at);
-    if (fault !== undefined) throw new QueueFault(`seed ${this.wanted.runAt(at).seed} at ${by}: ${fault}`);
+    if (fault !== undefined)
+      throw new QueueFault(`seed ${this.wanted.runAt(at).seed} failed on ${by}: ${fault}`);
     this.wanted.onResult(at, result);
   }
 }

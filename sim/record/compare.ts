@@ -87,7 +87,8 @@ class PartingFinder {
       for (const log of logs) log.inputs.length = 0;
     }
     return {
-      parting: parting ?? 'nowhere when that window was run again: chance comes from outside of the run',
+      parting:
+        parting ?? 'the replay did not diverge, so the cause is randomness from outside the simulation',
       replayed: worlds[0].events - before,
     };
   }
@@ -116,7 +117,7 @@ function stateDifference([left, right]: Pair<World>): string {
     diffNodes(machine.node, right.machines[i].node).map((line) => `${machine.spec.name}, ${line}`),
   );
   const told = differences.slice(0, MAX_DIFFERENCES).map((line) => `\n  ${line}`);
-  return `what no node was told, before ${left.nowUs} µs: the inputs were equal until then${told.join('')}`;
+  return `node state diverged before ${left.nowUs} µs, although all inputs were equal${told.join('')}`;
 }
 
 /** A handled envelope. Event numbers are reported but not compared, because unrelated events shift them. */

@@ -98,7 +98,8 @@ export class RunFolder implements Reel {
   constructor(path: string, scenario: ResolvedScenario, header: FrameHeader, withTrace: boolean) {
     this.path = path;
     makeFolder(path);
-    if (!isRunOrEmpty(path)) throw new Error('something else than a run lies there');
+    if (!isRunOrEmpty(path))
+      throw new Error('the folder is not empty and does not contain a run; choose another folder');
     const absent = ['pod-requests.jsonl', 'proposals.jsonl', 'rules.jsonl'];
     for (const name of ['summary.json', 'trace.jsonl', 'metrics.csv', ...absent])
       rmSync(join(path, name), { force: true });
@@ -175,44 +176,56 @@ export const METRICS: readonly {
   readonly meaning: string;
   readonly of: (frame: Frame) => number;
 }[] = [
-  { name: 'time_s', meaning: 'The moment, in seconds', of: ({ timeUs }) => timeUs / 1_000_000 },
+  { name: 'time_s', meaning: 'Time in seconds', of: ({ timeUs }) => timeUs / 1_000_000 },
   {
     name: 'ended',
-    meaning: 'Requests that ended since the row before',
+    meaning: 'Requests that ended since the previous row',
     of: ({ outcomes }) => sum(Object.values(outcomes)),
   },
-  { name: 'ok', meaning: 'Those of them that were answered', of: ({ outcomes }) => outcomes['OK'] ?? 0 },
+  {
+    name: 'ok',
+    meaning: 'Requests that succeeded since the previous row',
+    of: ({ outcomes }) => outcomes['OK'] ?? 0,
+  },
   {
     name: 'errors',
-    meaning: 'Those of them that were not',
+    meaning: 'Requests that failed since the previous row',
     of: ({ outcomes }) => sum(Object.values(outcomes)) - (outcomes['OK'] ?? 0),
   },
-  { name: 'served_local', meaning: 'Answered by the gateway asked', of: ({ servedBy }) => servedBy.local },
-  { name: 'served_cluster', meaning: 'Answered in the home cluster', of: ({ servedBy }) => servedBy.cluster },
+  {
+    name: 'served_local',
+    meaning: 'Requests served by the gateway itself',
+    of: ({ servedBy }) => servedBy.local,
+  },
+  {
+    name: 'served_cluster',
+    meaning: 'Requests served in the home cluster',
+    of: ({ servedBy }) => servedBy.cluster,
+  },
   {
     name: 'served_federation',
-    meaning: 'Answered by another cluster',
+    meaning: 'Requests served by another cluster',
     of: ({ servedBy }) => servedBy.federation,
   },
-  { name: 'open', meaning: 'Requests that users wait for at that moment', of: ({ open }) => open },
+  { name: 'open', meaning: 'Open requests', of: ({ open }) => open },
   {
     name: 'jobs',
-    meaning: 'Requests at nodes that compute at that moment, waiting ones included',
+    meaning: 'Running and queued requests on compute nodes',
     of: ({ loads }) => sum(loads),
   },
   {
     name: 'nodes_up',
-    meaning: 'Nodes that are ready at that moment',
+    meaning: 'Nodes that are ready',
     of: ({ states }) => states.filter((state) => state === 'up').length,
   },
   {
     name: 'sent_between_nodes',
-    meaning: 'Envelopes that nodes sent one another since the row before',
+    meaning: 'Envelopes sent between nodes since the previous row',
     of: ({ traffic }) => sum(traffic.map(([, , count]) => count)),
   },
   {
     name: 'not_transmitted',
-    meaning: 'Those of them that did not arrive',
+    meaning: 'Envelopes lost between nodes since the previous row',
     of: ({ traffic }) => sum(traffic.map(([, , , count]) => count)),
   },
 ];

@@ -49,7 +49,7 @@ export const TABLES: readonly AnyTable[] = [
 /** Returns the codebook, a CSV table that documents every column. */
 export function codebook(settings: readonly string[] = []): string {
   const header = ['table', 'column', 'type', 'unit', 'meaning', 'empty_means'];
-  const set = settings.map((path) => ['runs', `set.${path}`, 'text', '', `What ${path} was set to`, '']);
+  const set = settings.map((path) => ['runs', `set.${path}`, 'text', '', `The value of ${path}`, '']);
   const variant = ['runs', 'variant', 'text', '', 'The file or the settings that the run belongs to', ''];
   const [runs, ...others] = TABLES.map(({ columns }) => columns);
   return [header, ...runs, ...set, variant, ...others.flat()].map(lineOf).join('');

@@ -35,14 +35,19 @@ export function nodeTimes({ world, facts }: RunRecord): NodeTime[] {
 
 export const NODE_TIMES: Table<NodeTime> = {
   name: 'node_times',
-  row: 'a time in which a node ran, or did not',
+  row: 'an interval in which a node was up or down',
   list: nodeTimes,
   columns: [
-    text('node', 'The node', ({ node }) => node),
-    text('state', 'up, or down: also while it starts', ({ state }) => state),
-    count('from_us', 'Since when', ({ fromUs }) => fromUs),
-    count('until_us', 'Until when', ({ untilUs }) => untilUs, 'to the end'),
-    text('why', 'The faults that stopped it', ({ why }) => (why === '' ? null : why), 'none did'),
+    text('node', 'Node name', ({ node }) => node),
+    text('state', 'up or down; a starting node counts as down', ({ state }) => state),
+    count('from_us', 'Start of the interval', ({ fromUs }) => fromUs),
+    count('until_us', 'End of the interval', ({ untilUs }) => untilUs, 'lasted until the end of the run'),
+    text(
+      'why',
+      'The faults that stopped the node',
+      ({ why }) => (why === '' ? null : why),
+      'no fault stopped it',
+    ),
   ],
 };
 
@@ -58,19 +63,19 @@ interface Load {
 
 export const LOAD: Table<Load> = {
   name: 'load',
-  row: 'ten seconds of a node that runs models',
+  row: 'a 10-second interval of a compute node',
   list: loadsOf,
   columns: [
-    count('from_us', 'Beginning of the ten seconds', ({ fromUs }) => fromUs),
-    text('node', 'The node', ({ node }) => node),
-    count('busy_us', 'Work of its accelerator, of all slots together', ({ busyUs }) => busyUs),
-    count('ended', 'What the accelerator ended', ({ ended }) => ended),
+    count('from_us', 'Start of the interval', ({ fromUs }) => fromUs),
+    text('node', 'Node name', ({ node }) => node),
+    count('busy_us', 'Accelerator busy time, summed over all slots', ({ busyUs }) => busyUs),
+    count('ended', 'Jobs finished', ({ ended }) => ended),
     count(
       'jobs_mean_ppm',
-      'Requests at work and waiting there, on the mean of a look a second',
+      'Mean number of running and queued requests, sampled every second',
       ({ jobs, looks }) => (looks === 0 ? 0 : Math.round((jobs * 1_000_000) / looks)),
     ),
-    count('jobs_max', 'The most of them at a look', ({ most }) => most),
+    count('jobs_max', 'Maximum sampled number of running and queued requests', ({ most }) => most),
   ],
 };
 
@@ -118,19 +123,19 @@ function* loadsOf({ world, loads, work }: RunRecord): Iterable<Load> {
 
 export const TRAFFIC: Table<Traffic> = {
   name: 'traffic',
-  row: 'messages of one kind between nodes of two clusters that went alike within ten seconds',
+  row: 'the messages of one kind and fate between two clusters in a 10-second interval',
   list: ({ traffic }) => traffic.values(),
   columns: [
     count(
       'from_us',
-      'Beginning of the ten seconds in which they arrived or were lost',
+      'Start of the interval in which the messages arrived or were dropped',
       ({ fromUs }) => fromUs,
     ),
-    text('from_cluster', 'Of the sender', ({ from }) => from),
-    text('to_cluster', 'Of the receiver', ({ to }) => to),
-    text('kind', 'As in the protocol', ({ kind }) => kind),
-    text('fate', 'delivered, or why not', ({ fate }) => fate),
-    count('count', 'How many', (one) => one.count),
-    count('size_bytes', 'Of all of them', ({ bytes }) => bytes),
+    text('from_cluster', "The sender's cluster", ({ from }) => from),
+    text('to_cluster', "The receiver's cluster", ({ to }) => to),
+    text('kind', 'Message kind', ({ kind }) => kind),
+    text('fate', 'delivered, or the reason for the drop', ({ fate }) => fate),
+    count('count', 'Number of messages', (one) => one.count),
+    count('size_bytes', 'Total size', ({ bytes }) => bytes),
   ],
 };

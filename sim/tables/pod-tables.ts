@@ -10,27 +10,27 @@ const nameOfPod = ({ world }: RunRecord, index: number): string =>
 
 export const POD_REQUESTS: Table<PodRequest> = {
   name: 'pod_requests',
-  row: 'something that was asked of a pod',
+  row: 'a pod request',
   list: ({ world }) => world.podOwners.requests,
   columns: [
-    text('request', 'Its name, by which `why` finds it', namePodRequest),
-    text('pod', 'The pod', ({ pod }, record) => nameOfPod(record, pod.index)),
-    count('person', 'Number of who asked', ({ person }) => person),
-    text('what', 'write, read, rule (set a policy), delete or log (take over receipts)', ({ act }) => act),
-    count('asked_us', 'When it was asked', ({ askedUs }) => askedUs),
+    text('request', 'Request id, as accepted by `why`', namePodRequest),
+    text('pod', 'Pod name', ({ pod }, record) => nameOfPod(record, pod.index)),
+    count('person', "The requester's peer number", ({ person }) => person),
+    text('what', 'write, read, rule (set a policy), delete or log (acknowledge receipts)', ({ act }) => act),
+    count('asked_us', 'When the request was sent', ({ askedUs }) => askedUs),
     count(
       'ended_us',
-      'When whoever asked knew how it ended',
+      'When the client received the outcome',
       ({ code, endedUs }) => (code < 0 ? null : endedUs),
-      'it is open',
+      'the request is open',
     ),
     count(
       'latency_us',
-      'From asking to the end',
+      'End-to-end latency',
       ({ code, askedUs, endedUs }) => (code < 0 ? null : endedUs - askedUs),
-      'it is open',
+      'the request is open',
     ),
-    text('outcome', 'What was done, an error, or OPEN', (request) =>
+    text('outcome', 'The result, an error code, or OPEN', (request) =>
       request.code < 0 ? 'OPEN' : endOf(request),
     ),
     count(
@@ -78,20 +78,20 @@ function copiesOf({ facts }: RunRecord): Copy[] {
 
 export const POD_COPIES: Table<Copy> = {
   name: 'pod_copies',
-  row: 'a stay of a copy of a pod on a disk',
+  row: 'an interval in which a disk held a replica of a pod',
   list: copiesOf,
   columns: [
-    text('pod', 'The pod', ({ pod }) => pod),
-    text('node', 'On whose disk', ({ node }) => node),
-    count('from_us', 'Since when', ({ fromUs }) => fromUs),
-    count('until_us', 'Until when', ({ untilUs }) => untilUs, 'to the end'),
+    text('pod', 'Pod name', ({ pod }) => pod),
+    text('node', 'The node that held the replica', ({ node }) => node),
+    count('from_us', 'Start of the interval', ({ fromUs }) => fromUs),
+    count('until_us', 'End of the interval', ({ untilUs }) => untilUs, 'lasted until the end of the run'),
     text(
       'brought_by',
-      'The node that brought it; itself: found after a crash',
+      'The node that sent the replica; the holder itself if found on disk after a crash',
       ({ broughtBy }) => broughtBy,
-      'its owner wrote there',
+      'the owner wrote it there',
     ),
-    text('why_ended', 'Why it went', ({ whyEnded }) => whyEnded, 'it is there to the end'),
+    text('why_ended', 'Why the replica was removed', ({ whyEnded }) => whyEnded, 'it was not removed'),
   ],
 };
 
@@ -105,15 +105,15 @@ interface Gap {
 
 export const POD_GAPS: Table<Gap> = {
   name: 'pod_gaps',
-  row: 'a time in which a pod had fewer copies than it should, on nodes that ran',
+  row: 'an interval in which a pod had too few replicas on running nodes',
   list: gapsOf,
   columns: [
-    text('pod', 'The pod', ({ pod }) => pod),
-    count('from_us', 'Since when', ({ fromUs }) => fromUs),
-    count('until_us', 'Until when', ({ untilUs }) => untilUs, 'to the end'),
-    count('copies', 'On nodes that ran', ({ running }) => running),
-    count('wanted', 'How many it should have', (_, { world }) => world.scenario.parameters.podCopies),
-    count('copies_on_disks', 'With those on nodes that were down', ({ onDisks }) => onDisks),
+    text('pod', 'Pod name', ({ pod }) => pod),
+    count('from_us', 'Start of the interval', ({ fromUs }) => fromUs),
+    count('until_us', 'End of the interval', ({ untilUs }) => untilUs, 'lasted until the end of the run'),
+    count('copies', 'Replicas on running nodes', ({ running }) => running),
+    count('wanted', 'Target number of replicas', (_, { world }) => world.scenario.parameters.podCopies),
+    count('copies_on_disks', 'Replicas on all nodes, including stopped ones', ({ onDisks }) => onDisks),
   ],
 };
 

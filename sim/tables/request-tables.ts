@@ -16,51 +16,55 @@ interface Asked {
 
 export const REQUESTS: Table<Asked> = {
   name: 'requests',
-  row: 'a question of a user, whether it has ended or not',
+  row: 'an inference request, completed or open',
   list({ world }) {
     const phaseAt = phasesOf(world);
     return world.users.requests.map((request) => ({ request, phase: phaseAt(request.askedUs) }));
   },
   columns: [
-    text('request', 'Its name, by which `why` finds it', ({ request }) => idOf(request)),
-    text('user', 'Who asked, with the home cluster', ({ request }, { world }) => {
+    text('request', 'Request id, as accepted by `why`', ({ request }) => idOf(request)),
+    text('user', "The user's home cluster and peer number", ({ request }, { world }) => {
       const { name } = world.scenario.clusters[request.cluster];
       return `${name}/${request.user}`;
     }),
-    count('asked_us', 'When it was asked', ({ request }) => request.askedUs),
+    count('asked_us', 'When the request was sent', ({ request }) => request.askedUs),
     count(
       'ended_us',
-      'When its user knew how it ended',
+      'When the user received the outcome',
       ({ request }) => (request.code < 0 ? null : request.endedUs),
-      'it is open',
+      'the request is open',
     ),
     count(
       'latency_us',
-      'From asking to the end',
+      'End-to-end latency',
       ({ request }) => (request.code < 0 ? null : request.endedUs - request.askedUs),
-      'it is open',
+      'the request is open',
     ),
-    text('outcome', 'OK, an error, or OPEN', ({ request }) => outcomeOf(request)),
-    text('phase', 'Asked before, during or after the faults, or between two', ({ phase }) => phase),
+    text('outcome', 'OK, an error code, or OPEN', ({ request }) => outcomeOf(request)),
+    text(
+      'phase',
+      'When the request was sent: before, during, between or after the faults',
+      ({ phase }) => phase,
+    ),
     text(
       'home_cluster',
-      'Of the user',
+      "The user's cluster",
       ({ request }, { world }) => world.scenario.clusters[request.cluster].name,
     ),
     text(
       'home_region',
-      'Of that cluster',
+      "The region of the user's cluster",
       ({ request }, { world }) => world.scenario.clusters[request.cluster].region,
     ),
     text(
       'gateway',
-      'That was asked last',
+      'The last gateway that the user tried',
       ({ request }, { world }) => world.users.gatewayOf(request).spec.name,
     ),
-    text('model', 'That is to answer', ({ request }) => request.want.model),
+    text('model', 'The requested model', ({ request }) => request.want.model),
     text(
       'served_by',
-      'local: by the gateway; cluster: in the home cluster; federation: by another',
+      'local (the gateway itself), cluster (the home cluster) or federation (another cluster)',
       ({ request }) => (request.answer === null ? null : STAGES[request.answer.stage]),
       'it was not answered',
     ),
@@ -73,40 +77,40 @@ export const REQUESTS: Table<Asked> = {
     ),
     text(
       'server_region',
-      'Of that node',
+      'Region of the serving node',
       ({ request }) => request.answer?.region ?? null,
       'it was not answered',
     ),
-    count('tries', 'Nodes that the gateway asked for it', ({ request }, { stories }) =>
+    count('tries', 'Number of times that the request was forwarded to a node', ({ request }, { stories }) =>
       triesOf(stories.get(idOf(request))),
     ),
-    count('context_tokens', 'Of the question', ({ request }) => request.want.contextTokens),
+    count('context_tokens', 'Prompt length', ({ request }) => request.want.contextTokens),
     count(
       'generated_tokens',
-      'Of the answer',
+      'Answer length',
       ({ request }) => request.answer?.generatedTokens ?? null,
       'it was not answered',
     ),
     text(
       'min_trust',
-      'The least level of a node that may answer',
+      'Minimum trust level of the serving node',
       ({ request }) => TRUST_LEVELS[request.want.minTrust],
     ),
     count(
       'waited_us',
-      'In the queue of the node that answered',
+      'Queueing time on the serving node',
       ({ request }) => request.answer?.queuedUs ?? null,
       'it was not answered',
     ),
     count(
       'computed_us',
-      'On the accelerator of that node',
+      'Compute time on the serving node',
       ({ request }) => request.answer?.computedUs ?? null,
       'it was not answered',
     ),
     count(
       'first_token_us',
-      'From asking to the first piece of a stream',
+      'Time to first token',
       ({ request }) => timeToFirstToken(request),
       'it was not streamed, or no piece arrived',
     ),
@@ -132,21 +136,30 @@ function* stepsOf({ stories, world }: RunRecord): Iterable<Step> {
 
 export const STEPS: Table<Step> = {
   name: 'steps',
-  row: 'something that a node noted of a question',
+  row: 'a routing step of a request',
   list: stepsOf,
   columns: [
-    text('request', 'The question', ({ story }) => story.id),
-    count('step', 'From 1, in order of time', ({ number }) => number),
-    count('time_us', 'When', ({ step }) => step.timeUs),
-    text('node', 'Who noted it', ({ step }) => step.node),
-    text('what', 'opened, asked (somebody), struck (somebody off), outcome', ({ step }) => step.what),
-    text('stage', 'Where an answer was looked for: local, cluster or federation', ({ step }) => step.stage),
-    text('about', 'The node that was asked, or that answered', ({ step }) => step.about, 'the node itself'),
+    text('request', 'Request id', ({ story }) => story.id),
+    count('step', 'Step number, from 1', ({ number }) => number),
+    count('time_us', 'Time of the step', ({ step }) => step.timeUs),
+    text('node', 'The node that reported the step', ({ step }) => step.node),
+    text(
+      'what',
+      'opened (accepted), asked (forwarded), struck (rejected a candidate) or outcome',
+      ({ step }) => step.what,
+    ),
+    text('stage', 'Where the node was searching: local, cluster or federation', ({ step }) => step.stage),
+    text(
+      'about',
+      'The node that was called or that served the request',
+      ({ step }) => step.about,
+      'the node itself',
+    ),
     text(
       'refusal',
-      'The error with which whoever was asked refused',
+      'The error code that the called node returned',
       ({ step }) => step.refusal,
-      'nobody refused',
+      'no error was returned',
     ),
   ],
 };
@@ -157,7 +170,7 @@ interface PassedOver extends Step {
 
 export const PASSED_OVER: Table<PassedOver> = {
   name: 'passed_over',
-  row: 'a candidate that was passed over, once for each question and reason',
+  row: 'a rejected candidate, once per request and reason',
   *list(record) {
     let told = new Set<string>();
     for (const one of stepsOf(record)) {
@@ -171,11 +184,11 @@ export const PASSED_OVER: Table<PassedOver> = {
     }
   },
   columns: [
-    text('request', 'The question', ({ story }) => story.id),
-    count('step', 'With which it was told', ({ number }) => number),
+    text('request', 'Request id', ({ story }) => story.id),
+    count('step', 'The step that first reported the rejection', ({ number }) => number),
     text('node', 'The candidate', ({ struck }) => struck.node),
-    text('cluster', 'Its cluster', ({ struck }) => struck.cluster),
-    text('reason', 'Why it was passed over', ({ struck }) => struck.reason),
+    text('cluster', "The candidate's cluster", ({ struck }) => struck.cluster),
+    text('reason', 'Why the candidate was rejected', ({ struck }) => struck.reason),
   ],
 };
 
@@ -189,7 +202,7 @@ interface Outcomes {
 
 export const OUTCOMES: Table<Outcomes> = {
   name: 'outcomes',
-  row: 'questions of a cluster that ended alike within ten seconds',
+  row: "a cluster's requests with the same outcome in a 10-second interval",
   list({ world }) {
     const groups = new Map<string, Outcomes>();
     for (const request of world.users.requests) {
@@ -206,10 +219,10 @@ export const OUTCOMES: Table<Outcomes> = {
     return [...groups].sort(([left], [right]) => (left < right ? -1 : 1)).map(([, group]) => group);
   },
   columns: [
-    count('from_us', 'Beginning of the ten seconds', ({ fromUs }) => fromUs),
-    text('home_cluster', 'Of the users', ({ cluster }) => cluster),
-    text('outcome', 'OK or an error', ({ outcome }) => outcome),
+    count('from_us', 'Start of the interval', ({ fromUs }) => fromUs),
+    text('home_cluster', "The users' cluster", ({ cluster }) => cluster),
+    text('outcome', 'OK or an error code', ({ outcome }) => outcome),
     text('served_by', 'local, cluster or federation', ({ servedBy }) => servedBy, 'not answered'),
-    count('count', 'How many', (group) => group.count),
+    count('count', 'Number of requests', (group) => group.count),
   ],
 };

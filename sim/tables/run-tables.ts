@@ -12,26 +12,26 @@ export const RUNS: Table<null> = {
   row: 'a run',
   list: () => [null],
   columns: [
-    text('scenario', 'Name of the scenario', (_, { summary }) => summary.scenario),
+    text('scenario', 'Scenario name', (_, { summary }) => summary.scenario),
     text(
       'scenario_hash',
-      'SHA-256 of the resolved scenario, 16 digits after an x',
+      "An x, then the first 16 hex digits of the resolved scenario's SHA-256",
       (_, { hash }) => `x${hash.slice(0, 16)}`,
     ),
-    count('seed', 'Seed of all chance in the run', (_, { summary }) => summary.seed),
-    text('version', 'Version of Watershed', (_, { summary }) => summary.version),
+    count('seed', 'Random seed', (_, { summary }) => summary.seed),
+    text('version', 'Watershed version', (_, { summary }) => summary.version),
     text(
       'digest',
-      'Of all that happened, after an x: equal for equal runs',
+      'An x, then the hash of the whole run; equal for identical runs',
       (_, { summary }) => `x${summary.digest}`,
     ),
     text('verdict', 'pass, violated, stalled, vacuous or unknown', (_, { summary }) => summary.verdict),
     count('planned_us', 'Duration of the scenario', (_, { world }) => world.scenario.durationUs),
-    count('simulated_us', 'How far the run came', (_, { summary }) => summary.simulatedUs),
-    count('nodes', 'Nodes of the scenario', (_, { summary }) => summary.nodes),
-    count('clusters', 'Clusters of the scenario', (_, { summary }) => summary.clusters),
-    count('asked', 'Requests that users made', (_, { summary }) => summary.requests.total),
-    count('ok', 'Requests that were answered', (_, { summary }) => summary.requests.ok),
+    count('simulated_us', 'Simulated time reached', (_, { summary }) => summary.simulatedUs),
+    count('nodes', 'Number of nodes', (_, { summary }) => summary.nodes),
+    count('clusters', 'Number of clusters', (_, { summary }) => summary.clusters),
+    count('asked', 'Requests sent', (_, { summary }) => summary.requests.total),
+    count('ok', 'Requests answered', (_, { summary }) => summary.requests.ok),
     count(
       'failed',
       'Requests that ended in an error',
@@ -40,23 +40,23 @@ export const RUNS: Table<null> = {
     count('open', 'Requests still open at the end', (_, { summary }) => summary.requests.open),
     count(
       'latency_p50_us',
-      'Half of the answers came within',
+      'Median latency of answered requests',
       (_, { summary }) => inUs(summary.latencyMs.p50),
       'nothing was answered',
     ),
     count(
       'latency_p95_us',
-      '95 in a hundred answers came within',
+      '95th percentile latency of answered requests',
       (_, { summary }) => inUs(summary.latencyMs.p95),
       'nothing was answered',
     ),
     count(
       'latency_p99_us',
-      '99 in a hundred answers came within',
+      '99th percentile latency of answered requests',
       (_, { summary }) => inUs(summary.latencyMs.p99),
       'nothing was answered',
     ),
-    count('events', 'Events of the simulation', (_, { summary }) => summary.events),
+    count('events', 'Number of simulation events', (_, { summary }) => summary.events),
   ],
 };
 
@@ -68,7 +68,7 @@ interface FaultSpan {
 
 export const FAULTS: Table<FaultSpan> = {
   name: 'faults',
-  row: 'a time in which a fault acted; one that flaps has many',
+  row: 'an interval in which a fault was active; a flapping fault has several',
   *list({ world }) {
     for (const armed of world.faults.counts) {
       const { turnedUs } = armed;
@@ -80,16 +80,21 @@ export const FAULTS: Table<FaultSpan> = {
   columns: [
     text(
       'fault',
-      'Its name in the scenario, or f and its number',
+      'Fault name in the scenario, or f followed by its number',
       ({ armed }) => armed.fault.name ?? `f${armed.index + 1}`,
     ),
-    text('kind', 'What it does', ({ armed }) => armed.kind),
-    text('label', 'What it does to whom, in words', ({ armed }) => armed.label),
-    count('began_us', 'When it began to act', ({ fromUs }) => fromUs, 'it never came'),
-    count('ended_us', 'When it stopped', ({ untilUs }) => untilUs, 'it acted to the end, or never came'),
+    text('kind', 'Fault kind', ({ armed }) => armed.kind),
+    text('label', 'Description of the fault and its target', ({ armed }) => armed.label),
+    count('began_us', 'Start of the interval', ({ fromUs }) => fromUs, 'the fault never fired'),
+    count(
+      'ended_us',
+      'End of the interval',
+      ({ untilUs }) => untilUs,
+      'the fault lasted until the end of the run, or never fired',
+    ),
     count(
       'touched',
-      'Envelopes, nodes or whatever it harms, in all its times together',
+      "Envelopes, nodes or other targets affected, summed over all the fault's intervals",
       ({ armed }) => armed.affected,
     ),
   ],
@@ -100,11 +105,11 @@ export const CLUSTERS: Table<ResolvedCluster> = {
   row: 'a cluster',
   list: ({ world }) => world.scenario.clusters,
   columns: [
-    text('cluster', 'Its name', ({ name }) => name),
-    text('label', 'What people call it', ({ label }) => label),
-    text('region', 'Its region, as eu/fr', ({ region }) => region),
+    text('cluster', 'Cluster name', ({ name }) => name),
+    text('label', 'Display name', ({ label }) => label),
+    text('region', 'Region path, e.g. eu/fr', ({ region }) => region),
     ...(['latitude', 'longitude'] as const).map((angle) =>
-      count<ResolvedCluster>(`${angle}_udeg`, `Of its region`, ({ region }, { world }) =>
+      count<ResolvedCluster>(`${angle}_udeg`, "Coordinate of the cluster's region", ({ region }, { world }) =>
         Math.round(world.scenario.regions.find(({ path }) => path === region)![angle] * 1_000_000),
       ),
     ),
@@ -116,43 +121,43 @@ export const NODES: Table<ResolvedNode> = {
   row: 'a node',
   list: ({ world }) => world.scenario.nodes,
   columns: [
-    text('node', 'Its name', ({ name }) => name),
-    text('cluster', 'Its cluster', ({ cluster }) => cluster),
-    text('region', 'Where it stands', ({ region }) => region),
-    text('types', 'What it does, with + between', ({ types }) => types.join('+')),
-    text('claimed_trust', 'The level that it claims', ({ claimedTrust }) => TRUST_LEVELS[claimedTrust]),
-    text(
-      'attested_trust',
-      'The level that is attested of it',
-      ({ attestedTrust }) => TRUST_LEVELS[attestedTrust],
-    ),
+    text('node', 'Node name', ({ name }) => name),
+    text('cluster', 'Cluster name', ({ cluster }) => cluster),
+    text('region', 'Region path', ({ region }) => region),
+    text('types', 'Roles, joined with +', ({ types }) => types.join('+')),
+    text('claimed_trust', 'Claimed trust level', ({ claimedTrust }) => TRUST_LEVELS[claimedTrust]),
+    text('attested_trust', 'Attested trust level', ({ attestedTrust }) => TRUST_LEVELS[attestedTrust]),
     count(
       'slots',
-      'Requests that it computes at once',
+      'Maximum number of concurrent jobs',
       ({ slots, compute }) => (compute === null ? null : slots),
-      'it computes nothing',
+      'not a compute node',
     ),
     count(
       'gpu_memory_bytes',
-      'For models',
+      'Accelerator memory for models',
       ({ compute }) => compute?.gpuMemoryBytes ?? null,
-      'it computes nothing',
+      'not a compute node',
     ),
-    flag('is_malicious', 'Whether the scenario makes it an adversary', ({ name }, { world }) =>
+    flag('is_malicious', 'Whether the node is Byzantine', ({ name }, { world }) =>
       (world.scenario.malice ?? []).some(({ node }) => node === name),
     ),
-    count('peer', 'Its number in a trace', ({ name }, { world }) => world.identities.find(name) ?? null),
+    count(
+      'peer',
+      "The node's peer number in traces",
+      ({ name }, { world }) => world.identities.find(name) ?? null,
+    ),
   ],
 };
 
 export const PEERINGS: Table<ResolvedPeering> = {
   name: 'peerings',
-  row: 'an agreement of two clusters',
+  row: 'a peering between two clusters',
   list: ({ world }) => world.scenario.peerings,
   columns: [
-    text('cluster_a', 'One of them', ({ between }) => between[0]),
-    text('cluster_b', 'The other', ({ between }) => between[1]),
-    count('from_us', 'In force from then on', ({ fromUs }) => fromUs),
-    count('until_us', 'In force until then', ({ untilUs }) => untilUs, 'to the end'),
+    text('cluster_a', 'First cluster', ({ between }) => between[0]),
+    text('cluster_b', 'Second cluster', ({ between }) => between[1]),
+    count('from_us', 'Start of the peering', ({ fromUs }) => fromUs),
+    count('until_us', 'End of the peering', ({ untilUs }) => untilUs, 'lasts until the end of the run'),
   ],
 };

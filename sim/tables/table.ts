@@ -47,11 +47,7 @@ const UNITS = [
   ['_tokens', 'tokens'],
 ] as const;
 
-const RUN = text<unknown>(
-  'run',
-  'The run: name, seed, and what tells it from others of that name',
-  (_, { run }) => run,
-);
+const RUN = text<unknown>('run', 'Run id: scenario name, seed and scenario hash', (_, { run }) => run);
 
 /** Returns a table's columns, preceded by `run`. */
 export function columnsOf<Row>({ columns }: Table<Row>): Column<Row>[] {

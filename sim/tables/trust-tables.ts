@@ -11,26 +11,26 @@ interface Vouch extends Word {
 
 export const VOUCHES: Table<Vouch> = {
   name: 'vouches',
-  row: 'a word of one node for another, until its next',
+  row: "one version of a node's vouch for another node",
   list: vouchesOf,
   columns: [
-    text('voucher', 'Who gives its word', ({ voucher }, record) => nameOf(record, voucher)),
-    text('subject', 'For whom', ({ subject }, record) => nameOf(record, subject)),
+    text('voucher', 'The vouching node', ({ voucher }, record) => nameOf(record, voucher)),
+    text('subject', 'The node vouched for', ({ subject }, record) => nameOf(record, subject)),
     text(
       'level',
-      'For which level of trust',
+      'The trust level vouched for',
       ({ level }) => (level === 0 ? null : TRUST_LEVELS[level]),
-      'for none any more',
+      'the vouch is withdrawn',
     ),
-    count('from_us', 'In force since', ({ fromWallUs }) => Math.max(0, fromWallUs - WALL_EPOCH_US)),
-    count('until_us', 'In force until, as it was signed', ({ untilWallUs }) => untilWallUs - WALL_EPOCH_US),
+    count('from_us', 'Start of validity', ({ fromWallUs }) => Math.max(0, fromWallUs - WALL_EPOCH_US)),
+    count('until_us', 'Signed expiry time', ({ untilWallUs }) => untilWallUs - WALL_EPOCH_US),
     count(
       'replaced_us',
-      'When the next word for this node began',
+      'When the next version replaced this vouch',
       ({ replacedUs }) => replacedUs,
-      'there was none',
+      'it was not replaced',
     ),
-    flag('is_malicious', 'Whether the scenario makes the voucher an adversary', ({ voucher }, record) =>
+    flag('is_malicious', 'Whether the vouching node is Byzantine', ({ voucher }, record) =>
       (record.world.scenario.malice ?? []).some(({ node }) => node === nameOf(record, voucher)),
     ),
   ],
@@ -77,30 +77,30 @@ function codeIn(codes: Codes, why: string): string | null {
 
 export const LEVELS: Table<Fact> = {
   name: 'levels',
-  row: 'an index node changed its mind about a node',
+  row: 'a change in the trust level that an index node assigns to a node',
   list: ({ facts }) => facts.filter(({ what }) => what === 'level'),
   columns: [
-    count('time_us', 'When', ({ timeUs }) => timeUs),
-    text('index_node', 'Who worked it out', ({ node }) => node),
-    text('subject', 'About whom', ({ subject }) => subject),
+    count('time_us', 'Time of the change', ({ timeUs }) => timeUs),
+    text('index_node', 'The index node', ({ node }) => node),
+    text('subject', 'The assessed node', ({ subject }) => subject),
     text(
       'level',
-      'The level that it now holds it to be of',
+      'The new trust level',
       ({ level }) => TRUST_LEVELS[level] || null,
-      'it has lost its trust',
+      'the node has lost all trust',
     ),
-    text('why', 'As it was told', ({ why }) => why),
+    text('why', "The index node's explanation", ({ why }) => why),
     text(
       'earned_by',
-      'What has raised it to that level: attestation, vouches or audit',
+      'Basis of the level: attestation, vouches or audit',
       ({ why }) => codeIn(EARNED, why),
-      'nothing has',
+      'no basis was given',
     ),
     text(
       'held_back_by',
-      'What keeps it from the next: proof against it; or that it lacks vouches, organisations behind them, time, uptime or an audit',
+      'Obstacle to the next level: proof (of misbehaviour), or missing vouches, organisations, time, uptime or audit',
       ({ why }) => codeIn(LACKING, why),
-      'nothing does',
+      'no obstacle was given',
     ),
   ],
 };

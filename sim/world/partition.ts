@@ -61,7 +61,8 @@ export class PartitionedWorld {
     );
     this.doneUs = this.parts[0].nowUs - 1;
     this.lookaheadUs = leastLatencyUs(this.parts[0], partOf);
-    if (this.lookaheadUs === 0) throw new RangeError('there must be a latency between any two parts');
+    if (this.lookaheadUs === 0)
+      throw new RangeError('the latency between any two parts must be greater than zero');
   }
 
   start(): void {
@@ -126,13 +127,13 @@ export function checkParts(
   { clusters, faults, nodes, computers = [] }: ResolvedScenario,
   partOf: readonly number[],
 ): void {
-  if (partOf.length !== clusters.length) throw new RangeError('each cluster belongs to one part');
+  if (partOf.length !== clusters.length) throw new RangeError('partOf must have one entry for each cluster');
   if (faults.some(({ after }) => after !== undefined))
-    throw new RangeError('a fault that waits for an event of one part cannot act in another at once');
+    throw new RangeError('a scenario with event-triggered faults cannot be partitioned');
   const partOfCluster = new Map(clusters.map(({ name }, i) => [name, partOf[i]]));
   const partOfNode = new Map(nodes.map(({ name, cluster }) => [name, partOfCluster.get(cluster)]));
   if (computers.some((one) => new Set(one.nodes.map((name) => partOfNode.get(name))).size > 1))
-    throw new RangeError('nodes that share a computer belong to one part');
+    throw new RangeError('nodes that share a computer must be in the same part');
 }
 
 /** Returns the minimum latency between two parts, or Infinity if there is only one part. */
