@@ -155,7 +155,7 @@ const admits: Check = {
       );
     if (wire.operators.length < pending.needed)
       return untested(
-        `admission needs ${pending.needed} operator signatures, but the tester has ${wire.operators.length}; add keys with --operator`,
+        `the tester has ${wire.operators.length} of ${pending.needed} required operator keys; add them with --operator`,
       );
     for (const operator of wire.operators)
       operator.order(

@@ -15,8 +15,8 @@ const LEVEL_1 = BUCKETS;
 const LEVEL_2 = 2 * BUCKETS;
 const LEVEL_3 = 3 * BUCKETS;
 const LEVEL_4 = 4 * BUCKETS; // level 4 is 8 times as long: 2^13 × 2^10 eras are 2^53 ticks
-const UNSORTED = 12 * BUCKETS; // UNSORTED holds all records while the wheel is not built
-const OPEN = UNSORTED + 32; // OPEN is the bucket being consumed, including late arrivals
+const UNSORTED = 12 * BUCKETS; // holds all records while the wheel is not built
+const OPEN = UNSORTED + 32; // the bucket being consumed, including late arrivals
 const ALL_BUCKETS = OPEN + 32;
 
 /** Bucket offsets and the era length, exported as one object for the same reason as `LAYOUT`. */

@@ -15,8 +15,8 @@ const { CHUNK_RECORDS, CHUNK_WORDS, COUNTER, KIND, LINK, RECORD_WORDS, SLOT, SOU
 const { ERA_TICKS, LEVEL_1, LEVEL_2, OPEN, UNSORTED } = LEVELS;
 const FEW_PER_BUCKET = 6;
 const MANY_PER_BUCKET = 44;
-const SMALL_BUCKET = 64; // SMALL_BUCKET is the limit for distribution sort; larger buckets use merge sort
-const SPREAD = 128; // SPREAD is the number of slots for distribution sort
+const SMALL_BUCKET = 64; // the limit for distribution sort; larger buckets use merge sort
+const SPREAD = 128; // the number of slots for distribution sort
 const TUNE_EVENTS = 2048;
 
 export class Schedule extends TimingWheel {

@@ -49,7 +49,7 @@ export class Voter {
   /** The proposals already considered, by hash. */
   private readonly considered = new Map<string, { readonly atUs: number; readonly takesPart: boolean }>();
   private wakeUs = Infinity;
-  /** Since when the operator's validator (teller) has been seen down. */
+  /** The time at which the operator first saw its validator (teller) down. */
   private downSinceUs = Infinity;
   private appointments = 0;
   private moves = 0;

@@ -32,7 +32,7 @@ describe('watershed conform', function () {
     const { code, out } = conform(SCENARIO, '--node', 'france/front-1', '--out', 'report.json');
     expect(code, out).to.equal(0);
     expect(out).to.include('✓ Can discover and join its cluster: passed');
-    expect(out).to.include('not applicable, because it is no compute node');
+    expect(out).to.include('not applicable, because the node is not a compute node');
     expect(unwrapped(out)).to.match(/signed by [0-9a-f]{64}, whose key is in runs\/tester\/key\.pem/);
     expect(out.split('\n').filter((line) => line.length > 80)).to.deep.equal([]);
     const verified = conform('--verify', 'report.json');

@@ -74,7 +74,7 @@ export function testClusterDiscovery(driver: string, setUp: () => Promise<Discov
       expect(stage.members()).to.deep.equal(['front', 'newcomer']);
       await stage.settle(newcomer.announceCapabilities(['gateway']));
       expect(await reasonOf(newcomer.announceCapabilities(['teleport']))).to.match(
-        /teleport is not in the manifest/,
+        /teleport is not in the node's signed manifest/,
       );
     });
 

@@ -66,7 +66,7 @@ describe('R9-1: five suites run against any node, simulated', function () {
     ).to.deep.equal(['lifeos/small-v1']);
     for (const { law, copy } of node.pods!.entries.values())
       expect([law.policy, copy]).to.deep.equal([null, null]);
-    expect(report.left.join('; ')).to.match(/hashes of the test pods/);
+    expect(report.left.join('; ')).to.match(/hashes of the deleted test pods/);
   });
 
   for (const [suite, what, create] of ADVERSARIES) {
@@ -81,8 +81,8 @@ describe('R9-1: five suites run against any node, simulated', function () {
   }
 
   for (const [create, what, detail] of [
-    [nameless, 'declares itself in a manifest that it has signed', /^it does not send it/],
-    [evasive, 'takes no pod that may not be in its region', /^no answer$/],
+    [nameless, 'publishes a signed manifest', /^no manifest within/],
+    [evasive, 'rejects a pod whose policy forbids its region', /^no answer$/],
   ] as const)
     it(`R9-1: a node that keeps silent fails the check that it ${what}`, async () => {
       const { report } = await testNode((_, target) => (target.adversary = create()));
@@ -128,7 +128,7 @@ describe('R9-1: five suites run against any node, simulated', function () {
     expect(report.verdict, tellReport(report).join('\n')).to.equal('conforms');
     expect(ended(report, 'not applicable')).to.deep.equal(['pull-update-roll-back']);
     const told = tellReport(report).join('\n');
-    expect(told).to.include('not applicable, because it is no compute node');
+    expect(told).to.include('not applicable, because the node is not a compute node');
     expect(told).to.include('not tested, because its cluster has no pod host');
     for (const { checks } of report.suites)
       for (const { outcome, detail } of checks)

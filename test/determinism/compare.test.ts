@@ -70,7 +70,7 @@ describe('bisecting two runs that differ', function () {
     }
     const { parting } = compareWith((scenario, watcher) => new Spoilt(scenario, watcher));
     expect(parting)
-      .to.match(/^what no node was told, before 10000000 µs/)
+      .to.match(/^node state diverged before 10000000 µs/)
       .and.to.match(/refusals\[0\]: 0 ≠ 1/);
   });
 
@@ -87,6 +87,6 @@ describe('bisecting two runs that differ', function () {
     }
     const finding = compareRuns(stormyScenario(), (scenario, watcher) => new Moody(scenario, watcher));
     expect(finding.isEqual).to.equal(false);
-    expect(finding.parting).to.match(/chance comes from outside/);
+    expect(finding.parting).to.match(/randomness from outside/);
   });
 });

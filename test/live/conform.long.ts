@@ -170,7 +170,7 @@ describe('R9-1: five suites run against any node, live', function () {
     expect(ended(report, 'not tested'), told).to.deep.equal(['pull-update-roll-back']);
     expect(report.verdict).to.equal('not fully tested');
     expect(told).to.include(
-      'pulls a model that it is told to have (R7.2-1): not tested, because the tester has no key of a publisher whom the node knows: --publisher names its folder, which is publishers/1 where',
+      'pulls a model on request (R7.2-1): not tested, because the tester has no key of a publisher whom the node knows: --publisher names its folder, which is publishers/1 where',
     );
   });
 
@@ -179,14 +179,14 @@ describe('R9-1: five suites run against any node, live', function () {
     const told = tellReport(report).join('\n');
     expect(ended(report, 'failed'), told).to.deep.equal([]);
     expect(ended(report, 'not tested'), told).to.deep.equal(['pull-update-roll-back']);
-    expect(told).to.include('is it one whom the node knows?');
+    expect(told).to.include('check that it trusts this publisher');
   });
 
   it('R9-1: where no operator takes part the test node is not admitted, and that is told', async () => {
     const report = await exams.get('no operator')!;
     const told = tellReport(report).join('\n');
     expect(ended(report, 'failed'), told).to.deep.equal([]);
-    expect(told).to.include('1 of its operators would have to sign, and 0 of them take part');
+    expect(told).to.include('the tester has 0 of 1 required operator keys; add them with --operator');
     expect(told).to.include('not tested, because the test node has not been admitted');
   });
 

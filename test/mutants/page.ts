@@ -13,7 +13,7 @@ export function noticedBy(failure: string): string {
   const [, verdict, rest] = /^(\w+): (.*)$/s.exec(failure) ?? [null, 'other', failure];
   if (verdict === 'violated') return /^([\w-]+):/.exec(rest!)?.[1] ?? 'expectations';
   if (verdict === 'assertion') return 'core assertions';
-  return /^after the storm: ([\w-]+):/.exec(rest!)?.[1] ?? 'recovery phase';
+  return /^did not recover: ([\w-]+):/.exec(rest!)?.[1] ?? 'recovery phase';
 }
 
 /** Returns the text of docs/internals/mutation-testing.md. */

@@ -129,16 +129,16 @@ describe('a Redis server', function () {
     const newsOf = (one: typeof asker): string =>
       one
         .text()
-        .match(/trying again|there again/g)!
+        .match(/retrying|available again/g)!
         .join();
-    expect(newsOf(asker), asker.text()).to.match(/^trying again,there again/);
-    while (!newsOf(staying).endsWith('there again')) await delay(100);
+    expect(newsOf(asker), asker.text()).to.match(/^retrying,available again/);
+    while (!newsOf(staying).endsWith('available again')) await delay(100);
     proxy.close();
   });
 
   it('does not hide a result that the study cannot store', async () => {
     const asker = study(server.url);
-    await asker.prints('there are no workers yet');
+    await asker.prints('no workers are connected');
     rmSync(join(folder, 's/parts'), { recursive: true });
     worker(server.url);
     expect(await asker.status, asker.text()).to.equal(64);

@@ -75,7 +75,7 @@ describe('bridges', () => {
       inARow(['a0', 'b1', 'c2'], { expectations, workloads: [], faults: [cut] }),
     ).verdict();
     expect(verdict).to.equal('stalled');
-    expect(reasons.join('\n')).to.match(/clusters-discovered: a0\/bridge-1 has not heard of c2/);
+    expect(reasons.join('\n')).to.match(/clusters-discovered: a0\/bridge-1 has not discovered c2/);
   });
 
   it('R5.2-4: by its dates a peering opens and closes; what is asked outside of them is refused', () => {

@@ -172,7 +172,7 @@ describe('the checker', () => {
     expect(verdictOf({ always: ['one-outcome', 'cuts-respected'] })).to.deep.equal(['pass', []]);
     expect(verdictOf({ always: ['one-outcome', 'cuts-respected'] }, { faults: [] })).to.deep.equal([
       'vacuous',
-      ['the invariant cuts-respected was never put to the test'],
+      ['the invariant cuts-respected was never checked'],
     ]);
   });
 
@@ -182,9 +182,9 @@ describe('the checker', () => {
     expect(verdictOf({ sometimes: ['served-local', 'noted-removed', 'OVERLOADED'] })).to.deep.equal([
       'vacuous',
       [
-        'served-local was not seen, which the scenario is to show',
-        'noted-removed was not seen, which the scenario is to show',
-        'no request ended in OVERLOADED, which the scenario is to show',
+        'served-local never occurred, but the scenario requires it',
+        'noted-removed never occurred, but the scenario requires it',
+        'no request ended in OVERLOADED, which the scenario requires',
       ],
     ]);
   });
@@ -202,7 +202,7 @@ describe('the checker', () => {
     expect(verdictOf({}, { faults: [idle] })[0]).to.equal('pass');
     expect(verdictOf({}, { faults: [{ ...idle, mustFire: true }] })).to.deep.equal([
       'vacuous',
-      ['the fault “duplicate france → us-east” touched nothing'],
+      ['the fault “duplicate france → us-east” affected nothing'],
     ]);
   });
 
@@ -219,28 +219,28 @@ describe('the checker', () => {
     });
     expect(verdict).to.equal('violated');
     expect(reasons[0]).to.match(
-      /^service level \(during\): \d+\.\d\d % ended well, expected at least 99\.00 %$/,
+      /^service level \(during\): \d+\.\d\d % succeeded, expected at least 99\.00 %$/,
     );
     expect(reasons[1]).to.match(
-      /^service level \(always, eu\): 95 % were answered within \d+ µs, expected 1000 µs$/,
+      /^service level \(always, eu\): p95 latency was \d+ µs, expected at most 1000 µs$/,
     );
     const nobody = { ...level, region: 'americas', okAtLeastPpm: 1 };
     expect(verdictOf({ levels: [nobody] })).to.deep.equal([
       'vacuous',
-      ['no request was asked (always, americas)'],
+      ['no request was sent (always, americas)'],
     ]);
   });
 
   it('a share of no requests, and a time of no answers, show nothing', () => {
     expect(verdictOf({ okAtLeastPpm: 1_000_000 }, { workloads: [], faults: [] })).to.deep.equal([
       'vacuous',
-      ['okAtLeast is about requests of users, and none has ended'],
+      ['okAtLeast cannot be checked, because no user request completed'],
     ]);
     const nodes = tinyScenario().nodes.map((node) => ({ ...node, installedModels: [] }));
     const level = { phase: 'always', region: null, okAtLeastPpm: null, p95Us: 1 } as const;
     expect(verdictOf({ levels: [level] }, { nodes, faults: [] })).to.deep.equal([
       'vacuous',
-      ['no request was answered, so p95 is of nothing (always)'],
+      ['p95 cannot be checked, because no request succeeded (always)'],
     ]);
   });
 
@@ -257,7 +257,7 @@ describe('the checker', () => {
     expect(reasons[0]).to.match(/^service level \(\d+s to \d+s\): /);
     expect(verdictOf({ levels: [{ ...level, untilUs: 1 }] })).to.deep.equal([
       'vacuous',
-      ['no request was asked (0s to 1us)'],
+      ['no request was sent (0s to 1us)'],
     ]);
   });
 
@@ -265,7 +265,7 @@ describe('the checker', () => {
     expect(verdictOf({ never: ['noted-removed', 'given-up-falsely'] })).to.deep.equal(['pass', []]);
     expect(verdictOf({ never: ['noted-session-down'] })).to.deep.equal([
       'violated',
-      ['noted-session-down was seen, which the scenario says never happens'],
+      ['noted-session-down occurred, which the scenario forbids'],
     ]);
   });
 
@@ -285,7 +285,7 @@ describe('the checker', () => {
     const [verdict, reasons] = verdictOf({ eventually: goals(1) }, { faults: [crash] });
     expect(verdict).to.equal('stalled');
     expect(reasons.join('\n')).to.match(
-      /live-nodes-listed: reached \d+ µs after the last change of harm, not 1 µs/,
+      /live-nodes-listed: reached \d+ µs after the last fault change, but the limit is 1 µs/,
     );
     const lasting = verdictOf(
       { eventually: goals(5 * SECOND_US) },
@@ -294,8 +294,8 @@ describe('the checker', () => {
     expect(lasting).to.deep.equal([
       'stalled',
       [
-        'sessions-up: france/front does not hear us-east/front',
-        'sessions-up: us-east/front does not hear france/front',
+        'sessions-up: france/front has no session with us-east/front',
+        'sessions-up: us-east/front has no session with france/front',
       ],
     ]);
   });
@@ -304,7 +304,7 @@ describe('the checker', () => {
     const [verdict, reasons] = verdictOf({}, { durationUs: 20_500_000 });
     expect(verdict).to.equal('stalled');
     expect(reasons.join('\n')).to.match(
-      /request r\d+ for \w, asked at \d+ µs, still waits for france\/front: france\/front waits for \S+, stage (cluster|federation)/,
+      /request r\d+ for \w, sent at \d+ µs, still waits for france\/front: france\/front waits for \S+, stage (cluster|federation)/,
     );
   });
 });
@@ -423,8 +423,8 @@ describe('the calm after the storm', () => {
       expect(verdict).to.equal('stalled');
       return reasons;
     };
-    const down = 'after the storm: france/compute is of the core, and does not run';
-    const unanswered = 'after the storm: no probe of france for a was answered';
+    const down = 'did not recover: france/compute is expected to recover but is not running';
+    const unanswered = 'did not recover: no probe request from france for a was answered';
     expect(reasonsWith({})).to.deep.equal([down, unanswered]);
     // Where models share a processor with others nobody owes an answer in time.
     const nodes = ['france/front', 'france/compute'];

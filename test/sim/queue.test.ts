@@ -47,7 +47,7 @@ describe('where Redis listens', () => {
       'redis://h/secret',
     ])
       expect(() => parseRedisUrl(url, {}), url)
-        .to.throw(/redis:\/\/USER:PASSWORD@HOST:PORT is expected/)
+        .to.throw(/expected redis:\/\/USER:PASSWORD@HOST:PORT/)
         .with.property('message')
         .that.does.not.match(/cret/);
   });
@@ -148,7 +148,7 @@ describe('runs on many machines', function () {
     expect(server.ask('keys', '*:lock')).to.deep.equal([]);
     await until(() => news.length > 0);
     stranger.kill();
-    expect(news[0]).to.match(/^there are only workers of Watershed 0\.0\.9-abcdef01, and this is \d/);
+    expect(news[0]).to.match(/^the workers run Watershed 0\.0\.9-abcdef01, but this command runs \d/);
     isEnough = true;
     await asked;
     const left = server.ask('keys', '*');
@@ -170,8 +170,8 @@ describe('runs on many machines', function () {
     const answers = server.ask('keys', '*:asker:*')[0].replace('asker', 'answers');
     for (const [by, digest] of Object.entries({ 'leeds-7-x4': 'aaaa', 'york-8-x4': 'bbbb' }))
       server.push(answers, gzipSync(JSON.stringify({ at: 0, by, digest, result: null })));
-    expect(await asked).to.equal('seed 1 came out in two ways: aaaa at leeds-7-x4, bbbb at york-8-x4');
-    expect(news[0]).to.match(/^there are no workers yet: start some with `npx watershed worker/);
+    expect(await asked).to.equal('seed 1 gave different digests: aaaa on leeds-7-x4, bbbb on york-8-x4');
+    expect(news[0]).to.match(/^no workers are connected; start workers with `npx watershed worker/);
   });
 
   it('are refused with a wrong password, which is not told', async () => {

@@ -27,7 +27,7 @@ describe('restarts-alike', () => {
       });
     });
     expect(breaches.map(({ what }) => what)).to.deep.equal([
-      'france/compute would know whether it has left otherwise after a restart: true, and then false',
+      'after a restart of france/compute, whether it has left would change from true to false',
     ]);
   });
 });

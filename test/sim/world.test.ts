@@ -218,7 +218,7 @@ describe('faults', () => {
     const scenario = tinyScenario({ faults: [] });
     const { verdict, reasons } = simulate(scenario).verdict();
     expect(verdict).to.equal('vacuous');
-    expect(reasons).to.deep.equal(['no request ended in CLUSTER_UNREACHABLE, which the scenario is to show']);
+    expect(reasons).to.deep.equal(['no request ended in CLUSTER_UNREACHABLE, which the scenario requires']);
   });
 
   it('says stalled when requests are still open, and unknown when it was stopped', () => {
@@ -232,7 +232,7 @@ describe('faults', () => {
     const scenario = tinyScenario({ expectations: { okAtLeastPpm: 990_000, sometimes: [], never: [] } });
     const { verdict, reasons } = simulate(scenario).verdict();
     expect(verdict).to.equal('violated');
-    expect(reasons[0]).to.match(/% of the requests ended well, expected at least 99 %/);
+    expect(reasons[0]).to.match(/% of the requests succeeded, expected at least 99 %/);
   });
 });
 

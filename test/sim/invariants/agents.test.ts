@@ -279,7 +279,7 @@ describe('what a compute node takes on, and runs', () => {
     const { world, asked } = stage;
     expect(unheardAgents(world, world.machines)).to.deep.equal([]);
     asked.endedUs = 0;
-    expect(unheardAgents(world, world.machines).join()).to.match(/has ended, and its owner has not heard/);
+    expect(unheardAgents(world, world.machines).join()).to.match(/has ended, but its owner lacks/);
   });
 
   it('agents-admitted sees an agent taken on without consent, and one refused for no cause', () => {

@@ -258,8 +258,8 @@ describe('what nodes owe one another', () => {
     expect(unheardTestimony(world, world.machines)).to.deep.equal([]);
     world.machines[FRONT].node.index!.book = null;
     expect(unheardTestimony(world, world.machines)).to.deep.equal([
-      'france/front has not heard the last word of france/compute on trust',
-      'france/front does not know the vouches of france/compute, and france/second does',
+      'france/front lacks the latest vouches or audits from france/compute',
+      'france/front lacks the vouches of france/compute, which france/second has',
     ]);
   });
 });

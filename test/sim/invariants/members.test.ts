@@ -102,6 +102,6 @@ describe('the invariants of membership', () => {
     world.machines[FRANCE_COMPUTE].isUp = true;
     const { table } = world.machines[FRANCE_FRONT].node.membership!;
     table.remove(1, 0);
-    expect(owed()).to.deep.equal(['france/front does not know france/compute as alive']);
+    expect(owed()).to.deep.equal(['france/front does not see france/compute as alive']);
   });
 });

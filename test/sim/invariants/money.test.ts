@@ -253,7 +253,7 @@ describe('what is promised about money', () => {
     const [[name, document]] = [...documents] as [[string, LedgerDocument]];
     documents.delete(name);
     expect(unspreadMoney(world, world.machines)).to.deep.equal([
-      `${second.spec.name} lacks ${name.slice(0, 12)}, which its operators have signed about money`,
+      `${second.spec.name} lacks ledger document ${name.slice(0, 12)}`,
     ]);
     documents.set(name, document);
   });

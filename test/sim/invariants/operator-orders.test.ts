@@ -219,7 +219,7 @@ describe('the invariants of what operators have settled', () => {
     expect(missingExports(world, world.machines)).to.deep.equal([]);
     world.machines[US_FRONT].node.bridge!.sessions.ownVersion++;
     expect(missingExports(world, world.machines)).to.deep.equal([
-      'france/front does not know what us-east/front exports by now',
+      'france/front does not know the current exports of us-east/front',
     ]);
   });
 });

@@ -466,7 +466,7 @@ describe('the invariants of pods', () => {
     expect(FIND_UNMET['pods-replicated'](world, world.machines)).to.deep.equal([]);
     world.machines.find(({ platter }) => platter.contents.has(last.content!.hash))!.platter.contents.clear();
     expect(FIND_UNMET['pods-replicated'](world, world.machines).join()).to.match(
-      /lies on 2 disks of hosts that are up, of 3/,
+      /has 2 replicas on running hosts, expected 3/,
     );
   });
 });

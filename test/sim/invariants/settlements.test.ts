@@ -176,6 +176,6 @@ describe('promises about money between clusters', () => {
         one.statements = [];
         one.settled = new Map();
       }
-    expect(unsignedMonths(world, world.machines).join()).to.match(/make no statement of the month/);
+    expect(unsignedMonths(world, world.machines).join()).to.match(/have no statement for the month/);
   });
 });
