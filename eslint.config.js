@@ -193,7 +193,7 @@ export default tseslint.config(
               message: 'invariants import the types of the core and its table of kinds',
             },
             {
-              regex: '^\\.\\./(?!\\.\\./|base/(?:tally|clocks|contents)\\.ts$)',
+              regex: `^(\\.\\./)+(?!base/(?:tally|clocks|contents)\\.ts$)(${SIM_ROOMS.join('|')}|malice|index\\.ts)(/|$)`,
               allowTypeImports: true,
               message: 'invariants judge by what the world knows, and call nothing of it',
             },

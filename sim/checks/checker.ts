@@ -26,7 +26,7 @@ import { CalmWatch } from './recovery-watch.ts';
 import { chooseJudges, dispatchOf, type Dispatch, type Judges } from './dispatch.ts';
 import { GoalWatch } from './goals.ts';
 import { createInvariants } from '../invariants/all.ts';
-import type { Breach, Invariant } from '../invariants/invariant.ts';
+import type { Breach, Invariant, Tier } from '../invariants/invariant.ts';
 import { Lineage } from './lineage.ts';
 import { RestartsAlike } from './restart-determinism.ts';
 import type { Machine } from '../world/machine.ts';
@@ -54,6 +54,8 @@ const MAX_TOLD = 20;
 
 /** How often an invariant was checked and violated in a run. */
 export interface InvariantCount {
+  /** Whether users rely on the property (`guarantee`) or it checks this implementation (`internal`). */
+  readonly tier: Tier;
   /** Number of times that the invariant was checked. */
   readonly checked: number;
   /** Number of checks that failed. */
@@ -64,6 +66,8 @@ export interface InvariantCount {
 export interface ToldBreach extends Breach {
   /** Name of the violated invariant. */
   readonly invariant: string;
+  /** The tier of the invariant. Absent in runs recorded by earlier releases. */
+  readonly tier?: Tier;
 }
 
 /** 1 for each message kind that `Lineage` must see. */
@@ -154,7 +158,7 @@ export class Checker implements Watcher {
   /** Returns the check and violation counts, keyed by invariant name. */
   counts(): Record<string, InvariantCount> {
     return Object.fromEntries(
-      this.invariants.map(({ name, checked, violated }) => [name, { checked, violated }]),
+      this.invariants.map(({ name, tier, checked, violated }) => [name, { tier, checked, violated }]),
     );
   }
 
@@ -224,8 +228,8 @@ export class Checker implements Watcher {
 
   /** Returns the first 20 violations in time order. A verdict's reasons start with these. */
   breaches(): ToldBreach[] {
-    const breaches = this.invariants.flatMap(({ name, breaches }) =>
-      breaches.map((breach) => ({ invariant: name, ...breach })),
+    const breaches = this.invariants.flatMap(({ name, tier, breaches }) =>
+      breaches.map((breach) => ({ invariant: name, tier, ...breach })),
     );
     return breaches.sort((left, right) => left.event - right.event).slice(0, MAX_TOLD);
   }

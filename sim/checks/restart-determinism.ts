@@ -30,6 +30,7 @@ const MOST_TOLD = 6;
  */
 export class RestartsAlike extends Invariant {
   readonly name = 'restarts-alike';
+  readonly tier = 'internal';
   readonly promise =
     'a node restarted from its disk has the same persistent state, except for pending writes';
   readonly watches = { handled: [SET], ticks: true } as const;

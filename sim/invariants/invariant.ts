@@ -27,6 +27,12 @@ export interface Watches {
 /** Parts that many scenarios lack. `releases` are of models that move. */
 export type Subject = 'pods' | 'agents' | 'releases' | 'decisions' | 'streams';
 
+/**
+ * A `guarantee` is a property that users and operators rely on. An `internal` check tests a mechanism of this
+ * implementation, and finds bugs closer to their cause.
+ */
+export type Tier = 'guarantee' | 'internal';
+
 /** Something that must not happen, and when it did. */
 export interface Breach {
   /** When. */
@@ -48,6 +54,7 @@ const MAX_KEPT = 20;
  */
 export abstract class Invariant {
   abstract readonly name: string;
+  abstract readonly tier: Tier;
   /** In a sentence. */
   abstract readonly promise: string;
   /** The same in every run. */

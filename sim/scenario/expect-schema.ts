@@ -2,6 +2,7 @@ import { z } from 'zod';
 import { NOTES } from '../../core/schema/kinds.ts';
 import { AGENT_STATES } from '../../core/schema/agent-plan.ts';
 import { ERROR_CODES, STAGES } from '../../core/schema/outcomes.ts';
+import { INVARIANTS } from '../invariants/all.ts';
 import {
   chanceField,
   choiceField,
@@ -15,7 +16,6 @@ import {
 import {
   DECISION_WITNESSES,
   GOAL_NAMES,
-  INVARIANTS,
   LEVEL_PHASES,
   MONEY_WITNESSES,
   TRUTHS,

@@ -1,8 +1,11 @@
 /** Fills in the generated sections of the reference pages. `npm run pages` runs this file. */
-import { readFileSync, writeFileSync } from 'node:fs';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { dirname } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { format, resolveConfig } from 'prettier';
 import { KINDS } from '../../core/node/protocol.ts';
+import { Lineage } from '../../sim/checks/lineage.ts';
+import { createInvariants } from '../../sim/invariants/all.ts';
 import { METRICS } from '../../sim/record/files.ts';
 import { TABLES } from '../../sim/tables/all.ts';
 import { describeApi } from './api-reference.ts';
@@ -12,13 +15,13 @@ const ROOT = new URL('../../', import.meta.url);
 const pathOf = (file: string): string => fileURLToPath(new URL(file, ROOT));
 
 export const RUN_FILES_PAGE = pathOf('docs/reference/run-files.md');
-export const MADE_PAGES: readonly string[] = [RUN_FILES_PAGE, pathOf('docs/reference/messages.md')];
+export const MADE_PAGES: readonly string[] = [RUN_FILES_PAGE, pathOf('docs/reference/messages.md'), pathOf('docs/reference/invariants.md')];
 
 /** Generating this page needs the type checker, so only a long test checks it. */
 export const API_PAGE = pathOf('docs/reference/api.md');
 
 /** Matches a generated section, from a marker such as `<!-- fields: NAME -->` to `<!-- end -->`. */
-const MADE = /(<!-- (api|fields|top|columns|messages|play): (\S+) -->\n)[^]*?(<!-- end -->)/g;
+const MADE = /(<!-- (api|fields|top|columns|messages|invariants|play): (\S+) -->\n)[^]*?(<!-- end -->)/g;
 
 const MAKERS: Readonly<Record<string, (name: string) => string>> = {
   api: describeApi,
@@ -26,6 +29,7 @@ const MAKERS: Readonly<Record<string, (name: string) => string>> = {
   top: (name) => describeTypes(readFields(name, true)),
   columns: describeColumns,
   messages: describeMessages,
+  invariants: listInvariants,
   play: (name) => `\`\`\`\n${readFileSync(pathOf(`test/plays/${name}.txt`), 'utf8')}\`\`\`\n`,
 };
 
@@ -50,6 +54,23 @@ function describeMessages(type: string): string {
     return [[`\`${name.slice(type.length + 1)}\``, String(kind), direction, fields.join(', '), section]];
   });
   return tableOf(['Message', 'Kind', 'Direction', 'Body', 'Rule'], rows);
+}
+
+/** The invariants of one tier. The folder of an invariant's source file is its feature. */
+function listInvariants(tier: string): string {
+  const invariants = createInvariants(new Lineage(), true).filter((one) => one.tier === tier);
+  const files = readdirSync(pathOf('sim/invariants'), { recursive: true, encoding: 'utf8' });
+  const rows = files.sort().flatMap((file) => {
+    const source = file.endsWith('.ts') ? readFileSync(pathOf(`sim/invariants/${file}`), 'utf8') : '';
+    return invariants
+      .filter(({ name }) => source.includes(`readonly name = '${name}'`))
+      .map(({ name, promise }) => [
+        `[\`${name}\`](../../sim/invariants/${file})`,
+        dirname(file),
+        `${promise[0]!.toUpperCase()}${promise.slice(1)}.`,
+      ]);
+  });
+  return tableOf(['Name', 'Feature', 'Statement'], rows);
 }
 
 function describeTypes([first, ...others]: readonly Declared[]): string {

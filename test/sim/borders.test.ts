@@ -36,7 +36,7 @@ describe('bridges', () => {
       expect(up).to.have.length(2);
     }
     expect(checker.counts()).to.deep.include({
-      'exports-honoured': { checked: world.users.requests.length, violated: 0 },
+      'exports-honoured': { tier: 'guarantee', checked: world.users.requests.length, violated: 0 },
     });
     const [ok, all] = okOf(world, 0);
     expect([ok, all > 100]).to.deep.equal([all, true]);

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { DRAWN_KINDS } from '../../sim/explore/generators/storm.ts';
-import { INVARIANTS } from '../../sim/scenario/resolved-expectations.ts';
+import { INVARIANTS } from '../../sim/invariants/all.ts';
 import { MALICIOUS_ROLES } from '../../sim/scenario/malice/resolved-malice.ts';
 import { StoriesReport, STORIES, stormStory } from './stories.ts';
 

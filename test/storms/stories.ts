@@ -1,5 +1,5 @@
 import { fileURLToPath } from 'node:url';
-import type { InvariantName } from '../../sim/scenario/resolved-expectations.ts';
+import type { InvariantName } from '../../sim/invariants/all.ts';
 import {
   drawStorm,
   underStorm,

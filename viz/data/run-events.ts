@@ -35,9 +35,10 @@ export function findEvents(
 ): RunEvent[] {
   const teller = new Teller(header);
   const told = facts.flatMap((fact) => teller.take(fact) ?? []);
-  const violations = breaches.map(({ atUs, invariant, what, request }): RunEvent => {
+  const violations = breaches.map(({ atUs, invariant, tier, what, request }): RunEvent => {
     const subject = request === undefined ? null : { kind: 'request' as const, name: request };
-    return { atUs, kind: 'violation', text: `${invariant}: ${what}`, subject };
+    const label = tier === undefined ? '' : ` (${tier === 'guarantee' ? tier : 'internal check'})`;
+    return { atUs, kind: 'violation', text: `${invariant}${label}: ${what}`, subject };
   });
   return [...violations, ...told].sort((left, right) => left.atUs - right.atUs);
 }

@@ -1,4 +1,4 @@
-import type { InvariantName } from '../../scenario/resolved-expectations.ts';
+import type { InvariantName } from '../../invariants/all.ts';
 import type { FaultKind } from '../../scenario/faults/resolved-faults.ts';
 import type { MaliciousRole } from '../../scenario/malice/resolved-malice.ts';
 

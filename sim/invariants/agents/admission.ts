@@ -8,22 +8,21 @@ import { mayBeShut } from './status-reports.ts';
 import { isHonest, SECOND_US } from '../support/node-conditions.ts';
 import { Invariant, isCovered, labelOf } from '../invariant.ts';
 
-/** On the wire. */
 const [NO_CAPABLE_NODE, NO_ELIGIBLE_NODE, OVERLOADED, DEADLINE_EXCEEDED, CONSENT_REQUIRED] = [1, 2, 3, 4, 7];
 const BEGUN = 0;
-/** R5.3-3: clocks differ by so much at most. */
 const SKEW_US = 30_000_000;
-/** An agent that has ended is forgotten within so long of when it may be. */
+/** A host must forget a finished agent within this time after it is allowed to. */
 const FORGOTTEN_US = 180 * SECOND_US;
 
-/** R4-6, by the plan that its owner has made. */
+/** Checks agent admission against the plan that the owner made (R4-6). */
 export class AgentsAdmitted extends Invariant {
   readonly name = 'agents-admitted';
+  readonly tier = 'internal';
   override readonly subject = 'agents';
   readonly promise =
-    'a host takes on an agent unless consent, time, region, models or room speak against it, and has a time to look after each that it has';
+    'a host admits an agent unless consent, deadline, region, models or capacity prevent it, and keeps a timer for each agent';
   readonly watches = { handled: [AGENT], sent: [REFUSED, STORE], ticks: true } as const;
-  /** The host that is asked in this event for an agent that it does not know, and the errors that are true of it. */
+  /** The request for a new agent in the current event, with the error codes that would justify rejecting it. */
   private asked: {
     readonly event: number;
     readonly agent: OwnedAgent;
@@ -47,7 +46,7 @@ export class AgentsAdmitted extends Invariant {
     this.checked++;
     if (kind === STORE) {
       if (causes.length > 0 && (body as Store).writes.some(({ key }) => key === keyOf(world, agent)))
-        say(`takes it on, and was to refuse it with error ${causes[0]}`);
+        say(`admits the agent but should have rejected it with error ${causes[0]}`);
       return;
     }
     const { code } = body as Refused;
@@ -56,7 +55,7 @@ export class AgentsAdmitted extends Invariant {
       (code === CONSENT_REQUIRED && agent.consentFlows.some((flow) => mayBeShut(flow, wallUs))) ||
       (code === NO_CAPABLE_NODE && host.node.models !== null);
     const isOfHost = code <= DEADLINE_EXCEEDED || code === CONSENT_REQUIRED;
-    if (isOfHost && !isDoubtful && !causes.includes(code)) say(`refuses it with error ${code}, for no cause`);
+    if (isOfHost && !isDoubtful && !causes.includes(code)) say(`rejects the agent with error ${code} without cause`);
   }
 
   override onTick(world: World): void {
@@ -67,7 +66,7 @@ export class AgentsAdmitted extends Invariant {
       this.checked++;
       const { silenceUs, rememberUs } = config.parameters;
       const dueUs = Math.max(wakeAtUs, host.agents.deadlines.nextUs) - world.stepper.clockOf(machine).monoUs;
-      // Who waits for its disk goes on when that answers.
+      // An agent with a pending disk write needs no timer: it continues when the write completes.
       const isUntimed = host.agents.entries().some(({ state, storing, isChanged }) => {
         const isAtWork = state === BEGUN || isChanged;
         return (
@@ -76,12 +75,12 @@ export class AgentsAdmitted extends Invariant {
         );
       });
       if (isUntimed || wakeAtUs > host.agents.deadlines.nextUs)
-        this.violate(world, `${machine.spec.name} would not look after one of its agents in time`);
+        this.violate(world, `${machine.spec.name} has no timer early enough for one of its agents`);
     }
   }
 }
 
-/** The errors that a host has cause to refuse an agent with. */
+/** Returns the error codes with which the host may reject the agent. */
 function causesOf(
   world: World,
   host: Machine,

@@ -3,11 +3,12 @@ import { INFER, type Infer } from '../../../core/schema/kinds.ts';
 import type { World } from '../../world/world.ts';
 import { Invariant, labelOf } from '../invariant.ts';
 
-/** R4-6, R6.2-4: nothing is done on somebody's account that they have not understood and authorised. */
+/** R4-6, R6.2-4. */
 export class AgentsConsented extends Invariant {
   readonly name = 'agents-consented';
+  readonly tier = 'guarantee';
   override readonly subject = 'agents';
-  readonly promise = 'no step of an agent is run to which its owner has not consented';
+  readonly promise = 'no agent step runs without the owner’s consent';
   readonly watches = { sent: [INFER] };
 
   override onSent(world: World, envelope: Envelope): void {
@@ -16,9 +17,9 @@ export class AgentsConsented extends Invariant {
     for (const asked of this.lineage.requestsOf((envelope.body as Infer).prompt.hash)) {
       if (!('agent' in asked)) continue;
       this.checked++;
-      // The owner knows what it has signed, whatever the plan says that reached the node.
+      // Use the owner's own record of consent, because the plan that reached the node may have been altered.
       if (!world.owners.agents[asked.agent].isConsented)
-        this.violate(world, `${labelOf(asked)}: ${spec.name} runs a step to which nobody has consented`);
+        this.violate(world, `${labelOf(asked)}: ${spec.name} runs a step without the owner’s consent`);
     }
   }
 }

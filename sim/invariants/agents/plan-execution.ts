@@ -10,33 +10,32 @@ import { Invariant, labelOf, hasLied } from '../invariant.ts';
 
 const BEGUN = 0;
 const FAILED = 5;
-/** Errors after which it may help to ask again. On the wire. */
 const TO_BE_RETRIED: readonly number[] = [1, 3, 4, 5, 10, 11, 12];
-/** An agent may be charged so much that it has not used: for taking a step, and for how clocks are read. */
+/** Tolerance for time charged to an agent but not used, which covers step overhead and clock readings. */
 const UNUSED_US = 1_000_000;
-/** R5.3-3: clocks differ by so much at most. */
 const SKEW_US = 30_000_000;
 const AGENT = 'agent/';
 
-/** What is left of an agent's time at its host, by the steady clock of one of its lives. */
+/** An agent's remaining time budget, measured on the host's monotonic clock within one boot. */
 interface Left {
   life: number;
   atUs: number;
   leftUs: number;
-  /** The run of a step that is under way is to begin by then. */
+  /** The current step must start before this time. */
   untilUs: number;
 }
 
-/** R4-6, by what its owner has signed and what the disk of its host says that it has done. */
+/** Checks execution against the signed plan and the checkpoints on the host's disk (R4-6). */
 export class AgentPlansKept extends Invariant {
   readonly name = 'agent-plans-kept';
+  readonly tier = 'guarantee';
   override readonly subject = 'agents';
   readonly promise =
-    'an agent does the steps of its plan in their order, at one host, within its tokens and its time, and is not begun again';
+    'an agent runs the steps of its plan in order, on one host, within its token and time budgets, and is never started twice';
   readonly watches = { sent: [RUN, INFER, STORE] } as const;
-  /** By host and agent. */
+  /** Keyed by host and agent. */
   private readonly left = new Map<string, Left>();
-  /** By host, life, agent and step: how often it was run. */
+  /** Number of runs, keyed by host, boot, agent and step. */
   private readonly runs = new Map<string, number>();
 
   override onSent(world: World, envelope: Envelope): void {
@@ -53,7 +52,7 @@ export class AgentPlansKept extends Invariant {
     }
   }
 
-  /** A host is about to have the next step run. */
+  /** Checks a step that the host is about to run. */
   private judgeStep(world: World, machine: Machine, agent: OwnedAgent, spec: RequestSpec): void {
     this.checked++;
     const say = (what: string): void =>
@@ -61,7 +60,7 @@ export class AgentPlansKept extends Invariant {
     const key = keyOf(world, agent);
     const kept = recordOn(machine, key);
     if (kept === null) {
-      say('runs a step of it, and has nothing of it on its disk');
+      say('runs a step of an agent that is not on its disk');
       return;
     }
     const { steps, budgetTokens, untilWallUs } = agent.plan.plan;
@@ -72,28 +71,28 @@ export class AgentPlansKept extends Invariant {
     const runs = (this.runs.get(run) ?? 0) + 1;
     this.runs.set(run, runs);
     const tries = machine.node.agents?.agents.get(ownPeerOf(world, machine, agent.owner), 0, agent.n)?.tries;
-    if (tries !== runs) say(`counts ${tries} tries of a step that it has run ${runs} times`);
+    if (tries !== runs) say(`counts ${tries} attempts for a step that it ran ${runs} times`);
     const prompt = step === 0 ? planned.prompt : results[step - 1].answer;
     if (prompt?.hash !== spec.prompt.hash || !isAsPlanned(spec, agent.plan.plan, step)) {
-      say(`runs something else than step ${step + 1} of its plan`);
+      say(`runs a request that differs from step ${step + 1} of the plan`);
       return;
     }
     if (spentBy(kept) + spec.contextTokens + spec.maxTokens > budgetTokens)
-      say(`runs a step beyond its ${budgetTokens} tokens`);
+      say(`runs a step that exceeds the budget of ${budgetTokens} tokens`);
     const { monoUs, wallUs } = world.stepper.clockOf(machine);
     const left = this.leftOf(machine, key, kept, monoUs);
     const leftUs = left.leftUs - (monoUs - left.atUs);
     left.untilUs = monoUs + leftUs;
-    if (leftUs <= 0 || wallUs >= untilWallUs) say('runs a step when its time is over');
-    else if (spec.timeLeftUs > leftUs) say('gives a step more time than it has left');
+    if (leftUs <= 0 || wallUs >= untilWallUs) say('runs a step after the time budget has expired');
+    else if (spec.timeLeftUs > leftUs) say('gives a step more time than the agent has left');
     const other = world.machines.find(
       (one) => one !== machine && one.adversary === null && recordOn(one, key)?.state === BEGUN,
     );
-    // A gateway that has crashed does not know where it had sent the plan.
+    // A gateway that crashed forgets where it sent the plan, so a second host may legitimately run the agent.
     const isForgotten = Array.from({ length: agent.gateway + 1 }, (_, gateway) =>
       world.owners.gatewayOf({ ...agent, gateway }),
     ).some(({ lives, anchorUs }) => lives > 1 && anchorUs > agent.askedUs);
-    if (other !== undefined && !isForgotten) say(`is at work on it, and so is ${other.spec.name}`);
+    if (other !== undefined && !isForgotten) say(`runs the agent while ${other.spec.name} also runs it`);
   }
 
   private judgeBeginning(world: World, machine: Machine, { prompt }: Infer): void {
@@ -104,11 +103,11 @@ export class AgentPlansKept extends Invariant {
       if (left === undefined || left.life !== machine.lives) continue;
       this.checked++;
       if (monoUs >= left.untilUs)
-        this.violate(world, `${labelOf(asked)}: ${machine.spec.name} begins a step when its time is over`);
+        this.violate(world, `${labelOf(asked)}: ${machine.spec.name} starts a step after the time budget has expired`);
     }
   }
 
-  /** A checkpoint: what is left becomes less, and an agent that has ended is known for as long as it may be asked for again. */
+  /** Checks a checkpoint. The time budget only shrinks, and a finished agent is stored while its request may be retried. */
   private judgeRecord(world: World, machine: Machine, key: string, record: AgentRecord | null): void {
     const before = recordOn(machine, key);
     const { monoUs, wallUs } = world.stepper.clockOf(machine);
@@ -121,38 +120,38 @@ export class AgentPlansKept extends Invariant {
     if (record === null) {
       const isOver = known.state !== BEGUN && wallUs >= known.plan.beginByWallUs + SKEW_US;
       if (!isOver)
-        this.violate(world, `${label}: ${machine.spec.name} forgets it while it may be begun again`);
+        this.violate(world, `${label}: ${machine.spec.name} forgets the agent while a retry could still restart it`);
       return;
     }
     const { maxAgents } = machine.node.config.parameters;
     if (before === null && machine.node.agents!.agents.size > maxAgents)
-      this.violate(world, `${label}: ${machine.spec.name} begins it, and has ${maxAgents} others already`);
+      this.violate(world, `${label}: ${machine.spec.name} starts the agent although it already has ${maxAgents} others`);
     const spent = spentBy(known);
     if (known.spentTokens !== spent)
       this.violate(
         world,
-        `${label}: ${machine.spec.name} counts ${known.spentTokens} tokens, and it has spent ${spent}`,
+        `${label}: ${machine.spec.name} records ${known.spentTokens} tokens, but the agent has spent ${spent}`,
       );
     const left = before === null ? null : this.leftOf(machine, key, before, monoUs);
-    // An end waits for the checkpoint that is being written, and uses no time meanwhile.
+    // The final checkpoint waits for the previous write, and that wait is not charged to the agent.
     const usedUs = left === null || record.state !== BEGUN ? 0 : monoUs - left.atUs;
     const mostUs = (left?.leftUs ?? record.plan.plan.budgetUs) - usedUs;
     if (record.leftUs > Math.max(0, mostUs))
-      this.violate(world, `${label}: ${machine.spec.name} gives it more time than it has left`);
+      this.violate(world, `${label}: ${machine.spec.name} records more time than the agent has left`);
     const leastUs = left === null ? mostUs : left.leftUs - (monoUs - left.atUs);
     if (record.leftUs < leastUs - UNUSED_US)
-      this.violate(world, `${label}: ${machine.spec.name} takes time from it that it has not used`);
+      this.violate(world, `${label}: ${machine.spec.name} charges the agent for time that it did not use`);
     const runs = this.runs.get(`${machine.index} ${machine.lives} ${key} ${record.results.length}`) ?? 0;
     const isGivenUp =
       record.state === FAILED && before?.state === BEGUN && TO_BE_RETRIED.includes(record.code);
     if (isGivenUp && runs <= machine.node.config.parameters.retries)
-      this.violate(world, `${label}: ${machine.spec.name} gives it up after ${runs} tries of a step`);
+      this.violate(world, `${label}: ${machine.spec.name} fails the agent after only ${runs} attempts at a step`);
     if (before !== null && !hasLied(world, machine.spec.name)) {
       const isKept = before.results.every(({ answer }, i) => record.results[i]?.answer.hash === answer.hash);
       const isOver = before.state !== BEGUN;
       const isMore = record.state !== before.state || record.results.length > before.results.length;
       if (!isKept || (isOver && isMore))
-        this.violate(world, `${label}: ${machine.spec.name} takes back what it has done`);
+        this.violate(world, `${label}: ${machine.spec.name} alters the agent’s recorded results or final state`);
     }
     this.left.set(`${machine.index} ${key}`, {
       life: machine.lives,
@@ -162,7 +161,7 @@ export class AgentPlansKept extends Invariant {
     });
   }
 
-  /** After a boot its time goes on with the first that is seen of it. */
+  /** After a restart, the budget resumes from the first moment at which the agent is observed. */
   private leftOf({ index, lives }: Machine, key: string, { leftUs }: AgentRecord, atUs: number): Left {
     const name = `${index} ${key}`;
     let left = this.left.get(name);
@@ -190,12 +189,12 @@ function isAsPlanned(
   );
 }
 
-/** Where an agent lies on the disk of its host. */
+/** Returns the agent's key on its host's disk. */
 export function keyOf({ identities }: World, { owner, n }: OwnedAgent): string {
   return `${AGENT}${identities.idOf(owner)}/0/${n}`;
 }
 
-/** What its steps have read and written. */
+/** Returns the input and output tokens of all completed steps. */
 function spentBy({ plan, results }: AgentRecord): number {
   const { steps } = plan.plan;
   return results.reduce((sum, { generatedTokens }, i) => sum + steps[i].contextTokens + generatedTokens, 0);

@@ -9,7 +9,7 @@ import { CLOCKS_APART_US, ownPeerOf } from '../support/node-conditions.ts';
 import { keyOf, recordOn } from './plan-execution.ts';
 import { Invariant, labelOf } from '../invariant.ts';
 
-/** How an agent is, and how it can have ended. Numbers of the wire. */
+/** Agent states, as encoded on the wire. */
 const BEGUN = 0;
 const DONE = 1;
 const STOPPED = 2;
@@ -17,24 +17,25 @@ const REVOKED = 3;
 const EXHAUSTED = 4;
 const FAILED = 5;
 const CONSENT_REQUIRED = 7;
-/** So many agents are named at once. */
+/** Maximum number of agents in one listing. */
 const MOST_LISTED = 64;
 
-/** R4-6: what a host tells the owner of an agent is held against its disk, and against what the owner has asked for. */
+/** Checks a host's reports about an agent against its disk and the owner's requests (R4-6). */
 export class AgentsToldTrue extends Invariant {
   readonly name = 'agents-told-true';
+  readonly tier = 'internal';
   override readonly subject = 'agents';
   readonly promise =
-    'what a host tells an owner of an agent is on its disk, and all of it: after a start, too; and how it ended has its cause';
+    'a host reports an agent’s state and results completely and only once they are on disk, also after a restart, and every final state has a cause';
   readonly watches = { sent: [AGENT_STATE, AGENT_STOP, AGENTS_FOUND, STEP_RESULT], ticks: true } as const;
-  /** What owners have asked for, by agent. */
+  /** Stop and revocation requests from owners, by agent. */
   private readonly asked = new Map<number, { isStopped: boolean; isRevoked: boolean }>();
-  /** By host: in which life it was last seen, and by agent how many results were on its disk then. */
+  /** For each host: its last observed boot, and the number of results that each agent had on disk at that boot. */
   private readonly begun = new Map<number, { readonly life: number; readonly kept: Map<number, number> }>();
-  /** By host, life, agent and step: what was given out. */
+  /** Results that were sent, keyed by host, boot, agent and step. */
   private readonly given = new Set<string>();
 
-  /** What is on a disk when its node starts. */
+  /** Records the results that are on disk when a node starts. */
   override onTick(world: World): void {
     for (const machine of world.machines) {
       const { index, lives, isUp, peer } = machine;
@@ -55,7 +56,7 @@ export class AgentsToldTrue extends Invariant {
       return;
     }
     const machine = world.machines[from];
-    // What is passed on to an owner was said before.
+    // Skip messages forwarded to the owner: they were checked when the host sent them.
     if (machine === undefined || machine.adversary !== null || to >= world.machines.length) return;
     if (kind === AGENTS_FOUND) {
       const { by, agents } = body as AgentsFound;
@@ -67,7 +68,7 @@ export class AgentsToldTrue extends Invariant {
     else this.judgeResult(world, machine, envelope);
   }
 
-  /** Who does not hear of an agent cannot stop it. */
+  /** The listing must be complete, because an owner cannot stop an agent that is missing from it. */
   private judgeList(world: World, machine: Machine, owner: number, told: readonly AgentState[]): void {
     if (told.length === MOST_LISTED) return;
     const own = ownPeerOf(world, machine, owner);
@@ -76,7 +77,7 @@ export class AgentsToldTrue extends Invariant {
       const agent = world.owners.agentOf({ origin: owner, originBoot, n });
       if (agent === null || recordOn(machine, keyOf(world, agent)) === null) continue;
       if (!told.some((state) => state.n === n && state.ownerBoot === originBoot))
-        this.violate(world, `${labelOf(agent.asked)}: ${machine.spec.name} does not name it to its owner`);
+        this.violate(world, `${labelOf(agent.asked)}: ${machine.spec.name} omits the agent from its owner’s listing`);
     }
   }
 
@@ -99,7 +100,7 @@ export class AgentsToldTrue extends Invariant {
     if (kept?.answer.hash !== answer.hash || kept.generatedTokens !== generatedTokens)
       this.violate(
         world,
-        `${labelOf(agent.asked)}: ${machine.spec.name} gives out what step ${step + 1} has made, and it is not on its disk`,
+        `${labelOf(agent.asked)}: ${machine.spec.name} sends the result of step ${step + 1} before it is on disk`,
       );
     const named = agent.plan.plan.steps[step]?.pods ?? [];
     if (
@@ -111,12 +112,12 @@ export class AgentsToldTrue extends Invariant {
     )
       this.violate(
         world,
-        `${labelOf(agent.asked)}: ${machine.spec.name} does not name the pods that step ${step + 1} was given`,
+        `${labelOf(agent.asked)}: ${machine.spec.name} misreports the pods used by step ${step + 1}`,
       );
     this.judgeBefore(world, machine, agent, step);
   }
 
-  /** Whether its owner has the last result from before a crash nobody knows: it comes again before the next. */
+  /** After a crash the host cannot know whether the last result arrived, so it must resend that result before the next. */
   private judgeBefore(world: World, { index, lives, spec }: Machine, agent: OwnedAgent, step: number): void {
     const keyAt = (of: number): string => `${index} ${lives} ${agent.index} ${of}`;
     this.given.add(keyAt(step));
@@ -125,7 +126,7 @@ export class AgentsToldTrue extends Invariant {
     if (kept > 0 && step === kept && !this.given.has(keyAt(kept - 1)))
       this.violate(
         world,
-        `${labelOf(agent.asked)}: ${spec.name} has started again, and does not say what its last step before that has made`,
+        `${labelOf(agent.asked)}: ${spec.name} has restarted and does not resend the last result`,
       );
   }
 
@@ -135,27 +136,27 @@ export class AgentsToldTrue extends Invariant {
     this.checked++;
     const kept = recordOn(machine, keyOf(world, agent));
     const say = (what: string): void =>
-      this.violate(world, `${labelOf(agent.asked)}: ${machine.spec.name} says that ${what}`);
+      this.violate(world, `${labelOf(agent.asked)}: ${machine.spec.name} wrongly reports that ${what}`);
     const isBehind = told.state === BEGUN && told.step <= (kept?.results.length ?? 0);
     if (isBehind && isUnheard(world, machine, told)) return;
     if (kept === null || kept.state !== told.state || kept.results.length !== told.step) {
-      say('it is further than its disk has kept');
+      say('the agent is in a state that is not on its disk');
       return;
     }
     if (told.spentTokens !== kept.spentTokens)
-      say(`it has spent ${told.spentTokens} tokens, of ${kept.spentTokens}`);
+      say(`the agent has spent ${told.spentTokens} tokens (its disk says ${kept.spentTokens})`);
     const wrong = findCauseless(world, machine, agent, told, this.asked.get(agent.index));
     if (wrong !== null) say(wrong);
   }
 }
 
-/** Whether a host waits to hear that its disk has kept the last of an agent: it may be there already. */
+/** Returns true if the host is waiting for a checkpoint write, which may already have reached the disk. */
 function isUnheard(world: World, machine: Machine, { owner, ownerBoot, n }: AgentState): boolean {
   const agent = machine.node.agents?.agents.get(ownPeerOf(world, machine, owner), ownerBoot, n);
   return agent !== undefined && agent.storing !== 0;
 }
 
-/** Whether an owner of a pod may have taken back, refused or limited what was authorised, so that it is no more. */
+/** Returns true if a pod owner may have withdrawn, vetoed or limited the consent, or the consent may have expired. */
 export function mayBeShut(
   { withdrawAskedUs, rounds, pattern, wanted }: ConsentFlow,
   wallUs: number,
@@ -169,7 +170,7 @@ export function mayBeShut(
   );
 }
 
-/** An end for which there is no cause. */
+/** Returns a description of the reported final state if nothing justifies it, or null. */
 function findCauseless(
   world: World,
   machine: Machine,
@@ -180,24 +181,24 @@ function findCauseless(
   const { wallUs } = world.stepper.clockOf(machine);
   switch (state) {
     case DONE:
-      return step === plan.steps.length && steps === step ? null : `it is done after ${step} steps`;
+      return step === plan.steps.length && steps === step ? null : `the agent is done after ${step} steps`;
     case STOPPED:
-      return asked.isStopped ? null : 'its owner has stopped it';
+      return asked.isStopped ? null : 'the owner stopped the agent';
     case REVOKED: {
       const isOver = wallUs >= Math.min(consent?.untilWallUs ?? 0, plan.untilWallUs);
       const isShut = consentFlows.some((flow) => mayBeShut(flow, wallUs));
       if (code === CONSENT_REQUIRED && (isOver || isShut)) return null;
-      return asked.isRevoked ? null : 'the consent to it is withdrawn';
+      return asked.isRevoked ? null : 'consent for the agent was withdrawn';
     }
     case EXHAUSTED: {
       const next = plan.steps[step];
       const isSpent = spentTokens + next.contextTokens + next.maxTokens > plan.budgetTokens;
       return isSpent || leftUs === 0 || wallUs >= plan.untilWallUs
         ? null
-        : 'it has no tokens or no time left';
+        : 'the agent has exhausted its token or time budget';
     }
     case FAILED:
-      return code === 0 ? 'it has failed, and not why' : null;
+      return code === 0 ? 'the agent failed with no error code' : null;
     default:
       return null;
   }

@@ -9,19 +9,20 @@ interface Released {
   readonly host: number;
 }
 
-/** R4-6, R5.3-2: a step has one effect, whatever crashes: its result is released once, the same each time it comes. */
+/** A step takes effect once despite crashes: every delivery of its result is identical (R4-6, R5.3-2). */
 export class AgentStepsOnce extends Invariant {
   readonly name = 'agent-steps-once';
+  readonly tier = 'guarantee';
   override readonly subject = 'agents';
   readonly promise =
-    'an owner gets one result for a step, of one host, computed from what the agent was given';
+    'an owner receives one result per agent step, from one host, computed from the agent’s input';
   readonly watches = { handled: [STEP_RESULT], sent: [AGENT] };
-  /** By agent and step. */
+  /** Keyed by agent and step. */
   private readonly released = new Map<string, Released>();
 
-  /** By agent and gateway: in which life that has first asked a host to begin it. */
+  /** The boot in which a gateway first asked a host to start an agent, keyed by agent and gateway. */
   private readonly lives = new Map<string, number>();
-  /** Agents for which a gateway has searched again after a crash: it does not know whom it had asked. */
+  /** Agents that a gateway placed again after a crash, having forgotten which host it had asked. */
   private readonly forgotten = new Set<number>();
 
   override onSent(world: World, envelope: Envelope): void {
@@ -40,7 +41,7 @@ export class AgentStepsOnce extends Invariant {
       readonly step: number;
       readonly answer: Ref;
     };
-    // A disk that says it has synced what it has not makes its host do a step again.
+    // A disk that loses synced writes can make the host repeat a step.
     if (hasLied(world, world.machines[host]?.spec.name ?? '')) return;
     const isByAdversary = [host, envelope.from].some(
       (node) => (world.machines[node]?.adversary ?? null) !== null,
@@ -58,6 +59,6 @@ export class AgentStepsOnce extends Invariant {
       );
     const task = plan.plan.steps[0].prompt!;
     if (!this.lineage.derivesFrom(answer.hash, task.hash))
-      this.violate(world, `${labelOf(asked)}: what step ${step} has made was not made from its task`);
+      this.violate(world, `${labelOf(asked)}: the result of step ${step} was not computed from the agent’s task`);
   }
 }

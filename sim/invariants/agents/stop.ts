@@ -5,36 +5,36 @@ import type { World } from '../../world/world.ts';
 import { ownPeerOf, READY } from '../support/node-conditions.ts';
 import { Invariant, labelOf, hasLied } from '../invariant.ts';
 
-/** The state of an agent that is at work. A number of the wire. */
 const BEGUN = 0;
 
-/** A host that has been told to stop an agent, in the life in which it was told; once it has said so, for good. */
+/** A stop request at one host. It holds for one boot, or permanently once the host has reported the agent's end. */
 interface Stop {
   life: number;
-  /** What the host had refused in that life until then: who has just started turns away a gateway that it does not know yet. */
+  /** The host's rejection count at that time. A host that has just started may reject a stop from an unknown gateway. */
   refused: number;
   isSaid: boolean;
-  /** The life in which the host has asked its disk to keep that the agent has ended, and in which event. */
+  /** The boot and the event in which the host began to write the agent's final state. */
   endedLife: number;
   endedIn: number;
 }
 
-/** R4-6: a stop acts before the next step. */
+/** A stop takes effect before the next step (R4-6). */
 export class AgentsStopped extends Invariant {
   readonly name = 'agents-stopped';
+  readonly tier = 'guarantee';
   override readonly subject = 'agents';
   readonly promise =
-    'no step of an agent begins, or waits to, at a host that has taken in a stop or has said that the agent has ended';
+    'no step of an agent starts or stays queued after its host has accepted a stop request or reported the agent’s end';
   readonly watches = { handled: [AGENT_STOP], sent: [AGENT_STATE, INFER, STORE] };
-  /** By agent and node. */
+  /** Keyed by agent and node. */
   private readonly stops = new Map<number, Stop>();
 
   override onHandled(world: World, envelope: Envelope): void {
     const agent = world.owners.agentOf(envelope);
     const machine = world.machines[envelope.to];
-    // On its way to the host it passes a gateway, which has no agents.
+    // Ignore the hop from the owner to the gateway, which runs no agents.
     if (agent === null || machine === undefined || envelope.from >= world.machines.length) return;
-    // Who has just started refuses it.
+    // A node that is still starting rejects the stop.
     if (machine.node.phase !== READY) return;
     const stop = this.stopOf(agent.index * world.machines.length + envelope.to);
     stop.life = machine.lives;
@@ -56,7 +56,7 @@ export class AgentsStopped extends Invariant {
       const stop = this.stopOf(agent.index * world.machines.length + from);
       stop.life = machine.lives;
       stop.refused = refusedBy(machine);
-      // A disk that lies about what it has synced may have forgotten it after a crash.
+      // A disk that loses synced writes may forget the end after a crash.
       stop.isSaid = !hasLied(world, machine.spec.name);
       return;
     }
@@ -64,16 +64,16 @@ export class AgentsStopped extends Invariant {
       if (!('agent' in asked)) continue;
       const stop = this.stops.get(asked.agent * world.machines.length + from);
       this.checked++;
-      // What was taken in and not yet on disk is forgotten with a crash, and nobody was told that it had been done.
+      // A crash may lose a stop that was accepted but neither stored nor confirmed.
       if (stop === undefined) continue;
       const isStopped = stop.life === machine.lives && stop.refused === refusedBy(machine);
       const hasEnded = stop.endedLife === machine.lives && stop.endedIn < world.events;
       if (stop.isSaid || isStopped || hasEnded)
-        this.violate(world, `${labelOf(asked)}: ${machine.spec.name} runs a step of it after its end`);
+        this.violate(world, `${labelOf(asked)}: ${machine.spec.name} runs a step after the agent has ended`);
     }
   }
 
-  /** What waits for its turn when its agent ends would begin all the same. */
+  /** Checks that a finished agent has no queued step, which would otherwise still start. */
   private judgeEnds(world: World, machine: Machine, { writes }: Store): void {
     for (const { record } of writes) {
       const agent = record?.agent ?? null;
@@ -92,7 +92,7 @@ export class AgentsStopped extends Invariant {
       if (isWaiting === true)
         this.violate(
           world,
-          `${labelOf(owned.asked)}: a step of it waits at ${machine.spec.name} after its end`,
+          `${labelOf(owned.asked)}: a step is still queued at ${machine.spec.name} after the agent has ended`,
         );
     }
   }

@@ -11,7 +11,7 @@ import { Owed } from '../support/pending-replies.ts';
 type Index = NonNullable<Machine['node']['index']>;
 type Directory = Index['directory'];
 
-/** What one index node is to send another of some nodes, in one step. */
+/** The rows, proofs and queries that an index node must send to another within one step. */
 interface Due {
   readonly event: number;
   readonly by: Machine;
@@ -20,11 +20,12 @@ interface Due {
   readonly questions: Set<number>;
 }
 
-/** R3-2, R4-3: what one index node has missed it gets from another, also of nodes that it does not hear. */
+/** Index nodes repair each other's directories, even for nodes that one of them cannot reach (R3-2, R4-3). */
 export class DirectoriesCompared extends Invariant {
   readonly name = 'directories-compared';
+  readonly tier = 'internal';
   readonly promise =
-    'index nodes find by sums whether they list the same and have heard the same on trust, and then give one another what is newer and what proves somebody guilty';
+    'index nodes detect differences in their directories and trust testimonies by checksum, then exchange newer entries and proofs of equivocation';
   readonly watches = {
     handled: [DIRECTORY],
     sent: [DIRECTORY, ROWS, EVIDENCE, TESTIMONY_SUM],
@@ -32,7 +33,7 @@ export class DirectoriesCompared extends Invariant {
   } as const;
   private readonly owed = new Owed();
   private due: Due | null = null;
-  /** By sum of testimonies: the signatures that it has stood for. */
+  /** Maps each testimony checksum to the signatures that it covered. */
   private readonly summed = new Map<string, string>();
 
   override onHandled(world: World, { from, to, body }: Envelope): void {
@@ -42,7 +43,7 @@ export class DirectoriesCompared extends Invariant {
     if (index === null || asker.node.index === null || machine.wire !== null) return;
     if (!isHonest(machine) || asker.adversary !== null || !listensTo(world, machine, from)) return;
     const { monoUs, wallUs } = world.stepper.clockOf(machine);
-    // Whose admission has run out is struck off first.
+    // The node first removes members whose admission has expired, which changes its checksums.
     if (membership !== null && wallUs >= membership.table.nextExpiryWallUs) return;
     this.checked++;
     const part = body as DirectoryPart;
@@ -53,9 +54,9 @@ export class DirectoriesCompared extends Invariant {
       if (hasSums(theirs, part.sums) && isSame !== areAlike(directory, theirs))
         this.violate(
           world,
-          `${machine.spec.name} cannot tell by sums whether ${asker.spec.name} lists the same`,
+          `${machine.spec.name} has checksums that do not show whether its directory matches that of ${asker.spec.name}`,
         );
-      if (!isSame) this.owed.add(world, machine, DIRECTORY, from, 'lists others, and does not tell');
+      if (!isSame) this.owed.add(world, machine, DIRECTORY, from, 'has a different directory but does not reply to');
       return;
     }
     const due: Due = {
@@ -66,7 +67,7 @@ export class DirectoriesCompared extends Invariant {
       questions: new Set(),
     };
     listDue(world, index, part, due);
-    // Of who has been silent for long there is nothing to tell.
+    // Nodes that have timed out need not be reported.
     for (const peer of due.rows) {
       const slot = directory.slotOf(peer);
       if (slot < 0 || monoUs - directory.heardAt(slot) >= config.parameters.silentAfterUs)
@@ -90,7 +91,7 @@ export class DirectoriesCompared extends Invariant {
     else for (const { announced } of (body as Rows).rows) due.rows.delete(announced.manifest.id);
   }
 
-  /** A sum that stays when a vouch is withdrawn hides that from whoever has missed it. */
+  /** If a withdrawn vouch left the checksum unchanged, an index node that missed the withdrawal would never learn of it. */
   private judgeSum(world: World, { node, spec, adversary }: Machine, { sum }: TestimonySum): void {
     if (adversary !== null) return;
     const signatures = [...(node.index?.book?.speakers.values() ?? [])]
@@ -99,7 +100,7 @@ export class DirectoriesCompared extends Invariant {
       .join();
     this.checked++;
     if ((this.summed.get(sum) ?? signatures) !== signatures)
-      this.violate(world, `${spec.name} has one sum for testimonies that differ`);
+      this.violate(world, `${spec.name} has the same checksum for different testimonies`);
     this.summed.set(sum, signatures);
   }
 
@@ -117,12 +118,12 @@ export class DirectoriesCompared extends Invariant {
       if (peer !== undefined)
         this.violate(
           world,
-          `${due.by.spec.name} compares directories, and ${fails} ${world.identities.names[peer]}`,
+          `${due.by.spec.name} compares directories but ${fails} ${world.identities.names[peer]}`,
         );
     };
-    complain(due.rows, 'does not give what it has of');
-    complain(due.proofs, 'does not give its proof against');
-    complain(due.questions, 'does not ask for what it lacks of');
+    complain(due.rows, 'does not send its entry for');
+    complain(due.proofs, 'does not send its proof against');
+    complain(due.questions, 'does not request its missing entry for');
   }
 }
 
@@ -155,7 +156,7 @@ function hasSums(directory: Directory, sums: readonly number[]): boolean {
   );
 }
 
-/** Whether two directories list the same nodes by the same announcements, and offer the same of them. */
+/** Returns true if both directories have the same announcements and quarantine the same nodes. */
 function areAlike(one: Directory, other: Directory): boolean {
   return (
     one.size === other.size &&

@@ -15,19 +15,20 @@ import type { World } from '../../world/world.ts';
 import { listensTo, ownPeerOf, READY, versionListed } from '../support/node-conditions.ts';
 import { Invariant } from '../invariant.ts';
 
-/** R3-2: what an index node holds is the join of all that it was brought. */
+/** A directory is the CRDT merge of all the announcements that its index node has received (R3-2). */
 export class DirectoriesJoined extends Invariant {
   readonly name = 'directories-joined';
+  readonly tier = 'internal';
   readonly promise =
-    'after an exchange an index node lists each node in the version that it was brought, or a later one, and as heard when it was; who is there and not listed so is asked who it is';
+    'an index node lists every received announcement in that version or a later one, keeps last-heard times accurate, and requests the manifest of an unknown sender';
   readonly watches = { handled: [BEAT, MANIFEST, ROWS], sent: [MANIFEST_WANTED], steps: true } as const;
-  /** What the step under way is to take in. */
+  /** The announcements that the current step must merge. */
   private brought: readonly Announcement[] | null = null;
-  /** Whether that is new there, and comes from the node itself: nobody else may know it. */
+  /** True if the announcement is new and comes from its subject, so other index nodes may not have it. */
   private isNews = false;
-  /** By node, when it was heard at the latest, by the clock of the index node: what others say makes nobody younger. */
+  /** Upper bound on each node's last-heard time, on the index node's clock. Second-hand reports must not advance that time. */
   private readonly latestUs = new Map<Peer, number>();
-  /** Who is to be asked who it is, by whom, and in which event. */
+  /** A node whose manifest must be requested in the given event. */
   private unknown: { readonly event: number; readonly by: Machine; readonly peer: Peer } | null = null;
 
   override onHandled(world: World, { kind, from, to, body }: Envelope): void {
@@ -40,7 +41,7 @@ export class DirectoriesJoined extends Invariant {
     const { index, config } = machine.node;
     const { maxDirectory, silentAfterUs } = config.parameters;
     if (index === null || index.directory.size >= maxDirectory || !listensTo(world, machine, from)) return;
-    // Hearsay of one that was not heard for long lists nobody.
+    // A second-hand report of a node that has timed out does not add it to the directory.
     const rows = kind === ROWS ? (body as Rows).rows.filter(({ ageUs }) => ageUs < silentAfterUs) : null;
     this.brought = rows === null ? [body as Announcement] : rows.map(({ announced }) => announced);
     const { directory } = index;
@@ -54,7 +55,7 @@ export class DirectoriesJoined extends Invariant {
     for (const { announced, ageUs } of rows ?? []) {
       const own = ownPeerOf(world, machine, announced.manifest.id);
       const row = table?.find(own) ?? -1;
-      // Whose admission has run out is struck off first, in the same step.
+      // A member whose admission has expired is removed earlier in the same step.
       const slot = row >= 0 && table!.untilWallUsAt(row) <= wallUs ? -1 : directory.slotOf(own);
       this.latestUs.set(announced.manifest.id, slot < 0 ? monoUs - ageUs : directory.heardAt(slot));
     }
@@ -77,12 +78,12 @@ export class DirectoriesJoined extends Invariant {
 
   private judgeStep(world: World, machine: Machine): void {
     const { brought, unknown, latestUs } = this;
-    // What a step sends is seen after it.
+    // A step's messages are observed after the step, so wait for a later event.
     if (unknown !== null && unknown.event < world.events) {
       this.unknown = null;
       this.violate(
         world,
-        `${unknown.by.spec.name} hears ${world.machines[unknown.peer].spec.name}, does not list it so, and does not ask who it is`,
+        `${unknown.by.spec.name} receives a heartbeat from ${world.machines[unknown.peer].spec.name} but does not request the manifest that it lacks`,
       );
     }
     if (brought === null) return;
@@ -98,21 +99,21 @@ export class DirectoriesJoined extends Invariant {
       this.checked++;
       const own = ownPeerOf(world, machine, manifest.id);
       if (!isHeld(versionListed(index.directory, own), version))
-        this.violate(world, `${machine.spec.name} was brought ${subject.spec.name}, and does not list it so`);
+        this.violate(world, `${machine.spec.name} received an announcement of ${subject.spec.name} but does not list that version`);
       else if (index.directory.heardAt(index.directory.slotOf(own)) > (latestUs.get(manifest.id) ?? Infinity))
         this.violate(
           world,
-          `${machine.spec.name} takes ${subject.spec.name} to have been heard later than it was, by what others say`,
+          `${machine.spec.name} advances the last-heard time of ${subject.spec.name} from a second-hand report`,
         );
       const hasOthers = machine.node.membership?.indexNodes.some((peer) => peer !== machine.node.self);
       if (isNews && hasOthers === true && !index.pending.has(own))
-        this.violate(world, `${machine.spec.name} keeps to itself what is new of ${subject.spec.name}`);
+        this.violate(world, `${machine.spec.name} does not forward the new announcement of ${subject.spec.name}`);
     }
     latestUs.clear();
   }
 }
 
-/** Whether a version is listed, or a later one. */
+/** Returns true if `listed` is the given version or a later one. */
 function isHeld(listed: ManifestVersion | undefined, { epoch, version }: ManifestVersion): boolean {
   return (
     listed !== undefined && (listed.epoch > epoch || (listed.epoch === epoch && listed.version >= version))

@@ -14,16 +14,17 @@ import { Invariant } from '../invariant.ts';
 import { Announced } from './manifest-authenticity.ts';
 
 /**
- * R4-3. An index node that lists a body of a node and is brought another that the node signed under the same version knows
- * that it is guilty, and from then on offers it to nobody, as long as it runs.
+ * A node equivocates if it signs two manifests with the same version (R4-3). An index node that has seen both must
+ * exclude that node from lookups until the index node restarts.
  */
 export class QuarantineHolds extends Invariant {
   readonly name = 'quarantine-holds';
+  readonly tier = 'guarantee';
   readonly promise =
-    'nobody is sent to a node by an index node that has seen it equivocate, and nobody else is quarantined';
+    'an index node never returns a node that it has seen equivocate, and quarantines no other node';
   readonly watches = { sent: [MANIFEST, FOUND], handled: [MANIFEST, ROWS, EVIDENCE], ticks: true } as const;
   private readonly said = new Announced();
-  /** By index node and life: whom it knows to be guilty. */
+  /** Known equivocators, keyed by index node and boot. */
   private readonly guilty = new Map<string, Set<number>>();
 
   override onSent(world: World, { kind, from, body }: Envelope): void {
@@ -43,24 +44,24 @@ export class QuarantineHolds extends Invariant {
     }
   }
 
-  /** Whoever was away for long, or has a new manifest, is as guilty as before. */
+  /** Quarantine outlasts a long absence or a new manifest. */
   override onTick(world: World): void {
     for (const { node, spec, adversary, wire } of world.machines) {
       if (node.index === null || node.index.evidence.size === 0 || adversary !== null) continue;
       const { directory, evidence } = node.index;
-      // Whoever has no room for more proofs goes by what it has seen.
+      // With a full evidence table, an index node may quarantine a node without storing the proof.
       if (evidence.size < node.config.parameters.maxEvidence)
         for (const slot of directory.slots())
           if (directory.isQuarantinedAt(slot) && !evidence.has(directory.peerAt(slot)))
-            this.violate(world, `${spec.name} offers a node to nobody, and has no proof against it`);
+            this.violate(world, `${spec.name} quarantines a node without proof`);
       for (const culprit of evidence.keys()) {
         this.checked++;
         const subject = wire === null ? world.machines[culprit] : undefined;
         if (subject?.adversary === null)
-          this.violate(world, `${spec.name} holds ${subject.spec.name} guilty, which has not equivocated`);
+          this.violate(world, `${spec.name} holds evidence against ${subject.spec.name}, which has not equivocated`);
         if (directory.get(culprit)?.isQuarantined !== false) continue;
         const name = wire === null ? world.machines[culprit].spec.name : node.pure.idOf(culprit);
-        this.violate(world, `${spec.name} lists ${name} like any other, and has proof that it equivocates`);
+        this.violate(world, `${spec.name} does not quarantine ${name} despite proof of equivocation`);
       }
     }
   }
@@ -80,7 +81,7 @@ export class QuarantineHolds extends Invariant {
     }
   }
 
-  /** Against members evidence is always kept; against strangers while there is room, which is not judged. */
+  /** Evidence against members is always stored. Evidence against other nodes depends on free space and is not checked. */
   private isKept(world: World, to: number, subject: number): boolean {
     return this.listed(world, to, subject) !== undefined;
   }
@@ -107,7 +108,7 @@ export class QuarantineHolds extends Invariant {
   }
 }
 
-/** An index node in one of its lives: what it knew it forgets with a crash. */
+/** The key includes the boot, because an index node loses its evidence in a crash. */
 function keyOf({ machines }: World, peer: number): string {
   return `${peer} ${machines[peer].lives}`;
 }

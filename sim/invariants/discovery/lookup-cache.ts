@@ -20,23 +20,22 @@ import type { World } from '../../world/world.ts';
 import { DEAD, isAlive, LEFT } from '../support/node-conditions.ts';
 import { Invariant } from '../invariant.ts';
 
-/** Harm is looked for once a second, and a node that was harmed is late for a while. */
+/** Faults are sampled once a second, and a node runs late for a while after a fault. */
 const LATE_US = 1_100_000;
 const AFTERMATH_US = 5_000_000;
-/** Of fewer answers the one that is needed may have made room for others. */
+/** A cache smaller than this may have evicted the result that is needed. */
 const MANY = 32;
-/** On the wire. */
 const NOT_READY = 10;
 
-/** A question to an index node that was not answered. */
+/** An unanswered lookup. */
 interface Question {
   readonly atUs: number;
   readonly untilUs: number;
 }
 
-/** What one role of a node, in one of its lives, has asked index nodes and heard of them. */
+/** The lookups of one searcher (a gateway or bridge role) within one boot. */
 interface Memory {
-  /** By model: when an index node last said who offers it. */
+  /** Time of the last lookup result, by model. */
   readonly toldUs: Map<string, number>;
   readonly answeredUs: Map<Peer, number>;
   readonly open: Map<Peer, Question>;
@@ -45,8 +44,9 @@ interface Memory {
 /** R3-1. */
 export class RecalledTrue extends Invariant {
   readonly name = 'recalled-true';
+  readonly tier = 'internal';
   readonly promise =
-    'who hears nothing of an index node asks each of the others, and then goes by all that they said before, no longer than it may, asks nobody who has left or is known to be dead, and leaves an index node alone that was silent';
+    'when an index node times out, a caller skips it for a while, tries the others, then falls back on unexpired cached results, excluding nodes that have left or died';
   readonly watches = {
     handled: [FOUND, REFUSED, DIALLED, CANCEL],
     sent: [FIND, RUN, AGENT, CROSS],
@@ -54,17 +54,17 @@ export class RecalledTrue extends Invariant {
     ticks: true,
   } as const;
   private readonly memories = new WeakMap<Searcher, Memory>();
-  /** Searches that an index node has answered, or that have asked somebody else by now. */
+  /** Searches that have a lookup result or have already contacted a compute node or bridge. */
   private readonly settled = new WeakSet<Search>();
-  /** When each node was last seen to be harmed, by its index. */
+  /** Time of the last observed fault, by node index. */
   private readonly harmedUs: number[] = [];
 
-  /** By request and gateway: the index nodes that there were when it asked the first, and those that it has asked. */
+  /** The index nodes known at the first lookup and those queried since, keyed by request and gateway. */
   private readonly rounds = new Map<number, { readonly all: readonly Peer[]; readonly asked: Peer[] }>();
 
   override onTick({ machines, nowUs }: World): void {
     for (const { index, isUp, pauses, isHarmed, computer } of machines) {
-      // A node that is slowed down keeps others from the cores that they share.
+      // A slowed node also delays the nodes that share its cores.
       const isHeldUp = computer !== null && machines.some((one) => one.computer === computer && one.isHarmed);
       if (!isUp || pauses > 0 || isHarmed || isHeldUp) this.harmedUs[index] = nowUs;
     }
@@ -92,7 +92,7 @@ export class RecalledTrue extends Invariant {
     this.settled.add(search);
   }
 
-  /** A search that is cancelled does not wait long enough to notice that an index node is silent. */
+  /** A cancelled search ends too early to notice that an index node has timed out. */
   private noteCancelled({ machines }: World, { to, origin, originBoot, n }: Envelope): void {
     const { gateway, bridge } = machines[to].node;
     for (const searcher of [gateway?.searcher, bridge?.inward]) {
@@ -101,7 +101,7 @@ export class RecalledTrue extends Invariant {
     }
   }
 
-  /** Where nobody listens a question counts as unanswered at once. */
+  /** A refused connection counts as an immediate timeout. */
   private noteUnreached({ machines, nowUs }: World, { to, body }: Envelope): void {
     const { peer, isReached } = body as Dialled;
     const machine = machines[to];
@@ -140,12 +140,12 @@ export class RecalledTrue extends Invariant {
     const round = this.rounds.get(key);
     const all = indexNodesOf(node).slice();
     if (round === undefined) this.rounds.set(key, { all, asked: [envelope.to] });
-    // One may go and be back before the round is over.
+    // An index node may leave and return during the round.
     else if (round.all.length !== all.length) this.rounds.set(key, { all: [], asked: [] });
     else round.asked.push(envelope.to);
   }
 
-  /** A gateway says that no index node has answered. */
+  /** Checks a gateway's report that no index node answered. */
   override onNoted(world: World, envelope: Envelope): void {
     const request = world.users.requestOf(envelope);
     const { node, spec, index, wire, adversary } = world.machines[envelope.from];
@@ -165,21 +165,21 @@ export class RecalledTrue extends Invariant {
     if (ageUs < recallUs / 2 && isKept && maxRecalled > 0)
       this.violate(
         world,
-        `${spec.name} says that no index node answers, and does not go by what one said ${ageUs} µs ago`,
+        `${spec.name} reports that no index node answers but ignores a result cached ${ageUs} µs ago`,
       );
     const now = indexNodesOf(node);
     const { all, asked } = round ?? { all: now, asked: [] as Peer[] };
     const isSame = all.length === now.length && all.every((peer, i) => peer === now[i]);
     const unasked = all.find((peer) => !asked.includes(peer));
-    // Who has an answer to go by leaves those alone that were silent, and that may be too old a moment later.
+    // With a cached result, a node skips index nodes that timed out, and that result may expire a moment later.
     if (isSame && unasked !== undefined && ageUs > 2 * recallUs)
       this.violate(
         world,
-        `${spec.name} says that no index node answers, and has not asked ${world.machines[unasked].spec.name}`,
+        `${spec.name} reports that no index node answers but has not queried ${world.machines[unasked].spec.name}`,
       );
   }
 
-  /** Whom the last answer to the same question has named may be asked, unless it is gone. */
+  /** Checks that the search considers every live node in the cached result for the same lookup. */
   private judgeWhole(world: World, machine: Machine, { recall }: Searcher, search: Search): void {
     const { want, candidates, bridges } = search;
     const last = recall.answers.find(
@@ -199,7 +199,7 @@ export class RecalledTrue extends Invariant {
     if (lost !== undefined)
       this.violate(
         world,
-        `${machine.spec.name} goes by what it was told before, and leaves ${world.machines[lost].spec.name} out`,
+        `${machine.spec.name} uses a cached result but omits ${world.machines[lost].spec.name}`,
       );
   }
 
@@ -214,15 +214,15 @@ export class RecalledTrue extends Invariant {
     this.checked++;
     const { recallUs } = machine.node.config.parameters;
     const ageUs = world.nowUs - (memory.toldUs.get(want.model) ?? -Infinity);
-    const asks = `${machine.spec.name}, which no index node has answered, asks ${world.machines[to].spec.name}`;
+    const asks = `${machine.spec.name}, with no answer from an index node, calls ${world.machines[to].spec.name}`;
     if (ageUs > recallUs + 2 + (recallUs * MAX_DRIFT_PPM) / 1_000_000)
-      this.violate(world, `${asks} by what it was told ${ageUs} µs ago`);
+      this.violate(world, `${asks} from a result cached ${ageUs} µs ago`);
     const { membership } = machine.node;
     const row = membership?.table.find(to) ?? 0;
     if (membership !== null && (row < 0 || membership.table.stateAt(row) === LEFT))
-      this.violate(world, `${asks}, and knows that it is no member any more`);
+      this.violate(world, `${asks} although it knows that the node is no longer a member`);
     else if (membership?.table.stateAt(row) === DEAD)
-      this.violate(world, `${asks}, and knows that it is dead`);
+      this.violate(world, `${asks} although it knows that the node is dead`);
   }
 
   private judgeQuestion(world: World, machine: Machine, memory: Memory, search: Search, index: Peer): void {
@@ -235,7 +235,7 @@ export class RecalledTrue extends Invariant {
     if (before === undefined || nowUs > before.atUs + findTimeoutUs)
       memory.open.set(index, { atUs: nowUs, untilUs });
     const silentUs = (before?.atUs ?? -Infinity) + findTimeoutUs;
-    // Whoever has given up before that has not noticed the silence.
+    // A search that ended before the timeout did not observe it.
     if (before === undefined || before.untilUs < silentUs + LATE_US) return;
     const isSilent = nowUs > silentUs + LATE_US && nowUs < silentUs + indexRestUs - LATE_US / 10;
     const toldUs = memory.toldUs.get(search.want.model) ?? -Infinity;
@@ -245,7 +245,7 @@ export class RecalledTrue extends Invariant {
     this.checked++;
     this.violate(
       world,
-      `${machine.spec.name} asks ${world.machines[index].spec.name}, which was silent a moment ago, and could go by what it knows`,
+      `${machine.spec.name} queries ${world.machines[index].spec.name}, which just timed out, instead of using its cache`,
     );
   }
 }
@@ -254,7 +254,7 @@ function indexNodesOf({ membership, config }: Machine['node']): readonly Peer[] 
   return config.detector === 'heartbeat' ? config.indexNodes : (membership?.indexNodes ?? []);
 }
 
-/** What a node does for a request, in whichever role it waits for this or asks it. */
+/** Finds the search that a message belongs to, in either the gateway or the bridge role. */
 function searchOf(
   machine: Machine | undefined,
   { kind, from, to, origin, originBoot, n, attempt }: Envelope,

@@ -24,19 +24,18 @@ import { isPlain, trustOf } from '../trust/attested-trust.ts';
 import { listensTo, ownPeerOf, versionListed } from '../support/node-conditions.ts';
 import { Invariant, isCovered } from '../invariant.ts';
 
-/** One answer names at most so many nodes, and bridges. */
+/** Maximum numbers of compute nodes and bridges in one lookup result. */
 const MOST_NODES = 32;
 const MOST_BRIDGES = 8;
-/** So many models are named to a bridge. */
+/** Maximum number of models reported to a bridge. */
 const MOST_MODELS = 64;
-/** Who brings requests that are no tests must be so much worth. */
 const COMMUNITY = 3;
 
-/** What a node has told an index node itself, since that lists it. */
+/** The last heartbeat that a listed node sent directly to an index node. */
 interface Heard {
   load: Load;
   beatUs: number;
-  /** When it was last heard, with whatever it said. */
+  /** Time of the last message of any kind. */
   atUs: number;
 }
 
@@ -44,24 +43,25 @@ interface Hearing {
   readonly life: number;
   readonly membership: Machine['node']['membership'];
   readonly of: Map<number, Heard>;
-  /** Who has announced itself here; of others it may know by an index node that leaves their attestations out. */
+  /** Nodes that announced themselves directly. Entries relayed by another index node may lack attestations. */
   readonly announced: Set<number>;
 }
 
 /** R3-3, R3-4. */
 export class DiscoveryTrue extends Invariant {
   readonly name = 'discovery-true';
+  readonly tier = 'internal';
   readonly promise =
-    'an index node tells of each node what that has last told it, leaves out nobody who could serve, and strikes off who is gone and nobody else';
+    'lookup results match each node’s last heartbeat and include every eligible node, and an index node removes only nodes that are gone';
   readonly watches = {
     handled: [BEAT, MANIFEST, FIND],
     sent: [FOUND, OFFERED],
     notes: [NOTE_REMOVED, NOTE_READY, NOTE_DEAD, NOTE_LEFT],
   } as const;
-  /** By index node, then by node; one that starts, or joins its cluster again, has heard of nobody. */
+  /** Indexed by index node. The entry is reset when that node restarts or rejoins its cluster. */
   private readonly heard: (Hearing | undefined)[] = [];
   private asked: Find | null = null;
-  /** By index node: when it was last ready. */
+  /** The time at which each index node last became ready. */
   private readonly readyUs: number[] = [];
 
   override onHandled(world: World, { kind, from, to, body }: Envelope): void {
@@ -80,7 +80,7 @@ export class DiscoveryTrue extends Invariant {
       return;
     }
     const { version, load } = body as Beat;
-    // Of one that it does not list, or lists in another version, it asks for the manifest first.
+    // A heartbeat for an unlisted version is ignored until the manifest has been fetched.
     const listed = versionListed(machine.node.index.directory, ownPeerOf(world, machine, from));
     if (listed?.epoch !== version.epoch || listed.version !== version.version) return;
     if (before === undefined) of.set(from, { load, beatUs: world.nowUs, atUs: world.nowUs });
@@ -105,21 +105,21 @@ export class DiscoveryTrue extends Invariant {
     this.heard[from]?.of.delete(chosen);
   }
 
-  /** Whom it has just found to be gone it offers no more. */
+  /** Checks that an index node stops listing a member that it has found to be dead or departed. */
   private judgeGone(world: World, machine: Machine, peer: number): void {
     const { index, membership } = machine.node;
     const own = ownPeerOf(world, machine, peer);
     if (index === null || membership === null || !index.directory.has(own)) return;
-    // In the same step it may have heard that it is back.
+    // The member may have come back within the same step.
     const row = membership.table.find(own);
     if (row < 0 || !membership.table.isLiveAt(row))
       this.violate(
         world,
-        `${machine.spec.name} knows that ${world.machines[peer].spec.name} is gone, and lists it`,
+        `${machine.spec.name} still lists ${world.machines[peer].spec.name}, which it knows is gone`,
       );
   }
 
-  /** Whom it takes to be a member and has heard lately, it lists. */
+  /** Checks that an index node does not remove a live member with a recent heartbeat. */
   private judgeRemoval(world: World, machine: Machine, peer: number): void {
     const { membership, config } = machine.node;
     const heard = this.heardBy(machine).of.get(peer);
@@ -133,7 +133,7 @@ export class DiscoveryTrue extends Invariant {
     if (isThere && silentUs < silentAfterUs - 2 - (silentAfterUs * MAX_DRIFT_PPM) / 1_000_000)
       this.violate(
         world,
-        `${machine.spec.name} strikes ${world.machines[peer].spec.name} off its list, which it heard ${silentUs} µs ago`,
+        `${machine.spec.name} removes ${world.machines[peer].spec.name} from its directory although it had a heartbeat ${silentUs} µs ago`,
       );
   }
 
@@ -147,13 +147,13 @@ export class DiscoveryTrue extends Invariant {
     if (listensUs < warmUs - 2 - (warmUs * MAX_DRIFT_PPM) / 1_000_000)
       this.violate(
         world,
-        `${machine.spec.name} says who there is, and has listened for ${listensUs} µs only`,
+        `${machine.spec.name} answers a lookup after warming up for only ${listensUs} µs`,
       );
     if (kind === OFFERED) this.judgeOffers(world, machine, body as Offered);
     else this.judgeFound(world, machine, this.asked!, body as Found);
   }
 
-  /** What a bridge is told that its cluster offers, people of others are served, and nothing else. */
+  /** Checks the list of models sent to a bridge, which decides what other clusters can request. */
   private judgeOffers(world: World, machine: Machine, { models }: Offered): void {
     if (models.length === MOST_MODELS) return;
     const { directory } = machine.node.index!;
@@ -162,13 +162,13 @@ export class DiscoveryTrue extends Invariant {
       !directory.isQuarantinedAt(slot) && directory.loadAt(slot)?.installedModels.includes(model) === true;
     const idle = models.find((model) => !slots.some((slot) => has(slot, model)));
     if (idle !== undefined)
-      this.violate(world, `${machine.spec.name} says that ${idle} is offered, and lists nobody who has it`);
+      this.violate(world, `${machine.spec.name} reports that ${idle} is offered but lists no node that has it`);
     for (const [peer, { load }] of this.heardBy(machine).of) {
       const { spec } = world.machines[peer];
       const missing = load.installedModels.find((model) => !models.includes(model));
       if (missing === undefined || spec.compute === null) continue;
       if (directory.get(ownPeerOf(world, machine, peer))?.isQuarantined !== false) continue;
-      this.violate(world, `${machine.spec.name} does not say that ${spec.name} offers ${missing}`);
+      this.violate(world, `${machine.spec.name} does not report that ${spec.name} offers ${missing}`);
     }
   }
 
@@ -181,7 +181,7 @@ export class DiscoveryTrue extends Invariant {
       if (fault !== null)
         this.violate(
           world,
-          `${machine.spec.name} names ${world.machines[candidate.peer].spec.name} ${fault}`,
+          `${machine.spec.name} returns ${world.machines[candidate.peer].spec.name} ${fault}`,
         );
     }
     const least = asked.minTrust > 1 ? COMMUNITY : 1;
@@ -189,7 +189,7 @@ export class DiscoveryTrue extends Invariant {
       if (isPlain(world, bridge) && trustOf(world, bridge) < least)
         this.violate(
           world,
-          `${machine.spec.name} names ${world.machines[bridge].spec.name} as a bridge, which is not worth it`,
+          `${machine.spec.name} returns ${world.machines[bridge].spec.name} as a bridge although its trust level is too low`,
         );
     this.judgeMissing(world, machine, asked, candidates, bridges);
   }
@@ -201,7 +201,7 @@ export class DiscoveryTrue extends Invariant {
     return heard;
   }
 
-  /** Who could serve is named, or the answer is full of others who could. */
+  /** Checks that every eligible node is in the result, unless the result is full of other eligible nodes. */
   private judgeMissing(
     world: World,
     machine: Machine,
@@ -230,19 +230,19 @@ export class DiscoveryTrue extends Invariant {
         isWorth(world, peer, find.minTrust > 1 ? COMMUNITY : 1) &&
         !bridges.includes(peer);
       if (!isOverlooked && !isUnnamed) continue;
-      // Two bodies under one version: such a node is offered to nobody.
+      // Quarantined nodes are never returned.
       if (directory.get(ownPeerOf(world, machine, peer))?.isQuarantined !== false) continue;
-      this.violate(world, `${machine.spec.name} does not name ${spec.name}, which could serve`);
+      this.violate(world, `${machine.spec.name} omits ${spec.name}, which could serve the request`);
     }
   }
 }
 
-/** Whether an index node has the attestations of another: from itself, or from index nodes that do not lie. */
+/** Returns true if the index node has a peer's attestations, either directly or from honest index nodes. */
 function isAttested({ scenario }: World, { announced }: Hearing, peer: number): boolean {
   return announced.has(peer) || scenario.malice?.some(({ as }) => as === 'equivocating-index') !== true;
 }
 
-/** What is wrong with what is told of a node, or null. */
+/** Describes what is wrong with a candidate, or returns null. */
 function faultOf(
   world: World,
   { model }: Find,
@@ -254,16 +254,16 @@ function faultOf(
   const sinceBeatUs = world.nowUs - beatUs;
   const slackUs = 2 + (sinceBeatUs * MAX_DRIFT_PPM) / 1_000_000;
   if (told.load !== load && JSON.stringify(told.load) !== JSON.stringify(load))
-    return 'with another load than it has told';
+    return 'with a load that differs from its heartbeat';
   if (told.ageUs < world.nowUs - atUs - slackUs || told.ageUs > sinceBeatUs + slackUs)
-    return `as heard ${told.ageUs} µs ago, and it was ${sinceBeatUs} µs`;
-  if (told.isOffered !== load.installedModels.includes(model)) return 'as if it had other models';
+    return `as last heard ${told.ageUs} µs ago instead of ${sinceBeatUs} µs`;
+  if (told.isOffered !== load.installedModels.includes(model)) return 'with the wrong models';
   if (adversary !== null) return null;
-  if (told.region !== spec.region) return 'in another region';
-  if (told.gpuMemoryBytes !== (spec.compute?.gpuMemoryBytes ?? 0)) return 'with another memory';
+  if (told.region !== spec.region) return 'with the wrong region';
+  if (told.gpuMemoryBytes !== (spec.compute?.gpuMemoryBytes ?? 0)) return 'with the wrong memory size';
   const trust = trustOf(world, told.peer);
   if (isPlain(world, told.peer) && (isKnown ? told.trust !== trust : told.trust > trust))
-    return `with trust ${told.trust}`;
+    return `with the wrong trust level ${told.trust}`;
   return null;
 }
 
@@ -279,7 +279,7 @@ function couldServe(world: World, find: Find, peer: number, load: Load, required
   );
 }
 
-/** Whether a node is surely worth it: where trust can be earned, that is for others to judge. */
+/** Returns true if the node certainly has the trust level. Other invariants check levels that are earned during the run. */
 function isWorth(world: World, peer: number, least: number): boolean {
   return (
     world.machines[peer].adversary === null &&

@@ -5,24 +5,25 @@ import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { hasLied, Invariant } from '../invariant.ts';
 
-/** Epochs are numbered by the second. */
+/** Epochs have a resolution of one second. */
 const EPOCH_US = 1_000_000;
 
-/** R4-3. What a node has signed is what it has announced itself: it signs nothing else of the kind. */
+/** A node signs only the manifests that it announces, so its announcements are the reference (R4-3). */
 export class ManifestsAuthentic extends Invariant {
   readonly name = 'manifests-authentic';
+  readonly tier = 'guarantee';
   readonly promise =
-    'an index node lists nothing of a node that the node did not say itself, which numbers whatever is new';
+    'an index node lists only manifests that their nodes announced, and every changed manifest has a new version';
   readonly watches = { sent: [MANIFEST], ticks: true } as const;
   private readonly said = new Announced();
-  /** What was found to be authentic is not looked at again. */
+  /** Manifests that have already been verified. */
   private readonly known = new WeakSet<Manifest>();
-  /** By node: the highest version that it has given itself, in which life, and when it first spoke in that. */
+  /** For each node: its highest version, the boot of that version, and the time of its first announcement in that boot. */
   private readonly last: (
     | { readonly life: number; readonly atUs: number; version: ManifestVersion }
     | undefined
   )[] = [];
-  /** By node: what it has last said of itself. */
+  /** Each node's last announcement. */
   private readonly bodies: (
     | { readonly life: number; readonly version: ManifestVersion; readonly body: string }
     | undefined
@@ -36,7 +37,7 @@ export class ManifestsAuthentic extends Invariant {
     this.judgeOrder(world, machine, version);
   }
 
-  /** Who has heard a version asks for nothing more, and holds another body under it for a lie. */
+  /** A changed manifest needs a new version. Peers do not refetch a known version, and treat a second body as equivocation. */
   private judgeNumber(world: World, machine: Machine, version: ManifestVersion, body: string): void {
     const { index, lives, spec, adversary } = machine;
     const before = this.bodies[index];
@@ -46,11 +47,11 @@ export class ManifestsAuthentic extends Invariant {
     if (!isAbove(version, before.version) && !isAbove(before.version, version))
       this.violate(
         world,
-        `${spec.name} says something else of itself, and numbers it like what it said before`,
+        `${spec.name} announces a changed manifest under the previous version`,
       );
   }
 
-  /** R3-2: what a node says after a start outranks all that it has said before, even if its disk has lost that. */
+  /** The first version after a restart must exceed all earlier ones, even if the disk was lost (R3-2). */
   private judgeOrder(
     world: World,
     { index, lives, spec, adversary }: Machine,
@@ -66,13 +67,13 @@ export class ManifestsAuthentic extends Invariant {
       (fault) => fault.kind === 'clock' && fault.nodes.includes(spec.name),
     );
     if (last === undefined || adversary !== null || !isClockTrue || hasLied(world, spec.name)) return;
-    // A node without a past goes by the calendar, to the second: it cannot tell two losses within one apart.
+    // A node with an empty disk takes its epoch from the wall clock, so two disk losses within a second share an epoch.
     if (version.version === 1 && world.nowUs - last.atUs < EPOCH_US) return;
     this.checked++;
     if (!isAbove(version, last.version))
       this.violate(
         world,
-        `${spec.name} has started, and what it says of itself does not outrank what it has said`,
+        `${spec.name} has restarted with a manifest version that is not above its earlier ones`,
       );
   }
 
@@ -92,7 +93,7 @@ export class ManifestsAuthentic extends Invariant {
       else
         this.violate(
           world,
-          `${spec.name} lists ${world.machines[subject].spec.name} as it never announced itself`,
+          `${spec.name} lists a manifest that ${world.machines[subject].spec.name} never announced`,
         );
     }
   }
@@ -102,11 +103,11 @@ function isAbove(left: ManifestVersion, right: ManifestVersion): boolean {
   return left.epoch > right.epoch || (left.epoch === right.epoch && left.version > right.version);
 }
 
-/** Who has said what of itself, in the world's numbers. */
+/** The manifests that each node has announced, using the simulator's peer numbers. */
 export class Announced {
   private readonly bodies = new Map<string, Set<string>>();
 
-  /** Gives back the body, as text. */
+  /** Records a manifest and returns it as JSON. */
   add(manifest: Manifest, version: ManifestVersion): string {
     const key = keyOf(manifest, version);
     const body = JSON.stringify(manifest);

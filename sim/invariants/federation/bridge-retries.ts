@@ -7,12 +7,12 @@ import type { World } from '../../world/world.ts';
 import { isHonest } from '../support/node-conditions.ts';
 import { Invariant, isCovered, labelOf } from '../invariant.ts';
 
-/** NO_CAPABLE_NODE, NO_ELIGIBLE_NODE and CLUSTER_UNREACHABLE, on the wire; and what else others may have said: OVERLOADED and TRUST_TOO_LOW. */
+/** `NOBODY` lists the errors for having no node to call. `NOBODY_ASKED` adds the errors that a called node may return. */
 const NO_ELIGIBLE_NODE = 2;
 const NOBODY: readonly number[] = [1, NO_ELIGIBLE_NODE, 5];
 const NOBODY_ASKED: readonly number[] = [...NOBODY, 3, 6];
 
-/** A request that a bridge is to take abroad. */
+/** A request that a bridge must forward to another cluster. */
 interface Outward {
   readonly life: number;
   readonly asker: number;
@@ -24,18 +24,19 @@ interface Outward {
 /** R5.2-4, R5.3-1, R5.3-2. */
 export class CrossingsTried extends Invariant {
   readonly name = 'crossings-tried';
+  readonly tier = 'internal';
   readonly promise =
-    'a bridge gives no request up while it may ask another that it hears, takes in what its peering exports, by whichever bridge of that cluster it comes, and does not begin again with what it has answered';
+    'a bridge tries every reachable peer bridge that it may before it fails a request, accepts requests for exported models from any bridge of a peer, and never restarts an answered request';
   readonly watches = { handled: [CROSS], sent: [CROSS, WORKING, ANSWER, REFUSED], ticks: true } as const;
-  /** By request and bridge. */
+  /** Keyed by request and bridge. */
   private readonly outward = new Map<number, Outward>();
-  /** A request that has just been brought, until the bridge has said something to that. */
+  /** The request that a bridge has just received and not yet replied to. */
   private brought: {
     readonly event: number;
     readonly by: number;
     readonly to: Machine;
     readonly request: UserRequest;
-    /** Whether it comes from abroad, and is to be taken in. */
+    /** True if the request comes from another cluster and must be accepted. */
     readonly isWelcome: boolean;
   } | null = null;
 
@@ -70,10 +71,10 @@ export class CrossingsTried extends Invariant {
     if (brought?.event === world.events && brought.by === to && kind !== CROSS) {
       this.brought = null;
       this.checked++;
-      if (kind === WORKING && isAnswered) complain('has answered it, and begins anew with it');
+      if (kind === WORKING && isAnswered) complain('restarts a request that it has already answered');
       const isBarred = kind === REFUSED && (body as Refused).code === NO_ELIGIBLE_NODE;
       if (isBarred && brought.isWelcome && !isAnswered)
-        complain('does not let it in, and its peering says so');
+        complain('rejects a request that its peering allows');
     }
     if (kind === WORKING) return;
     const key = request.index * world.machines.length + from;
@@ -90,16 +91,16 @@ export class CrossingsTried extends Invariant {
       !isAnswered &&
       machine.node.config.parameters.maxRemembered > 0
     )
-      complain('does not remember what it has answered');
+      complain('does not remember that it answered the request');
     if (!isOutward || bridge.outward.searches.holds(origin, originBoot, n)) return;
     this.outward.delete(key);
     const other =
       kind === ANSWER || isAnswered ? null : findUnasked(world, machine, outward, body as Refused);
     if (other !== null && !(outward.tried.length > 0 && this.hasRetries(world, machine)))
-      complain(`gives up, and could ask ${world.machines[other].spec.name}`);
+      complain(`fails the request without trying ${world.machines[other].spec.name}`);
   }
 
-  /** Of other requests. Those that end later in the same step still had the budget of retries. */
+  /** Returns true if the bridge is retrying other requests. Those that end later in this step still used the retry budget. */
   private hasRetries({ machines }: World, { index, lives }: Machine): boolean {
     return [...this.outward].some(
       ([key, { life, tried }]) => key % machines.length === index && life === lives && tried.length > 1,
@@ -113,13 +114,13 @@ export class CrossingsTried extends Invariant {
     if (brought.isWelcome)
       this.violate(
         world,
-        `${labelOf(brought.request)}: ${brought.to.spec.name} says nothing to ${world.machines[brought.by].spec.name}, which brings it`,
+        `${labelOf(brought.request)}: ${brought.to.spec.name} does not reply to ${world.machines[brought.by].spec.name}, which sent the request`,
         brought.request,
       );
   }
 }
 
-/** By the peering that a bridge holds. Where clusters pay one another debts may close the border, which others judge. */
+/** Returns true if the bridge's peering requires it to accept the request. Priced peerings are left to `debtors-warned`. */
 function isToComeIn(world: World, machine: Machine, envelope: Envelope, want: RequestSpec): boolean {
   const { node, spec } = machine;
   const { agreements, sessions, inward } = node.bridge!;
@@ -129,7 +130,7 @@ function isToComeIn(world: World, machine: Machine, envelope: Envelope, want: Re
   const held = agreements.held.get(session?.genesis ?? '');
   if (session === undefined || held === undefined || held.revocation !== null || want.pods.length > 0)
     return false;
-  // What one bridge has brought only another of its cluster may take over.
+  // Only another bridge of the same cluster may take over a request.
   const asker = inward.searches.get(envelope.origin, envelope.originBoot, envelope.n)?.asker;
   if (asker !== undefined && sessionOf(asker)?.genesis !== session.genesis) return false;
   const { left, right, fromWallUs, untilWallUs, price } = held.peering;
@@ -146,7 +147,7 @@ function isToComeIn(world: World, machine: Machine, envelope: Envelope, want: Re
   );
 }
 
-/** A bridge abroad that could have been asked, or null. */
+/** Returns a remote bridge that could have been tried, or null. */
 function findUnasked(
   world: World,
   machine: Machine,
@@ -156,7 +157,7 @@ function findUnasked(
   const { bridge, config } = machine.node;
   const { retries, retryBudgetLeast, sessionSilentUs } = config.parameters;
   if (want.pods.length > 0 || !(tried.length === 0 ? NOBODY : NOBODY_ASKED).includes(code)) return null;
-  // What others are tried anew with may have left nothing for this one.
+  // Other retries may have used up the retry budget.
   const isBusy = bridge!.outward.retriesInFlight > 0 || retryBudgetLeast < 2;
   if (tried.length > retries || (tried.length > 0 && isBusy)) return null;
   const { monoUs } = world.stepper.clockOf(machine);

@@ -18,42 +18,42 @@ import { easeUs, LATE_US, READY, worldPeerOf } from '../support/node-conditions.
 import { Invariant } from '../invariant.ts';
 import { Lives } from '../support/per-boot.ts';
 
-/** OVERLOADED, on the wire. */
 const FULL = 3;
 
-/** What a bridge has heard of one version of a cluster's record: how near, and when its own bridges spoke it at the latest. */
+/** The lowest hop count and latest origin time that a bridge has received for one version of a cluster record. */
 interface Heard {
   hops: number;
   spokenUs: number;
-  /** By the last who told it: it may have had no time to check what came before. */
+  /** The origin time in the most recent message. The bridge may not have had time to verify earlier messages. */
   lastSpokenUs: number;
-  /** Somebody who forges has told it as well: the bridge may have taken that or not. */
+  /** True if an adversary also sent the record, so the bridge may or may not have accepted it. */
   isDoubtful: boolean;
 }
 
 /** R5.1-5, R5.2-4. */
 export class BordersTold extends Invariant {
   readonly name = 'borders-told';
+  readonly tier = 'internal';
   readonly promise =
-    'bridges tell how old and how far travelled their news of clusters are, know which of their sessions are up, ask nobody whom they do not hear, and let in as much as a peering allows, and no more';
+    'bridges report the correct age and hop count of cluster records, track which sessions are up, use only live sessions, and enforce a peering’s concurrency limit exactly';
   readonly watches = {
     handled: [CLUSTER_NEWS, SESSION, CROSS],
     sent: [CLUSTER_NEWS, CROSS, WORKING, REFUSED],
     ticks: true,
   } as const;
-  /** By bridge, then by cluster and version. */
+  /** Keyed by bridge, then by cluster and version. */
   private readonly heard = new Lives(() => new Map<string, Heard>());
   private readonly keys = new WeakMap<NewsItem['record'], string>();
-  /** By bridge, then by the bridge that it has heard: when. */
+  /** Time of the last session message, by receiving bridge and then by sender. */
   private readonly sessions = new Map<number, Map<number, number>>();
-  /** The event in which a bridge is brought a request that it does not work on yet. */
+  /** The event in which a bridge last received a new request. */
   private newEvent = -1;
-  /** Whether the last one has a priority: there is less room for some. */
+  /** True if the last request had a priority. Low priorities get less capacity. */
   private isRanked = false;
 
   override onHandled(world: World, envelope: Envelope): void {
     const { kind, from, to, body } = envelope;
-    // Before it is ready a node hears nobody.
+    // A node ignores messages until it is ready.
     if (world.machines[to]?.node.phase !== READY) return;
     if (kind === CROSS) {
       const { origin, originBoot, n } = envelope;
@@ -110,16 +110,16 @@ export class BordersTold extends Invariant {
         if (isUp && silentUs > sessionSilentUs + sessionUs + LATE_US)
           this.violate(
             world,
-            `${spec.name} takes its session with ${name} to be up after ${silentUs} µs of silence`,
+            `${spec.name} considers its session with ${name} up after ${silentUs} µs without a message`,
           );
       }
     }
   }
 
-  /** What is sent into the dark costs its user the time until that counts as silence. */
+  /** Checks that a request is not sent over a dead session, which would cost the user a timeout. */
   private judgeCrossing(world: World, { index, node, spec }: Machine, to: number, { path }: Cross): void {
     const heardUs = this.sessions.get(index)?.get(to);
-    // Gateways ask the bridges of their own cluster, and who begins settled has heard others before the run.
+    // Skip requests from a gateway to its own bridge, and sessions that a warm start set up before the run.
     if (path.length === 0 || heardUs === undefined) return;
     this.checked++;
     const { sessionSilentUs } = node.config.parameters;
@@ -127,7 +127,7 @@ export class BordersTold extends Invariant {
     if (silentUs > sessionSilentUs + 2 + (sessionSilentUs * MAX_DRIFT_PPM) / 1_000_000)
       this.violate(
         world,
-        `${spec.name} asks ${world.machines[to].spec.name}, of which it has heard nothing for ${silentUs} µs`,
+        `${spec.name} sends a request to ${world.machines[to].spec.name} after ${silentUs} µs without a message from it`,
       );
   }
 
@@ -138,27 +138,27 @@ export class BordersTold extends Invariant {
     const { spec } = machine;
     const isOwn = cluster === spec.cluster;
     const heard = this.heard.of(machine).get(this.keyOf(item));
-    const told = `${spec.name} tells of ${cluster}`;
+    const told = `${spec.name} gossips the record of ${cluster}`;
     const { clusterHops } = machine.node.config.parameters;
     if (hops > clusterHops)
-      this.violate(world, `${told} over ${hops} bridges, at most ${clusterHops} are allowed`);
+      this.violate(world, `${told} with ${hops} hops, but the limit is ${clusterHops}`);
     else if (isOwn && record.genesis.operators[0] === world.operators.operatorOf(machine)) {
-      // Others would forget a cluster that is there.
-      if (ageUs > 0 || hops > 1) this.violate(world, `${told}, its own, as if it had heard that of others`);
+      // If a cluster's own record aged, other clusters would eventually forget the cluster.
+      if (ageUs > 0 || hops > 1) this.violate(world, `${told}, its own cluster, as if it were second-hand`);
     } else if (heard === undefined) {
-      if (!isOwn) this.violate(world, `${told}, of which it has not heard`);
+      if (!isOwn) this.violate(world, `${told}, which it never received`);
     } else if (heard.isDoubtful) return;
     else if (!isOwn && hops <= heard.hops)
-      this.violate(world, `${told} over ${hops} bridges, and has heard of it over ${heard.hops}`);
+      this.violate(world, `${told} with ${hops} hops but received it with ${heard.hops}`);
     else if (!isOwn) {
       const leastUs = world.nowUs - heard.spokenUs;
       const slackUs = 2 + (leastUs * MAX_DRIFT_PPM) / 1_000_000;
       if (ageUs < leastUs - slackUs || ageUs > world.nowUs - heard.lastSpokenUs + slackUs)
-        this.violate(world, `${told} as ${ageUs} µs old, and it is ${leastUs} µs`);
+        this.violate(world, `${told} with age ${ageUs} µs instead of ${leastUs} µs`);
     }
   }
 
-  /** What comes from another cluster is worked on by its share of what the peering allows, and only what is beyond that is refused at once as too much. */
+  /** Checks that a bridge accepts requests up to its share of the peering's concurrency limit, and rejects only the excess. */
   private judgeLimit(world: World, machine: Machine, asker: number, isRefused = false): void {
     const { scenario, machines } = world;
     const other = machines[asker];
@@ -183,11 +183,11 @@ export class BordersTold extends Invariant {
     const share = most === null ? Infinity : Math.max(1, Math.floor(most / bridges.length));
     const searches = node.bridge!.inward.searches.entries();
     const count = searches.filter((search) => machines[search.asker]?.cluster === other.cluster).length;
-    const works = `${spec.name} works on ${count} requests of ${other.spec.cluster}`;
-    if (!isRefused && count > share) this.violate(world, `${works}, ${share} are its share`);
+    const works = `${spec.name} is processing ${count} requests of ${other.spec.cluster}`;
+    if (!isRefused && count > share) this.violate(world, `${works}, but its share is ${share}`);
     const hasRoom = node.bridge!.inward.searches.size < node.config.parameters.maxSearches;
     if (isRefused && hasRoom && count < share)
-      this.violate(world, `${works} and refuses another as too many, and has room for it`);
+      this.violate(world, `${works} and rejects another although it has capacity`);
   }
 
   private keyOf({ record }: NewsItem): string {

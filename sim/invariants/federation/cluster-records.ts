@@ -4,15 +4,16 @@ import type { World } from '../../world/world.ts';
 import { easeUs, LATE_US, rangesOf, worldPeerOf } from '../support/node-conditions.ts';
 import { Invariant } from '../invariant.ts';
 
-/** R5.1-5: hearing is not trusting, but what was heard is what operators have signed. */
+/** Listing a cluster does not imply trust, but the listed record must be the one that its operators signed (R5.1-5). */
 export class RecordsAuthentic extends Invariant {
   readonly name = 'records-authentic';
+  readonly tier = 'guarantee';
   readonly promise =
-    'what a bridge lists of a cluster is what its operators say, and sessions are with the bridges of peered clusters, with each of them';
+    'a bridge lists each cluster as its operators signed it, and has sessions with exactly the bridges of peered clusters';
   readonly watches = { ticks: true } as const;
-  /** Bodies never change: each is judged once. */
+  /** Records are immutable, so each is checked once. */
   private readonly judged = new WeakSet<ClusterRecord>();
-  /** Bridges, and those with whom they had no session at the last tick and should, or had one and should not. */
+  /** Pairs of bridges whose session was missing or obsolete at the last tick. */
   private missing = new Set<string>();
 
   override onTick(world: World): void {
@@ -31,7 +32,7 @@ export class RecordsAuthentic extends Invariant {
         const pair = `${machine.index} ${peer} over`;
         missing.add(pair);
         if (this.missing.has(pair))
-          this.violate(world, `${machine.spec.name} keeps a session by a peering that is over`);
+          this.violate(world, `${machine.spec.name} keeps a session after its peering has ended`);
       }
       for (const peer of findUnmet(machine, wallUs)) {
         const pair = `${machine.index} ${peer}`;
@@ -40,19 +41,19 @@ export class RecordsAuthentic extends Invariant {
         const { name } = world.machines[worldPeerOf(world, machine, peer)].spec;
         this.violate(
           world,
-          `${machine.spec.name} has no session with ${name}, and a peering with its cluster`,
+          `${machine.spec.name} has no session with ${name} although their clusters are peered`,
         );
       }
     }
     this.missing = missing;
   }
 
-  /** Whom nobody has spoken for in a long time it forgets, unless there is a peering: sessions follow from the record. */
+  /** A bridge forgets stale cluster records, except those of peered clusters, which its sessions depend on. */
   private judgeMemory(world: World, machine: Machine): void {
     const { agreements, directory } = machine.node.bridge!;
     for (const [key, { isProven }] of agreements.held)
       if (isProven && !directory.entries.has(key))
-        this.violate(world, `${machine.spec.name} has forgotten a cluster with which it has a peering`);
+        this.violate(world, `${machine.spec.name} has forgotten a peered cluster`);
     if (directory.entries.size <= agreements.held.size + 1) return;
     const [, { clusterForgetUs, clusterRoundUs }] = rangesOf(world);
     const lastUs = world.stepper.clockOf(machine).monoUs - clusterForgetUs - clusterRoundUs - LATE_US;
@@ -60,7 +61,7 @@ export class RecordsAuthentic extends Invariant {
       if (key !== agreements.own && !agreements.held.has(key) && heardUs - ageUs < lastUs)
         this.violate(
           world,
-          `${machine.spec.name} lists ${record.genesis.cluster}, of which it has not heard for too long`,
+          `${machine.spec.name} still lists ${record.genesis.cluster} after its record has expired`,
         );
   }
 
@@ -71,7 +72,7 @@ export class RecordsAuthentic extends Invariant {
     const owners = new Set(record.genesis.operators.map((peer) => ownerOf(nameOf(peer))));
     const [owner] = owners;
     const cluster = world.scenario.clusters.find(({ name }) => name === owner);
-    // Anybody may found a cluster of his own, of whatever name.
+    // Anyone may found a cluster under any name.
     if (cluster === undefined || owners.size > 1) return;
     this.checked++;
     const own = world.scenario.nodes.filter(
@@ -82,9 +83,9 @@ export class RecordsAuthentic extends Invariant {
       .find((name) => !own.some((one) => one.name === name));
     const isSame = record.genesis.cluster === cluster.name && record.region === cluster.region;
     if (stray !== undefined)
-      this.violate(world, `${spec.name} takes ${stray} for a bridge of ${cluster.name}`);
+      this.violate(world, `${spec.name} wrongly lists ${stray} as a bridge of ${cluster.name}`);
     else if (!isSame)
-      this.violate(world, `${spec.name} lists ${cluster.name} in another place or by another name`);
+      this.violate(world, `${spec.name} lists ${cluster.name} with the wrong region or name`);
   }
 
   private judgeSession(world: World, machine: Machine, peer: number, cluster: string): void {
@@ -94,11 +95,11 @@ export class RecordsAuthentic extends Invariant {
     const isBridge = other?.spec.cluster === cluster && other.spec.types.includes('bridge');
     const arePeered = world.peerings.haveAgreed(cluster, spec.cluster, world.nowUs);
     if (!isBridge || !arePeered)
-      this.violate(world, `${spec.name} has a session with ${other?.spec.name ?? 'nobody'} for ${cluster}`);
+      this.violate(world, `${spec.name} has an invalid session with ${other?.spec.name ?? 'nobody'} for ${cluster}`);
   }
 }
 
-/** Whether the peering that a bridge holds with a cluster is in force. */
+/** Returns true if the bridge's peering with a cluster is in force. */
 function isKept({ node }: Machine, key: string, wallUs: number): boolean {
   const held = node.bridge!.agreements.held.get(key);
   if (held === undefined || !held.isProven || held.revocation !== null) return false;
@@ -111,7 +112,7 @@ function isKept({ node }: Machine, key: string, wallUs: number): boolean {
   );
 }
 
-/** Bridges of clusters with which a peering is in force, without a session. */
+/** Returns the bridges of peered clusters with which this bridge has no session. */
 function findUnmet(machine: Machine, wallUs: number): number[] {
   const { node } = machine;
   const { agreements, directory, sessions } = node.bridge!;
@@ -126,7 +127,7 @@ function findUnmet(machine: Machine, wallUs: number): number[] {
   return unmet;
 }
 
-/** `brazil` for `operator 1 of brazil`; '' of whoever operates no cluster. */
+/** Returns `brazil` for `operator 1 of brazil`, and '' for a name that is not an operator's. */
 function ownerOf(name: string): string {
   return /^operator \d+ of (.+)$/.exec(name)?.[1] ?? '';
 }

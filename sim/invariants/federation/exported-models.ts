@@ -5,11 +5,12 @@ import type { World } from '../../world/world.ts';
 import { Invariant, labelOf } from '../invariant.ts';
 import { KnownPeerings } from './peering-history.ts';
 
-/** R5.2-4: what operators have signed is the truth, whatever bridges believe. */
+/** Checks against the peerings that operators signed, regardless of what bridges believe (R5.2-4). */
 export class ExportsHonoured extends Invariant {
   readonly name = 'exports-honoured';
+  readonly tier = 'guarantee';
   readonly promise =
-    'a request is computed in another cluster only for a model which a peering in force exports to the cluster of its user';
+    'another cluster computes a request only if a peering in force exports the model to the user’s cluster';
   readonly watches = { handled: [RUN, PEERING] };
   private readonly known = new KnownPeerings();
 
@@ -22,7 +23,7 @@ export class ExportsHonoured extends Invariant {
     const request = world.users.requestOf(envelope);
     const [asker, computer] = [world.machines[from], world.machines[to]];
     if (request === null || computer.cluster === request.cluster) return;
-    // What an adversary asks of its own cluster, nobody can promise.
+    // Nothing is guaranteed about the requests that an adversary makes within its own cluster.
     if (asker === undefined || asker.adversary !== null || computer.adversary !== null) return;
     this.checked++;
     const { model } = envelope.body as RequestSpec;
@@ -30,7 +31,7 @@ export class ExportsHonoured extends Invariant {
     if (!this.known.isExported(world, asker, home, model))
       this.violate(
         world,
-        `${labelOf(request)}: of ${home}, computed by ${computer.spec.name}, and no peering in force exports the model to ${home}`,
+        `${labelOf(request)}: ${computer.spec.name} computed it for ${home}, but no peering in force exports the model to ${home}`,
         request,
       );
   }

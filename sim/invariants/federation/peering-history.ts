@@ -4,12 +4,11 @@ import type { Machine } from '../../world/machine.ts';
 import type { SignedPeering } from '../../base/peerings.ts';
 import type { World } from '../../world/world.ts';
 
-/** What crossed while a peering was in force may be worked on until its deadline, at most 60 s later. */
+/** A request that crossed under a valid peering may run until its deadline, at most 60 s later. */
 const LONGEST_REQUEST_US = 60_000_000;
-/** How far wall clocks are assumed to differ at most, where a scenario harms them. */
 const SKEW_US = 30_000_000;
 
-/** The last that operators have told a bridge of a peering, in one of its lives. */
+/** A peering update that operators sent to a bridge during one boot. */
 interface Told {
   readonly life: number;
   readonly version: number;
@@ -17,12 +16,12 @@ interface Told {
   readonly atUs: number;
 }
 
-/** Which peerings a bridge can still believe in: by dates, and by what the operators of its own cluster have told it since. */
+/** Tracks which peerings a bridge may still apply, given their dates and the updates from its own operators. */
 export class KnownPeerings {
-  /** By bridge and other cluster, in order of time. */
+  /** Keyed by bridge and remote cluster, in chronological order. */
   private readonly told = new Map<string, Told[]>();
 
-  /** To be told of each PEERING that is handled. */
+  /** Call this for every PEERING message that is handled. */
   onHandled(world: World, { from, to, body }: Envelope): void {
     const bridge = world.machines[to];
     if (bridge === undefined || from < world.machines.length) return;
@@ -34,7 +33,7 @@ export class KnownPeerings {
     this.told.set(key, [...(this.told.get(key) ?? []), said]);
   }
 
-  /** Whether the cluster of a bridge may still work on a model for another. */
+  /** Returns true if the bridge's cluster may still run `model` for cluster `to`. */
   isExported(world: World, bridge: Machine, to: string, model: string): boolean {
     const slackUs = world.scenario.faults.some(({ kind }) => kind === 'clock') ? SKEW_US : 0;
     const own = bridge.spec.cluster;
@@ -55,7 +54,7 @@ export class KnownPeerings {
       const models = exports[between.indexOf(own)];
       if (!models.includes('*') && !models.includes(model)) return false;
       const endUs = (untilUs ?? Infinity) + LONGEST_REQUEST_US + slackUs;
-      // What holds from the start holds before it, too, while nodes get to know one another.
+      // A peering that is valid from the start of the run is also valid during warm-up.
       return (fromUs === 0 || world.nowUs >= fromUs - slackUs) && world.nowUs < endUs;
     });
   }

@@ -21,6 +21,7 @@ import { Owed } from '../support/pending-replies.ts';
 /** R5.2-4. */
 export class PeeringsKept extends Invariant {
   readonly name = 'peerings-kept';
+  readonly tier = 'internal';
   readonly promise =
     'a bridge goes by the last that operators have signed, as soon as it has heard it, tells that to bridges that go by something earlier, and tells others what its cluster exports by it, what is new under another number';
   readonly watches = {

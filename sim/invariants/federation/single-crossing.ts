@@ -6,6 +6,7 @@ import { Invariant, labelOf } from '../invariant.ts';
 /** R5.2-4. */
 export class OneCrossing extends Invariant {
   readonly name = 'one-crossing';
+  readonly tier = 'guarantee';
   readonly promise =
     'a request crosses one border at most: out of the cluster of its user, from bridge to bridge';
   readonly watches = { handled: [CROSS], sent: [ANSWER, FIND, RUN, WORKING] };

@@ -12,6 +12,7 @@ interface First {
 /** R8.2-5: two sides of a split never find differently. */
 export class OneDecision extends Invariant {
   readonly name = 'one-decision';
+  readonly tier = 'guarantee';
   override readonly subject = 'decisions';
   readonly promise = 'nodes never hold different decisions in one place of a chain';
   readonly watches = { ticks: true } as const;

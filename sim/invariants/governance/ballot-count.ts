@@ -28,6 +28,7 @@ const REVIEWERS = 5;
 /** R8.2-1, R8.2-2, R8.2-5, R8.2-8, R8.2-9: counted again by hand, from what operators have truly said. */
 export class BallotsCounted extends Invariant {
   readonly name = 'ballots-counted';
+  readonly tier = 'guarantee';
   override readonly subject = 'decisions';
   readonly promise =
     'a decision follows from the ballots that operators have cast, each once, in their time, as a quorum has heard them, holds them all, and has the middle date of those who count';

@@ -24,6 +24,7 @@ const NAMES = new Map<number, ChangeName>([
 /** R8.2-2, R8.2-6, R8.2-7: most runs are over before a wrong date has come, or a wrong voter has voted. */
 export class RulesFollowed extends Invariant {
   readonly name = 'rules-followed';
+  readonly tier = 'guarantee';
   override readonly subject = 'decisions';
   readonly promise =
     'who votes and who counts next, by which rules, and from when until when each decision holds, is what follows from the charter and the entries';

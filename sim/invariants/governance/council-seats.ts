@@ -12,6 +12,7 @@ const RULED = 15;
 /** R8.2-9 */
 export class SeatsFilled extends Invariant {
   readonly name = 'seats-filled';
+  readonly tier = 'guarantee';
   override readonly subject = 'decisions';
   readonly promise =
     'a region has all its seats in the council as long as anybody stands for them, each for its term, and whoever most want has one';

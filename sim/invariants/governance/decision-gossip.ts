@@ -45,6 +45,7 @@ interface Owed {
 /** R8.2-2, R8.2-5: a ballot that tellers do not hear of in time counts for nothing. */
 export class DecisionsTold extends Invariant {
   readonly name = 'decisions-told';
+  readonly tier = 'internal';
   override readonly subject = 'decisions';
   readonly promise =
     'nodes pass on what operators say, compare what they have in rounds, and give one another all that either lacks; bridges do so with other clusters, for regions and councils only';

@@ -48,6 +48,7 @@ interface Hearing {
 /** R8.2-2, R8.2-5: what is not heard cannot be counted. */
 export class DocumentsKept extends Invariant {
   readonly name = 'documents-kept';
+  readonly tier = 'internal';
   override readonly subject = 'decisions';
   readonly promise =
     'a node that hears what an operator has said of an open question keeps it until that is decided, and then the decision, also over a restart';

@@ -24,6 +24,7 @@ const ACTING: readonly number[] = [CHANGED_PARAMETER, EXPORTED, PEERED, APPROVED
 /** R8.2-3, R8.2-4, R8.2-6, R8.2-7. */
 export class DecisionsAct extends Invariant {
   readonly name = 'decisions-act';
+  readonly tier = 'guarantee';
   override readonly subject = 'decisions';
   readonly promise =
     'a node goes by what its cluster has decided, for the rest by what its council has, from their time to their end, and else by what its operator has told it';

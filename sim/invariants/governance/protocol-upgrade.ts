@@ -30,6 +30,7 @@ interface Since {
 /** R8.2-1 */
 export class ProtocolAgreed extends Invariant {
   readonly name = 'protocol-agreed';
+  readonly tier = 'internal';
   override readonly subject = 'decisions';
   readonly promise =
     'nodes do what is new in the protocol once a council has voted for it, nobody objects any more, two programs can do it and most clusters are ready';

@@ -15,6 +15,7 @@ const OFFER_US = 2 * SECOND_US;
 /** R8.2-5: what is decided late has harmed somebody by then. */
 export class TellersPrompt extends Invariant {
   readonly name = 'tellers-prompt';
+  readonly tier = 'internal';
   override readonly subject = 'decisions';
   readonly promise =
     'a node that counts for an operator lists ballots when it is time, votes within seconds once it has all that the next decision takes, and goes from step to step and from round to round until that is made';

@@ -47,6 +47,7 @@ interface Teller {
 /** R8.2-5: what each teller keeps to by itself, and all of them together decide once by it. */
 export class TellersTrue extends Invariant {
   readonly name = 'tellers-true';
+  readonly tier = 'internal';
   override readonly subject = 'decisions';
   readonly promise =
     'a node that counts for an operator lists all ballots that it has, once they are over, with the date that it is then; and it votes for one entry, as long as a lock holds, and as its disk remembers';

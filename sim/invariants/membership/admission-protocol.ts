@@ -38,6 +38,7 @@ interface Ticket {
 /** R5.1-2. */
 export class AdmissionsTold extends Invariant {
   readonly name = 'admissions-told';
+  readonly tier = 'internal';
   readonly promise =
     'a sponsor knows its tickets for as long as operators have to sign them, who hear of each that a newcomer waits with, lets in whom they have signed for, and members hear of renewals in time';
   readonly watches = {

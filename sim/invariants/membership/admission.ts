@@ -35,6 +35,7 @@ const UNDER_WAY_US = 60_000_000;
 /** R5.1-2: the world keeps a record of its own of whom operators have admitted, and until when. */
 export class AdmissionHonoured extends Invariant {
   readonly name = 'admission-honoured';
+  readonly tier = 'guarantee';
   readonly promise =
     'members treat as a member, and let serve, only whom operators of the cluster have admitted, while that holds, which it does everywhere at once';
   readonly watches = {

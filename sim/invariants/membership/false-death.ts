@@ -13,6 +13,7 @@ const AFTERMATH_US = 300_000_000;
 /** R5.2-2. Judged of members and accusers to whom nothing ever happened, where nothing lately happened to their links. */
 export class NoFalseDeath extends Invariant {
   readonly name = 'no-false-death';
+  readonly tier = 'guarantee';
   readonly promise = 'no member that never stopped, froze or was cut off is declared dead';
   readonly watches = { notes: [NOTE_DEAD], ticks: true } as const;
   private readonly harmed = new Set<number>();

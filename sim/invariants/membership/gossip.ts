@@ -24,6 +24,7 @@ const UNKNOWN = -1;
 /** R5.2-2, R3-2: what a member thinks of another is the join of all that it has heard. */
 export class NewsTaken extends Invariant {
   readonly name = 'news-taken';
+  readonly tier = 'internal';
   readonly promise =
     'a member thinks of another the latest that it has been told, passes that on, answers a table that differs with its own, and writes down whom it knows';
   readonly watches = {

@@ -14,6 +14,7 @@ const DRAINING = 0;
 /** R5.1-3. */
 export class LeavingDone extends Invariant {
   readonly name = 'leaving-done';
+  readonly tier = 'internal';
   readonly promise =
     'a node that is told to leave takes nothing new on, says that it leaves in at least retransmitMult messages, and goes when it has answered all that it had taken on and has handed its pods over, or when the time for that is up';
   readonly watches = {

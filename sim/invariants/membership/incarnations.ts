@@ -9,6 +9,7 @@ import { Invariant, mayForget } from '../invariant.ts';
 /** R5.2-2. */
 export class IncarnationOwn extends Invariant {
   readonly name = 'incarnation-own';
+  readonly tier = 'internal';
   readonly promise =
     'nobody honest tells a higher incarnation of a member than that member has told of itself, which begins above that after a restart, and whoever is told that it is doubted denies that with its answer';
   readonly watches = { handled: [PING], sent: [PING, ACK, GOSSIP, MEMBERS, FIND_MEMBERS] } as const;

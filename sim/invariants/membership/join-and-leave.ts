@@ -37,6 +37,7 @@ interface Application {
 /** R5.1-2, R5.1-3. */
 export class OrdersFollowed extends Invariant {
   readonly name = 'orders-followed';
+  readonly tier = 'internal';
   readonly promise =
     'a node joins and leaves as it was told last, applies to one after the other until somebody answers, and is a member whenever its admission holds and it has not left';
   readonly watches = {

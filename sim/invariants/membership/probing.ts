@@ -61,6 +61,7 @@ interface Due {
 /** R5.2-2: SWIM with Lifeguard, judged by what members say. */
 export class ProbesKept extends Invariant {
   readonly name = 'probes-kept';
+  readonly tier = 'internal';
   readonly promise =
     'members probe one another in turn, answer at once, ask others about one that is silent, and suspect whom nobody hears';
   readonly watches = {

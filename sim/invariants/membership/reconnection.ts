@@ -12,6 +12,7 @@ const LONGEST_REST = 8;
 /** R5.2-2, R3-2: a cluster that was in two parts is one again only if somebody asks for the others. */
 export class LostSought extends Invariant {
   readonly name = 'lost-sought';
+  readonly tier = 'internal';
   readonly promise =
     'a member that asks another who is there also asks one of those whom it thinks dead, or was told of and does not see; one that is alone asks each of these in turn';
   readonly watches = { sent: [FIND_MEMBERS], ticks: true } as const;

@@ -81,6 +81,7 @@ class Line {
 /** R3-4, R5.2-4: who is near is asked first, so it matters how near it is taken to be. */
 export class RoundTripsTrue extends Invariant {
   readonly name = 'round-trips-true';
+  readonly tier = 'internal';
   readonly promise =
     'how far a node takes another to be lies between the shortest and the longest round trip that there was';
   readonly watches = {

@@ -30,6 +30,7 @@ interface Suspicion {
 /** R5.2-2: how long a suspicion lasts is a formula of the members there are and of those who share it. */
 export class SuspicionsTimed extends Invariant {
   readonly name = 'suspicions-timed';
+  readonly tier = 'internal';
   readonly promise =
     'nobody is declared dead before the time of the suspicion is over, nor later, nor without having been told of it';
   readonly watches = {

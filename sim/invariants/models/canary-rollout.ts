@@ -80,6 +80,7 @@ class Trying {
 /** R7.2-1, R7.2-2, by what nodes have told one another and what they have their disks keep. */
 export class VersionsTried extends Invariant {
   readonly name = 'versions-tried';
+  readonly tier = 'internal';
   override readonly subject = 'releases';
   readonly promise =
     'of those that run a model one tries what is new first, and soon makes known how it fared; nobody takes up what is not due, or gives up what is good, and a copy that others count on stays';

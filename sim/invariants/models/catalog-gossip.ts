@@ -26,6 +26,7 @@ interface Owed {
 /** R7.1-1, R7.2-2: a withdrawal that does not get to a node stops nothing there. */
 export class ModelsTold extends Invariant {
   readonly name = 'models-told';
+  readonly tier = 'internal';
   override readonly subject = 'releases';
   readonly promise =
     'nodes pass on what they hear of models, compare what they know in rounds, and tell one another all that either lacks; bridges tell other clusters what is exported, and nothing else';

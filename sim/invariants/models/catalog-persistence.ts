@@ -19,6 +19,7 @@ const KEPT_US = 5_000_000;
 /** R7.2-1, R7.2-2: after a crash a node goes on with the version that it ran, and knows which are good, and which is to run. */
 export class ModelsRemembered extends Invariant {
   readonly name = 'models-remembered';
+  readonly tier = 'internal';
   override readonly subject = 'releases';
   readonly promise =
     'what a node is told of versions of models it knows, and that, and which of them runs, is on its disk';

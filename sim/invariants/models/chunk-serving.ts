@@ -20,6 +20,7 @@ interface Wish {
 /** R7.2-1, R5.2-4 */
 export class CopiesHanded extends Invariant {
   readonly name = 'copies-handed';
+  readonly tier = 'internal';
   override readonly subject = 'releases';
   readonly promise =
     'whoever has a version hands it to all who may have it, and to nobody else; a bridge fetches what it is asked for, over a border for its own cluster only, and keeps it for a while';

@@ -36,6 +36,7 @@ class Fetching {
 /** R7.2-1 */
 export class PullsProceed extends Invariant {
   readonly name = 'pulls-proceed';
+  readonly tier = 'internal';
   override readonly subject = 'releases';
   readonly promise =
     'whoever pulls a version asks those who have it for what its disk lacks, a few chunks at a time, looks for others when they fall silent, and counts as fetched what its disk has kept';

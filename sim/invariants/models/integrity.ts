@@ -26,6 +26,7 @@ import { CHECK, REMOVE, UPDATE } from './expected-versions.ts';
 /** R7.2-1: half a model is shown to nobody. What is true of a version the world knows, which made it. */
 export class ModelsWhole extends Invariant {
   readonly name = 'models-whole';
+  readonly tier = 'guarantee';
   override readonly subject = 'releases';
   readonly promise =
     'what is loaded, or offered to others, lies on the disk with every chunk that its publisher has signed, nothing else is kept or runs, and who hands out something else is asked no more';

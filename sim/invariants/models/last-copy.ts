@@ -6,6 +6,7 @@ import { Invariant, isCovered, mayForget } from '../invariant.ts';
 /** R7.2-1: where a region is promised a copy, the last one is not removed. Disks that are wiped or rot are nobody's doing. */
 export class LastCopyKept extends Invariant {
   readonly name = 'last-copy-kept';
+  readonly tier = 'guarantee';
   override readonly subject = 'releases';
   readonly promise = 'a region that is promised a copy of a model, and has one on a disk, keeps one';
   readonly watches = { ticks: true } as const;

@@ -21,6 +21,7 @@ const SWEPT_US = 3_000_000;
 /** R7.2-3, counted by what the accelerator was told: a loss of power empties it. */
 export class MemoryReserved extends Invariant {
   readonly name = 'memory-reserved';
+  readonly tier = 'internal';
   override readonly subject = 'releases';
   readonly promise =
     'what is loaded, and being loaded, never needs more memory than the accelerator has besides its reserve, nothing is unloaded that is at work, and nothing stays that nobody runs';

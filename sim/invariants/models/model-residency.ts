@@ -8,6 +8,7 @@ import { KnownPeerings } from '../federation/peering-history.ts';
 /** R7.2-1, R5.2-4: what the publisher allows and operators have signed is the truth, whatever nodes believe. */
 export class CopiesAllowed extends Invariant {
   readonly name = 'copies-allowed';
+  readonly tier = 'guarantee';
   override readonly subject = 'releases';
   readonly promise =
     'chunks of a model come only where its publisher lets copies be, and over a border only between bridges, where a peering exports it';

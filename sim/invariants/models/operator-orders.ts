@@ -52,6 +52,7 @@ class Ordered {
 /** R7.2-1 */
 export class ModelOrdersKept extends Invariant {
   readonly name = 'model-orders-kept';
+  readonly tier = 'internal';
   override readonly subject = 'releases';
   readonly promise =
     'a node does with a model what its operator orders, says so when it is done, and refuses for a cause only; it removes a copy when another node of each region that is promised one keeps its own';

@@ -13,6 +13,7 @@ import { Lives } from '../support/per-boot.ts';
  */
 export class RevokedNotServed extends Invariant {
   readonly name = 'revoked-not-served';
+  readonly tier = 'guarantee';
   override readonly subject = 'releases';
   readonly promise =
     'a version that is withdrawn is neither run nor offered after its bound by whoever has been told';

@@ -45,6 +45,7 @@ class Following {
 /** R7.2-1, R7.2-2: by what a node knows, so that it holds in a split, too. */
 export class VersionsFollowed extends Invariant {
   readonly name = 'versions-followed';
+  readonly tier = 'internal';
   override readonly subject = 'releases';
   readonly promise =
     'a node fetches, loads, offers and runs the version that it knows to be due, as soon as it is its turn and there is room, and gives up what is bad, withdrawn or replaced';

@@ -6,6 +6,7 @@ import { Invariant, labelOf } from '../invariant.ts';
 /** Nobody gets the answer to another’s question, nor one that no device has computed. */
 export class AnswersDerived extends Invariant {
   readonly name = 'answers-derived';
+  readonly tier = 'guarantee';
   readonly promise =
     'an answer is what a device of the node named computed from the prompt of that very request';
   readonly watches = { handled: [ANSWER] };

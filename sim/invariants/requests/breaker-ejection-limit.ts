@@ -36,6 +36,7 @@ interface Choice {
 /** R5.3-3. */
 export class BreakersBounded extends Invariant {
   readonly name = 'breakers-bounded';
+  readonly tier = 'internal';
   readonly promise = 'breakers eject at most their share of a small pool, and never everybody';
   readonly watches = { sent: [FIND, RUN, REFUSED], handled: [FOUND], notes: [NOTE_ASKED] };
   /** By request and node. */

@@ -28,6 +28,7 @@ const [LOCAL, FEDERATION] = [0, 2];
 /** R5.3-3. */
 export class BreakersTrue extends Invariant {
   readonly name = 'breakers-true';
+  readonly tier = 'internal';
   readonly promise =
     'whoever fails so many times in a row, and nobody else, is passed over for the time that is due, and no more once it has answered';
   readonly watches = {

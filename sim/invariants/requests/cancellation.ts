@@ -11,6 +11,7 @@ const AFTER_FAULT_US = 10 * SECOND_US;
 /** R5.3-6. It is checked only while the network loses nothing and no node is faulty or behind with its work. */
 export class CancelsObeyed extends Invariant {
   readonly name = 'cancels-obeyed';
+  readonly tier = 'guarantee';
   readonly promise =
     'a second after a gateway has received a cancellation, the request has no job at any compute node';
   readonly watches = { handled: [CANCEL], ticks: true } as const;

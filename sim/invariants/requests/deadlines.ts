@@ -44,6 +44,7 @@ interface Given {
  */
 export class DeadlinesKept extends Invariant {
   readonly name = 'deadlines-kept';
+  readonly tier = 'guarantee';
   readonly promise =
     'no answer is released later than 30 s after its deadline, nor when the gateway’s own time for it is up, and nobody says before that it is';
   readonly watches = {

@@ -23,6 +23,7 @@ interface Work {
  */
 export class WorkOnce extends Invariant {
   readonly name = 'work-once';
+  readonly tier = 'internal';
   readonly promise =
     'a node runs a model once for each time that it is asked, however often that arrives, and only while there is time';
   readonly watches = { handled: [RUN, INFERRED], sent: [INFER, CANCEL] };

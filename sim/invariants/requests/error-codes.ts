@@ -40,6 +40,7 @@ const COMMUNITY = 3;
 /** R5.3-1. */
 export class RefusalsTrue extends Invariant {
   readonly name = 'refusals-true';
+  readonly tier = 'internal';
   readonly promise =
     'an error is the one that its reasons come to, each of them is so, and it says when to ask again';
   readonly watches = { handled: [RUN, REFUSED], sent: [REFUSED] } as const;

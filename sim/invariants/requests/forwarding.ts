@@ -39,6 +39,7 @@ interface Holding {
 /** R5.3-1, R5.3-3: what every hop of a request owes to the one before. */
 export class RequestsRelayed extends Invariant {
   readonly name = 'requests-relayed';
+  readonly tier = 'internal';
   readonly promise =
     'who holds a request passes it on unchanged, with the time that is left, to each node once and to no more than it may, says that it holds it, and answers in time';
   readonly watches = {

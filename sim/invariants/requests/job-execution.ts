@@ -29,6 +29,7 @@ interface Work {
 /** R3-4, R6.2-4: by what accelerators are asked, and answer. */
 export class JobsRun extends Invariant {
   readonly name = 'jobs-run';
+  readonly tier = 'internal';
   readonly promise =
     'a node runs as many jobs at once as it has slots, equals in their order, each as it was asked for and with the pods that it names; and an answer says what was made, and where';
   readonly watches = { sent: [INFER, ANSWER], handled: [INFERRED, POD_FOUND], ticks: true } as const;

@@ -32,6 +32,7 @@ interface Chance {
  */
 export class ChoicesBetter extends Invariant {
   readonly name = 'choices-better';
+  readonly tier = 'internal';
   readonly promise =
     'of two nodes drawn by chance a request goes to the one where it can be expected to wait less, and to none where that is too long before others were asked';
   readonly watches = { sent: [RUN] } as const;

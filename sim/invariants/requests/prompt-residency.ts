@@ -18,6 +18,7 @@ const CARRIERS: readonly number[] = KINDS.flatMap((entry) =>
  */
 export class RegionsHonoured extends Invariant {
   readonly name = 'regions-honoured';
+  readonly tier = 'guarantee';
   readonly promise =
     'what derives from a prompt comes only to allowed regions and the user’s own cluster, for computing only to allowed regions';
   readonly watches = { handled: CARRIERS };

@@ -58,6 +58,7 @@ interface Hearing {
 /** R5.3-1, R3-4: an error names what is so. */
 export class RefusedForCause extends Invariant {
   readonly name = 'refused-for-cause';
+  readonly tier = 'internal';
   readonly promise =
     'nobody refuses a request, or takes it abroad, without having asked anyone, when what it was told named an eligible node, nor gives it up while it may ask another';
   readonly watches = {

@@ -16,6 +16,7 @@ interface Served {
 /** R3-4: others choose by how long a job takes there. */
 export class ServicesTimed extends Invariant {
   readonly name = 'services-timed';
+  readonly tier = 'internal';
   readonly promise =
     'how long a node says that a job takes is no less than the shortest has taken, and no more than the longest';
   readonly watches = { sent: [INFER, ANSWER], handled: [INFERRED] } as const;

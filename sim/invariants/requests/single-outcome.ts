@@ -21,6 +21,7 @@ export const LEAST_REMEMBERED = 10_000;
 /** R5.3-2. */
 export class OneOutcome extends Invariant {
   readonly name = 'one-outcome';
+  readonly tier = 'guarantee';
   readonly promise =
     'each request has one terminal outcome, at most one answer is released, and none is worked on once it is refused';
   readonly watches = { sent: [ANSWER, REFUSED], notes: [NOTE_OPENED, NOTE_OUTCOME] };

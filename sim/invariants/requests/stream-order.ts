@@ -30,6 +30,7 @@ const NOT_TAKEN_UP: readonly number[] = [9, 10];
 /** R5.3-5, R5.3-6. */
 export class StreamsWhole extends Invariant {
   readonly name = 'streams-whole';
+  readonly tier = 'guarantee';
   readonly promise =
     'a user is sent the pieces of one answer in order, each once; a stream that has begun is not retried, is cut short only by an error or a cancellation, and is not billed after an error';
   readonly watches = { sent: [PIECE, ANSWER, REFUSED, RECEIPT, RUN, CROSS] };

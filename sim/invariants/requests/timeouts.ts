@@ -33,6 +33,7 @@ interface Wait {
 /** R5.3-3. */
 export class SilencesTimed extends Invariant {
   readonly name = 'silences-timed';
+  readonly tier = 'internal';
   readonly promise =
     'who holds a request waits for whom it has asked as long as that one says that it is at work, and goes on once it is silent or nobody listens there';
   readonly watches = {

@@ -13,6 +13,7 @@ const ALL_KINDS: readonly number[] = KINDS.flatMap((entry) => (entry === undefin
  */
 export class ContentsDeclared extends Invariant {
   readonly name = 'contents-declared';
+  readonly tier = 'internal';
   readonly promise = 'only declared references name a content, and only contents that exist';
   readonly watches = { handled: ALL_KINDS, notes: NOTES.map((_, note) => note), ticks: true } as const;
   private nextUs = 0;

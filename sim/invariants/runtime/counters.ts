@@ -33,6 +33,7 @@ interface Doubt {
 /** What a node counts is what it holds: choices, budgets and reports rest on it. */
 export class CountsTrue extends Invariant {
   readonly name = 'counts-true';
+  readonly tier = 'internal';
   readonly promise =
     'what a node counts, and tells of its load, is what it holds, it gives no request up before that is due, and its jobs start in their order as soon as there is room';
   readonly watches = { sent: [BEAT, RUN, CROSS, REFUSED], ticks: true } as const;

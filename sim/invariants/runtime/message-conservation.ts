@@ -8,6 +8,7 @@ const PERIOD_US = 10_000_000;
 /** The network is the world's own: it loses nothing that it does not count. */
 export class MessagesConserved extends Invariant {
   readonly name = 'messages-conserved';
+  readonly tier = 'internal';
   readonly promise = 'what was sent or doubled has been handled, or dropped, or is still on its way';
   readonly watches = { ticks: true } as const;
   private nextUs = 0;

@@ -9,6 +9,7 @@ const SLACK_US = 2;
 /** All timeouts rest on it: a steady clock may drift, and never steps. */
 export class ClocksSteady extends Invariant {
   readonly name = 'clocks-steady';
+  readonly tier = 'internal';
   readonly promise = 'a steady clock starts at each boot, never steps, and drifts by no more than 200 ppm';
   readonly watches = { steps: true } as const;
   /** By node, at its last step. */

@@ -33,6 +33,7 @@ const ON_LINKS = KINDS.flatMap((entry) => (entry !== undefined && entry.kind < S
 /** A cut delivers nothing: whatever was sent while it was there does not arrive, whenever that would be. */
 export class CutsRespected extends Invariant {
   readonly name = 'cuts-respected';
+  readonly tier = 'internal';
   readonly promise = 'nothing is delivered that was sent across a cut';
   readonly watches = {
     handled: ON_LINKS,

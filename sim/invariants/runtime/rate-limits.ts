@@ -21,6 +21,7 @@ interface Served {
 /** R8.1-2. */
 export class RatesKept extends Invariant {
   readonly name = 'rates-kept';
+  readonly tier = 'internal';
   readonly promise = 'a peer serves the public at the rate that is allowed, and refuses nobody below it';
   readonly watches = { handled: [RUN], sent: [WORKING, REFUSED] } as const;
   private readonly served = new Map<number, Served>();

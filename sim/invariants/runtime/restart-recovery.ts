@@ -41,6 +41,7 @@ interface Reading {
 /** R5.1-1, R4-3, R8.1-3: of members, admissions, evidence and conduct; pods, models and agents have promises of their own. */
 export class RestartsRemembered extends Invariant {
   readonly name = 'restarts-remembered';
+  readonly tier = 'internal';
   readonly promise =
     'a node that starts knows what its disk has kept of its cluster, and has a number that it never had; what would be wrong to forget is on its disk';
   readonly watches = { handled: [LOADED], sent: [STORE, JOINED], notes: [NOTE_READY], ticks: true } as const;

@@ -10,6 +10,7 @@ const MAX_SESSIONS = 256;
 /** Nothing that strangers send can fill a node up. */
 export class TablesBounded extends Invariant {
   readonly name = 'tables-bounded';
+  readonly tier = 'internal';
   readonly promise = 'every table of a node stays within the bound that its parameters set';
   readonly watches = { ticks: true } as const;
   /** What each node went by when it was last looked at, by index, and whether that is another now. */

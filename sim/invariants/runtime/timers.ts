@@ -16,6 +16,7 @@ const NEVER_US = Number.MAX_SAFE_INTEGER;
 /** All deadlines of a node reduce to one alarm: what that forgets is never done. */
 export class AlarmsKept extends Invariant {
   readonly name = 'alarms-kept';
+  readonly tier = 'internal';
   readonly promise =
     'a node has a time for whatever it has to do, wakes by the first of all, and does it then';
   readonly watches = { sent: [FIND, RUN, CROSS], ticks: true } as const;

@@ -30,6 +30,7 @@ const ALL_PPM = 1_000_000;
 /** R8.1-2, R8.1-3: by the documents that an index node holds, and what it has seen. That it holds those that it has heard is `levels-earned`. */
 export class LevelsDue extends Invariant {
   readonly name = 'levels-due';
+  readonly tier = 'internal';
   readonly promise =
     'an index node gives each node the level that it has earned, no lower and no higher, answers by it, and tells it again in time; a node believes that, and says what it vouches for when it is asked';
   readonly watches = {

@@ -43,6 +43,7 @@ interface TrustLog {
 /** R8.1-3. What an index node may believe follows from what it has itself been told, and from nothing that was taken back. */
 export class LevelsEarned extends Invariant {
   readonly name = 'levels-earned';
+  readonly tier = 'internal';
   readonly promise =
     'an index node holds a node to be worth what the documents say that it has heard, and no more once they are withdrawn or have run out, counts for how long it was there, and tells it of each change';
   readonly watches = {

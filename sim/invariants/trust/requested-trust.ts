@@ -8,6 +8,7 @@ import { TrueStanding } from './trust-history.ts';
 /** R4-4, R8.1-2, §9: what a node is worth is the lower of what it claims and what it has earned. */
 export class TrustHonoured extends Invariant {
   readonly name = 'trust-honoured';
+  readonly tier = 'guarantee';
   readonly promise = 'a prompt is brought for computing only to nodes of the trust that its user asked for';
   readonly watches = { sent: [TESTIMONY], handled: [RUN] };
   private readonly standing = new TrueStanding();

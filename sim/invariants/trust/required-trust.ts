@@ -21,6 +21,7 @@ const VERIFIED = 4;
 
 export class TrustEarned extends Invariant {
   readonly name = 'trust-earned';
+  readonly tier = 'guarantee';
   readonly promise =
     'no node works on, or brings, a request that its level does not permit, nor is given or leads a pod';
   readonly watches = { sent: [TESTIMONY, INFER, RUN, CROSS, POD_COPY, POD_WRITTEN] } as const;

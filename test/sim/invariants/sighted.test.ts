@@ -1,9 +1,8 @@
 import { readdirSync } from 'node:fs';
 import { expect } from 'chai';
-import { createInvariants } from '../../../sim/invariants/all.ts';
+import { createInvariants, INVARIANTS } from '../../../sim/invariants/all.ts';
 import { Invariant } from '../../../sim/invariants/invariant.ts';
 import { Lineage } from '../../../sim/checks/lineage.ts';
-import { INVARIANTS } from '../../../sim/scenario/resolved-expectations.ts';
 
 const OWN = 'sighted.test.ts';
 
@@ -32,7 +31,8 @@ describe('every invariant', () => {
     const folder = new URL('../../../sim/invariants/', import.meta.url);
     const judging = new Set<unknown>(createInvariants(new Lineage(), true).map((each) => each.constructor));
     let classes = 0;
-    for (const file of readdirSync(folder)) {
+    for (const file of readdirSync(folder, { recursive: true, encoding: 'utf8' })) {
+      if (!file.endsWith('.ts')) continue;
       const exported = (await import(new URL(file, folder).href)) as Readonly<Record<string, unknown>>;
       for (const [name, value] of Object.entries(exported)) {
         if (typeof value !== 'function' || !(value.prototype instanceof Invariant)) continue;

@@ -8,21 +8,22 @@ import { isHonest, listensTo } from '../../support/node-conditions.ts';
 import { Invariant } from '../../invariant.ts';
 import { Owed } from '../../support/pending-replies.ts';
 
-/** As members say what they have: one sum, the sums of parts, names, and names in answer to names. */
+/** The anti-entropy message. Its steps are: total checksum, checksums of parts, names, and names in reply. */
 const HELD = kindOf('REPLICATE', 6);
 const NAMES = 2;
 
 /**
- * R2-10: a gateway that lacks tariffs and accounts answers everybody for nothing. Whatever operators enter next makes up for
- * an exchange that has broken off, so that is seldom seen by what comes of it.
+ * A gateway that lacks tariffs and accounts serves everyone for free (R2-10). The next ledger entry repairs an
+ * interrupted exchange, so the bug rarely shows in bills and is checked here directly.
  */
 export class LedgersCompared extends Invariant {
   readonly name = 'ledgers-compared';
+  readonly tier = 'internal';
   readonly promise =
-    'a member that hears of a ledger with more or fewer documents than its own, or of a document that it lacks, says what it has';
+    'a member replies with its ledger summary when it learns of a ledger with a different document count or with a document that it lacks';
   readonly watches = { handled: [HELD], sent: [HELD], ticks: true } as const;
   private readonly owed = new Owed();
-  /** How many documents whoever has said these sums had then. */
+  /** The sender's document count when it sent each checksum message. */
   private readonly counts = new WeakMap<Held, number>();
 
   override onSent(world: World, envelope: Envelope): void {
@@ -44,7 +45,7 @@ export class LedgersCompared extends Invariant {
       held.step === NAMES
         ? held.names.some((name) => documents?.has(name) !== true)
         : (this.counts.get(held) ?? count) !== count;
-    if (differs) this.owed.add(world, machine, HELD, from, 'has another ledger, and does not tell');
+    if (differs) this.owed.add(world, machine, HELD, from, 'has a different ledger but does not reply to');
   }
 
   override onTick(world: World): void {

@@ -9,30 +9,30 @@ import { KnownAccounts, type Begun } from '../usage/accounts.ts';
 import { findBrokenRule } from '../usage/tariff-rules.ts';
 import { indexOfLedger, signatureOf } from './ledger-index.ts';
 
-/** Operators bring documents to a node, and hear what is wrong with each. */
+/** Operators submit documents to a node, which replies with an error for each invalid one. */
 const LEDGER_BROUGHT = kindOf('REQUEST', 11);
 const LEDGER_TAKEN = kindOf('RESPONSE', 28);
 
 const [SECOND_US, HOUR_US] = [1_000_000, 3_600_000_000];
-/** What a node says that has no room, or a disk that fails: nothing of the document itself. */
+/** Matches rejections caused by capacity or disk failure, not by the document. */
 const BUSY = /full|disk/;
-/** Purposes by number: what may be bought abroad, and what goes to a subscriber. */
+/** Spending purposes that may be imports, and the purpose of a rebate to a subscriber. */
 const MAY_LEAVE: readonly number[] = [0, 1];
 const REBATE = 4;
-/** The `sort` of a payment's reversal, which is the only reversal that simulated operators enter. */
 const PAYMENT = 2;
 
-/** What a node is to say of a document: '' if it is good, or why not; null: who knows. */
+/** The expected result for a document: '' if valid, the reason if invalid, or null if either result is acceptable. */
 type Expected = string | null;
 
-/** R2-3, R2-4, R2-8, R2-10: what operators bring, and what they hear. */
+/** R2-3, R2-4, R2-8, R2-10. */
 export class MoneyEntered extends Invariant {
   readonly name = 'money-entered';
+  readonly tier = 'internal';
   readonly promise =
-    'a node takes from operators what the rules of money allow, and all of that, and says so when it is on its disk';
+    'a node accepts exactly the valid ledger documents from operators, and acknowledges each only once it is on disk';
   readonly watches = { handled: [LEDGER_BROUGHT], sent: [LEDGER_TAKEN] } as const;
   private readonly accounts = new KnownAccounts();
-  /** By question: what was brought, and what is to be said of it. */
+  /** The submitted documents and their expected results, by request. */
   private readonly brought = new Map<string, { documents: Brought['documents']; expected: Expected[] }>();
 
   override onHandled(world: World, envelope: Envelope): void {
@@ -43,7 +43,7 @@ export class MoneyEntered extends Invariant {
     const expected = documents.map((document) => {
       if (Object.values(document).filter((one) => one !== null).length !== 1)
         return 'it does not state exactly one thing';
-      // What it has already it takes again.
+      // Resubmitting a stored document succeeds.
       if (findHeld(machine, document) !== undefined) return '';
       const fault = judge(world, machine, document, tariffs);
       const { tariff } = document;
@@ -67,13 +67,13 @@ export class MoneyEntered extends Invariant {
       this.checked++;
       if (said === '') {
         if (expected !== '' && expected !== null)
-          this.violate(world, `${name} takes a ${what} from operators, although ${expected}`);
+          this.violate(world, `${name} accepts a ${what} although ${expected}`);
         const held = findHeld(machine, document);
         const isThere = held !== undefined && machine.platter.records.has(`ledger/${held}`);
         if (!isThere && !mayForget(world, name))
-          this.violate(world, `${name} says that it has a ${what}, which is not on its disk`);
+          this.violate(world, `${name} acknowledges a ${what} that is not on its disk`);
       } else if (expected === '' && !BUSY.test(said))
-        this.violate(world, `${name} refuses a good ${what}: ${said}`);
+        this.violate(world, `${name} rejects a valid ${what}: ${said}`);
     });
   }
 }
@@ -82,7 +82,7 @@ function keyOf({ origin, n }: Envelope): string {
   return `${origin} ${n}`;
 }
 
-/** Under which name a node has a document. */
+/** Returns the name under which the node stores a document. */
 function findHeld(machine: Machine, document: LedgerDocument): string | undefined {
   return indexOfLedger(machine)?.names.get(signatureOf(document));
 }
@@ -96,10 +96,10 @@ function judge(
   const { signatures, genesis } = (tariff ?? subscription ?? payment ?? spending ?? reversal)!;
   const founding = world.operators.genesisOf(machine);
   const treasurer = world.treasurers.list.find(({ cluster }) => cluster === machine.cluster);
-  if (treasurer !== undefined && genesis !== treasurer.genesis) return 'it is of another cluster';
+  if (treasurer !== undefined && genesis !== treasurer.genesis) return 'it belongs to another cluster';
   if (subscription !== null && subscription.untilWallUs <= subscription.fromWallUs)
     return 'it ends before it begins';
-  // Where operators decide together others may be operators by now, and a tariff takes a vote.
+  // Under governance, the set of operators may have changed, and a tariff needs a vote.
   const isDecided = world.scenario.clusters[machine.cluster].governance !== undefined;
   const signers = new Set(
     signatures
@@ -109,7 +109,7 @@ function judge(
   const threshold = Math.min(founding.threshold, machine.node.config.genesis.threshold);
   const isEntry =
     payment !== null || reversal?.sort === PAYMENT || subscription !== null || (isDecided && tariff !== null);
-  if (signers.size < (isEntry ? 1 : threshold)) return 'too few of them have signed it';
+  if (signers.size < (isEntry ? 1 : threshold)) return 'too few operators have signed it';
   const fault = spending === null ? '' : judgeSpending(spending);
   if (fault !== '' || tariff === null) return fault !== '' || !isDecided ? fault : null;
   const rule = findBrokenRule(tariff, tariffs, machine.node.config.parameters);
@@ -117,11 +117,11 @@ function judge(
   const { wallUs } = world.stepper.clockOf(machine);
   const lastWallUs = tariff.fromWallUs - tariff.noticeUs + (tariffs.length === 0 ? HOUR_US : 0);
   if (isDecided || Math.abs(wallUs - lastWallUs) < SECOND_US) return null;
-  return wallUs > lastWallUs ? 'it should have been announced before' : '';
+  return wallUs > lastWallUs ? 'it was announced too late' : '';
 }
 
 function judgeSpending({ purpose, subscriber, isImport }: Spending): string {
   if ((purpose === REBATE) !== (subscriber !== null))
-    return 'a rebate goes to a subscriber, and nothing else does';
-  return isImport && !MAY_LEAVE.includes(purpose) ? 'money for that stays in the region' : '';
+    return 'only a rebate names a subscriber, and a rebate must';
+  return isImport && !MAY_LEAVE.includes(purpose) ? 'spending for that purpose must stay in the region' : '';
 }

@@ -4,15 +4,16 @@ import type { World } from '../../../world/world.ts';
 import { chargesOf, microsOf } from '../usage/charges.ts';
 import { Invariant } from '../../invariant.ts';
 
-/** What a cluster may have besides accounts of subscribers: none is an owner's. */
+/** The permitted accounts. None belongs to an owner of the cluster. */
 const ACCOUNTS =
   /^(?:subscriber .+|cash|income|renewal|operations|infrastructure|jobs|levy|rebate|rounding|imports)$/;
 
-/** R2-1, R2-3, R2-4, R2-6: the books that operators close each month, against what they have signed. */
+/** Checks the monthly books against the documents that operators signed (R2-1, R2-3, R2-4, R2-6). */
 export class BooksBalanced extends Invariant {
   readonly name = 'books-balanced';
+  readonly tier = 'guarantee';
   readonly promise =
-    'each transaction sums to zero and is between accounts that a cluster may have, each account has what papers say to the last micro, and money leaves a region only for what operators have declared';
+    'every transaction sums to zero and uses permitted accounts, every balance matches the signed documents exactly, and money leaves a region only as declared imports';
   readonly watches = { ticks: true } as const;
   private readonly judged = new Map<Treasurer, Books>();
 
@@ -42,21 +43,21 @@ export class BooksBalanced extends Invariant {
       0,
     );
     if (abroad > declared)
-      this.violate(world, `${name}: ${abroad} micros have left the region, and ${declared} were declared`);
+      this.violate(world, `${name}: ${abroad} micros have left the region, but only ${declared} were declared`);
     const { billingDayUs, billingMonthUs } = world.scenario.parameters;
     if (billingDayUs === 0 || billingMonthUs === 0) return;
     const expected = balancesOf(world, treasurer.papers!);
     for (const account of new Set([...expected.keys(), ...balances.keys()])) {
       const [has, due] = [balances.get(account) ?? 0, expected.get(account) ?? 0];
       if (has !== due)
-        this.violate(world, `${name}: ${account} has ${has} micros in the books, and not ${due}`);
+        this.violate(world, `${name}: ${account} has ${has} micros in the books instead of ${due}`);
     }
   }
 }
 
 const SPENT = ['operations', 'infrastructure', 'jobs', 'levy'];
 
-/** What each account comes to, by its name. */
+/** Recomputes the balance of each account. */
 function balancesOf(
   { scenario, identities }: World,
   { tariffs, subscriptions, payments, spendings, uses, wallUs }: NonNullable<Treasurer['papers']>,
@@ -91,7 +92,7 @@ function balancesOf(
         add(account, -micros);
         left -= micros;
       }
-      // What dividing leaves over is nobody's.
+      // The remainder of the division goes to the rounding account.
       add('rounding', -left);
     }
   return balances;

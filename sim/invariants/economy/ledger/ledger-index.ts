@@ -3,25 +3,25 @@ import type { Ledger } from '../../../../core/economy/ledger/state.ts';
 import type { Peer } from '../../../../core/kernel/peers.ts';
 import type { Machine } from '../../../world/machine.ts';
 
-/** What judges look up in the ledger of a node. */
+/** Lookup tables over a node's ledger, for use by invariants. */
 export interface LedgerIndex {
-  /** By name. */
+  /** Keyed by document name. */
   readonly tariffs: Map<string, Tariff>;
-  /** By subscriber, in order of time. */
+  /** Keyed by subscriber, in chronological order. */
   readonly subscriptions: Map<Peer, Subscription[]>;
-  /** Of all documents, by `signatureOf`. */
+  /** Document names, keyed by `signatureOf`. */
   readonly names: Map<string | undefined, string>;
 }
 
 interface Reading extends LedgerIndex {
   readonly read: Set<string>;
-  /** As long as it has not come to its end, it goes on with what is added later. */
+  /** A map iterator that is never exhausted, so it also yields documents that are added later. */
   readonly unread: Iterator<[string, LedgerDocument]>;
 }
 
 const readings = new WeakMap<Ledger['documents'], Reading>();
 
-/** Null: it has no ledger. Ledgers grow to thousands of documents, and each is read once. */
+/** Returns null if the node has no ledger. The index is incremental, because ledgers grow to thousands of documents. */
 export function indexOfLedger({ node }: Machine): LedgerIndex | null {
   const ledger = node.features['ledger'] as Ledger | null;
   if (ledger === null) return null;
@@ -62,7 +62,7 @@ function addDocument(
   );
 }
 
-/** The first signature of a document, which is of nothing else. */
+/** Returns a document's first signature, which identifies it. */
 export function signatureOf({
   tariff,
   subscription,

@@ -10,17 +10,17 @@ import { tokensOf, usesOf } from '../usage/accounts.ts';
 import { isPaidFor } from '../settlement/agreed-prices.ts';
 import { flatMap } from '../../support/lists.ts';
 
-/** Each node is looked at once in so many seconds; one that has many records, once in a second for so many of them. */
+/** Each node is checked every `EVERY` seconds, or every (record count / `RECORDS`) seconds if that is longer. */
 const EVERY = 4;
 const RECORDS = 2;
 
-/** What has crossed is to be written after a second. */
+/** A border crossing should be written within a second. This limit adds slack. */
 const UNWRITTEN_US = 3_000_000;
 
-/** Sorts of records, by what follows the name of an account between clusters. */
+/** Extracts the record type from the key of a settlement record. */
 const SORT = /^settlement\/[^/]+\/(entries|statement|items|remittance)\//;
 
-/** What a node had when it was last looked at: how many records of each sort, and its uses. */
+/** A node's record counts and usage records at its last check. */
 interface Had {
   readonly lives: number;
   readonly counts: string;
@@ -28,16 +28,16 @@ interface Had {
   atUs: number;
 }
 
-/** R2-10: a node that crashes now knows all of it again. */
+/** A node that crashed now would recover all its billing state (R2-10). */
 export class MoneyStored extends Invariant {
   readonly name = 'money-stored';
+  readonly tier = 'internal';
   readonly promise =
-    'what a node knows of money and use lies on its disk, once that has answered, and nothing else does';
+    'once its writes have completed, a node’s ledger, usage and settlement state matches its disk';
   readonly watches = { ticks: true } as const;
-  /** By node: what it had in which life, when it was last looked at. */
   private readonly had = new Map<number, Had>();
 
-  /** By node, life and account: the first crossing that is not written yet, and when it was first seen. */
+  /** The first unwritten crossing and when it was first seen, keyed by node, boot and account. */
   private readonly unwritten = new Map<string, { readonly id: string; readonly atUs: number }>();
 
   override onTick(world: World): void {
@@ -63,7 +63,7 @@ export class MoneyStored extends Invariant {
       else if (world.nowUs >= before.atUs + UNWRITTEN_US && easeUs(world, machine) > UNWRITTEN_US)
         this.violate(
           world,
-          `${machine.spec.name} has not written what crossed the border ${world.nowUs - before.atUs} µs ago`,
+          `${machine.spec.name} has not written a border crossing from ${world.nowUs - before.atUs} µs ago`,
         );
     }
   }
@@ -87,7 +87,7 @@ export class MoneyStored extends Invariant {
       remittance: sumOf(accounts, ({ remittances }) => remittances.size),
     };
     const counts = `${machine.lives} ${records.size} ${Object.values(known).join(' ')}`;
-    // Most nodes have what they had.
+    // Skip the scan if nothing has changed, which is the usual case.
     const before = this.had.get(machine.index);
     if (before?.counts === counts) {
       before.atUs = world.nowUs;
@@ -106,12 +106,12 @@ export class MoneyStored extends Invariant {
     for (const [sort, count] of wrong)
       this.violate(
         world,
-        `${machine.spec.name} knows ${count} records of ${sort}, and has ${written.get(sort) ?? 0} on its disk`,
+        `${machine.spec.name} has ${count} ${sort} records in memory but ${written.get(sort) ?? 0} on its disk`,
       );
     this.compare(world, machine, counts, flatMap(users, usesOf));
   }
 
-  /** What counts for a request stays so when the node starts again. */
+  /** Checks that a restart does not increase the tokens recorded for a request. */
   private compare(
     world: World,
     { index, lives, diskLostUs, spec }: Machine,
@@ -123,7 +123,7 @@ export class MoneyStored extends Invariant {
     if (before === undefined || before.lives === lives || diskLostUs >= before.atUs) return;
     const known = new Map(uses.map((use) => [use.id, tokensOf(use)]));
     if (before.uses.some((use) => (known.get(use.id) ?? 0) > tokensOf(use)))
-      this.violate(world, `${spec.name} has started, and goes by another use of a request than before`);
+      this.violate(world, `${spec.name} records more tokens for a request after a restart`);
   }
 }
 
@@ -131,7 +131,7 @@ function sumOf<T>(items: readonly T[], count: (item: T) => number): number {
   return items.reduce((sum, item) => sum + count(item), 0);
 }
 
-/** It has started, and waits for nothing from its disk, which is an honest one. */
+/** Returns true if the node is running, has no pending writes, and has a reliable disk. */
 function isAtRest(world: World, machine: Machine): boolean {
   const { node, spec } = machine;
   return isHonest(machine) && node.features.writes === null && !mayForget(world, spec.name);

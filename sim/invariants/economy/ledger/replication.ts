@@ -11,31 +11,32 @@ import { Invariant, mayForget } from '../../invariant.ts';
 import { RECEIPT } from '../usage/accounts.ts';
 import { isPaidFor } from '../settlement/agreed-prices.ts';
 
-/** A keeper says which uses are on its disk. */
+/** The message in which a node acknowledges that usage records are on its disk. */
 const USES_HELD = kindOf('REPLICATE', 8);
-/** With so many gateways, or bridges, each is to have all. */
+/** With exactly two gateways, or two bridges, each must store everything. */
 const PAIR = 2;
 
-/** What a node has written itself, and another is to have as well. */
+/** A record that one node wrote and must replicate to another. */
 interface Written {
   readonly by: Machine;
-  /** In which life: whoever starts again does not know what it was bringing. */
+  /** The writer's boot. A restart clears its replication queue. */
   readonly life: number;
   readonly to: Machine;
-  /** Of a use its id; of a batch between clusters its account and name. */
+  /** The id of a usage record, or the name of a settlement batch. */
   readonly id: string;
   readonly atUs: number;
 }
 
-/** R2-10: nobody forgets to bring what the other has yet to have. */
+/** R2-10. */
 export class MoneyCopied extends Invariant {
   readonly name = 'money-copied';
+  readonly tier = 'internal';
   readonly promise =
-    'who has entered what somebody has used, or what has crossed a border, brings it to another node until that has all of it on its disk, and most of all where its own disk does not take it';
+    'a node keeps replicating each usage record and border crossing until another node has it on disk, especially when its own disk rejects the write';
   readonly watches = { sent: [RECEIPT, USES_HELD], notes: [NOTE_DEAD], ticks: true } as const;
   private uses: Written[] = [];
   private readonly batches = new Map<string, Written & { length: number; isThere: boolean }>();
-  /** When a node last took another for dead: who is gone is brought nothing. */
+  /** When one node last declared another dead. Nothing is replicated to a dead node. */
   private readonly buriedUs = new Map<string, number>();
 
   override onNoted(world: World, { from, body }: Envelope): void {
@@ -54,16 +55,16 @@ export class MoneyCopied extends Invariant {
     this.uses.push({ by, life: by.lives, to, id: (body as Use).id, atUs: world.nowUs });
   }
 
-  /** Whoever hears that erases its own copy, or lets an answer leave. */
+  /** Checks an acknowledgement. Its receiver relies on it to erase its own copy or to release an answer. */
   private judgeHeld(world: World, { node, platter, spec }: Machine, { uses }: Held): void {
     const { accounts } = node.features['usage'] as Usage;
     this.checked++;
-    // What it has passed on meanwhile, and is not to keep, it has erased.
+    // A record that was forwarded and erased in the meantime is no longer in memory either.
     const isUnkept = ({ id }: Held['uses'][number]): boolean =>
       !platter.records.has(`usage/${id}`) &&
       [...accounts.values()].some(({ months }) => [...months.values()].some((month) => month.has(id)));
     if (uses.some(isUnkept))
-      this.violate(world, `${spec.name} says that it keeps a use which is not on its disk`);
+      this.violate(world, `${spec.name} acknowledges a usage record that is not on its disk`);
   }
 
   override onTick(world: World): void {
@@ -79,7 +80,7 @@ export class MoneyCopied extends Invariant {
     }
   }
 
-  /** Whether it still has to be brought, and can be. */
+  /** Returns true if the record can and must still be replicated. */
   private isOpen(world: World, { by, life, to, atUs }: Written): boolean {
     if (isDeadTo(world, by, to)) this.buriedUs.set(`${by.index} ${to.peer}`, world.nowUs);
     const isForgiven =
@@ -91,18 +92,18 @@ export class MoneyCopied extends Invariant {
     return !isForgiven;
   }
 
-  /** Whether the other has it. */
+  /** Returns true if the record needs no further checks: it has arrived, or a violation was reported. */
   private judgeUse(world: World, { by, to, id }: Written): boolean {
     if (to.platter.records.has(`usage/${id}`)) return true;
     if (!isHonest(by)) return false;
     this.checked++;
     const usage = by.node.features['usage'] as Usage | null;
     if (usage?.fresh.has(id) === true) return false;
-    this.violate(world, `${by.spec.name} does not bring ${to.spec.name} a use that lies on one disk only`);
+    this.violate(world, `${by.spec.name} does not replicate to ${to.spec.name} a usage record that is on only one disk`);
     return true;
   }
 
-  /** Whoever waits for an answer that the disk of its gateway does not take gets it with the help of the other. */
+  /** If a gateway's disk rejects a usage record, the gateway must replicate the record so that it can release the answer. */
   private judgeRefused(world: World, by: Machine): void {
     const { writes } = by.node.features;
     const usage = by.node.features['usage'] as Usage | null;
@@ -112,7 +113,7 @@ export class MoneyCopied extends Invariant {
       if (!refused.has(`usage/${id}`)) continue;
       this.checked++;
       if (!usage.fresh.has(id))
-        this.violate(world, `${by.spec.name} keeps an answer back that its disk does not take`);
+        this.violate(world, `${by.spec.name} withholds an answer and does not replicate the usage record that its disk rejected`);
     }
   }
 
@@ -129,7 +130,7 @@ export class MoneyCopied extends Invariant {
         this.batches.set(key, known);
       }
       const has = theirs?.get(account)?.batches.get(growing)?.length ?? 0;
-      // What it once had it may have dropped since, as settled.
+      // The other bridge may have dropped entries that are settled.
       known.isThere = has >= length || (known.isThere && known.length === length);
       known.length = length;
       if (known.isThere || !isHonest(to) || !this.isOpen(world, known)) continue;
@@ -137,7 +138,7 @@ export class MoneyCopied extends Invariant {
       if (!uncopied.some((one) => one.name === growing && worldPeerOf(world, by, one.to) === to.peer))
         this.violate(
           world,
-          `${by.spec.name} does not bring ${to.spec.name} ${length - has} of the answers that have crossed the border`,
+          `${by.spec.name} does not replicate ${length - has} border crossings to ${to.spec.name}`,
         );
     }
   }
@@ -149,7 +150,7 @@ function isDeadTo(world: World, by: Machine, to: Machine): boolean {
   return row < 0 || table!.stateAt(row) > SUSPECT;
 }
 
-/** The other one of its type in the cluster, where there are two, and both stay. */
+/** Returns the other node of this type, if the cluster has exactly two and neither joins or leaves. */
 function partnerOf(world: World, { cluster, peer }: Machine, type: 'gateway' | 'bridge'): Machine | null {
   const all = world.machines.filter((one) => one.cluster === cluster && one.spec.types.includes(type));
   if (all.length !== PAIR || all.some((one) => !isStaying(world, one))) return null;

@@ -10,15 +10,16 @@ import { Invariant } from '../../invariant.ts';
 
 const [LEDGER_ASKED, LEDGER_PAGE] = [kindOf('DISCOVER', 8), kindOf('RESPONSE', 26)];
 
-/** R2-10: who pays what is nobody else's business, and whoever checks books or a bill must be shown all of it. */
+/** Payments are private, but a reader who audits the books or a bill must see all relevant documents (R2-10). */
 export class LedgerShown extends Invariant {
   readonly name = 'ledger-shown';
+  readonly tier = 'guarantee';
   readonly promise =
-    'a page of the ledger leaves nothing out that its reader may see, and shows a subscriber only tariffs and what is about it';
+    'a ledger page contains every document that its reader may see, and a subscriber sees only tariffs and their own documents';
   readonly watches = { handled: [LEDGER_ASKED], sent: [LEDGER_PAGE] } as const;
-  /** By node: after which name the page that it was last asked for begins. It answers in the same step. */
+  /** The cursor of the last page request, by node. The node replies in the same step. */
   private readonly after = new Map<Peer, string>();
-  /** By cluster. */
+  /** Indexed by cluster. */
   private readonly subscribers: (ReadonlySet<Peer> | undefined)[] = [];
 
   override onHandled(_world: World, { to, body }: Envelope): void {
@@ -35,14 +36,14 @@ export class LedgerShown extends Invariant {
       world.payers.in(machine.cluster).map(({ user }) => user),
     )).has(to);
     if (isSubscriber && !documents.every((document) => isOpenTo(document, to)))
-      this.violate(world, `${name} shows a subscriber what is about others`);
+      this.violate(world, `${name} shows a subscriber the documents of others`);
     const isOperator = world.operators.genesisOf(machine).operators.includes(to);
     const [after, reader] = [this.after.get(from)!, ownPeerOf(world, machine, to)];
     let due = 0;
     for (const [id, document] of (machine.node.features['ledger'] as Ledger | null)?.documents ?? [])
       if (id > after && (next === null || id <= next) && (isOperator || isOpenTo(document, reader))) due++;
     if (documents.length < due)
-      this.violate(world, `${name} leaves ${due - documents.length} documents out of a page of its ledger`);
+      this.violate(world, `${name} omits ${due - documents.length} documents from a ledger page`);
   }
 }
 

@@ -1,6 +1,6 @@
 import type { World } from '../../../world/world.ts';
 
-/** The most that operators have agreed on so far for what one cluster computes for the other, by currency. */
+/** Returns the highest price agreed so far for work that `server` does for `served`, by currency. */
 export function pricesOf({ peerings, nowUs }: World, server: string, served: string): Map<string, number> {
   const prices = new Map<string, number>();
   for (const { between, price, signedUs } of peerings.signed) {
@@ -12,7 +12,7 @@ export function pricesOf({ peerings, nowUs }: World, server: string, served: str
   return prices;
 }
 
-/** What so many tokens may have cost that one cluster has computed for the other, by what they had agreed on so far. */
+/** Returns the cost of `tokens` at each price that the two clusters have agreed so far. */
 export function costsOf(
   { peerings, nowUs }: World,
   server: string,
@@ -27,7 +27,7 @@ export function costsOf(
   return new Set(costs);
 }
 
-/** Whether people or clusters pay for anything in this world. */
+/** Returns true if users or clusters pay for anything in this run. */
 export function isPaidFor({ treasurers, peerings }: World): boolean {
   return treasurers.list.length > 0 || peerings.signed.some(({ price }) => price !== undefined);
 }

@@ -14,39 +14,40 @@ import { costsOf, isPaidFor } from './agreed-prices.ts';
 
 type Statement = Held['statements'][number];
 
-/** A bridge asks another what that has not settled. */
+/** The messages with which a bridge fetches another bridge's unsettled entries. */
 const SETTLEMENT_ASKED = kindOf('DISCOVER', 12);
 const SETTLEMENT_PAGE = kindOf('RESPONSE', 31);
-/** Clusters settle under half of the id of a use. */
+/** Settlement uses the first half of a usage record's id. */
 const ID_LENGTH = 32;
-/** Periods in which something can be settled. */
+/** An entry can be settled for this many periods. */
 const PERIODS = 3;
 
-/** A month is settled so long after its end, at a node that starts then as well. */
+/** A month is settled within this time after its end, or after a bridge starts. */
 const SETTLED_US = 15_000_000;
 
-/** What a bridge has of an account. */
+/** A bridge's entries for one account. */
 interface Entered {
   readonly entries: Map<string, Entry & { readonly sinceUs: number }>;
-  /** Entries by the batch that have been read. */
+  /** Number of entries already read, by batch. */
   readonly read: Map<string, number>;
 }
 
-/** R2-9: statements against what both signers have entered. */
+/** Checks statements against the entries of both signers (R2-9). */
 export class SettlementsWhole extends Invariant {
   readonly name = 'settlements-whole';
+  readonly tier = 'guarantee';
   readonly promise =
-    'two clusters settle what both have entered, at the same price, and all of that: once, soon after each month, and before three have gone by';
+    'two clusters settle exactly the entries that both recorded at the same price, once each, soon after the month ends and within three months';
   readonly watches = { sent: [SETTLEMENT_ASKED, SETTLEMENT_PAGE, RECEIPT], ticks: true } as const;
-  /** Of what people have receipts for, by the id under which clusters settle it. */
+  /** Token counts from users' receipts, by settlement id. */
   private readonly tokens = new Map<string, number>();
-  /** By bridge and account. */
+  /** Keyed by bridge and account. */
   private readonly entered = new Map<string, Entered>();
-  /** By bridge, account and end of the period: when it first asked what the other side has. */
+  /** When a bridge first requested the other side's entries, keyed by bridge, account and end of period. */
   private readonly askedUs = new Map<string, number>();
-  /** Until when what has not been settled was asked for, by question. */
+  /** The end of the period that each request for entries covers. */
   private readonly untilWallUs = new Map<string, number>();
-  /** By account: the statement of each item, and each statement that has been judged, by its number. */
+  /** For each account, maps item ids to their statement number. The numbers of checked statements are keys too. */
   private readonly settled = new Map<string, Map<string, number>>();
 
   override onSent(world: World, envelope: Envelope): void {
@@ -67,7 +68,7 @@ export class SettlementsWhole extends Invariant {
     this.untilWallUs.set(questionOf(envelope), untilWallUs);
   }
 
-  /** The other side signs nothing that came after the end of a period. */
+  /** Checks that a page has no entries from after the end of the period, which the other side would not sign. */
   private judgePage(world: World, envelope: Envelope): void {
     const { account, number, items } = envelope.body as SettlementPage;
     const machine = world.machines[envelope.from];
@@ -83,7 +84,7 @@ export class SettlementsWhole extends Invariant {
     );
     if (items.length > 0) this.checked++;
     if (items.some(({ id }) => !inTime.has(id)))
-      this.violate(world, `${machine.spec.name} tells as part of a period what came after it`);
+      this.violate(world, `${machine.spec.name} reports entries from after the end of the period`);
   }
 
   override onTick(world: World): void {
@@ -114,7 +115,7 @@ export class SettlementsWhole extends Invariant {
     }
   }
 
-  /** What was not on its disk yet it has forgotten when it starts again. */
+  /** The key includes the boot, because a restart loses entries that were not on disk. */
   private enteredBy({ index, lives }: Machine, account: string): Entered {
     const key = `${index} ${lives} ${account}`;
     let entered = this.entered.get(key);
@@ -122,7 +123,7 @@ export class SettlementsWhole extends Invariant {
     return entered;
   }
 
-  /** What the signer of `left` has taken since the last tick. */
+  /** Checks the statements that the left signer has stored since the last tick. */
   private judgeNew(world: World, machine: Machine, held: Held): void {
     const account = nameOf(held.account);
     let settled = this.settled.get(account);
@@ -155,10 +156,10 @@ export class SettlementsWhole extends Invariant {
       this.violate(world, `statement ${number} of ${left.spec.cluster} and ${right.spec.cluster} ${what}`);
     const sides = [left, right].map((one) => this.enteredBy(one, account).entries);
     const readUs = this.askedUs.get(`${left.index} ${account} ${statement.wallUs}`) ?? -Infinity;
-    // Who has started since may have lost what was not on its disk yet, or dropped what is settled.
+    // A bridge that has restarted may have lost unwritten entries or dropped settled ones.
     const isLasting = left.anchorUs < readUs && right.anchorUs < readUs;
     for (const { id, micros, isLeft } of items) {
-      if (settled.has(id)) complain(`settles again what statement ${settled.get(id)} has`);
+      if (settled.has(id)) complain(`settles an item again that is already in statement ${settled.get(id)}`);
       settled.set(id, number);
       const tokens = this.tokens.get(id);
       const [server, served] = isLeft ? [left, right] : [right, left];
@@ -166,9 +167,9 @@ export class SettlementsWhole extends Invariant {
         tokens !== undefined &&
         !costsOf(world, server.spec.cluster, served.spec.cluster, tokens).has(micros)
       )
-        complain('has something at a price that they have never agreed on');
+        complain('has an item at a price that was never agreed');
       const entries = sides.map((side) => side.get(id));
-      // Of a request that has crossed twice the cheaper entry may have lapsed before the other.
+      // If a request crossed twice, the cheaper entry may have expired first.
       const mayLapse = (entry: Entry): boolean =>
         entry.micros < micros && entry.wallUs <= (held.statements[number - 1 - PERIODS]?.wallUs ?? 0);
       if (
@@ -176,14 +177,14 @@ export class SettlementsWhole extends Invariant {
           (entry) => entry !== undefined && !isAlike(entry, { micros, isLeft }) && !mayLapse(entry),
         )
       )
-        complain('has something at another price than one of them has entered');
+        complain('has an item at a different price than one bridge recorded');
       else if (isLasting && entries.includes(undefined))
-        complain('has something that one of them has not entered');
+        complain('has an item that one bridge did not record');
     }
     const lastUs = held.statements[number - 2]?.wallUs ?? 0;
     // A bridge that restarts with a full disk forgets its statement, and that month goes into a later one.
     const wasFull = [left, right].some(({ spec, lives }) => lives > 1 && hadFullDisk(world, spec.name));
-    // Of all months at whose ends it was down it makes one statement, when it is back.
+    // A bridge that was down at the end of several months makes one statement for all of them.
     const endUs = statement.wallUs - WALL_EPOCH_US;
     const wasDown = [left, right].some(({ anchorUs, lives }) => lives > 1 && anchorUs > endUs);
     if (
@@ -192,25 +193,25 @@ export class SettlementsWhole extends Invariant {
       this.isCalm(world, left, right) &&
       this.isLate(world, statement, lastUs, items, sides)
     )
-      complain('has something of a month for which there was none');
+      complain('has an item from an earlier month that got no statement');
     const sinceWallUs = held.statements[number - 1 - PERIODS]?.wallUs ?? 0;
     const isDue = ({ wallUs, sinceUs }: { wallUs: number; sinceUs: number }): boolean =>
       wallUs <= statement.wallUs && wallUs >= sinceWallUs && sinceUs < readUs;
     for (const [id, entry] of sides[0]) {
       const other = sides[1].get(id);
       if (settled.has(id) || !isAlike(other, entry) || !isDue(entry) || !isDue(other!)) continue;
-      complain('lacks something that both have entered');
+      complain('lacks an item that both bridges recorded');
       return;
     }
   }
 
-  /** Whether nothing has kept two bridges from settling for so long. */
+  /** Returns true if no fault has affected the two bridges for `SETTLED_US`. */
   private isCalm(world: World, left: Machine, right: Machine): boolean {
     const easedUs = Math.min(easeUs(world, left), easeUs(world, right), world.nowUs - lastHarmUs(world));
     return easedUs >= SETTLED_US;
   }
 
-  /** Whether both had long entered something of a month that no statement was made of. */
+  /** Returns true if both bridges have long had an entry from an earlier month that got no statement. */
   private isLate(
     { scenario, nowUs }: World,
     { wallUs }: Statement,
@@ -240,7 +241,7 @@ function nameOf({ left, right, currency }: Statement | Held['account']): string 
   return `${left} ${right} ${currency}`;
 }
 
-/** Whether all bridges of both clusters are honest, and none has lost what it had. */
+/** Returns true if all bridges of both clusters are honest and none has lost data. */
 function isSound(world: World, left: Machine, right: Machine): boolean {
   return world.machines.every(
     (one) =>

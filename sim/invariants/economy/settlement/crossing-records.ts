@@ -5,13 +5,14 @@ import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { Invariant } from '../../invariant.ts';
 
-/** R2-9: what one side has not entered, or at another price, nobody owes. */
+/** A crossing is owed only if both sides record it at the same price (R2-9). */
 export class CrossingsEntered extends Invariant {
   readonly name = 'crossings-entered';
+  readonly tier = 'internal';
   readonly promise =
-    'a bridge enters each answer that it hands over a border, or takes from there, with who has served it, when, and what that costs by their peering';
+    'a bridge records every answer that crosses its border, with the serving cluster, the time and the price under their peering';
   readonly watches = { handled: [ANSWER], sent: [ANSWER] } as const;
-  /** In which event a bridge was last brought an answer, and by whom: what it says again later it has entered before. */
+  /** The event in which a bridge last received an answer, and its sender. Later resends were already recorded. */
   private broughtIn = -1;
   private broughtBy = -1;
 
@@ -56,7 +57,7 @@ export class CrossingsEntered extends Invariant {
     if (!isRight)
       this.violate(
         world,
-        `${spec.name} does not enter that ${server.cluster} has served an answer for ${micros} micros`,
+        `${spec.name} does not record that ${server.cluster} served an answer for ${micros} micros`,
       );
   }
 }

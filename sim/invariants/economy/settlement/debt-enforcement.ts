@@ -6,20 +6,21 @@ import { Invariant } from '../../invariant.ts';
 import { isPaidFor } from './agreed-prices.ts';
 import { flatten } from '../../support/lists.ts';
 
-/** Bridges look at least this often, and are so late with it at most. */
+/** Longest time between a bridge's debt reviews, including delay. */
 const LOOKED_US = 25_000_000;
-/** So many seconds lie between two looks. */
+/** Seconds between checks. */
 const EVERY = 4;
 const PERIODS = 3;
 const MEMORY = 12;
 
-/** R2-9: what one cluster holds against another, by what it has of their account. */
+/** Recomputes the debts between clusters from each bridge's own account data (R2-9). */
 export class DebtsTrue extends Invariant {
   readonly name = 'debts-true';
+  readonly tier = 'internal';
   readonly promise =
-    'a cluster reminds another of what that has not paid in time, beyond what is tolerated, limits what it serves after notice, and holds nothing else against it';
+    'a cluster reminds a peer of overdue debts above the tolerance, limits service after the notice period, and limits it for no other debt';
   readonly watches = { ticks: true } as const;
-  /** By bridge and account, where it goes by something else: from when on less is to be served (null: nothing is owed), and since when that is so. */
+  /** Disagreements, by bridge and account: the expected start of the service limit (null: no debt), and since when. */
   private readonly wrong = new Map<
     string,
     { readonly limitedWallUs: number | null; readonly sinceUs: number }
@@ -49,10 +50,10 @@ export class DebtsTrue extends Invariant {
           this.wrong.set(key, { limitedWallUs, sinceUs: world.nowUs });
         else if (world.nowUs - before.sinceUs >= LOOKED_US && easeUs(world, machine) >= LOOKED_US) {
           const owes = limitedWallUs === null ? 'nothing is owed' : 'something is owed';
-          const does = isLimited ? 'limits what it serves' : 'does not limit what it serves';
+          const does = isLimited ? 'limits service' : 'does not limit service';
           const says = isKnown
-            ? `${does}, and ${owes}`
-            : `is wrong about the debts of another cluster: ${owes}`;
+            ? `${does} although ${owes}`
+            : `miscalculates the debts of another cluster: ${owes}`;
           this.violate(world, `${machine.spec.name} ${says}`);
         }
       }
@@ -60,7 +61,7 @@ export class DebtsTrue extends Invariant {
   }
 }
 
-/** From when on less is served, by the oldest debt that is still beyond what is tolerated; null: there is none. */
+/** Returns the time at which service is limited, based on the oldest debt above the tolerance, or null if there is none. */
 function findLimit(
   world: World,
   { account, statements, settled, remittances, batches }: Held,
@@ -84,7 +85,7 @@ function findLimit(
   for (const entry of flatten(batches.values())) {
     const other = open.get(entry.id);
     if (entry.wallUs < sinceWallUs || over.has(entry.id)) continue;
-    // Two bridges may have entered it, around the end of a month.
+    // Two bridges may have recorded the same crossing on either side of the end of a month.
     const isLess =
       other === undefined ||
       entry.micros < other.micros ||

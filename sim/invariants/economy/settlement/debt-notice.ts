@@ -7,21 +7,22 @@ import { Invariant } from '../../invariant.ts';
 import { LIFELINE, LONGEST_US } from '../usage/accounts.ts';
 import { pricesOf } from './agreed-prices.ts';
 
-/** What a bridge says that serves others less for their debts. */
+/** Text in the error detail when a bridge rejects a request because of debts. */
 const UNPAID = 'has not paid';
 
 /** R2-9. */
 export class DebtorsWarned extends Invariant {
   readonly name = 'debtors-warned';
+  readonly tier = 'guarantee';
   readonly promise =
-    'a cluster is refused something for its debts only if it was served at a price, and the time to pay and that of notice are over; and never a lifeline, but then all else';
+    'a cluster is refused service for debts only after the payment and notice periods for priced service have passed; from then on only its lifelines are served';
   readonly watches = { handled: [CROSS], sent: [ANSWER, CROSS, REFUSED] } as const;
-  /** When one cluster first answered another at a price. */
+  /** When one cluster first served another at a price. */
   private readonly servedUs = new Map<string, number>();
-  /** Lifelines that have crossed a border, and when. */
+  /** The time at which each lifeline request crossed a border. */
   private readonly lifelines = new Map<string, number>();
 
-  /** Requests that have come to a bridge that limits what it serves: whether it did so each time. */
+  /** For each incoming request: whether the bridge was limiting service every time that the request arrived. */
   private readonly limited = new Map<string, boolean>();
 
   override onHandled({ machines }: World, envelope: Envelope): void {
@@ -47,13 +48,13 @@ export class DebtorsWarned extends Invariant {
       if (isLimited && speaker.adversary === null)
         this.violate(
           world,
-          `${speaker.spec.name} serves ${other} more than lifelines, after notice of its debts`,
+          `${speaker.spec.name} serves non-lifeline requests of ${other} after the debt notice has expired`,
         );
       const isPriced = [...pricesOf(world, own, other).values()].some((micros) => micros > 0);
       if (isPriced && !this.servedUs.has(`${own} ${other}`))
         this.servedUs.set(`${own} ${other}`, world.nowUs);
     } else if (kind === CROSS) {
-      // An adversary may bring the same request as no lifeline, too.
+      // An adversary may also send the same request without lifeline priority.
       if ((body as Cross).priority === LIFELINE && speaker.adversary === null)
         this.lifelines.set(keyOf(to, from, envelope), world.nowUs);
     } else if ((body as Refused).detail.includes(UNPAID) && speaker.adversary === null)
@@ -66,11 +67,11 @@ export class DebtorsWarned extends Invariant {
     const sinceUs = this.servedUs.get(`${spec.cluster} ${other}`) ?? Infinity;
     const isClockOdd = world.scenario.faults.some(({ kind }) => kind === 'clock');
     if (world.nowUs - lifelineUs < LONGEST_US)
-      this.violate(world, `${spec.name} refuses a lifeline of ${other} for its debts`);
+      this.violate(world, `${spec.name} rejects a lifeline request of ${other} because of debts`);
     if (sinceUs === Infinity || (!isClockOdd && world.nowUs < sinceUs + debtDueUs + debtNoticeUs))
       this.violate(
         world,
-        `${spec.name} refuses ${other} something for its debts, which has none that are old`,
+        `${spec.name} rejects a request of ${other} because of debts that are not overdue`,
       );
   }
 }
@@ -79,7 +80,7 @@ function requestAt(bridge: number, { origin, originBoot, n }: Envelope): string 
   return `${bridge} ${origin} ${originBoot} ${n}`;
 }
 
-/** Each bridge that brings a request counts its attempts by itself. */
+/** The key includes the sending bridge, because each bridge numbers its attempts separately. */
 function keyOf(bridge: number, bringer: number, { origin, originBoot, n, attempt }: Envelope): string {
   return `${bridge} ${bringer} ${origin} ${originBoot} ${n} ${attempt}`;
 }

@@ -12,13 +12,14 @@ type Statement = Held['statements'][number];
 /** R2-4, R2-9. */
 export class SettlementsTrue extends Invariant {
   readonly name = 'settlements-true';
+  readonly tier = 'guarantee';
   readonly promise =
-    'two clusters never hold different statements about one period, and settle no more than what answers that crossed their border cost';
+    'two clusters never hold different statements for one period, and never settle more than the cost of the answers that crossed their border';
   readonly watches = { sent: [ANSWER], ticks: true } as const;
-  /** What each answer has cost at most, and the sums of that by who has served whom in which currency. */
+  /** The highest possible cost of each answer. `served` has the totals by server, served cluster and currency. */
   private readonly costs = new Map<string, number>();
   private readonly served = new Map<string, number>();
-  /** The first that anybody has held, by account and number; and how many of each machine have been judged. */
+  /** The first statement seen for each account and number. `judged` has the last number checked at each node. */
   private readonly firsts = new Map<string, { readonly statement: Statement; readonly by: string }>();
   private readonly judged = new Map<string, number>();
 
@@ -38,7 +39,7 @@ export class SettlementsTrue extends Invariant {
 
   override onTick(world: World): void {
     if (this.served.size === 0) return;
-    // Two sides that are both false may agree on anything.
+    // Skip clusters with an adversary, because two Byzantine signers can agree on anything.
     const falseOnes = new Set(
       world.machines.filter((one) => one.adversary !== null).map((one) => one.spec.cluster),
     );
@@ -58,7 +59,7 @@ export class SettlementsTrue extends Invariant {
     const of = `${names.join(' ')} ${account.currency}`;
     const key = `${machine.index} ${machine.lives} ${of}`;
     const last = statements.at(-1);
-    // Nobody hears of a statement before it is on the disk.
+    // A statement is not published until it is on disk.
     if (last === undefined || held.writing > 0 || this.judged.get(key) === last.number) return;
     this.judged.set(key, last.number);
     this.checked++;
@@ -69,10 +70,10 @@ export class SettlementsTrue extends Invariant {
       if (micros > most)
         this.violate(
           world,
-          `${name}: ${micros} micros are settled for what ${server} has served, which cost ${most}`,
+          `${name}: ${micros} micros are settled for work by ${server} that cost ${most}`,
         );
     }
-    // Signers that have lost what they had signed may sign something else, until they hear of it.
+    // A signer that lost its disk may sign a different statement before it learns of the first.
     const bridges = world.machines.filter(
       ({ spec }) => names.includes(spec.cluster) && spec.types.includes('bridge'),
     );
@@ -83,7 +84,7 @@ export class SettlementsTrue extends Invariant {
       else if (!isSame(first.statement, statement))
         this.violate(
           world,
-          `${name} holds another statement ${statement.number} with ${of} than ${first.by}`,
+          `${name} and ${first.by} hold different statements number ${statement.number} for ${of}`,
         );
     }
   }
@@ -98,7 +99,7 @@ function isSame(one: Statement, other: Statement): boolean {
   );
 }
 
-/** The clusters of an account, in its order; null: the world does not know them. */
+/** Returns the names of an account's left and right clusters, or null if either is unknown. */
 function sidesOf({ machines }: World, { account }: Held): readonly [string, string] | null {
   const nameOf = (genesis: string): string | undefined =>
     machines.find(({ node }) => node.bridge?.agreements.own === genesis)?.spec.cluster;

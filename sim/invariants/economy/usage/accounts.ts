@@ -8,44 +8,43 @@ import type { World } from '../../../world/world.ts';
 import { ownPeerOf } from '../../support/node-conditions.ts';
 import { indexOfLedger, type LedgerIndex } from '../ledger/ledger-index.ts';
 
-/** What a gateway sends with each answer that it has counted. */
+/** The message that a gateway sends with each metered answer. */
 export const RECEIPT = kindOf('RESPONSE', 29);
 
-/** How well requests are protected, best first, as on the wire. */
+/** Request priorities, highest first, in wire order. */
 export const PRIORITIES = ['lifeline', 'paid', 'arrears', 'no account'] as const;
 export const [LIFELINE, PAID, ARREARS, NO_ACCOUNT] = [0, 1, 2, 3];
 export const OVERLOADED = 3;
-/** For so long at most a request is held, by clocks that may be wrong. */
+/** Longest lifetime of a request, including clock skew. */
 export const LONGEST_US = 91_000_000;
 
 const DAY_US = 86_400_000_000;
 
-/** A tariff, and from when it is in force. */
+/** A tariff with its effective start time. */
 export interface Begun {
   readonly tariff: Tariff;
   readonly fromWallUs: number;
 }
 
-/** The tariffs that a node has been told of, in order of time. */
+/** The tariffs that a node knows, in chronological order. */
 interface Known {
   readonly index: LedgerIndex;
-  /** How many the index had then. */
+  /** The number of tariffs in the index when the list was built. */
   readonly count: number;
   readonly decided: DecidedTariffs | null;
   readonly tariffs: readonly Begun[];
 }
 
-/** What somebody pays by, as a node knows it. */
 export interface Terms {
   readonly tariff: Tariff;
   readonly subscription: Subscription;
 }
 
-/** Who has an account, by what lies in the ledgers of nodes. */
+/** Looks up tariffs and subscriptions in the nodes' ledgers. */
 export class KnownAccounts {
   private readonly byMachine = new Map<number, Known>();
 
-  /** By what a node goes now where somebody asks it for something; null: that person has no account, or nobody pays. */
+  /** Returns the terms that the node now applies to a user, or null if the user has no account or there is no tariff. */
   termsOf(world: World, machine: Machine, user: Peer): Terms | null {
     const { wallUs } = world.stepper.clockOf(machine);
     const hasBegun = ({ fromWallUs }: Begun | Subscription): boolean => fromWallUs <= wallUs;
@@ -78,30 +77,29 @@ function inOrder(index: LedgerIndex, decided: DecidedTariffs | null): Begun[] {
     const fromWallUs = beginOf(name, tariff, decided);
     if (fromWallUs !== null) tariffs.push({ tariff, fromWallUs });
   }
-  // Of two that begin at once the one holds that was to come last.
+  // If two tariffs take effect at once, the one with the later announced start wins.
   return tariffs.sort(
     (left, right) => left.fromWallUs - right.fromWallUs || left.tariff.fromWallUs - right.tariff.fromWallUs,
   );
 }
 
-/** Null: operators who decide together have not decided on it. */
+/** Returns when a tariff takes effect, or null if it still needs a vote. */
 function beginOf(
   name: string,
   { fromWallUs, noticeUs }: Tariff,
   decided: DecidedTariffs | null,
 ): number | null {
-  // What was announced before they began to decide holds.
+  // A tariff that was announced before governance began needs no vote.
   if (decided === null || fromWallUs - noticeUs < decided.sinceWallUs) return fromWallUs;
   const decidedWallUs = decided.fromWallUs.get(name);
   return decidedWallUs === undefined ? null : Math.max(fromWallUs, decidedWallUs + noticeUs);
 }
 
-/** Lifelines are counted by the day on which a gateway accepts the request. */
+/** Returns the billing day. A lifeline counts towards the day on which a gateway accepts the request. */
 export function dayOf({ scenario }: Pick<World, 'scenario'>, wallUs: number): number {
   return Math.floor(wallUs / (scenario.parameters.billingDayUs || DAY_US));
 }
 
-/** What a node has of one subscriber. */
 export function usesOf(account: Account | undefined): Use[] {
   const uses: Use[] = [];
   for (const month of account?.months.values() ?? []) for (const use of month.values()) uses.push(use);

@@ -6,24 +6,25 @@ import { easeUs, ownPeerOf, worldPeerOf } from '../../support/node-conditions.ts
 import { Invariant } from '../../invariant.ts';
 import { KnownAccounts, usesOf } from './accounts.ts';
 
-/** By then a use lies where gateways keep it. */
+/** Time for a usage record to reach the gateways that store it. */
 const TOLD_US = 15_000_000;
 
-/** The steps that the agents of one owner have done. */
+/** The completed steps of one owner's agents. */
 interface Done {
   readonly owner: Peer;
   readonly cluster: number;
   readonly steps: Set<string>;
-  /** For each step whose host knew of an account: when it was seen. */
+  /** The time at which each billable step was observed. A step is billable if its host knew the owner's account. */
   readonly owedUs: number[];
 }
 
-/** R2-7: by what agents have done, on the disks of their hosts. */
+/** Checks usage records against the steps that hosts have completed (R2-7). */
 export class StepsCounted extends Invariant {
   readonly name = 'steps-counted';
+  readonly tier = 'guarantee';
   override readonly subject = 'agents';
   readonly promise =
-    'each step that an agent does for somebody with an account is counted once, however often its host starts';
+    'each agent step of a subscriber is metered exactly once, however often its host restarts';
   readonly watches = { ticks: true } as const;
   private readonly accounts = new KnownAccounts();
   private readonly done = new Map<string, Done>();
@@ -73,7 +74,7 @@ export class StepsCounted extends Invariant {
     if (ids.size > steps.size || ids.size < due)
       this.violate(
         world,
-        `${world.identities.names[owner]} is to pay for ${ids.size} steps, and its agents have done ${steps.size}`,
+        `${world.identities.names[owner]} is charged for ${ids.size} steps, but their agents have run ${steps.size}`,
       );
   }
 }

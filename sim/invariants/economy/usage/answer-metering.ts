@@ -7,22 +7,23 @@ import type { World } from '../../../world/world.ts';
 import { Invariant, labelOf } from '../../invariant.ts';
 import { KnownAccounts, RECEIPT } from './accounts.ts';
 
-/** An answer that has left without its receipt, so far. */
+/** An answer whose receipt has not been sent yet. */
 interface Owed {
   readonly machine: Machine;
   readonly request: UserRequest;
   readonly tokens: number;
 }
 
-/** R2-2, R2-7: by what users are told, and by what lies on disks. */
+/** Checks the receipts sent to users against the disks (R2-2, R2-7). */
 export class UsesCounted extends Invariant {
   readonly name = 'uses-counted';
+  readonly tier = 'guarantee';
   readonly promise =
-    'the answer of a subscriber leaves when its use is on a disk, and with a receipt for it; whoever asks again for the same has the same use, and no other request has it';
+    'a subscriber’s answer is sent with a receipt and only after its usage record is on disk; retries share that record, and other requests do not';
   readonly watches = { handled: [ASK], sent: [ANSWER, RECEIPT], ticks: true } as const;
   private readonly accounts = new KnownAccounts();
   private readonly owed = new Map<UserRequest, Owed>();
-  /** Gateways that have answered a request, each in one life: they say it again as often as they are asked. */
+  /** Answered requests, keyed by request, gateway and boot. A gateway resends the answer on every retry. */
   private readonly answered = new Set<string>();
   private readonly requests = new Map<string, UserRequest>();
   private readonly ids = new Map<UserRequest, string>();
@@ -62,13 +63,13 @@ export class UsesCounted extends Invariant {
       this.owed.set(request, { machine, request, tokens: contextTokens + generatedTokens });
   }
 
-  /** Both leave in one step. */
+  /** An answer and its receipt are sent in the same step, so any receipt still owed is missing. */
   override onTick(world: World): void {
     if (this.owed.size === 0) return;
     for (const { machine, request } of this.owed.values())
       this.violate(
         world,
-        `${labelOf(request)}: ${machine.spec.name} has answered, and counts nothing`,
+        `${labelOf(request)}: ${machine.spec.name} answered without metering the request`,
         request,
       );
     this.owed.clear();
@@ -84,22 +85,22 @@ export class UsesCounted extends Invariant {
     const owed = this.owed.get(request);
     this.owed.delete(request);
     if (owed !== undefined && owed.tokens !== tokens)
-      complain(`counts ${tokens} tokens, and has answered with ${owed.tokens}`);
+      complain(`meters ${tokens} tokens for an answer of ${owed.tokens}`);
     const key = `${request.index} ${machine.index}`;
     const isWhenAccepted = this.untimed.has(key) || this.received.get(key)?.includes(wallUs) === true;
     if (subscriber !== request.user || !isWhenAccepted)
-      complain('counts it as what somebody else has used, or at another time');
+      complain('meters the request for the wrong user or time');
     const known = this.requests.get(id) ?? request;
     const before = this.ids.get(request) ?? id;
     if (known !== request || before !== id)
-      complain('counts it under another id, or under that of another request');
+      complain('meters the request under a second id or under the id of another request');
     this.requests.set(id, request);
     this.ids.set(request, id);
-    if (!isOnDisk(world, machine, id, request.askedUs)) complain('has answered, and its use is on no disk');
+    if (!isOnDisk(world, machine, id, request.askedUs)) complain('answered before the usage record was on any disk');
   }
 }
 
-/** Whether a disk of the cluster has a use, or has lost something since. */
+/** Returns true if a disk in the cluster has the usage record or was lost since `sinceUs`. */
 function isOnDisk({ machines }: World, gateway: Machine, id: string, sinceUs: number): boolean {
   const mayHaveIt = ({ platter, diskLostUs }: Machine): boolean =>
     platter.records.has(`usage/${id}`) || diskLostUs >= sinceUs;

@@ -13,12 +13,12 @@ import { INDEFINITE, Invariant, mayForget, OK } from '../../invariant.ts';
 import { KnownAccounts, RECEIPT, tokensOf, type Begun } from './accounts.ts';
 import { flatMap } from '../../support/lists.ts';
 
-/** Operators read what was used for so long before they write a bill. */
+/** Operators start to read usage records this long before they write a bill. */
 const READ_US = 6_000_000;
 
-/** A node that starts without a past knows what others know after so long. */
+/** Time for a node with an empty disk to catch up. */
 const LEARNT_US = 30_000_000;
-/** Of tariffs that come between two ticks so many are looked at. */
+/** At most this many new tariffs per tick are considered, because all their subsets are tried. */
 const MOST_NEWS = 6;
 
 interface Receipt extends Pick<Use, 'id' | 'wallUs'> {
@@ -29,15 +29,16 @@ interface Receipt extends Pick<Use, 'id' | 'wallUs'> {
 /** R2-2, R2-8. */
 export class BillsTrue extends Invariant {
   readonly name = 'bills-true';
+  readonly tier = 'guarantee';
   readonly promise =
-    'people pay what their tariff says for what they have used and nothing else, and gateways tell operators all that is on their receipts';
+    'users are billed exactly what their tariff charges for their usage, and gateways report every receipt to the operators';
   readonly watches = { sent: [RECEIPT], ticks: true } as const;
   private readonly accounts = new KnownAccounts();
-  /** Of each account the last bill that has been judged. */
+  /** The last bill checked for each account. */
   private readonly judged = new Map<Account, Account['bill']>();
-  /** By cluster, as they were at the last tick. */
+  /** The members' tariff lists at the last tick, by cluster. */
   private readonly views = new Map<number, readonly (readonly Begun[])[]>();
-  /** By cluster: the tariffs that its gateways last had to show. */
+  /** The tariff lists that running gateways last had, by cluster. */
   private readonly shown = new Map<number, readonly (readonly Begun[])[]>();
   private readonly receipts = new Map<number, Receipt[]>();
 
@@ -64,12 +65,12 @@ export class BillsTrue extends Invariant {
       const views = this.viewsOf(members);
       const shown = this.viewsOf(members.filter((one) => one.isUp && one.node.gateway !== null));
       if (shown.some((all) => all.length > 0)) this.shown.set(cluster, shown);
-      // Where all nodes have lost their disks operators go by what they were shown before.
+      // If every node has lost its disk, operators use the tariffs that they saw before.
       if (views.some((all) => all.length > 0)) this.views.set(cluster, views);
     }
   }
 
-  /** The tariffs that these nodes have, each list once: they hear of new ones one after the other. */
+  /** Returns the distinct tariff lists of these nodes, which learn of new tariffs at different times. */
   private viewsOf(members: readonly Machine[]): (readonly Begun[])[] {
     const views = members.map((one) => this.accounts.tariffsOf(one));
     const isSame = (one: readonly Begun[], other: readonly Begun[]): boolean =>
@@ -87,13 +88,13 @@ export class BillsTrue extends Invariant {
     const members = world.machines.filter((one) => one.cluster === cluster);
     const who = world.identities.names[payer.user];
     this.checked++;
-    // What it pays now comes later.
+    // The payment of this bill comes after the bill and is excluded.
     const credits = [
       ...payments.filter(({ wallUs }) => wallUs < billedWallUs),
       ...rebates.slice(0, known.rebates),
     ];
     const paid = credits.reduce((sum, one) => sum + one.micros, 0);
-    // Operators went by the tariffs that one of their nodes had then, or that a gateway showed last.
+    // Operators may have used the tariffs of any of their nodes, or those that a gateway last showed.
     const now = this.viewsOf(members);
     const before = [...(this.views.get(cluster) ?? []), ...(this.shown.get(cluster) ?? [])];
     const views = [...now, ...flatMap(before, (old) => flatMap(now, (all) => viewsBetween(old, all)))];
@@ -101,13 +102,13 @@ export class BillsTrue extends Invariant {
       const charges = chargesOf(parameters, tariffs, subscriptions, uses, billedWallUs);
       return Math.max(0, charges.reduce((sum, one) => sum + microsOf(one), 0) - paid);
     };
-    // A gateway that has lost its disk goes by some tariffs only, or by some on which operators have yet to decide, until others tell it all.
+    // Until it has caught up, a gateway that lost its disk may miss tariffs or apply ones that still need a vote.
     const isLearning = ({ diskLostUs, anchorUs }: Machine): boolean =>
       diskLostUs >= 0 && WALL_EPOCH_US + anchorUs + LEARNT_US > billedWallUs;
     if (!views.some((tariffs) => dueBy(tariffs) === micros) && !members.some(isLearning))
       this.violate(
         world,
-        `${who} is billed ${micros} micros, and owes ${Math.max(...views.map(dueBy))} for what it has used`,
+        `${who} is billed ${micros} micros but owes ${Math.max(...views.map(dueBy))}`,
       );
     const isQuiet = members.every(
       (one) => one.diskLostUs < 0 && !mayForget(world, one.spec.name) && easeUs(world, one) >= 3 * READ_US,
@@ -115,7 +116,7 @@ export class BillsTrue extends Invariant {
     if (isQuiet) this.judgeUses(world, payer.user, uses, billedWallUs);
   }
 
-  /** Against receipts, and what was refused. */
+  /** Checks the billed usage against the user's receipts and rejected requests. */
   private judgeUses(world: World, user: Peer, uses: readonly Use[], billedWallUs: number): void {
     const { billingMonthUs } = world.scenario.parameters;
     const who = world.identities.names[user];
@@ -129,11 +130,11 @@ export class BillsTrue extends Invariant {
     if (missing.length > 0)
       this.violate(
         world,
-        `${who} has receipts for ${missing.length} answers of which operators are told nothing`,
+        `${who} has receipts for ${missing.length} answers that were not reported to the operators`,
       );
     if (receipts.some(({ id, tokens }) => (known.get(id) ?? 0) > tokens))
-      this.violate(world, `${who} is billed for more than stands on a receipt`);
-    // What was taken back later than that operators do not read again.
+      this.violate(world, `${who} is billed for more tokens than a receipt shows`);
+    // Operators do not reread older months, so they miss records that were cancelled later.
     const lately = uses.filter((use) => tokensOf(use) > 0 && use.wallUs >= sinceWallUs);
     const billed = new Set(lately.map(({ id }) => id));
     const refused = world.users.requests.find(
@@ -143,11 +144,11 @@ export class BillsTrue extends Invariant {
         isRefused(world, request) &&
         world.payers.useIdsOf(request).some((id) => billed.has(id)),
     );
-    if (refused !== undefined) this.violate(world, `${who} is billed for what it was refused`, refused);
+    if (refused !== undefined) this.violate(world, `${who} is billed for a rejected request`, refused);
   }
 }
 
-/** Several may be decided, or come back to a disk that had lost them, between two ticks: in any order. */
+/** Returns every possible intermediate tariff list. Several tariffs can arrive between two ticks, in any order. */
 function viewsBetween(before: readonly Begun[], now: readonly Begun[]): (readonly Begun[])[] {
   const isOld = ({ fromWallUs }: Begun): boolean => before.some((one) => one.fromWallUs === fromWallUs);
   const news = now.filter((one) => !isOld(one)).slice(0, MOST_NEWS);
@@ -157,7 +158,7 @@ function viewsBetween(before: readonly Begun[], now: readonly Begun[]): (readonl
   return [before, ...views];
 }
 
-/** For sure, and by a gateway that could take back what it had counted: no other has started since. */
+/** Returns true if the request was definitely rejected and no gateway has restarted since, so its usage could be cancelled. */
 function isRefused({ machines }: World, { code, cluster, askedUs }: UserRequest): boolean {
   const gateways = machines.filter((one) => one.cluster === cluster && one.node.gateway !== null);
   return code > OK && !INDEFINITE.includes(code) && gateways.every(({ anchorUs }) => anchorUs < askedUs);

@@ -2,15 +2,18 @@ import type { Subscription, Tariff, Use } from '../../../../core/economy/ledger/
 import type { Parameters } from '../../../../core/schema/parameters.ts';
 import type { Begun } from './accounts.ts';
 
-/** What somebody is charged for a month. */
+/** One subscriber's charge for one month. */
 export interface Charge {
-  /** With which the month began. */
+  /** The tariff in force at the start of the month. */
   readonly tariff: Tariff;
-  /** In thousandths of a micro: nobody pays a part of one. */
+  /** The usage charge, in thousandths of a micro. */
   readonly thousandths: number;
 }
 
-/** R2-2, R2-8: worked out again, where days and months have a length of their own: fixed charges, and tokens beyond lifelines and what is prepaid. */
+/**
+ * Recomputes monthly charges independently of the core: the fixed charge, plus tokens beyond lifelines and prepaid
+ * tokens (R2-2, R2-8). Requires a scenario that sets the lengths of the billing day and month.
+ */
 export function chargesOf(
   { billingDayUs, billingMonthUs }: Pick<Parameters, 'billingDayUs' | 'billingMonthUs'>,
   tariffs: readonly Begun[],
@@ -43,7 +46,7 @@ export function chargesOf(
   return charges;
 }
 
-/** In whole micros: the last one is paid in full. */
+/** Returns the total charge, rounded up to whole micros. */
 export function microsOf({ tariff, thousandths }: Charge): number {
   return tariff.fixedMicros + Math.ceil(thousandths / 1_000);
 }
@@ -93,7 +96,7 @@ function chargeTokens(
   return thousandths;
 }
 
-/** What so many tokens cost that are the first of their month, in thousandths. */
+/** Returns the price of the first `tokens` tokens of a month, in thousandths of a micro. */
 function priceUpTo({ blocks }: Tariff, tokens: number): number {
   let [sum, from] = [0, 0];
   blocks.forEach(({ upToTokens, microsPerThousand }, i) => {

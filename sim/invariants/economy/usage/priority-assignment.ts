@@ -24,47 +24,48 @@ import {
   type Terms,
 } from './accounts.ts';
 
-/** What was answered too late may be counted for a moment. */
+/** Error codes after which a usage record may exist. An answer that came too late may be metered briefly. */
 const MAY_HAVE_USE = [...INDEFINITE, 4];
-/** With so many gateways each keeps all accounts. */
+/** With at most this many gateways, each one stores all accounts. */
 const ALL_KEEP = 2;
 
-/** What a gateway knew of whoever asked, when it heard the question. */
+/** What a gateway knew about the user when it received the request. */
 interface Known {
-  /** Null: no account. */
+  /** Null if the user has no account. */
   readonly terms: Terms | null;
   /**
-   * Requests of the same day: those of which it has a use, and all that anybody can have counted. Counting stops at the
-   * tariff's number of lifelines: more changes no verdict, and would take quadratic time.
+   * Lower (`used`) and upper (`most`) bounds on the user's other requests that day. Counting stops at the tariff's
+   * number of lifelines, because more changes no verdict and would take quadratic time.
    */
   readonly used: number;
   readonly most: number;
   readonly isInArrears: boolean;
-  /** Of whoever has no account: the gateway and its day. */
+  /** Key into `strangers`: the gateway, its boot and the day. */
   readonly strangers: string;
 }
 
-/** What a gateway says to whoever has no account, when others have used up what there is for them. */
+/** Start of the error detail when the daily quota for users without an account is used up. */
 const STRANGER = 'who has no account';
-/** And to whoever it refuses without asking anybody, since another has just found no room. */
+/** Start of the error detail when a gateway sheds a request because an earlier one just found no capacity. */
 const SHED = 'others that are more protected';
 
-/** R2-5, R2-8: by what a gateway knows itself. */
+/** Checks priorities against the gateway's own knowledge (R2-5, R2-8). */
 export class PrioritiesTrue extends Invariant {
   readonly name = 'priorities-true';
+  readonly tier = 'internal';
   readonly promise =
-    'subscribers have as many lifelines a day as their tariff says, whatever they owe, and no more that a gateway knows of; it holds debts against those who have them, after notice, and nobody else';
+    'subscribers get the daily lifelines of their tariff regardless of debts, and no more as far as the gateway knows; only overdue debts lower a request’s priority';
   readonly watches = { handled: [AGENT, ASK], sent: [RUN, CROSS, REFUSED], ticks: true } as const;
   private readonly accounts = new KnownAccounts();
-  /** By gateway: what it has yet to pass on. */
+  /** Keyed by gateway, boot and request. */
   private readonly asked = new Map<string, Known>();
-  /** Requests of people without an account, by gateway and day: all, and those that were passed on. */
+  /** Received and forwarded requests of users without an account, by gateway and day. */
   private readonly strangers = new Map<string, { asked: number; served: number }>();
-  /** By user and day: the requests that a gateway has received on that day of its clock. */
+  /** Requests by user and day, according to the receiving gateway's clock. */
   private readonly byDay = new Map<string, Set<UserRequest>>();
-  /** What has been judged. */
+  /** Requests whose priority has been checked. */
   private readonly passedOn = new WeakSet<Known>();
-  /** Accounts by gateway: when it last looked whether they are in arrears, and what it knew then. */
+  /** For each gateway and account: the time of its last arrears review, and a summary of what it knew. */
   private readonly looked = new Map<string, { readonly wallUs: number; readonly known: string }>();
 
   override onHandled(world: World, envelope: Envelope): void {
@@ -105,14 +106,14 @@ export class PrioritiesTrue extends Invariant {
     if (known === undefined) return;
     if (envelope.kind === REFUSED) {
       const { code, detail } = body as Refused;
-      // Asked again it looks again, and may know the account by then.
+      // A retry is evaluated afresh, and the gateway may know the account by then.
       if (INDEFINITE.includes(code)) this.asked.delete(key);
       if (detail.startsWith(SHED)) this.judgeShed(world, machine, request, known);
       if (detail.startsWith(STRANGER)) this.judgeStranger(world, machine, request, known);
       return;
     }
     const priority = (body as Run).priority ?? null;
-    // Another node may be asked later on.
+    // Check only the first attempt. The gateway may try other nodes later.
     if (priority === null || this.passedOn.has(known)) return;
     this.passedOn.add(known);
     const { terms } = known;
@@ -120,26 +121,26 @@ export class PrioritiesTrue extends Invariant {
     const complain = (why: string): void =>
       this.violate(
         world,
-        `${labelOf(request)}: ${machine.spec.name} takes it for ${PRIORITIES[priority]}, ${why}`,
+        `${labelOf(request)}: ${machine.spec.name} assigns priority “${PRIORITIES[priority]}” ${why}`,
         request,
       );
     if (terms === null) {
       const { wallUs } = world.stepper.clockOf(machine);
       const isPaid = this.accounts.tariffsOf(machine).some(({ fromWallUs }) => fromWallUs <= wallUs);
-      if (isPaid && priority !== NO_ACCOUNT) complain('and knows no account of its user');
+      if (isPaid && priority !== NO_ACCOUNT) complain('although it knows no account for the user');
       if (isPaid) this.countStranger(world, machine, request, known);
       return;
     }
     const { lifelineRequests } = terms.tariff;
     if (priority === LIFELINE && known.used >= lifelineRequests)
-      complain(`and knows ${known.used} others of that day`);
-    // What was answered by a gateway that crashed then may have been refused by another.
+      complain(`although it knows of ${known.used} other requests that day`);
+    // A request that one gateway answered just before a crash may have been rejected by another.
     if (priority !== LIFELINE && Math.max(known.most, known.used) < lifelineRequests)
-      complain(`and it is among the first ${lifelineRequests} of its day`);
+      complain(`although the request is among the first ${lifelineRequests} of the day`);
     const isInArrears = accountOf(world, machine, request.user)?.isInArrears === true;
     if (isInArrears !== known.isInArrears) return;
-    if (priority === PAID && isInArrears) complain('and its user is in arrears');
-    if (priority === ARREARS && !isInArrears) complain('and its user is not in arrears');
+    if (priority === PAID && isInArrears) complain('although the user is in arrears');
+    if (priority === ARREARS && !isInArrears) complain('although the user is not in arrears');
   }
 
   private countMost(
@@ -152,7 +153,7 @@ export class PrioritiesTrue extends Invariant {
     const isToldCounts = world.client.countGateways(machine.cluster) > ALL_KEEP;
     let most = 0;
     for (const other of this.byDay.get(day)!) {
-      // Who hears only a count from a keeper cannot tell that what is asked again is in it already.
+      // A gateway that gets only a count from the account's keeper cannot tell that a retry is already included.
       if (isToldCounts && other.attempt > 1) most++;
       if (other !== request && !isRefused(other)) most++;
       if (most >= enough) break;
@@ -164,17 +165,17 @@ export class PrioritiesTrue extends Invariant {
     const strangers = this.strangers.get(known.strangers)!;
     const { faults, parameters } = world.scenario;
     const { strangerRequests } = parameters;
-    // Whose clock is set back has the same day again.
+    // A clock that is set back repeats a day.
     if (faults.some(({ kind }) => kind === 'clock')) return;
     if (++strangers.served > strangerRequests)
       this.violate(
         world,
-        `${labelOf(request)}: ${machine.spec.name} serves more than ${strangerRequests} requests a day of people without an account`,
+        `${labelOf(request)}: ${machine.spec.name} serves more than ${strangerRequests} requests a day for users without an account`,
         request,
       );
   }
 
-  /** Lifelines are always tried, and so is whatever is better protected than what has found no room. */
+  /** A gateway must not shed a lifeline, or a request of higher priority than the one that found no capacity. */
   private judgeShed(world: World, machine: Machine, request: UserRequest, known: Known): void {
     const { terms, most, used, isInArrears } = known;
     if (terms === null || this.passedOn.has(known)) return;
@@ -188,7 +189,7 @@ export class PrioritiesTrue extends Invariant {
     )
       this.violate(
         world,
-        `${labelOf(request)}: ${machine.spec.name} does not try it, and it is better protected than others`,
+        `${labelOf(request)}: ${machine.spec.name} sheds the request despite its higher priority`,
         request,
       );
   }
@@ -199,7 +200,7 @@ export class PrioritiesTrue extends Invariant {
     if (known.terms !== null || asked <= world.scenario.parameters.strangerRequests)
       this.violate(
         world,
-        `${labelOf(request)}: ${machine.spec.name} refuses it for want of an account, too early or wrongly`,
+        `${labelOf(request)}: ${machine.spec.name} wrongly applies the quota for users without an account`,
         request,
       );
   }
@@ -211,14 +212,14 @@ export class PrioritiesTrue extends Invariant {
       if (world.client.countGateways(cluster) > ALL_KEEP) continue;
       for (const machine of world.own) {
         if (machine.cluster !== cluster || !machine.isUp || machine.adversary !== null) continue;
-        // Whoever is on its way out keeps no accounts any more.
+        // A leaving node no longer keeps accounts.
         if ((machine.node.affiliation?.leaving ?? null) !== null) continue;
         for (const { payer } of billing.accounts) this.judgeArrears(world, machine, payer.user);
       }
     }
   }
 
-  /** When a gateway has looked, and nothing was new to it since the last tick. */
+  /** Checks a gateway's arrears review, provided that its data has not changed since the last tick. */
   private judgeArrears(world: World, machine: Machine, user: Peer): void {
     const account = accountOf(world, machine, user);
     const ledger = machine.node.features['ledger'] as Ledger | null;
@@ -228,7 +229,7 @@ export class PrioritiesTrue extends Invariant {
     const uses = usesOf(account);
     this.judgeCount(world, machine, account, uses);
     const tariffs = this.accounts.tariffsOf(machine).length;
-    // A use may be taken back.
+    // Cancelling a usage record changes the token total but not the record count.
     const tokens = uses.reduce((sum, use) => sum + tokensOf(use), 0);
     const known = `${machine.lives} ${ledger.documents.size} ${uses.length} ${tokens} ${tariffs}`;
     this.looked.set(key, { wallUs: account.judgedWallUs, known });
@@ -242,12 +243,12 @@ export class PrioritiesTrue extends Invariant {
     this.violate(
       world,
       owes
-        ? `${machine.spec.name} does not see that ${who} is in arrears`
-        : `${machine.spec.name} finds ${who} in arrears, who has paid all that is due`,
+        ? `${machine.spec.name} does not detect that ${who} is in arrears`
+        : `${machine.spec.name} marks ${who} as in arrears although all due bills are paid`,
     );
   }
 
-  /** Who has always kept an account counts what it has: other nodes pass on to gateways what agents use. */
+  /** Checks the daily request count against the stored records. Only gateways qualify: other nodes forward their records. */
   private judgeCount(
     world: World,
     { spec, cluster, node }: Machine,
@@ -261,7 +262,7 @@ export class PrioritiesTrue extends Invariant {
     if (account.requests > ofDay.length)
       this.violate(
         world,
-        `${spec.name} counts ${account.requests} requests of a day, and has ${ofDay.length} uses`,
+        `${spec.name} counts ${account.requests} requests for a day but has ${ofDay.length} usage records`,
       );
   }
 
@@ -291,7 +292,7 @@ export class PrioritiesTrue extends Invariant {
   }
 }
 
-/** Other requests of the same user and day of which a gateway has a use, or on which it is at work. */
+/** Counts the user's other requests that day that the gateway has metered or is still processing. */
 function countUsed(world: World, machine: Machine, request: UserRequest, enough: number): number {
   const { user, n } = request;
   const account = accountOf(world, machine, user);
@@ -302,7 +303,7 @@ function countUsed(world: World, machine: Machine, request: UserRequest, enough:
   // A gateway no longer counts days that are over.
   for (const uses of account?.day === day ? months : [])
     for (const use of uses.values()) {
-      // A retry may have a use already.
+      // A retry may already have a usage record.
       if (ownIds.includes(use.id) || tokensOf(use) === 0 || dayOf(world, use.wallUs) !== day) continue;
       if (++used >= enough) return used;
     }
@@ -310,7 +311,7 @@ function countUsed(world: World, machine: Machine, request: UserRequest, enough:
   for (const search of machine.node.gateway?.searcher.searches.entries() ?? []) {
     if (search.origin !== origin || search.originBoot !== 0 || search.n === n) continue;
     const ids = world.payers.useIdsOf({ user, n: search.n, want: search.want });
-    // An answer that waits for a disk has a use already.
+    // An answer that is waiting for the disk already has a usage record.
     const hasUse = ids.some((id) => months.some((uses) => uses.has(id) && tokensOf(uses.get(id)!) > 0));
     // A search that began before the gateway knew of a tariff has no time, and may or may not count.
     if (search.acceptedWallUs !== null && dayOf(world, search.acceptedWallUs) === day && !hasUse) used++;
@@ -318,7 +319,7 @@ function countUsed(world: World, machine: Machine, request: UserRequest, enough:
   return used;
 }
 
-/** At once, so that nobody has ever counted it. */
+/** Returns true if the first attempt was rejected, so that no node ever counted the request. */
 function isRefused({ attempt, code }: UserRequest): boolean {
   return attempt === 1 && code > OK && !MAY_HAVE_USE.includes(code);
 }

@@ -11,14 +11,15 @@ import { isPublic, PEER } from '../../runtime/rate-limits.ts';
 
 type Job = NonNullable<Machine['node']['compute']>['jobs'][number];
 
-/** R2-5: by how many requests people have made, and by what waits at compute nodes. */
+/** Checks the queues of compute nodes (R2-5). */
 export class LifelinesFirst extends Invariant {
   readonly name = 'lifelines-first';
-  readonly promise = 'no compute node serves, or keeps, a request before one that is better protected';
+  readonly tier = 'guarantee';
+  readonly promise = 'a compute node never starts or keeps a request in preference to one of higher priority';
   readonly watches = { sent: [RUN, INFER, REFUSED] } as const;
-  /** By compute node and run: how well it is protected. */
+  /** The priority of each run, keyed by compute node and run. */
   private readonly asked = new Map<string, Priority>();
-  /** Those of them that are public. */
+  /** The keys of public requests. */
   private readonly ofPublic = new Set<string>();
 
   override onSent(world: World, envelope: Envelope): void {
@@ -26,7 +27,7 @@ export class LifelinesFirst extends Invariant {
     const { kind, from, to, body } = envelope;
     const machine = world.machines[from];
     if (machine === undefined) return;
-    // A gateway that has started again may ask for the same as before, and think better of it.
+    // A gateway that has restarted may resend a run with a different priority.
     const key = keyOf(to, from, envelope);
     if (kind === RUN) this.asked.set(key, Math.max(this.asked.get(key) ?? 0, (body as Run).priority ?? PAID));
     if (kind === RUN && isPublic(body as Run)) this.ofPublic.add(key);
@@ -35,7 +36,7 @@ export class LifelinesFirst extends Invariant {
     else if (kind === REFUSED) this.judgeRefusal(world, machine, envelope);
   }
 
-  /** Who waits for the same model and nothing else began before, or is as well protected at most. */
+  /** Checks that no job of higher priority is waiting for the same model with its data ready. */
   private judgeBegun(world: World, { node, spec }: Machine, number: number): void {
     const { jobs } = node.compute!;
     const begun = jobs.find((job) => job.number === number);
@@ -59,12 +60,12 @@ export class LifelinesFirst extends Invariant {
     if (priority === undefined || node.compute === null) return;
     this.asked.delete(key);
     const { jobs } = node.compute;
-    // One that is displaced leaves a place.
+    // The + 1 accounts for a job that was just displaced from the queue.
     const isFull = jobs.length + 1 >= node.config.slots + node.config.queueLimit;
     const { code, detail } = body as Refused;
-    // A peer has a rate for the public, which may be used up before its queue is. Only others of the public count against that.
+    // A node at trust level `peer` rate-limits public requests, so it may reject one before its queue is full.
     const hasRate = this.ofPublic.delete(key) && (!isPlain(world, from) || trustOf(world, from) === PEER);
-    // A job that had a place may pass on what the host of its pod has said.
+    // An admitted job may pass on an overload error from its pod's host.
     if (code !== OVERLOADED || !(isFull || hasRate) || detail.startsWith('the disk of its host is full'))
       return;
     this.checked++;
@@ -79,7 +80,7 @@ export class LifelinesFirst extends Invariant {
   }
 }
 
-/** Where nobody pays it is as what is paid for. What the asker said counts, not what the node has made of it. */
+/** Returns the priority that the caller sent, not the one that the node stored. Without billing, every request is `PAID`. */
 function priorityOf({ want }: Job): Priority {
   return (want as Run).priority ?? PAID;
 }

@@ -14,45 +14,46 @@ import { Invariant } from '../../invariant.ts';
 import { KnownAccounts } from './accounts.ts';
 import { Lives } from '../../support/per-boot.ts';
 
-/** By then gateways have heard what pod hosts have counted at the end of a day. */
+/** Time for gateways to receive the pod hosts' end-of-day usage records. */
 const TOLD_US = 10_000_000;
-/** What had changed so long before the end of a day had done so by any right clock. */
+/** A change this long before the end of a day precedes it on every correct clock. */
 const SURELY_US = 2_000_000;
-/** A host has counted within so long. */
+/** Time for a host to meter its pods after the day ends. */
 const COUNTED_US = 100_000;
 const MIB = 1_048_576;
 const HOUR_US = 3_600_000_000;
 
-/** What a pod takes, by the copies of hosts. */
+/** The size of a pod across its replicas. */
 interface Size {
   bytes: number;
-  /** Since when no host has had another. */
+  /** All replicas have had this size since this time. */
   sinceUs: number;
-  /** The most that any ever had. */
+  /** The largest size that any replica has had. */
   mostBytes: number;
 }
 
 const inOrder = (left: string, right: string): number => (left < right ? -1 : 1);
 
-/** What a host is to count at the end of a day, and what it has counted. */
+/** A host's expected and actual usage records for the end of one day. */
 class Night {
   day = -1;
-  /** MiB-hours of each pod that costs something, as it was at the last tick; null: the host was not at ease, or a copy has gone since. */
+  /** MiB-hours of each billable pod at the last tick. Null if the host was faulty or has since dropped a replica. */
   due: string | null = null;
   counted: Use[] = [];
 }
 
-/** R2-1, R2-7: by what pods took on disks, where days have a length of their own. */
+/** Checks storage usage against replica sizes, in scenarios that set the length of the billing day (R2-1, R2-7). */
 export class StorageCounted extends Invariant {
   readonly name = 'storage-counted';
+  readonly tier = 'guarantee';
   override readonly subject = 'pods';
   readonly promise =
-    'where pods cost something their owners are told of all that these took, once a day, and not once a copy';
+    'billable pod storage is metered completely, once per day and once per pod rather than per replica';
   readonly watches = { sent: [SIGN], notes: [NOTE_POD_GONE], ticks: true } as const;
   private readonly nights = new Lives(() => new Night());
   private readonly accounts = new KnownAccounts();
   private readonly sizes = new Map<OwnedPod, Size>();
-  /** By cluster, the last day that was judged. */
+  /** The last day checked, by cluster. */
   private readonly judged = new Map<number, number>();
 
   override onSent(world: World, { from, n }: Envelope): void {
@@ -65,12 +66,12 @@ export class StorageCounted extends Invariant {
     for (const pod of podsOf(world, machine.cluster)) this.measure(world, machine.cluster, pod);
   }
 
-  /** A copy may go and be back between two ticks. */
+  /** A replica may be dropped and restored between two ticks. */
   override onNoted({ machines }: World, { from }: Envelope): void {
     this.nights.of(machines[from]).due = null;
   }
 
-  /** Each host counts for itself, since any other may be down. */
+  /** Every host meters its own replicas, because any other host may be down. */
   private judgeHost(world: World, machine: Machine): void {
     const { billingDayUs } = world.scenario.parameters;
     const { spec, node } = machine;
@@ -89,7 +90,7 @@ export class StorageCounted extends Invariant {
         : `${ownPeerOf(world, machine, owner)}: ${Math.ceil((bytes / MIB) * (billingDayUs / HOUR_US))}`;
     });
     const due = isAble ? all.sort(inOrder).join(', ') : null;
-    // The day may have ended in this very moment.
+    // The day has only just ended, so the host may not have metered yet.
     if (day > night.day && world.stepper.clockOf(machine).wallUs % billingDayUs < COUNTED_US) return;
     if (day === night.day + 1 && due !== null && due === night.due) {
       const uses = night.counted.filter(({ wallUs }) => Math.floor(wallUs / billingDayUs) === night.day);
@@ -98,7 +99,7 @@ export class StorageCounted extends Invariant {
       if (counted.join(', ') !== due)
         this.violate(
           world,
-          `${spec.name} counts ${uses.length} pods at the end of a day, and not just the ${all.length} as they lie there`,
+          `${spec.name} meters ${uses.length} pods at the end of a day, which does not match the ${all.length} that it stores`,
         );
     }
     if (day !== night.day) night.counted = [];
@@ -155,7 +156,7 @@ export class StorageCounted extends Invariant {
     const who = world.identities.names[payer.user];
     this.checked++;
     if (sum > most || counted.size > pods.length)
-      this.violate(world, `${who} is to pay for ${sum} MiB-hours of a day, and all its pods took ${most}`);
+      this.violate(world, `${who} is charged ${sum} MiB-hours for a day, but their pods used at most ${most}`);
     const endUs = (day + 1) * billingDayUs - WALL_EPOCH_US;
     const isQuiet =
       endUs - lastHarmUs(world) >= MADE_GOOD_US &&
@@ -170,7 +171,7 @@ export class StorageCounted extends Invariant {
     if (!isQuiet || subscriptions.at(-1)!.untilWallUs <= WALL_EPOCH_US + endUs) return;
     const due = sizes.reduce((all, { bytes }) => all + hoursOf(bytes), 0);
     if (sum !== due)
-      this.violate(world, `${who} is told of ${sum} MiB-hours of a day, and its pods took ${due}`);
+      this.violate(world, `${who} is metered ${sum} MiB-hours for a day, but their pods used ${due}`);
   }
 }
 

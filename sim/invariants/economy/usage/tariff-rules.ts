@@ -5,35 +5,35 @@ import type { Begun } from './accounts.ts';
 const YEAR_US = 365 * 86_400_000_000;
 const MILLION = 1_000_000n;
 
-/** R2-8: which rule a tariff breaks that follows these, in order of time; null: none. */
+/** Returns the rule that a tariff breaks, or null. `before` lists the earlier tariffs in chronological order (R2-8). */
 export function findBrokenRule(
   tariff: Tariff,
   before: readonly Begun[],
   { lifelineRequests, tariffNoticeUs, tariffRisePpm, billingMonthUs }: Parameters,
 ): string | null {
   const { blocks, renewalPpm, jobsPpm, levyPpm, fromWallUs, noticeUs, currency } = tariff;
-  if (tariff.lifelineRequests < lifelineRequests) return 'it leaves too few requests free';
-  if (renewalPpm + jobsPpm + levyPpm > 1_000_000) return 'it sets more aside than comes in';
+  if (tariff.lifelineRequests < lifelineRequests) return 'it has too few free requests';
+  if (renewalPpm + jobsPpm + levyPpm > 1_000_000) return 'its set-asides exceed the income';
   const isFalling = blocks.some(({ microsPerThousand }, i) => microsPerThousand < priceOf(blocks[i - 1]));
   const ends = blocks.slice(0, -1).map(({ upToTokens }) => upToTokens);
   if (isFalling || ends.some((end, i) => i > 0 && end <= ends[i - 1]))
-    return 'who uses more would pay less for it';
+    return 'its price falls as usage rises';
   if (before.length === 0) return null;
   const last = before[before.length - 1];
-  if (currency !== last.tariff.currency) return 'it is in other money';
-  if (fromWallUs <= last.fromWallUs) return 'it comes before another one';
+  if (currency !== last.tariff.currency) return 'it uses a different currency';
+  if (fromWallUs <= last.fromWallUs) return 'it starts before the previous tariff';
   if (noticeUs < tariffNoticeUs) return 'it gives too little notice';
   const sinceWallUs = fromWallUs - (billingMonthUs === 0 ? YEAR_US : 12 * billingMonthUs);
-  // Whatever was in force at any time of the year before.
+  // The tariffs in force at any time during the preceding year.
   const ofYear = before.filter((_, i) => (before[i + 1]?.fromWallUs ?? Infinity) > sinceWallUs);
   const isTooMuch = (micros: number, earlier: number): boolean =>
     (BigInt(micros) - BigInt(earlier)) * MILLION > BigInt(earlier) * BigInt(tariffRisePpm);
   for (const { tariff: other } of ofYear) {
-    if (tariff.lifelineRequests < other.lifelineRequests) return 'fewer requests are free than before';
+    if (tariff.lifelineRequests < other.lifelineRequests) return 'it has fewer free requests than before';
     if (isTooMuch(tariff.fixedMicros, other.fixedMicros)) return 'its fixed charge rises too much';
     const { storageMicros } = other;
     if (storageMicros !== null && isTooMuch(tariff.storageMicros ?? 0, storageMicros))
-      return 'its price of pods rises too much';
+      return 'its storage price rises too much';
     const steps = [0, ...ends, ...other.blocks.slice(0, -1).map(({ upToTokens }) => upToTokens)];
     if (steps.some((tokens) => isTooMuch(priceAt(tariff, tokens), priceAt(other, tokens))))
       return 'its price rises too much';
@@ -45,7 +45,7 @@ function priceOf(block: Tariff['blocks'][number] | undefined): number {
   return block?.microsPerThousand ?? 0;
 }
 
-/** Of the token after so many in a month. */
+/** Returns the marginal price after `tokens` tokens in a month. */
 function priceAt({ blocks }: Tariff, tokens: number): number {
   return priceOf(blocks.slice(0, -1).find(({ upToTokens }) => tokens < upToTokens) ?? blocks.at(-1));
 }

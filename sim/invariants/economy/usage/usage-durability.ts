@@ -9,31 +9,32 @@ import { easeUs, isAlive, lastHarmUs, ownPeerOf } from '../../support/node-condi
 import { INDEFINITE, Invariant, labelOf, mayForget, OK } from '../../invariant.ts';
 import { RECEIPT } from './accounts.ts';
 
-/** Of all that there is so many are looked at each second, one after the other. */
+/** Number of receipts and requests checked per second, in rotation. */
 const A_TICK = 8;
-/** Two rounds in which keepers compare what is old enough. */
+/** Time for a record to become old enough for anti-entropy and go through two rounds. */
 const COMPARED_US = 300_000_000;
-/** Of that: what they leave out as too young, and the rounds. */
+/** The age at which anti-entropy includes a record, and the duration of two rounds. */
 const YOUNG_US = 125_000_000;
 const ROUNDS_US = 130_000_000;
-/** A gateway takes back what it has counted, and tells the other. */
+/** Time for a gateway to cancel a usage record and inform the other gateway. */
 const TAKEN_BACK_US = 20_000_000;
 
 interface Receipt {
   readonly request: UserRequest;
-  /** Of its record on a disk. */
+  /** The record's key on disk. */
   readonly key: string;
   readonly cluster: number;
-  /** Disks that had it when it last lay on more than one, and when. */
+  /** The nodes that had the record when it was last on more than one disk. */
   hosts: readonly Machine[];
   atUs: number;
 }
 
-/** R2-2, R2-10: what has been used stays known, and is all that is billed. */
+/** R2-2, R2-10. */
 export class UsesKept extends Invariant {
   readonly name = 'uses-kept';
+  readonly tier = 'guarantee';
   readonly promise =
-    'the use of an answer lies on two disks soon, and is not lost with one of them; what a subscriber was refused is no use';
+    'a usage record soon reaches two disks and survives the loss of one, and rejected requests are not metered';
   readonly watches = { sent: [RECEIPT], ticks: true } as const;
   private readonly receipts: Receipt[] = [];
   private nextReceipt = 0;
@@ -70,15 +71,15 @@ export class UsesKept extends Invariant {
       receipt.atUs = world.nowUs;
       return;
     }
-    // What lay on one disk is lost with any. What lay on two is lost with both: a gateway erases what its keepers have, and what one of them
-    // loses comes back when they compare.
+    // A record on one disk may be lost with any disk, but a record on two only with both. A gateway erases its copy
+    // once the keepers have the record, and anti-entropy restores a copy that one keeper loses.
     const sinceUs = Math.max(request.askedUs, receipt.atUs - COMPARED_US);
     const lost = members.filter(
       ({ diskLostUs, spec }) => diskLostUs >= sinceUs || mayForget(world, spec.name),
     );
     const isLost = lost.length > (receipt.hosts.length > 0 ? 1 : 0);
     if (holders.length === 0 && !isLost)
-      this.violate(world, `${labelOf(request)}: its use was on a disk, and is on none any more`, request);
+      this.violate(world, `${labelOf(request)}: its usage record has disappeared from all disks`, request);
     const gateways = members.filter(({ spec }) => spec.types.includes('gateway'));
     const isThere = (one: Machine): boolean =>
       easeUs(world, one) >= ROUNDS_US &&
@@ -86,12 +87,12 @@ export class UsesKept extends Invariant {
     const isOld = WALL_EPOCH_US + world.nowUs - request.want.notAfterWallUs >= YOUNG_US + ROUNDS_US;
     const isQuiet =
       isOld && gateways.length > 1 && world.nowUs - lastHarmUs(world) >= ROUNDS_US && gateways.every(isThere);
-    // What has rotted on the last disk that had it nobody can copy.
+    // A record that is corrupt on its last disk cannot be replicated.
     if (holders.length === 1 && isQuiet && !holders[0].platter.isRotten(key))
-      this.violate(world, `${labelOf(request)}: its use still lies on one disk only`, request);
+      this.violate(world, `${labelOf(request)}: its usage record is still on only one disk`, request);
   }
 
-  /** Where the gateway has crashed since nobody could take back what it had written. */
+  /** Checks that a rejected request is not metered. A gateway that has crashed since could not cancel its record. */
   private judgeRefused(world: World, request: UserRequest): void {
     const { user, cluster, code, askedUs, endedUs } = request;
     if (code <= OK || INDEFINITE.includes(code) || world.nowUs - endedUs < TAKEN_BACK_US) return;
@@ -110,12 +111,13 @@ export class UsesKept extends Invariant {
     });
     this.checked += held.length;
     const counted = held.filter(({ use }) => use.contextTokens + use.generatedTokens > 0);
-    // Who stood in for a keeper is not told. What two others have counts before what it has, wherever they meet.
+    // A stand-in for a keeper is not told of the cancellation. Cancellations at two other nodes override its record on
+    // merge.
     if (held.length - counted.length >= 2) return;
     for (const { gateway } of counted)
       this.violate(
         world,
-        `${labelOf(request)}: it was refused, and ${gateway.spec.name} has a use of it`,
+        `${labelOf(request)}: the request was rejected, but ${gateway.spec.name} has a usage record for it`,
         request,
       );
   }

@@ -17,6 +17,7 @@ const MARGIN_US = 1_100_000;
 /** R6.2-1, R6.2-4: by what the owners have truly said, and when they were told that it is withdrawn. */
 export class AccessConsented extends Invariant {
   readonly name = 'access-consented';
+  readonly tier = 'guarantee';
   override readonly subject = 'pods';
   readonly promise =
     'nobody but its owner is given a pod, nor is a model, but by both locks, and not when they are shut again';

@@ -17,6 +17,7 @@ const NAMING: readonly number[] = KINDS.flatMap((entry) =>
 /** R6.1-4. Of contents that were written under a policy that requires encryption, and of every key. */
 export class SealedPods extends Invariant {
   readonly name = 'sealed-pods';
+  readonly tier = 'guarantee';
   override readonly subject = 'pods';
   readonly promise =
     'what is to be sealed is on no disk and no link as it is, and is opened only where its owner has let it';

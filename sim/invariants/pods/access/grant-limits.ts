@@ -24,6 +24,7 @@ interface Use {
 /** R6.2-4: by what owners have truly said, and how often each host has given it out. */
 export class UsesLimited extends Invariant {
   readonly name = 'uses-limited';
+  readonly tier = 'guarantee';
   override readonly subject = 'pods';
   readonly promise =
     'what an owner has authorised for so long, or for so many uses, is used no longer and no more often';

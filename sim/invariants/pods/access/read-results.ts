@@ -19,6 +19,7 @@ import { nameOf } from '../policy/data-residency.ts';
 /** R6.1-6, R6.2-1: what people are shown of a pod is held against the disk of the host that shows it. */
 export class PodsTold extends Invariant {
   readonly name = 'pods-told';
+  readonly tier = 'internal';
   override readonly subject = 'pods';
   readonly promise =
     'who reads a pod is given what its host has of it, all of it where it is the owner, with the keys to it, and shown it as it was written; an owner is told every use, and all that was said of consent, that its host knows, and others their part of it';

@@ -67,6 +67,7 @@ interface Use {
 /** R6.2-1, R6.2-4: the lists of receipts are held against what was truly given out. */
 export class ReceiptsTrue extends Invariant {
   readonly name = 'receipts-true';
+  readonly tier = 'guarantee';
   override readonly subject = 'pods';
   readonly promise =
     'every use of a pod by others has its receipt on two disks, or on that of the only holder, until its owner has it; no receipt tells of one that was not asked for, and those of one reader shut out no other';

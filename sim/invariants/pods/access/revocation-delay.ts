@@ -33,6 +33,7 @@ interface Given {
 /** R6.2-4: models begin with what they were given of a pod for as long as a lease holds; who changes a rule waits for them. */
 export class UsesAwaited extends Invariant {
   readonly name = 'uses-awaited';
+  readonly tier = 'internal';
   override readonly subject = 'pods';
   readonly promise =
     'a pod host that confirms what an owner has said names the time for which others may still begin to use the pod';

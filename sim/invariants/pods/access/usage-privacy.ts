@@ -15,6 +15,7 @@ const TELLING: readonly number[] = [1, 2];
 /** R6.2-1, R6.2-4: by who has asked, and by what people have truly proposed and left to one another. */
 export class UsesPrivate extends Invariant {
   readonly name = 'uses-private';
+  readonly tier = 'guarantee';
   override readonly subject = 'pods';
   readonly promise =
     'who uses a pod is told to its owner alone, and what is said of consent to those who have a part in it';

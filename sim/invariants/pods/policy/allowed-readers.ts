@@ -14,6 +14,7 @@ const NO_ELIGIBLE_NODE = 2;
 /** R6.1-2, the other way round: a policy that is applied to the wrong place also turns away who may have the data. */
 export class PodsInReach extends Invariant {
   readonly name = 'pods-in-reach';
+  readonly tier = 'guarantee';
   override readonly subject = 'pods';
   readonly promise = 'nobody is refused a pod for its place who lies where each of its policies allows it';
   readonly watches = { sent: [POD_READ, REFUSED] } as const;

@@ -27,6 +27,7 @@ const MOVE_US = 600_000_000;
 /** R6.1-1 … R6.1-3. By where nodes truly lie, whatever they say. */
 export class PodsAtHome extends Invariant {
   readonly name = 'pods-at-home';
+  readonly tier = 'guarantee';
   override readonly subject = 'pods';
   readonly promise =
     'nothing of a pod is sent to, or lies, where the policy in force forbids it; a host reports a copy that it cannot move in time';

@@ -14,6 +14,7 @@ const AGAIN_US = 60_000_000;
 /** R6.2-2. The disks of adversaries count, too: what they keep no node can see, and the world does. */
 export class DeletionTrue extends Invariant {
   readonly name = 'deletion-true';
+  readonly tier = 'guarantee';
   override readonly subject = 'pods';
   readonly promise =
     'a certificate of deletion is true of every disk and every key, running or not, and nothing deleted returns';

@@ -30,6 +30,7 @@ interface Heard {
 /** R6.2-2. That a certificate is false only shows where a disk has something left: here it is held against the words that it rests on. */
 export class DeletionsConfirmed extends Invariant {
   readonly name = 'deletions-confirmed';
+  readonly tier = 'internal';
   override readonly subject = 'pods';
   readonly promise =
     'no node forgets a pod host, gateways name them all with a deletion, and it is certified when each has confirmed it since its last known start: until then the owner is told who has not';

@@ -39,6 +39,7 @@ const SKEW_US = 30_000_000;
 /** R6.1-3, R6.1-5, R5.3-2, R8.1-2: by what a host knew when it was asked, and by what hosts are truly worth. */
 export class PodsGuarded extends Invariant {
   readonly name = 'pods-guarded';
+  readonly tier = 'internal';
   override readonly subject = 'pods';
   readonly promise =
     'nothing of a pod goes to a host that is not worth it; and a host makes no write twice or too late, takes no write, copy or deletion that the policy it knows forbids, and calls nothing sealed that lies open';

@@ -48,6 +48,7 @@ interface Grant {
 /** R6.1-3, by when questions were truly sent and answered. */
 export class LeasesHeld extends Invariant {
   readonly name = 'leases-held';
+  readonly tier = 'internal';
   readonly promise =
     'a pod host exports what no owner waits for only while most pod hosts have lately told it all policies, and under none that is replaced; one that has lost its disk takes nothing in, and assures nobody of anything, before it was told any';
   readonly watches = {

@@ -40,6 +40,7 @@ interface Watch {
 /** R6.2-2: long absences and clock jumps. The check measures absences itself, and does not rely on the host's own record of them. */
 export class PodsQuarantined extends Invariant {
   readonly name = 'pods-quarantined';
+  readonly tier = 'internal';
   override readonly subject = 'pods';
   readonly promise =
     'after a long absence a pod host neither serves nor erases its replicas until it has heard from the others, and then it resumes; a clock jump on one host erases nothing';

@@ -19,6 +19,7 @@ const ERASED_US = 60_000_000;
 /** R6.1-5, by the clock of each host. */
 export class RetentionKept extends Invariant {
   readonly name = 'retention-kept';
+  readonly tier = 'guarantee';
   override readonly subject = 'pods';
   readonly promise =
     'what was entrusted for so many days is given to nobody after them, and erased, and so is what was written over, unless a legal hold keeps it';

@@ -69,6 +69,7 @@ interface Told {
 /** R6.1-3, R6.1-6: storage comes before the word for it. */
 export class PodsConfirmed extends Invariant {
   readonly name = 'pods-confirmed';
+  readonly tier = 'guarantee';
   override readonly subject = 'pods';
   readonly promise =
     'what a pod host confirms is on its disk, and what an owner is told to be safe or in force is on those of others, too';

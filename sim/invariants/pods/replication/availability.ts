@@ -44,6 +44,7 @@ const DOES: Readonly<Record<number, string>> = {
 /** R3-1, R6.1-6, R6.2: to refuse everything breaks no other promise about pods. */
 export class PodsServed extends Invariant {
   readonly name = 'pods-served';
+  readonly tier = 'guarantee';
   override readonly subject = 'pods';
   readonly promise =
     'while most pod hosts run and hear one another, what policy, consent and room allow is done with a pod, and at once where all are there';

@@ -28,6 +28,7 @@ interface Unsaved {
 /** R6.1-6: what a pod host goes by is held against disks, its own and those of others. */
 export class PodsKnown extends Invariant {
   readonly name = 'pods-known';
+  readonly tier = 'internal';
   override readonly subject = 'pods';
   readonly promise =
     'what a pod host takes to be on its disk is there, and what it goes by is soon; what it takes another to have that one has, and whom it has heard it lists';

@@ -68,6 +68,7 @@ interface Asking {
 /** R5.3-1, R3-4: a host that is down or full is not the end of it. */
 export class OwnersAdvised extends Invariant {
   readonly name = 'owners-advised';
+  readonly tier = 'internal';
   override readonly subject = 'pods';
   readonly promise =
     'who is silent is passed over, and whoever is refused about a pod is told why no host takes it now, and not that hosts refer to others: when all were asked, and at once if none will in time';

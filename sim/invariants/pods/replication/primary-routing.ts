@@ -22,6 +22,7 @@ type Referral = readonly Machine[];
  */
 export class PrimariesFound extends Invariant {
   readonly name = 'primaries-found';
+  readonly tier = 'internal';
   override readonly subject = 'pods';
   readonly promise =
     'of the pod hosts that are there one takes what an owner writes: they do not refer to one another in a circle, nor to one that is down';

@@ -43,6 +43,7 @@ const MOST_RECENT = 16;
 /** R6.1-6, R6.2-2: each change of a record of a pod is held against what the disk had, and against what was asked for. */
 export class PodsKept extends Invariant {
   readonly name = 'pods-kept';
+  readonly tier = 'internal';
   override readonly subject = 'pods';
   readonly promise =
     'a record of a pod gives way only to one that knows as much, what its host numbers has no gaps, and a copy goes only when another host has it or the pod is over';

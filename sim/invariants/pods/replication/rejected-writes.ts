@@ -16,6 +16,7 @@ const WATCHED_US = 60_000_000;
 /** R5.3-1: an error says whether the effect is definite. */
 export class RefusalsDefinite extends Invariant {
   readonly name = 'refusals-definite';
+  readonly tier = 'guarantee';
   override readonly subject = 'pods';
   readonly promise = 'what an owner was refused for certain is written nowhere, and never will be';
   readonly watches = { sent: [POD_WRITE, POD_WRITTEN, REFUSED], handled: [REFUSED], ticks: true } as const;

@@ -31,6 +31,7 @@ interface Heard {
 /** R6.1-6: whoever has a pod sees to it that it lies on as many disks as it is to, whoever is gone. */
 export class CopiesSought extends Invariant {
   readonly name = 'copies-sought';
+  readonly tier = 'internal';
   override readonly subject = 'pods';
   readonly promise =
     'a host that has a pod brings it to as many others as are to have it, of those that it hears, and none that is gone or takes nothing keeps a place';

@@ -6,6 +6,7 @@ import { nameOf } from '../policy/data-residency.ts';
 /** What a host takes beyond that the others refuse, and it lies on one disk (R6.1-6). */
 export class PodsFit extends Invariant {
   readonly name = 'pods-fit';
+  readonly tier = 'guarantee';
   override readonly subject = 'pods';
   readonly promise =
     'a pod takes no more of a disk than its host offers for one, and all together no more than it offers';

@@ -12,6 +12,7 @@ import { nameOf } from '../policy/data-residency.ts';
 /** R6.1-6: what a writer has seen its next write replaces. */
 export class WritesSeen extends Invariant {
   readonly name = 'writes-seen';
+  readonly tier = 'internal';
   override readonly subject = 'pods';
   readonly promise = 'who has written is told to have seen that write, and nothing else that it had not';
   readonly watches = { sent: [POD_WRITTEN, STORE] } as const;

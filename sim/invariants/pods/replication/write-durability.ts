@@ -26,6 +26,7 @@ interface Kept {
  */
 export class WritesSurvive extends Invariant {
   readonly name = 'writes-survive';
+  readonly tier = 'guarantee';
   override readonly subject = 'pods';
   readonly promise =
     'what was acknowledged as safe is on a disk, and the key to it if it is sealed, until its owner has written after it or deleted it; and what a lost disk had lies on another soon';
