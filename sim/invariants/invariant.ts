@@ -1,3 +1,7 @@
+/**
+ * The base class of all invariants. Each feature folder has one invariant per file, next to the models that they share.
+ * `support/` has code for all features, and `all.ts` is the registration list.
+ */
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import type { RequestSpec } from '../../core/schema/request-spec.ts';
 import type { Asked, Lineage } from '../checks/lineage.ts';
@@ -5,26 +9,26 @@ import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
 import type { FaultKind } from '../scenario/faults/resolved-faults.ts';
 
-/** The code on the wire of a request that ended well; all others are errors. */
+/** The wire code for success. All other codes are errors. */
 export const OK = 0;
-/** Codes after which there may be an answer all the same: who was in no cluster, or not ready, may be when a copy of the question comes. */
+/** Errors after which a request may still be answered: a node that was not admitted or ready may accept a duplicate later. */
 export const INDEFINITE: readonly number[] = [9, 10, 11, 12];
 
-/** What an invariant wants to see. What nobody watches costs nothing. */
+/** The events that an invariant subscribes to. Events without subscribers cost nothing. */
 export interface Watches {
-  /** Kinds of envelopes, when a node or a user is about to handle them. */
+  /** Message kinds, observed just before a node or user handles them. */
   readonly handled?: readonly number[];
-  /** Kinds of envelopes, when a node or a user sends them, whether they arrive or not; devices are asked, too. */
+  /** Message kinds, observed when sent, whether or not they arrive. Includes requests to devices. */
   readonly sent?: readonly number[];
-  /** What nodes note to their observer. */
+  /** Notes that nodes emit to their observer. */
   readonly notes?: readonly number[];
-  /** Every step of every node, after it. */
+  /** Observe the end of every step of every node. */
   readonly steps?: true;
-  /** Once a simulated second. */
+  /** Run once per simulated second. */
   readonly ticks?: true;
 }
 
-/** Parts that many scenarios lack. `releases` are of models that move. */
+/** Optional features of a scenario. `releases` means models that are distributed during the run. */
 export type Subject = 'pods' | 'agents' | 'releases' | 'decisions' | 'streams';
 
 /**
@@ -33,33 +37,36 @@ export type Subject = 'pods' | 'agents' | 'releases' | 'decisions' | 'streams';
  */
 export type Tier = 'guarantee' | 'internal';
 
-/** Something that must not happen, and when it did. */
+/** One violation of an invariant. */
 export interface Breach {
-  /** When. */
+  /** Simulated time of the violation. */
   readonly atUs: number;
-  /** In which event of the run. */
+  /** Number of the event in which it was detected. */
   readonly event: number;
-  /** What happened, in words. */
+  /** Description of the violation. */
   readonly what: string;
-  /** Id of the user's request that it is about, if it is about one. */
+  /** Id of the user request involved, if any. */
   readonly request?: string;
 }
 
-/** How many breaches are kept in full. */
+/** Maximum number of violations stored per invariant. The rest are only counted. */
 const MAX_KEPT = 20;
 
 /**
- * One promise, judged by what the world knows. It never calls the code that it judges, and nothing in the world depends on
- * it. `checked` counts the occasions on which the promise could have been broken: none, and the run says nothing about it.
+ * A property that is checked throughout a run.
+ *
+ * An invariant observes messages, disks and node state, and must not change them. It computes expected values without
+ * the core's logic, so that the two do not share bugs. `checked` counts the opportunities for a violation; zero means
+ * that the run did not exercise the invariant.
  */
 export abstract class Invariant {
   abstract readonly name: string;
   abstract readonly tier: Tier;
-  /** In a sentence. */
+  /** The property, as one sentence. */
   abstract readonly promise: string;
-  /** The same in every run. */
+  /** Must be the same in every run. */
   abstract readonly watches: Watches;
-  /** What a scenario must have for there to be anything to judge. Absent: it judges every run. */
+  /** The feature that a scenario needs for this invariant to apply. If absent, the invariant applies to every run. */
   declare readonly subject?: Subject;
   checked = 0;
   violated = 0;
@@ -74,7 +81,7 @@ export abstract class Invariant {
   onHandled?(world: World, envelope: Envelope, cause: number): void;
   onSent?(world: World, envelope: Envelope): void;
   onNoted?(world: World, envelope: Envelope): void;
-  /** @param monoUs what the node's steady clock showed */
+  /** @param monoUs the node's monotonic clock during the step */
   onStep?(world: World, machine: Machine, monoUs: number): void;
   onTick?(world: World): void;
 
@@ -86,17 +93,17 @@ export abstract class Invariant {
   }
 }
 
-/** Under which a run keeps what became of a request. */
+/** Returns the id under which a run records the request. */
 function idOf({ index }: { readonly index: number }): string {
   return `r${index + 1}`;
 }
 
-/** How a request is called in reports. */
+/** Returns the name of a request in reports. */
 export function labelOf(asked: Asked): string {
   return 'label' in asked ? asked.label : `request ${idOf(asked)} for ${asked.want.model}`;
 }
 
-/** A selector covers a region, and all regions below it: `eu` covers `eu/fr`, not `europe`. */
+/** A selector covers a region and its subregions: `eu` covers `eu/fr`, but not `europe`. */
 export function isCovered(region: string, selectors: readonly string[]): boolean {
   for (const selector of selectors) {
     if (!region.startsWith(selector)) continue;
@@ -105,7 +112,7 @@ export function isCovered(region: string, selectors: readonly string[]): boolean
   return false;
 }
 
-/** Names of nodes, by what the faults of a run do to their disks. */
+/** Node names, grouped by the disk faults that the scenario schedules for them. */
 type HarmedDisks = Readonly<Record<'lying' | 'regressing' | 'forgetting' | 'full', ReadonlySet<string>>>;
 
 const harmedDisks = new WeakMap<World['scenario'], HarmedDisks>();
@@ -127,28 +134,28 @@ function findHarmedDisks({ faults }: World['scenario']): HarmedDisks {
   };
 }
 
-/** Whether the disk of a node, or of any, says somewhere in this run that it has synced what it has not. */
+/** Returns true if the node's disk (or any disk, without `name`) loses synced writes at some point in this run. */
 export function hasLied(world: World, name?: string): boolean {
   const { lying } = harmedDisksOf(world);
   return name === undefined ? lying.size > 0 : lying.has(name);
 }
 
-/** Whether the disk of a node may bring back what was: it lies about what it has synced, or a backup of it is put back. */
+/** Returns true if the node's disk may return old data, because of lost writes or a restored backup. */
 export function mayRegress(world: World, name: string): boolean {
   return harmedDisksOf(world).regressing.has(name);
 }
 
-/** Whether a disk was full at some time: it keeps nothing for the next start then. */
+/** Returns true if the node's disk is full at some point in this run, so writes may be missing after a restart. */
 export function hadFullDisk(world: World, name: string): boolean {
   return harmedDisksOf(world).full.has(name);
 }
 
-/** Whether the disk of a node may lose what it has kept, or bring back what was. */
+/** Returns true if the node's disk may lose stored data or return old data. */
 export function mayForget(world: World, name: string): boolean {
   return harmedDisksOf(world).forgetting.has(name);
 }
 
-/** Data of others are personal: a request with pods is for the community or more, whatever its user asks for (R8.1-2). */
+/** Returns the trust level that a request needs. Pods hold personal data, so they need at least `community` (R8.1-2). */
 export function trustFor({ minTrust, pods }: Pick<RequestSpec, 'minTrust' | 'pods'>): number {
   return pods.length > 0 ? Math.max(minTrust, COMMUNITY) : minTrust;
 }

@@ -23,7 +23,7 @@ export class PeeringsKept extends Invariant {
   readonly name = 'peerings-kept';
   readonly tier = 'internal';
   readonly promise =
-    'a bridge goes by the last that operators have signed, as soon as it has heard it, tells that to bridges that go by something earlier, and tells others what its cluster exports by it, what is new under another number';
+    'a bridge applies the latest signed peering on receipt, forwards it to bridges with an older one, and announces its cluster’s exports with a new version for each change';
   readonly watches = {
     handled: [PEERING, OFFERED, CROSS, EXPORTS, SESSION],
     sent: [WORKING, REFUSED, EXPORTS, PEERING, SESSION],
@@ -34,16 +34,16 @@ export class PeeringsKept extends Invariant {
     readonly kind: number;
     readonly from: number;
     readonly body: unknown;
-    /** Of a peering that is told, the version that was held before. */
+    /** For a peering update: the version that the bridge held before. */
     readonly version: number;
     readonly wasWithdrawn: boolean;
   } | null = null;
   private readonly owed = new Owed();
-  /** By bridge, its life, and whom it tells: what it has last said that it exports. Whoever has heard the number asks for nothing more. */
+  /** The last export list sent, keyed by bridge, boot and receiver. A receiver does not refetch a version that it knows. */
   private readonly told = new Map<string, Exports>();
-  /** By bridge and whom it has heard: the number of the exports that it has last been brought. */
+  /** The version of the last export list received, keyed by bridge and sender. */
   private readonly brought = new Map<number, number>();
-  /** A request of another cluster that is no longer, or not yet, to be let in. */
+  /** An incoming request that the peering does not allow. */
   private unwanted: { readonly event: number; readonly from: number; readonly why: string } | null = null;
 
   override onHandled(world: World, { kind, from, to, body }: Envelope): void {
@@ -74,12 +74,12 @@ export class PeeringsKept extends Invariant {
     const isExported =
       (exports.includes('*') || exports.includes(model)) &&
       machine.node.bridge.sessions.ownModels.includes(model);
-    const lack = !isInForce ? 'is not in force' : isExported ? null : 'does not bring it that model';
+    const lack = !isInForce ? 'is not in force' : isExported ? null : 'does not cover that model';
     const why = held.revocation !== null ? 'was withdrawn' : lack;
     this.unwanted = why === null ? null : { event: world.events, from, why };
   }
 
-  /** Whoever goes on by earlier terms, or by a peering that is withdrawn, has missed something. */
+  /** A peer that uses an outdated or withdrawn peering has missed an update and must be sent it. */
   private hearSession(
     world: World,
     machine: Machine,
@@ -91,7 +91,7 @@ export class PeeringsKept extends Invariant {
     if (held === undefined || (held.revocation === null && peeringVersion >= held.peering.version)) return;
     if (machine.adversary !== null || world.machines[from].adversary !== null || !held.isProven) return;
     if (held.revocation !== null || sessions.sessions.some(({ peer }) => peer === from))
-      this.owed.add(world, machine, PEERING, from, 'does not say what has become of their peering to');
+      this.owed.add(world, machine, PEERING, from, 'does not send the current peering to');
   }
 
   override onTick(world: World): void {
@@ -109,33 +109,33 @@ export class PeeringsKept extends Invariant {
     if (bridge === null) return;
     this.checked++;
     if (heard.kind === OFFERED) {
-      // Operators may have decided that nobody gets some of them.
+      // Operators may have voted to withhold some models from all peers.
       const withheld = machine.node.config.decided?.withheldModels ?? [];
       const models = (heard.body as Offered).models.filter((model) => !withheld.includes(model));
       const { ownModels } = bridge.sessions;
       const isTaken = models.length === ownModels.length && models.every((one, i) => one === ownModels[i]);
       if (!isTaken && machine.node.membership !== null && listensTo(world, machine, heard.from))
-        this.violate(world, `${machine.spec.name} does not take over what its cluster offers`);
+        this.violate(world, `${machine.spec.name} does not update the list of models that its cluster offers`);
     } else if (heard.kind === EXPORTS) this.judgeExports(world, machine, heard.from, heard.body as Exports);
     else {
       const news = heard.body as PeeringNews;
       const other = otherOf(machine, news);
       if ((heldWith(machine, other)?.peering.version ?? heard.version) < heard.version)
-        this.violate(world, `${machine.spec.name} goes back to an earlier peering with ${other}`);
+        this.violate(world, `${machine.spec.name} reverts to an earlier peering with ${other}`);
       if ((world.machines[heard.from]?.adversary ?? null) === null) this.judgePeering(world, machine, news);
       const held = heldWith(machine, other);
       if (held === undefined || machine.adversary !== null) return;
       if (held.revocation !== null && held.revocation.peering !== held.hash)
         this.violate(
           world,
-          `${machine.spec.name} takes its peering with ${other} for withdrawn, and an earlier one was`,
+          `${machine.spec.name} applies the withdrawal of an earlier peering to its current peering with ${other}`,
         );
       if (held.peering.version === heard.version && heard.wasWithdrawn && held.revocation === null)
         this.violate(world, `${machine.spec.name} forgets that its peering with ${other} is withdrawn`);
       if (held.peering.version === heard.version && heard.wasWithdrawn === (held.revocation !== null)) return;
       for (const { peer } of machine.node.config.record?.bridges ?? [])
         if (peer !== machine.peer && peer !== heard.from)
-          this.owed.add(world, machine, PEERING, peer, 'does not pass on what is new of a peering to');
+          this.owed.add(world, machine, PEERING, peer, 'does not forward a peering update to');
     }
   }
 
@@ -152,13 +152,13 @@ export class PeeringsKept extends Invariant {
       return;
     }
     if (kind === SESSION) {
-      // What it says to have heard is not told to it again.
+      // The reported version must be right, because the peer will not resend that export list.
       const { heardVersion } = body as Session;
       const brought = this.brought.get(from * world.machines.length + to) ?? heardVersion;
       if (heardVersion !== 0 && heardVersion !== brought)
         this.violate(
           world,
-          `${machine.spec.name} says to have heard of exports that it was not brought last`,
+          `${machine.spec.name} acknowledges an export version other than the last one received`,
         );
       return;
     }
@@ -169,18 +169,18 @@ export class PeeringsKept extends Invariant {
     const { cluster } = world.machines[to].spec;
     this.violate(
       world,
-      `${machine.spec.name} lets a request of ${cluster} in, with which its peering ${unwanted.why}`,
+      `${machine.spec.name} accepts a request from ${cluster} although their peering ${unwanted.why}`,
     );
   }
 
-  /** Its own operators, and honest bridges, tell a bridge of nothing but what has been signed. */
+  /** Checks that a bridge applies an update from its operators or an honest bridge. Such updates are always validly signed. */
   private judgePeering(world: World, machine: Machine, { peering, revocation }: PeeringNews): void {
     const { version } = peering;
     const other = otherOf(machine, { peering });
     const { directory, agreements } = machine.node.bridge!;
     const isKnown = [...directory.entries.values()].some(({ record }) => record.genesis.cluster === other);
     const isFull = agreements.held.size >= machine.node.config.parameters.maxPeerings;
-    // Others may use up the time that a bridge has for signatures.
+    // Adversaries may exhaust the bridge's budget for signature verification.
     if (!isKnown || isFull || world.adversaries.length > 0) return;
     const held = heldWith(machine, other);
     const isTaken =
@@ -190,7 +190,7 @@ export class PeeringsKept extends Invariant {
     if (!isTaken)
       this.violate(
         world,
-        `${machine.spec.name} was told of ${revocation === null ? 'a' : 'the end of its'} peering with ${other}, and does not go by it`,
+        `${machine.spec.name} was notified of ${revocation === null ? 'a' : 'the end of its'} peering with ${other} but does not apply the update`,
       );
   }
 
@@ -205,7 +205,7 @@ export class PeeringsKept extends Invariant {
       due.length === session.models.length && due.every((model) => session.models.includes(model));
     if (isTaken && session.exportsVersion === version) return;
     const { name } = world.machines[from].spec;
-    this.violate(world, `${machine.spec.name} does not take over what ${name} exports`);
+    this.violate(world, `${machine.spec.name} does not apply the export list of ${name}`);
   }
 
   private judgeTold(world: World, machine: Machine, to: number, exported: Exports): void {
@@ -216,7 +216,7 @@ export class PeeringsKept extends Invariant {
     if (before?.version === version && before.models.join() !== models.join())
       this.violate(
         world,
-        `${machine.spec.name} tells ${world.machines[to].spec.name} of other exports under the number of the last`,
+        `${machine.spec.name} sends ${world.machines[to].spec.name} a changed export list under the previous version`,
       );
     const { sessions, ownModels } = machine.node.bridge!.sessions;
     const session = sessions.find(({ peer }) => peer === to);
@@ -228,11 +228,11 @@ export class PeeringsKept extends Invariant {
     const isTrue = due.length === models.length && due.every((model) => models.includes(model));
     if (isTrue) return;
     const { name } = world.machines[to].spec;
-    this.violate(world, `${machine.spec.name} tells ${name} of other models than those that it exports`);
+    this.violate(world, `${machine.spec.name} sends ${name} a list that differs from the models that it exports`);
   }
 }
 
-/** With whom a peering is that a bridge is told of. */
+/** Returns the remote cluster of a peering. */
 function otherOf({ spec }: Machine, { peering: { left, right } }: Pick<PeeringNews, 'peering'>): string {
   return left.cluster === spec.cluster ? right.cluster : left.cluster;
 }

@@ -3,12 +3,12 @@ import type { PeeringSide } from '../../../core/schema/border-documents.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 
-/** A session of a bridge, with what either side lets the other have. */
+/** A bridge session with both sides' terms in the peering. */
 export interface Border {
   readonly session: SessionState;
   readonly own: PeeringSide;
   readonly other: PeeringSide;
-  /** Whether the other side is heard, and the peering in force. */
+  /** `isHeard`: the session has not timed out. `isOpen`: the peering is in force. */
   readonly isHeard: boolean;
   readonly isOpen: boolean;
 }

@@ -8,9 +8,9 @@ export class OneCrossing extends Invariant {
   readonly name = 'one-crossing';
   readonly tier = 'guarantee';
   readonly promise =
-    'a request crosses one border at most: out of the cluster of its user, from bridge to bridge';
+    'a request crosses at most one border, from a bridge of the user’s cluster to another bridge';
   readonly watches = { handled: [CROSS], sent: [ANSWER, FIND, RUN, WORKING] };
-  /** In which event a bridge was last brought what has crossed a border before. */
+  /** The last event in which a bridge received a request that had already crossed another border. */
   private circledIn = -1;
 
   override onHandled(world: World, envelope: Envelope): void {
@@ -22,10 +22,10 @@ export class OneCrossing extends Invariant {
     this.checked++;
     const { path } = envelope.body as Cross;
     const way = `${labelOf(request)}: came from ${from.spec.name} to ${to.spec.name}`;
-    if (from.cluster !== request.cluster) this.violate(world, `${way}, a second border`);
+    if (from.cluster !== request.cluster) this.violate(world, `${way}, crossing a second border`);
     else if (path.length !== 1 || path[0] !== from.spec.cluster)
-      this.violate(world, `${way} with the path ${path.join(', ') || 'of none'}`);
-    else if (!from.spec.types.includes('bridge')) this.violate(world, `${way}, and that is no bridge`);
+      this.violate(world, `${way} with the wrong path ${path.join(', ') || '(empty)'}`);
+    else if (!from.spec.types.includes('bridge')) this.violate(world, `${way}, but the sender is not a bridge`);
   }
 
   override onSent(world: World, envelope: Envelope): void {
@@ -35,7 +35,7 @@ export class OneCrossing extends Invariant {
     if (request !== null && adversary === null)
       this.violate(
         world,
-        `${labelOf(request)}: ${spec.name} takes it, and it has crossed another border before`,
+        `${labelOf(request)}: ${spec.name} accepts a request that has already crossed another border`,
       );
   }
 }

@@ -3,24 +3,24 @@ import { SECOND_US } from '../support/node-conditions.ts';
 import { decidingNodes, isBeyondBound, type Holding } from './decision-logs.ts';
 import { Invariant } from '../invariant.ts';
 
-/** The first entry that a node has held after some other, and who that was. */
+/** The first entry seen after a given predecessor, and the node that held it. */
 interface First {
   readonly entry: string;
   readonly node: string;
 }
 
-/** R8.2-5: two sides of a split never find differently. */
+/** Nodes agree on the decision log even across a network partition (R8.2-5). */
 export class OneDecision extends Invariant {
   readonly name = 'one-decision';
   readonly tier = 'guarantee';
   override readonly subject = 'decisions';
-  readonly promise = 'nodes never hold different decisions in one place of a chain';
+  readonly promise = 'nodes never hold different decisions at the same position of a decision log';
   readonly watches = { ticks: true } as const;
-  /** By the name of the scope and the entry before: chains that have parted once are judged there, and not at each height after. */
+  /** Keyed by scope and preceding entry, so that a fork is reported once and not at every later height. */
   private readonly firsts = new Map<string, First>();
   /** When each entry was first seen. */
   private readonly seenUs = new Map<string, number>();
-  /** How far each node's chains have been looked at, and the last entry then, by node and scope. */
+  /** The height and head up to which each log has been checked, by node and scope. */
   private readonly seen = new Map<string, { readonly height: number; readonly head: string }>();
 
   override onTick(world: World): void {
@@ -47,9 +47,9 @@ export class OneDecision extends Invariant {
       return;
     }
     this.checked++;
-    // What came before the entry before it was decided says nothing about it.
+    // Faults from before the preceding entry was decided cannot excuse this fork.
     const sinceUs = Math.max(0, (this.seenUs.get(before) ?? 0) - SECOND_US);
     if (first.entry === entry || isBeyondBound(world, scope, sinceUs)) return;
-    this.violate(world, `${node} holds another decision ${height} of ${scope.name} than ${first.node}`);
+    this.violate(world, `${node} and ${first.node} hold different decisions at height ${height} of ${scope.name}`);
   }
 }

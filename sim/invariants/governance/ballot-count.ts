@@ -25,16 +25,16 @@ import { findUnsigned, isQuorum, outcomeOf, recount } from './recount.ts';
 const MILLION = 1_000_000;
 const REVIEWERS = 5;
 
-/** R8.2-1, R8.2-2, R8.2-5, R8.2-8, R8.2-9: counted again by hand, from what operators have truly said. */
+/** Recounts each decision from the ballots that operators really cast (R8.2-1, R8.2-2, R8.2-5, R8.2-8, R8.2-9). */
 export class BallotsCounted extends Invariant {
   readonly name = 'ballots-counted';
   readonly tier = 'guarantee';
   override readonly subject = 'decisions';
   readonly promise =
-    'a decision follows from the ballots that operators have cast, each once, in their time, as a quorum has heard them, holds them all, and has the middle date of those who count';
+    'a decision counts each ballot that a quorum of validators received in time exactly once, includes those ballots, and carries the validators’ median date';
   readonly watches = { sent: [BROUGHT], ticks: true } as const;
   private readonly cast = new Set<string>();
-  /** How many entries of each chain have been counted. */
+  /** Number of entries checked, by decision log. */
   private readonly heights = new Map<string, number>();
 
   override onSent({ identities }: World, { body }: Envelope): void {
@@ -59,7 +59,7 @@ export class BallotsCounted extends Invariant {
     const { scope, machine, held } = holding;
     const { pure } = machine.node;
     const say = (what: string): void =>
-      this.violate(world, `${scope.name}, “${proposal?.title ?? 'who counts'}”: ${what}`);
+      this.violate(world, `${scope.name}, “${proposal?.title ?? 'validator appointment'}”: ${what}`);
     const voters = world.settlements.votersOn(machine, scope, height).map((one) => ({
       operator: pure.peerOf(one.whom),
       region: one.place.split('.')[0],
@@ -67,18 +67,18 @@ export class BallotsCounted extends Invariant {
     const operators = voters.map(({ operator }) => operator);
     const signers = new Set(votes.map(({ operator }) => operator));
     if (!isQuorum(operators.filter((one) => signers.has(one)).length, operators.length))
-      say(`${signers.size} tellers of ${operators.length} have agreed on it`);
+      say(`only ${signers.size} of ${operators.length} validators agreed on it`);
     const { charter, decisions } = held.archive;
     if (entry.wallUs !== dateOf(entry, decisions[height - 2]?.entry ?? charter))
-      say('has another date than the middle one of the lists that were counted');
+      say('its date is not the median date of the ballot lists');
     if (proposal === null || entry.count === null) return;
-    // Regions have decided on it, or somebody has done it: nobody votes.
+    // The council does not vote on seats that regions have filled, or on declarations.
     const unvoted = [SEATED, UNSEATED, ...DECLARED];
     if (scope.name === 'council' && proposal.changes.every(({ what }) => unvoted.includes(what))) return;
     if (entry.ballots.some((ballot) => !this.cast.has(describe(pure, ballot))))
       say('counts a ballot that no operator has cast');
     const unsigned = findUnsigned(entry, operators).length;
-    if (unsigned > 0) say(`${unsigned} of the ballots that it counts are not in it`);
+    if (unsigned > 0) say(`${unsigned} of the counted ballots are missing from the entry`);
     const track = world.settlements.trackOn(machine, scope, proposal.track, height);
     if (track === undefined) return;
     const wasExtended = isExtended(holding, proposal, height);
@@ -99,7 +99,10 @@ export class BallotsCounted extends Invariant {
   }
 }
 
-/** R8.2-7: that of the middle one of the last lists, so that no clock alone delays what was decided; and entries are in the order of their dates. */
+/**
+ * Returns an entry's date: the median date of the final ballot lists, so that no single clock can delay a decision, but
+ * never earlier than the previous entry (R8.2-7).
+ */
 function dateOf({ polls }: Entry, before: { readonly wallUs: number }): number {
   const dates = polls.flatMap((poll) => (poll.isEarly ? [] : [poll.wallUs]));
   const middle = dates.sort((left, right) => left - right)[Math.ceil(dates.length / 2) - 1] ?? 0;
@@ -112,7 +115,10 @@ function isExtended({ held }: Holding, { signature }: Proposal, height: number):
     .some(({ entry }) => entry.proposal?.signature === signature && entry.count?.outcome === EXTENDED);
 }
 
-/** With whom clusters deal, and what they let out: most of a region can stop a council that decides on that, but in an emergency. */
+/**
+ * Returns true if a region's majority can veto the proposal. That holds for council votes on exports and peerings,
+ * except in an emergency.
+ */
 function isSovereign({ scope, held }: Holding, { changes }: Proposal, track: Track): boolean {
   if (scope.name !== 'council' || track.endsEarly) return false;
   const isTouched = ({ what }: { readonly what: number }): boolean => what === EXPORTED || what === PEERED;
@@ -124,7 +130,7 @@ function isSovereign({ scope, held }: Holding, { changes }: Proposal, track: Tra
   });
 }
 
-/** Why a ballot was not over yet, or null: by the dates of the lists that were counted. */
+/** Uses the dates of the ballot lists to explain why the vote was counted too early, or returns null. */
 function findHaste(
   { proposal, polls, ballots }: Entry,
   operators: readonly Peer[],
@@ -134,7 +140,7 @@ function findHaste(
   const last = polls.filter(({ isEarly }) => !isEarly);
   const tellers = operators.filter((one) => last.some(({ operator }) => operator === one));
   if (!isQuorum(tellers.length, operators.length))
-    return `only ${tellers.length} of ${operators.length} tellers have said which ballots they have`;
+    return `only ${tellers.length} of ${operators.length} validators have listed their ballots`;
   const { discussionUs, ballotUs, extensionUs } = track;
   const overUs = proposal!.wallUs + discussionUs + ballotUs + (wasExtended ? extensionUs : 0);
   if (last.every(({ wallUs }) => wallUs >= overUs)) return null;
@@ -145,23 +151,23 @@ function findHaste(
   ).size;
   const share = Math.max(track.quorumPpm, track.yesPpm, track.passPpm, track.passUnheardPpm);
   const isSettled = track.endsEarly && yes * MILLION >= share * operators.length;
-  return isSettled ? null : 'is counted before its ballot is over';
+  return isSettled ? null : 'it was counted before voting closed';
 }
 
-/** What a count says that does not follow from what stands in the entry, or null. */
+/** Describes how the entry's count differs from the recount, or returns null. */
 function findMiscount({ count }: Entry, right: NonNullable<Entry['count']>): string | null {
   const { yes, no, abstained, electorate, outcome } = count!;
   if (electorate !== right.electorate)
-    return `${electorate} operators could vote, and not ${right.electorate}`;
+    return `the electorate is ${electorate} instead of ${right.electorate}`;
   if (yes !== right.yes || no !== right.no || abstained !== right.abstained)
-    return `counts ${yes} yes, ${no} no and ${abstained} abstained, and not ${right.yes}, ${right.no} and ${right.abstained}`;
+    return `counts ${yes} yes, ${no} no and ${abstained} abstained instead of ${right.yes}, ${right.no} and ${right.abstained}`;
   return outcome === right.outcome
     ? null
-    : `ends in ${OUTCOMES[outcome]}, and not in ${OUTCOMES[right.outcome]}`;
+    : `the outcome is ${OUTCOMES[outcome]} instead of ${OUTCOMES[right.outcome]}`;
 }
 const OUTCOMES = ['yes', 'no', 'no quorum', 'another round'];
 
-/** The same where a few are drawn to decide. */
+/** Like `findMiscount`, for a vote by a randomly chosen review panel. */
 function findMisreview(
   { proposal, count, ballots, delegations }: Entry,
   operators: readonly Peer[],
@@ -169,17 +175,17 @@ function findMisreview(
 ): string | null {
   const able = operators.filter((one) => one !== proposal!.author);
   const { yes, no, electorate, outcome } = count!;
-  if (electorate !== Math.min(REVIEWERS, able.length)) return `${electorate} operators were to review it`;
+  if (electorate !== Math.min(REVIEWERS, able.length)) return `the review panel has the wrong size, ${electorate}`;
   const countOf = (choice: string): number =>
     ballots.filter((one) => able.includes(one.operator) && one.choice.join() === choice).length;
   if (delegations.length === 0 && (yes > countOf('1') || no > countOf('0')))
-    return `counts ${yes} yes and ${no} no`;
+    return `counts ${yes} yes and ${no} no, more than were cast`;
   return outcome === EXTENDED || (outcome === PASSED) === (outcomeOf(track, count!) === PASSED)
     ? null
-    : `ends in ${OUTCOMES[outcome]} with ${yes} yes and ${no} no`;
+    : `the outcome is ${OUTCOMES[outcome]} with ${yes} yes and ${no} no`;
 }
 
-/** The same whatever numbers somebody has for operators. */
+/** Returns a key for a ballot that does not depend on a node's local peer numbers. */
 function describe(ids: Ids, { proposal, operator, choice }: Ballot): string {
   return `${proposal} ${ids.idOf(operator)} ${choice.join()}`;
 }

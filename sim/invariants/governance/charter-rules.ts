@@ -4,7 +4,7 @@ import type { World } from '../../world/world.ts';
 import { decidingNodes, NEVER_US, type Holding } from './decision-logs.ts';
 import { Invariant } from '../invariant.ts';
 
-/** What is in force from a time to a time, as it was voted: by their numbers on the wire. */
+/** The changes that have a period of validity, by wire code. */
 const NAMES = new Map<number, ChangeName>([
   [0, 'admit-operator'],
   [1, 'remove-operator'],
@@ -21,15 +21,15 @@ const NAMES = new Map<number, ChangeName>([
   [22, 'tariff'],
 ]);
 
-/** R8.2-2, R8.2-6, R8.2-7: most runs are over before a wrong date has come, or a wrong voter has voted. */
+/** Checks derived state, because most runs end before a wrong date or voter would matter (R8.2-2, R8.2-6, R8.2-7). */
 export class RulesFollowed extends Invariant {
   readonly name = 'rules-followed';
   readonly tier = 'guarantee';
   override readonly subject = 'decisions';
   readonly promise =
-    'who votes and who counts next, by which rules, and from when until when each decision holds, is what follows from the charter and the entries';
+    'the electorate, the validators, the voting rules and each decision’s period of validity follow from the charter and the decision log';
   readonly watches = { ticks: true } as const;
-  /** What has been judged: a chain is replaced with each entry, and made anew at each start. */
+  /** Log states already checked. The `chain` object is replaced on every entry and every restart. */
   private readonly judged = new WeakSet<object>();
 
   override onTick(world: World): void {
@@ -59,7 +59,7 @@ function findVoter({ settlements }: World, { machine, scope, held }: Holding): s
   );
   return isRight && electorate.length === voters.length
     ? null
-    : `lets ${electorate.length} vote or count, and not just the ${voters.length} who may`;
+    : `has an electorate of ${electorate.length} that differs from the ${voters.length} eligible voters`;
 }
 
 function findTrack({ settlements }: World, { machine, scope, held }: Holding): string | null {
@@ -69,7 +69,7 @@ function findTrack({ settlements }: World, { machine, scope, held }: Holding): s
     const field = (Object.keys(track) as (keyof Track)[]).find(
       (one) => one !== 'decides' && track[one] !== right[one],
     );
-    if (field !== undefined) return `goes by another ${field} of the track ${track.name} than is in force`;
+    if (field !== undefined) return `uses the wrong ${field} for track ${track.name}`;
   }
   return null;
 }
@@ -79,7 +79,7 @@ function findDate({ settlements }: World, { machine, scope, held }: Holding): st
   const own = held.archive.chain.effects.filter(({ change }) => NAMES.has(change.what));
   for (const [i, one] of right.entries()) {
     const name = NAMES.get(one.what)!;
-    // A tariff holds until the next one does.
+    // A tariff applies until the next one starts.
     const untilWallUs = name === 'tariff' ? NEVER_US : Math.min(NEVER_US, one.untilWallUs);
     const effect = own.at(i);
     const isSame =
@@ -88,7 +88,7 @@ function findDate({ settlements }: World, { machine, scope, held }: Holding): st
       effect.change.value === one.value &&
       effect.fromWallUs === one.fromWallUs &&
       Math.min(NEVER_US, effect.untilWallUs) === untilWallUs;
-    if (!isSame) return `has the ${name} of decision ${one.height} in force at other times than it is`;
+    if (!isSame) return `has the wrong period of validity for the ${name} of decision ${one.height}`;
   }
-  return own.length > right.length ? 'has something in force that was not decided, or has been undone' : null;
+  return own.length > right.length ? 'applies a change that was never decided or has been undone' : null;
 }

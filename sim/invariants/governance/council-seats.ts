@@ -6,18 +6,18 @@ import { decidingNodes, ELECTED, NEVER_US, PASSED, SEATED, UNSEATED, type Holdin
 import { Invariant } from '../invariant.ts';
 
 const SEATS = 3;
-/** That seats are filled in another way. */
+/** Wire code of a change to the election rules. */
 const RULED = 15;
 
-/** R8.2-9 */
+/** R8.2-9. */
 export class SeatsFilled extends Invariant {
   readonly name = 'seats-filled';
   readonly tier = 'guarantee';
   override readonly subject = 'decisions';
   readonly promise =
-    'a region has all its seats in the council as long as anybody stands for them, each for its term, and whoever most want has one';
+    'a region fills all its council seats while candidates remain, each for the correct term, and seats every candidate with over a quarter of first preferences';
   readonly watches = { ticks: true } as const;
-  /** How many entries of each chain have been looked at. */
+  /** Number of entries checked, by decision log. */
   private readonly heights = new Map<string, number>();
 
   override onTick(world: World): void {
@@ -46,7 +46,7 @@ export class SeatsFilled extends Invariant {
       chain.effects.filter(({ height }) => height < decided.height),
       atWallUs,
     );
-    // Whoever was to be recalled had gone when its time was over: the next election fills that seat.
+    // The recalled member's term had already ended, so the next election fills the seat.
     const isOver = ({ what, name }: Change): boolean =>
       what === UNSEATED && before.every((one) => placeOf(one) !== name);
     if (decided.proposal!.changes.some(isOver)) return;
@@ -55,13 +55,14 @@ export class SeatsFilled extends Invariant {
       decided.proposal!.changes.some(({ what, name }) => what === UNSEATED && name === placeOf(one)),
     );
     if (recalled.some(({ subject }) => sitting.some((one) => one.subject === subject)))
-      this.violate(world, `${scope.name} has whom it has recalled in the council again`);
+      this.violate(world, `${scope.name} seats a recalled member again`);
     const seated = chain.effects.filter(
       ({ height, change }) => height === decided.height && change.what === SEATED,
     );
     const isElection = decided === election;
     const endsWallUs = seated.map(({ change }, order) => {
-      // Seats that are filled together end a third of the time apart; whoever follows somebody who is recalled has the rest of its time.
+      // Seats filled together have terms staggered by a third. The successor of a recalled member serves the rest of
+      // that term.
       const lastsUs = track?.lastsUs ?? NEVER_US;
       if (isElection)
         return lastsUs === NEVER_US ? NEVER_US : atWallUs + Math.floor((lastsUs * (SEATS - order)) / SEATS);
@@ -75,13 +76,13 @@ export class SeatsFilled extends Invariant {
           fromWallUs !== atWallUs || untilWallUs !== (endsWallUs[i] ?? untilWallUs),
       )
     )
-      this.violate(world, `${scope.name} gives somebody a seat for another time than its term`);
+      this.violate(world, `${scope.name} fills a seat with the wrong term`);
     if (seated.some(({ change }) => standing(election).every(({ subject }) => subject !== change.subject)))
-      this.violate(world, `${scope.name} gives a seat to somebody who has not agreed to stand`);
+      this.violate(world, `${scope.name} seats a candidate who has not agreed to stand`);
     if (new Set(sitting.map(({ subject }) => subject)).size < sitting.length)
-      this.violate(world, `${scope.name} gives two seats to the same`);
+      this.violate(world, `${scope.name} gives two seats to one member`);
     if (before.some((one) => !recalled.includes(one) && !sitting.includes(one)))
-      this.violate(world, `${scope.name} takes the seat of somebody whose term is not over`);
+      this.violate(world, `${scope.name} unseats a member whose term is not over`);
     const isGone = ({ subject }: Change): boolean =>
       chain.effects.some(
         ({ change, height }) =>
@@ -92,7 +93,7 @@ export class SeatsFilled extends Invariant {
     const able = standing(election).filter((one) => !isGone(one));
     const left = able.filter(({ subject }) => sitting.every((one) => one.subject !== subject));
     if (sitting.length < SEATS && left.length > 0)
-      this.violate(world, `${scope.name} has ${sitting.length} seats taken, and ${left.length} more stand`);
+      this.violate(world, `${scope.name} fills only ${sitting.length} seats although ${left.length} more candidates stand`);
     const isPlain = passed.every(
       ({ entry }) => entry.proposal?.changes.every(({ what }) => what !== RULED) !== false,
     );
@@ -102,7 +103,7 @@ export class SeatsFilled extends Invariant {
       sitting.every((one) => one.subject !== subject),
     );
     if (missed !== undefined)
-      this.violate(world, `${scope.name} has not elected whom more than a quarter want first`);
+      this.violate(world, `${scope.name} does not elect a candidate with over a quarter of first preferences`);
   }
 }
 
@@ -110,7 +111,7 @@ function placeOf({ name }: Change): string {
   return name.split('@')[0];
 }
 
-/** Who has the seats of a region at some time. */
+/** Returns a region's council members at the given time. */
 function sittingAt(effects: readonly Effect[], wallUs: number): Change[] {
   const seats = new Map<string, Change>();
   for (const { change, fromWallUs, untilWallUs } of effects) {
@@ -122,7 +123,7 @@ function sittingAt(effects: readonly Effect[], wallUs: number): Change[] {
   return [...seats.values()];
 }
 
-/** Whether somebody had the seat that a decision has taken back. */
+/** Returns true if `subject` held the seat that a decision recalled. */
 function wasSeated(
   effects: readonly Effect[],
   unseated: Change,
@@ -134,7 +135,7 @@ function wasSeated(
   return before.findLast(({ change }) => placeOf(change) === place)?.change.subject === subject;
 }
 
-/** Whom so many put first that no three others can have as many. */
+/** Returns the candidates with more than a quarter of first preferences, who must win one of the three seats. */
 function wantedMost(election: Entry): Change[] {
   const { proposal, ballots } = election;
   const able = standing(election);
@@ -147,7 +148,7 @@ function wantedMost(election: Entry): Change[] {
   return able.filter((one) => (SEATS + 1) * firsts.filter((first) => first === one).length > firsts.length);
 }
 
-/** Candidates who are on their own ballots. */
+/** Returns the candidates who agreed to stand, which they do by naming themselves on their own ballot. */
 function standing({ proposal, ballots }: Entry): Change[] {
   return proposal!.changes.filter(({ subject }, place) =>
     ballots.some(({ operator, choice }) => operator === subject && choice.includes(place)),

@@ -11,29 +11,29 @@ import { BROUGHT, decidingNodes, decisionsOf, isFollowedBy, TOLD, type Holding }
 import { Invariant } from '../invariant.ts';
 import { Lives } from '../support/per-boot.ts';
 
-/** As members say what they have: first a sum, then names, then names in answer to names. */
+/** The anti-entropy message. Its steps are: checksum, names, and names in reply. */
 const HELD = kindOf('REPLICATE', 3);
 const [SUM, NAMES] = [0, 1];
-/** So many documents are told at once. */
+/** Maximum number of documents in one message. */
 const MOST_TOLD = 32;
-/** Within so long a node compares what it has with another, and passes on what is new. */
+/** Deadlines for starting an anti-entropy round and for forwarding a new document. */
 const ROUND_US = 8 * SECOND_US;
 const PASSED_US = 3 * SECOND_US;
 
-/** What a node has said of one chain. */
+/** A node's anti-entropy activity for one decision log. */
 class Said {
-  /** When it last began to compare, with a member and with another cluster, or could not. */
+  /** When the node last started a round within its cluster and with another cluster, or was last unable to. */
   homeUs = Infinity;
   abroadUs = Infinity;
 }
 
-/** A ballot or a proposal that an operator has brought a node, which did not have it and has yet to pass it on. */
+/** A new ballot or proposal from an operator that the node has not forwarded yet. */
 interface News {
   readonly signature: string;
   readonly atUs: number;
 }
 
-/** What a node is to answer in the step under way: so many documents, and whether what it has itself. */
+/** The reply due in the current step: a number of documents, and whether it must include the node's own list of names. */
 interface Owed {
   readonly machine: Machine;
   readonly to: number;
@@ -42,22 +42,22 @@ interface Owed {
   isNaming: boolean;
 }
 
-/** R8.2-2, R8.2-5: a ballot that tellers do not hear of in time counts for nothing. */
+/** Gossip matters because a ballot that reaches the validators late is not counted (R8.2-2, R8.2-5). */
 export class DecisionsTold extends Invariant {
   readonly name = 'decisions-told';
   readonly tier = 'internal';
   override readonly subject = 'decisions';
   readonly promise =
-    'nodes pass on what operators say, compare what they have in rounds, and give one another all that either lacks; bridges do so with other clusters, for regions and councils only';
+    'nodes forward governance documents and repair differences by regular anti-entropy; bridges do so across clusters, but only for regional and council decisions';
   readonly watches = {
     handled: [HELD, BROUGHT, JOINED],
     sent: [HELD, TOLD],
     notes: [NOTE_DEAD, NOTE_EXPIRED],
     ticks: true,
   } as const;
-  /** By chain. */
+  /** Keyed by decision log. */
   private readonly said = new Lives(() => new Map<string, Said>());
-  /** The last entry, and how much else, whoever has said a sum had then. */
+  /** Maps each checksum to the sender's log head and number of open documents. */
   private readonly sums = new Map<string, string>();
   private readonly news = new Lives(() => ({ last: null as News | null }));
   private owed: Owed | null = null;
@@ -73,10 +73,10 @@ export class DecisionsTold extends Invariant {
       // An adversary's invalid documents must not displace the news that is being watched.
       if ((other?.adversary ?? null) !== null) return;
       const signature = signatureOf((body as Told).documents[0]);
-      // Who knows nobody yet has nobody to tell: others learn of it by comparing.
+      // A node that knows no other member cannot forward. Anti-entropy spreads the document later.
       if (signature === '' || !hasFellow(machine) || hasSigned(world, machine, signature)) return;
       const news = this.news.of(machine);
-      // What it has refused before is news from now on.
+      // A document that was rejected earlier counts as new from now on.
       if ((news.last?.signature ?? signature) === signature) news.last = { signature, atUs: world.nowUs };
       return;
     }
@@ -121,12 +121,12 @@ export class DecisionsTold extends Invariant {
     const isAbroad = world.machines[to].cluster !== machine.cluster;
     this.saidOf(machine, id)[isAbroad ? 'abroadUs' : 'homeUs'] = world.nowUs;
     if (isAbroad && holding.scope.cluster !== null)
-      this.violate(world, `${machine.spec.name} tells another cluster what its own decides`);
+      this.violate(world, `${machine.spec.name} sends its own cluster’s decisions to another cluster`);
     const extent = extentOf(holding.held);
     if ((this.sums.get(sum) ?? extent) !== extent)
       this.violate(
         world,
-        `${machine.spec.name} sums up what it has of ${holding.scope.name} as one that had something else`,
+        `${machine.spec.name} has the same checksum for different states of ${holding.scope.name}`,
       );
     this.sums.set(sum, extent);
   }
@@ -135,7 +135,7 @@ export class DecisionsTold extends Invariant {
     if (!hasFellow(world.machines[from])) this.allowForBeingAlone(world, world.machines[from]);
   }
 
-  /** It may be alone for less than a tick, and that when its round is due. */
+  /** A node may be alone for less than a tick, just when its round is due. */
   private allowForBeingAlone({ nowUs }: World, machine: Machine): void {
     for (const said of this.said.of(machine).values()) said.homeUs = nowUs;
   }
@@ -155,7 +155,7 @@ export class DecisionsTold extends Invariant {
     if (documents > 0 || isNaming)
       this.violate(
         world,
-        `${machine.spec.name} does not tell ${world.machines[to].spec.name} ${isNaming ? 'what it has of decisions' : 'all that it lacks of decisions'}`,
+        `${machine.spec.name} does not send ${world.machines[to].spec.name} ${isNaming ? 'its list of governance documents' : 'all missing governance documents'}`,
       );
   }
 
@@ -169,10 +169,10 @@ export class DecisionsTold extends Invariant {
       const hasBorder =
         scope.cluster === null && bordersOf(world, machine).some((one) => one.isHeard && one.isOpen);
       const news = this.news.of(machine);
-      // What it has refused it may take later on.
+      // The node rejected the document, but may accept it later.
       if (news.last !== null && !(isAble && hasSigned(world, machine, news.last.signature))) news.last = null;
       if (news.last !== null && nowUs - news.last.atUs > PASSED_US) {
-        this.violate(world, `${machine.spec.name} keeps to itself what an operator has brought it`);
+        this.violate(world, `${machine.spec.name} does not forward a document from an operator`);
         news.last = null;
       }
       if (!isAble || said.homeUs > nowUs) said.homeUs = nowUs;
@@ -180,7 +180,7 @@ export class DecisionsTold extends Invariant {
       if (nowUs - Math.min(said.homeUs, said.abroadUs) > ROUND_US)
         this.violate(
           world,
-          `${machine.spec.name} compares what it has of ${scope.name} with nobody${said.homeUs > said.abroadUs ? ' abroad' : ''}`,
+          `${machine.spec.name} has stopped anti-entropy for ${scope.name}${said.homeUs > said.abroadUs ? ' with other clusters' : ''}`,
         );
     }
   }
@@ -194,7 +194,7 @@ function findHolding(world: World, machine: Machine, chain: string): Holding | n
   return null;
 }
 
-/** Of a ballot or a proposal; else ''. */
+/** Returns the signature of a ballot or proposal, or '' for other documents. */
 function signatureOf(document: GovernanceDocument | undefined): string {
   return (document?.ballot ?? document?.proposal)?.signature ?? '';
 }

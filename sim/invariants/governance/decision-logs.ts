@@ -9,13 +9,12 @@ import type { World } from '../../world/world.ts';
 import { isHonest } from '../support/node-conditions.ts';
 import { hasLied, mayForget } from '../invariant.ts';
 
-/** As operators say it on the wire, and as entries have it. */
+/** The message in which an operator submits governance documents. */
 export const BROUGHT = kindOf('REQUEST', 10);
-/** As members tell one another. */
+/** The message in which members gossip governance documents. */
 export const TOLD = kindOf('REPLICATE', 2);
-/** What a teller votes for that has no entry to vote for. */
+/** A validator's nil vote. */
 export const NONE = '';
-/** The date of what does not end. */
 export const NEVER_US = Number.MAX_SAFE_INTEGER;
 export const NO = 0;
 export const YES = 1;
@@ -39,10 +38,10 @@ export const ASKED_CLUSTER = 18;
 export const IS_READY = 19;
 export const IMPLEMENTED = 20;
 export const OBJECTED = 21;
-/** What somebody says that has done it: in a council nobody votes on that. */
+/** Declarations, which a council records without a vote. */
 export const DECLARED: readonly number[] = [IS_READY, IMPLEMENTED, OBJECTED];
 
-/** What a node holds of what has been decided on a chain, that of its cluster if none is named; or null. */
+/** Returns a node's governance state for a scope (by default its own cluster), or null. */
 export function decisionsOf({ node, spec }: Machine, scope?: Scope): Governance | null {
   if ((scope?.cluster ?? spec.cluster) !== spec.cluster) return null;
   const scopes = node.features['governance'] as Scopes | null;
@@ -55,7 +54,7 @@ export interface Holding {
   readonly held: Governance;
 }
 
-/** The nodes that hold something that counts of what has been decided, chain by chain. */
+/** Returns the governance state of every honest running node, for each scope. */
 export function decidingNodes(world: World): Holding[] {
   return world.scopes.flatMap((scope) =>
     world.own.flatMap((machine) => {
@@ -66,17 +65,17 @@ export function decidingNodes(world: World): Holding[] {
 }
 
 /**
- * R8.2-5: whether those who count may have signed two things since then: as many as can be withstood are false, or have lost their
- * memory with a disk. Up to three operators withstand nobody false, and one at a time that forgets.
+ * Returns true if validator faults since `sinceUs` exceed what consensus tolerates (R8.2-5). Byzantine validators and
+ * lost disks both count. Up to three validators tolerate one lost disk and no Byzantine node.
  */
 export function isBeyondBound(world: World, { governance }: Scope, sinceUs: number): boolean {
   const { tellers } = governance;
   const machines = world.machines.filter(({ spec }) => tellers.includes(spec.name));
   const liars = machines.filter(({ adversary }) => adversary !== null).length;
   const forgetful = machines.filter((one) => one.adversary === null && one.diskLostUs >= sinceUs).length;
-  // What one alone knows is gone with any part of its disk.
+  // A single validator loses its state with any disk fault.
   if (tellers.length === 1) return liars + forgetful > 0 || mayForget(world, tellers[0]);
-  // Up to three tellers trust their disks, so one whose disk has lost synced writes may sign twice.
+  // Up to three validators trust their disks, so one whose disk has lost synced writes may sign twice.
   const isMisled = machines.some(
     ({ spec, diskLostUs }) => diskLostUs >= sinceUs && hasLied(world, spec.name),
   );
@@ -84,7 +83,7 @@ export function isBeyondBound(world: World, { governance }: Scope, sinceUs: numb
   return 3 * (liars + forgetful) >= tellers.length;
 }
 
-/** Whether an operator may have that node count for it, and has said nothing later. */
+/** Returns true if the appointment is the operator's latest and the node validates for no other operator. */
 export function isAppointed(
   { rules: { seats }, appointed }: Chain,
   { operator, teller, version }: Appointment,
@@ -96,10 +95,10 @@ export function isAppointed(
   );
 }
 
-/** What a cluster follows it may have begun to follow, or do no more, since it was last looked at. */
+/** A node may take this long to notice that its cluster has started or stopped following a log. */
 const LOOK_US = 2_000_000;
 
-/** At the moment and a while ago; by its own clock, too. */
+/** Returns true if the cluster follows the log now and did so `LOOK_US` ago, by both true time and the node's clock. */
 export function isFollowedBy(world: World, machine: Machine, scope: Scope): boolean {
   const ownUs = world.stepper.clockOf(machine).wallUs - WALL_EPOCH_US;
   const times = [world.nowUs, world.nowUs - LOOK_US, ownUs, ownUs - LOOK_US];

@@ -22,13 +22,13 @@ import {
 } from './decision-logs.ts';
 import { hadFullDisk, Invariant, mayForget } from '../invariant.ts';
 
-/** Of one operator: proposals that are open at once, and two that contradict one another of all else. */
+/** Limits per operator: open proposals, and conflicting versions of any other document. */
 const MOST_PROPOSALS = 8;
 const MOST_SAID = 2;
 
 type Named = ReadonlyMap<string, GovernanceDocument>;
 
-/** What a node had when it was last looked at. */
+/** A node's documents at the last check. */
 interface Shelf {
   readonly boot: number;
   readonly losses: number;
@@ -36,7 +36,7 @@ interface Shelf {
   readonly open: Named;
 }
 
-/** Something that a node was told while it held this. */
+/** A document that a node received while its log had the given head. */
 interface Hearing {
   readonly machine: Machine;
   readonly boot: number;
@@ -45,28 +45,28 @@ interface Hearing {
   readonly document: GovernanceDocument;
 }
 
-/** R8.2-2, R8.2-5: what is not heard cannot be counted. */
+/** A lost document cannot be counted (R8.2-2, R8.2-5). */
 export class DocumentsKept extends Invariant {
   readonly name = 'documents-kept';
   readonly tier = 'internal';
   override readonly subject = 'decisions';
   readonly promise =
-    'a node that hears what an operator has said of an open question keeps it until that is decided, and then the decision, also over a restart';
+    'a node keeps each document about an open proposal until the proposal is decided, and then keeps the decision, across restarts';
   readonly watches = { handled: [TOLD, BROUGHT], ticks: true } as const;
-  /** By node and scope. */
+  /** Keyed by node and scope. */
   private readonly shelves = new Map<string, Shelf>();
   private hearings: Hearing[] = [];
-  /** What nodes had of chains that they followed at the last tick. */
+  /** The governance states of logs that nodes followed at the last tick. */
   private followed: ReadonlySet<Governance> = new Set();
 
   override onHandled(world: World, { from, to, body }: Envelope): void {
     const machine = world.machines[to];
-    // In runs that check a node has numbers of its own for others.
+    // With `isChecking`, nodes have their own peer numbers, which this check does not translate.
     if (machine.adversary !== null || machine.wire !== null || machine.node.phase !== READY) return;
     const isOfNode = from < world.machines.length;
     // An adversary's documents may be forged.
     if (isOfNode && world.machines[from].adversary !== null) return;
-    // Whom other clusters listen to is up to their sessions.
+    // Messages from other clusters depend on bridge sessions and are not checked.
     if (isOfNode && (world.machines[from].cluster !== machine.cluster || !listensTo(world, machine, from)))
       return;
     const { scopes } = (machine.node.features['governance'] as Scopes | null) ?? {};
@@ -97,14 +97,14 @@ export class DocumentsKept extends Invariant {
       const { chain, open } = held.archive;
       const scope = scopes.get(held);
       if (scope === undefined || machine.bootCount !== boot || chain.head !== head) continue;
-      // It may have heard since that it follows this, and has done so for a while.
+      // The node may have learned only after the message arrived that it follows this log.
       if (!before.has(held) || !this.followed.has(held)) continue;
       const { operator } = (document.ballot ?? document.delegation)!;
       if (!chain.electorate.some((seat) => seat.operator === operator)) continue;
       this.checked++;
       const there = sorted.get(open) ?? new Sorted(open);
       sorted.set(open, there);
-      if (!there.has(document)) this.miss(world, machine, document, 'was told');
+      if (!there.has(document)) this.miss(world, machine, document, 'received');
     }
   }
 
@@ -124,21 +124,22 @@ export class DocumentsKept extends Invariant {
     const there = new Sorted(open);
     for (const [name, document] of before.open) {
       if (open.has(name) || !(isOfHead || outlastsEntries(held, name, document))) continue;
-      // What had not come to the disk yet others say again.
+      // A document that had not reached the disk before a restart is recovered from other nodes.
       const isKept = isSame || platter.records.has(`governance/${scope.key}/open/${name}`);
       this.checked++;
       if (!isKept || there.has(document)) continue;
-      // An author with too many proposals loses the latest, with their ballots; entries since may have made room again.
+      // An author with too many proposals loses the latest ones and their ballots. Later entries may have freed space
+      // again.
       const proposal = document.proposal ?? open.get(document.ballot?.proposal ?? '')?.proposal ?? null;
       const entries = chain.height - chain.names.indexOf(before.head);
       if (proposal !== null && entries > 0 && there.countBy(proposal.author) + entries >= MOST_PROPOSALS)
         continue;
-      // An entry may have counted it, and been taken back since the last tick.
+      // An entry may have counted the proposal and been rolled back since the last tick.
       if (document.proposal === null || !isContested(open)) this.miss(world, machine, document, 'had');
     }
   }
 
-  /** What is over takes the room of what is not. */
+  /** Checks that decided documents are dropped, because they take space from open ones. */
   private lookForStale(world: World, { spec, platter }: Machine, { archive }: Governance): void {
     const { chain, open } = archive;
     if (mayForget(world, spec.name) || hadFullDisk(world, spec.name) || platter.writes.length > 0) return;
@@ -146,11 +147,11 @@ export class DocumentsKept extends Invariant {
       const outcome = chain.outcomes.get(proposal === null ? ((ballot ?? poll)?.proposal ?? '') : name);
       const isCounted = outcome !== undefined && (outcome !== EXTENDED || poll?.isEarly === true);
       if (isCounted || ((offer ?? vote)?.height ?? Infinity) <= chain.height)
-        this.violate(world, `${spec.name} keeps a document open that has been decided on`);
+        this.violate(world, `${spec.name} keeps a document open after it has been decided`);
     }
   }
 
-  /** The last one; a disk may still be at work on it. */
+  /** Checks that the latest decision is on disk, unless a write is pending. */
   private lookForDecision(world: World, machine: Machine, { key, name: of }: Scope, height: number): void {
     const { spec, node, platter } = machine;
     if (height === 0 || node.features.writes !== null || mayForget(world, spec.name)) return;
@@ -158,30 +159,30 @@ export class DocumentsKept extends Invariant {
     if (!platter.records.has(`governance/${key}/decision/${String(height).padStart(6, '0')}`))
       this.violate(
         world,
-        `${spec.name} goes by decision ${height} of ${of}, and does not have it on its disk`,
+        `${spec.name} applies decision ${height} of ${of}, which is not on its disk`,
       );
   }
 
   private miss(world: World, { spec, node }: Machine, document: GovernanceDocument, how: string): void {
     const { what, by } = kindOf(document)!;
     const name = world.identities.names[world.identities.peerOf(node.pure.idOf(by))];
-    this.violate(world, `${spec.name} ${how} a ${what} of ${name}, and does not have it`);
+    this.violate(world, `${spec.name} ${how} a ${what} of ${name} but no longer has it`);
   }
 }
 
-/** Whether two entries have come after one. */
+/** Returns true if the log has forked. */
 function isContested(open: Named): boolean {
   return [...open.values()].some(({ decision, resolution }) => (decision ?? resolution) !== null);
 }
 
-/** Changes that no other decision makes impossible. */
+/** Changes that no other decision can invalidate. */
 const ALWAYS_POSSIBLE: readonly number[] = [CHANGED_PARAMETER, EXPORTED, PEERED, APPROVED, LIMITED];
 
-/** Whether a document means what it did, after entries that have not counted it for good. */
+/** Returns true if a document remains valid after new entries that did not finally decide it. */
 function outlastsEntries({ archive }: Governance, name: string, document: GovernanceDocument): boolean {
   const { chain, decisions } = archive;
   const { proposal, ballot, delegation } = document;
-  // Whoever is removed for a while has lost what it had proposed, with the ballots on it.
+  // An operator who is removed, even briefly, loses their proposals and the ballots on them.
   const wasAway = decisions.some(({ entry }) =>
     entry.proposal?.changes.some(({ subject }) => subject !== null),
   );
@@ -193,7 +194,7 @@ function outlastsEntries({ archive }: Governance, name: string, document: Govern
   );
 }
 
-/** What operators and their tellers say that is to be kept; of the same there need not be more than two, or than of a later version. */
+/** Classifies a document that must be kept. For each kind, only the latest version and two conflicting copies are needed. */
 interface Kind {
   readonly what: string;
   readonly by: Peer;
@@ -219,11 +220,11 @@ function kindOf({ proposal, ballot, delegation, appointment, poll }: GovernanceD
   }
   const one = delegation ?? appointment;
   if (one === null) return null;
-  const what = delegation === null ? 'choice of a node' : 'delegation';
+  const what = delegation === null ? 'validator appointment' : 'delegation';
   return { what, by: one.operator, about: '', version: one.version, words: one.signature };
 }
 
-/** What a node has now, sorted when it is first asked for. */
+/** A node's open documents, indexed on first use. */
 class Sorted {
   private readonly open: Named;
   private kinds: Map<string, Kind[]> | null = null;
@@ -232,7 +233,7 @@ class Sorted {
     this.open = open;
   }
 
-  /** Whether a document is there, or what makes it needless. */
+  /** Returns true if the document is stored or superseded. */
   has(document: GovernanceDocument): boolean {
     const own = kindOf(document);
     if (own === null || (own.about !== '' && !this.open.has(own.about))) return true;

@@ -15,10 +15,10 @@ import {
 } from './decision-logs.ts';
 import { Invariant } from '../invariant.ts';
 
-/** A node that has just heard of a decision, or whose time has just come, acts on it with its next step. */
+/** Time allowed for a node to apply a decision after it arrives or takes effect. */
 const GRACE_US = 2_000_000;
 
-/** What decisions can settle for a node. */
+/** The kinds of change that affect a node's configuration. */
 const ACTING: readonly number[] = [CHANGED_PARAMETER, EXPORTED, PEERED, APPROVED];
 
 /** R8.2-3, R8.2-4, R8.2-6, R8.2-7. */
@@ -27,12 +27,12 @@ export class DecisionsAct extends Invariant {
   readonly tier = 'guarantee';
   override readonly subject = 'decisions';
   readonly promise =
-    'a node goes by what its cluster has decided, for the rest by what its council has, from their time to their end, and else by what its operator has told it';
+    'a node applies its cluster’s decisions first, then its council’s, each for its period of validity, and otherwise its operator’s settings';
   readonly watches = { steps: true, ticks: true } as const;
-  /** Since when each node has held its last entries and been up, and the latest that its wall clock has shown since, by index. */
+  /** By node index: since when it has been up with its current decisions, and its highest wall clock reading since then. */
   private readonly since = new Map<number, Since>();
 
-  /** A clock that is ahead may pass the end of a decision and be put right, all between two ticks. */
+  /** A fast clock may pass the end of a decision and be corrected between two ticks, so sample it on every step. */
   override onStep(world: World, machine: Machine): void {
     const since = this.since.get(machine.index);
     if (since?.bootCount === machine.bootCount)
@@ -48,7 +48,7 @@ export class DecisionsAct extends Invariant {
       const isSame = before?.settled.own === settled.own && before.settled.council === settled.council;
       const isOfBoot = before?.bootCount === machine.bootCount;
       if (!isSame || !isOfBoot) {
-        // It may have heard of them just before its clock was set back.
+        // The node may have received the decisions just before its clock was set back.
         const latestWallUs = Math.max(wallUs, isOfBoot ? before.recentWallUs : 0);
         this.since.set(machine.index, {
           bootCount: machine.bootCount,
@@ -59,7 +59,7 @@ export class DecisionsAct extends Invariant {
         });
         continue;
       }
-      // A clock that is set back takes nothing out of force, and brings nothing back that has ended.
+      // Setting a clock back neither suspends a decision nor revives an expired one.
       before.wallUs = Math.max(before.wallUs, before.recentWallUs, wallUs);
       before.recentWallUs = wallUs;
       const isAtEase = easeUs(world, machine) > GRACE_US;
@@ -71,7 +71,7 @@ export class DecisionsAct extends Invariant {
     }
   }
 
-  /** R8.2-3: who admits nodes. */
+  /** Checks which operators may admit nodes, and their threshold (R8.2-3). */
   private judgeTerm(world: World, machine: Machine, times: readonly number[]): void {
     const { pure, config } = machine.node;
     const describe = (operators: readonly string[], threshold: number): string =>
@@ -90,11 +90,11 @@ export class DecisionsAct extends Invariant {
     if (!expected.includes(actual))
       this.violate(
         world,
-        `${machine.spec.name} lets ${threshold} of ${operators.length} operators admit nodes, and others may by now`,
+        `${machine.spec.name} uses an outdated admission rule of ${threshold} of ${operators.length} operators`,
       );
   }
 
-  /** R8.2-3: what an operator has told its own node holds where nobody decides on it. */
+  /** Checks that an operator's local setting applies if no decision covers it (R8.2-3). */
   private judgeTold(world: World, machine: Machine, { own, council }: Settled): void {
     const { features, config } = machine.node;
     const told = features['settings'] as Settings | null;
@@ -107,7 +107,7 @@ export class DecisionsAct extends Invariant {
       if (actual !== value)
         this.violate(
           world,
-          `${machine.spec.name} goes by ${name} ${actual}, and its operator has told it ${value}`,
+          `${machine.spec.name} uses ${name} = ${actual}, but its operator set ${value}`,
         );
     }
   }
@@ -121,7 +121,7 @@ export class DecisionsAct extends Invariant {
       const about = all.filter((one) => thingOf(one) === thing);
       if (about.some(isChanging) || isOfProtocol(machine, name)) continue;
       const expected = times.map((at) => expect(Number(what), name, settled, at, machine));
-      // Where nothing is decided a node goes by what its operator tells it.
+      // Without a decision, the operator's local setting applies.
       const isDecided = (at: number): boolean =>
         (settled.own.findLast((one) => thingOf(one) === thing && isOn(one, at))?.value ?? null) !== null;
       if (Number(what) === CHANGED_PARAMETER && !times.every(isDecided) && wasOrdered(world, name)) continue;
@@ -130,13 +130,13 @@ export class DecisionsAct extends Invariant {
       if (!expected.includes(actual))
         this.violate(
           world,
-          `${machine.spec.name} goes by ${name} ${actual}, where ${expected[0]} is in force`,
+          `${machine.spec.name} uses ${name} = ${actual}, but ${expected[0]} is in force`,
         );
     }
   }
 }
 
-/** What the protocol can do since may have changed what is usual. */
+/** Returns true if a protocol upgrade may have changed the parameter's default. */
 function isOfProtocol({ node }: Machine, name: string): boolean {
   return name === 'leaveAfterUs' && node.config.decided?.capabilities.includes('overflow') === true;
 }
@@ -146,7 +146,7 @@ interface Since {
   readonly settled: Settled;
   readonly atUs: number;
   wallUs: number;
-  /** The latest that this clock has shown, from the last tick on. */
+  /** The highest wall clock reading since the last tick. */
   recentWallUs: number;
 }
 
@@ -154,14 +154,14 @@ function isOn({ fromWallUs, untilWallUs }: Effect, wallUs: number): boolean {
   return wallUs >= fromWallUs && wallUs < untilWallUs;
 }
 
-/** What an effect is about: a limit is about its parameter, and a trial about the version. Null: not about what a node does. */
+/** Returns the key of the parameter, model or peering that an effect controls, or null if it does not configure nodes. */
 function thingOf({ what, name }: Effect): string | null {
   if (what === LIMITED) return `${CHANGED_PARAMETER} ${name.split('.')[0]}`;
   if (what === RELEASED) return `${APPROVED} ${name}`;
   return ACTING.includes(what) ? `${what} ${name}` : null;
 }
 
-/** What a node is to go by; null: nothing is in force. */
+/** Returns the value that the node must use, or null if none is in force. */
 function expect(
   what: number,
   name: string,
@@ -174,7 +174,7 @@ function expect(
   const decided = lastOf(own, what);
   if (decided !== null) return decided;
   if (what === APPROVED) return lastOf(council, RELEASED) ?? lastOf(council, what);
-  // Models are exported, and peerings in force, as long as nobody says otherwise.
+  // Exports and peerings are enabled by default.
   if (what !== CHANGED_PARAMETER) return lastOf(council, what) ?? 1;
   const least = lastOf(council, LIMITED, `${name}.least`) ?? -Infinity;
   const most = lastOf(council, LIMITED, `${name}.most`) ?? Infinity;
@@ -189,7 +189,7 @@ function actualOf({ node }: Machine, what: number, name: string): number | null 
   return off?.includes(name) ? 0 : 1;
 }
 
-/** Whether operators have told nodes that number themselves: where nothing is decided, it holds. */
+/** Returns true if the scenario has operators set this parameter directly. */
 function wasOrdered({ scenario }: World, name: string): boolean {
   return (scenario.orders ?? []).some((order) => order.kind === 'set' && name in order.parameters);
 }

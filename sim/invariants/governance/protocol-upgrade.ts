@@ -15,10 +15,10 @@ import {
 } from './decision-logs.ts';
 import { Invariant } from '../invariant.ts';
 
-/** A node that has just heard of the last entry acts on it with its next step. */
+/** Time allowed for a node to apply the latest entry. */
 const GRACE_US = 2_000_000;
 
-/** Of a change of the protocol: since when it is in force, by wall clocks; Infinity: it is not; null: it is to end, and may have. */
+/** The wall time at which each protocol change took effect. Infinity: not yet. Null: repealed, so it may have ended. */
 type Agreed = Map<string, number | null>;
 
 interface Since {
@@ -27,21 +27,21 @@ interface Since {
   readonly agreed: Agreed;
 }
 
-/** R8.2-1 */
+/** R8.2-1. */
 export class ProtocolAgreed extends Invariant {
   readonly name = 'protocol-agreed';
   readonly tier = 'internal';
   override readonly subject = 'decisions';
   readonly promise =
-    'nodes do what is new in the protocol once a council has voted for it, nobody objects any more, two programs can do it and most clusters are ready';
+    'nodes enable a protocol change once the council has approved it, no objection remains, two implementations exist and four fifths of the clusters are ready';
   readonly watches = { ticks: true } as const;
-  /** What each node has held last, and since when, by index. */
+  /** Each node's log head and since when it has held it, by node index. */
   private readonly since = new Map<number, Since>();
 
   override onTick(world: World): void {
     for (const holding of decidingNodes(world)) {
       const { machine, scope, held } = holding;
-      // What a cluster follows it may have begun to follow, or do no more, a moment ago.
+      // The cluster may have only just started or stopped following the council.
       const isFollowed = [0, GRACE_US].every((us) =>
         world.settlements.isFollowed(machine, scope, world.nowUs - us),
       );
@@ -61,31 +61,31 @@ export class ProtocolAgreed extends Invariant {
     const doing = machine.node.config.decided?.capabilities ?? [];
     const { wallUs } = world.stepper.clockOf(machine);
     for (const [name, fromWallUs] of agreed) {
-      // Its clock may be behind those of the tellers that have dated the entry.
+      // The node's clock may be behind those of the validators that dated the entry.
       const isChanging = fromWallUs !== Infinity && wallUs < fromWallUs! + GRACE_US;
       if (fromWallUs === null || isChanging) continue;
       this.checked++;
       const isInForce = fromWallUs !== Infinity;
       if (doing.includes(name) !== isInForce)
-        this.violate(world, `${machine.spec.name} ${isInForce ? 'does not do' : 'does'} ${name}`);
+        this.violate(world, `${machine.spec.name} ${isInForce ? 'has not enabled' : 'has wrongly enabled'} ${name}`);
     }
   }
 }
 
-/** What has been said of one change. */
+/** The state of one proposed protocol change. */
 interface Known {
-  /** When the final comment is over, and how long it takes. */
+  /** The end of the final comment period. `commentUs` is its length. */
   endsWallUs: number;
   readonly commentUs: number;
   readonly objectors: Set<number>;
-  /** Who has ever objected: each can once. */
+  /** Operators who have used their one objection. */
   readonly spent: Set<number>;
-  /** With who has named each. */
+  /** Maps each implementation to the operator who declared it. */
   readonly programs: Map<string, number>;
   readonly ready: Set<string>;
 }
 
-/** Read from the entries by hand; `fault`: what is counted, or made of it, that may not be, or null. */
+/** Replays the log independently of the core. `fault` describes a wrongly handled entry, or is null. */
 function readEntries(
   { settlements }: World,
   { machine, held, scope }: Holding,
@@ -93,7 +93,7 @@ function readEntries(
   const agreed: Agreed = new Map();
   let fault: string | null = null;
   const known = new Map<string, Known>();
-  // Until when each must be ready: a decision may last for a while only.
+  // The clusters whose readiness counts. Each decision to include one may expire.
   const asked = new Map<string, { readonly isAsked: boolean; readonly untilWallUs: number }[]>();
   for (const { entry } of held.archive.decisions) {
     const { proposal, count, wallUs } = entry;
@@ -101,7 +101,7 @@ function readEntries(
     const [first] = proposal.changes;
     const isVoid = isOutOfOrder(known.get(first.name.split(' ')[0]), first, proposal.author, wallUs);
     if (isVoid === (count?.outcome === PASSED))
-      fault = `“${proposal.title}” is ${isVoid ? 'counted, and comes too late or a second time' : 'rejected, and nothing is wrong with it'}`;
+      fault = `“${proposal.title}” is ${isVoid ? 'counted although it is late or a duplicate' : 'rejected although it is valid'}`;
     if (count?.outcome !== PASSED) continue;
     for (const { what, name, value } of proposal.changes) {
       const [protocol, who] = name.split(' ');
@@ -133,7 +133,7 @@ function readEntries(
       if (what === IS_READY) {
         setIn(one.ready, who, value);
         if (one.objectors.size > 0 || wallUs < one.endsWallUs)
-          fault = `a cluster is counted as ready for ${protocol}, to which others may still object`;
+          fault = `a cluster is counted as ready for ${protocol} while objections are still possible`;
       }
       if (what !== OBJECTED) continue;
       setIn(one.objectors, proposal.author, value);
@@ -152,11 +152,11 @@ function readEntries(
   }
   for (const [name, one] of known)
     if (!isAlike(held.archive.chain.rfcs.get(name), one))
-      fault ??= `${machine.spec.name} waits for something else than what has been said of ${name} leaves to wait for`;
+      fault ??= `${machine.spec.name} has an upgrade state for ${name} that does not follow from the log`;
   return { agreed, fault };
 }
 
-/** Whether an objection or an implementation is not to be counted at that date; null: it is neither. */
+/** Returns true if an objection or implementation is invalid at that date, or null for other changes. */
 function isOutOfOrder(
   one: Known | undefined,
   { what, name, value }: Change,

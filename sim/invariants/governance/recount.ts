@@ -5,28 +5,27 @@ import { EXTENDED, NO, NO_QUORUM, PASSED, REJECTED, YES } from './decision-logs.
 
 const MILLION = 1_000_000;
 
-/** Who can vote on an entry, and how it is decided. */
+/** The electorate and rules for one entry. */
 export interface Question {
   readonly voters: readonly Peer[];
   readonly track: Track;
-  /** Nobody looks for a late swing any more. */
+  /** True if the vote was already extended, so a late swing cannot extend it again. */
   readonly wasExtended: boolean;
-  /** The seats of each region that can stop it. */
+  /** The seats of each region that has a veto. */
   readonly vetoing: readonly (readonly Peer[])[];
 }
 
-/** More than half of up to three, and more than two thirds of more. */
+/** A quorum is a majority of up to three validators, or more than two thirds of a larger set. */
 export function isQuorum(some: number, of: number): boolean {
   return of <= 3 ? 2 * some > of : 3 * some > 2 * of;
 }
 
-/** Ballots, and to whom operators delegate, each as text: an operator, and what it has said. */
+/** Ballots and delegations, encoded as strings by `wordsOf` and `turnOf`. */
 interface Heard {
   readonly ballots: ReadonlySet<string>;
   readonly delegations: ReadonlySet<string>;
 }
 
-/** What somebody has said, as a text to compare. */
 export const wordsOf = ({ operator, choice }: Pick<Ballot, 'operator' | 'choice'>): string =>
   `${operator} ${choice.join()}`;
 export const turnOf = (one: {
@@ -35,7 +34,7 @@ export const turnOf = (one: {
   readonly version: number;
 }): string => `${one.operator} ${one.version} ${one.to}`;
 
-/** What more than a third of the voters' tellers have on their lists; of up to three, any of them. */
+/** Returns the items listed by more than a third of the validators, or by any one if there are at most three. */
 function heardIn(polls: readonly Poll[], voters: readonly Peer[]): Heard {
   const find = (listOf: (poll: Poll) => readonly string[]): Set<string> => {
     const tellers = new Map<string, Set<Peer>>();
@@ -53,16 +52,16 @@ function heardIn(polls: readonly Poll[], voters: readonly Peer[]): Heard {
   };
 }
 
-/** Whose ballots more than a third of the tellers name, and nothing in the entry shows that they are theirs. */
+/** Returns the operators whose ballots are listed by enough validators but have no signed copy in the entry. */
 export function findUnsigned({ polls, ballots }: Entry, voters: readonly Peer[]): Peer[] {
   const signed = new Set(ballots.map(wordsOf));
   const named = [...heardIn(polls, voters).ballots].filter((said) => !signed.has(said));
   const operators = named.map((said) => Number(said.split(' ')[0])).filter((one) => voters.includes(one));
-  // Of who has signed more than that, two others prove it.
+  // Two conflicting signed ballots already prove that an operator equivocated.
   return operators.filter((one) => ballots.filter(({ operator }) => operator === one).length < 2);
 }
 
-/** For how many operators each choice counts. */
+/** Returns the votes for each choice, including delegated votes. */
 function weigh(voters: readonly Peer[], { ballots, delegations }: Heard): Map<string, number> {
   const choices = new Map<Peer, string[]>(voters.map((voter) => [voter, []]));
   for (const said of ballots) {
@@ -104,21 +103,20 @@ function count(voters: readonly Peer[], heard: Heard, isElection: boolean): Omit
   return { yes, no, abstained: all - yes - no, electorate: voters.length };
 }
 
-/** Whether the yes of one count suffice at the turnout of another. */
+/** Returns true if the yes share of one count meets the threshold for the turnout of another count, `at`. */
 function isCarried(track: Track, { yes, no }: Omit<Count, 'outcome'>, at: Omit<Count, 'outcome'>): boolean {
   const turnout = at.yes + at.no + at.abstained;
   const needed = track.passPpm * turnout + track.passUnheardPpm * (at.electorate - turnout);
   return yes > 0 && yes * at.electorate * MILLION >= (yes + no) * needed;
 }
 
-/** What a count comes to by the rules of its track. */
 export function outcomeOf(track: Track, of: Omit<Count, 'outcome'>): number {
   const { yes, no, abstained, electorate } = of;
   if ((yes + no + abstained) * MILLION < track.quorumPpm * electorate) return NO_QUORUM;
   return yes * MILLION >= track.yesPpm * electorate && isCarried(track, of, of) ? PASSED : REJECTED;
 }
 
-/** Somebody must be elected, and nobody is who is not on its own ballot. */
+/** An election passes only if it elects someone, and candidates must be on their own ballots. */
 function outcomeOfElection(
   { proposal }: Entry,
   { quorumPpm }: Track,
@@ -133,11 +131,11 @@ function outcomeOfElection(
   return yes > 0 && stands ? PASSED : REJECTED;
 }
 
-/** Counts an entry again, by what stands in it. */
+/** Recounts an entry from its own contents. */
 export function recount(entry: Entry, question: Question, isElection: boolean): Count {
   const { voters, track, wasExtended, vetoing } = question;
   const named = heardIn(entry.polls, voters);
-  // What somebody has signed besides takes its voice away.
+  // An operator who also signed a conflicting ballot or delegation loses the vote.
   const more = {
     ballots: entry.ballots.map(wordsOf).filter((said) => !named.ballots.has(said)),
     delegations: entry.delegations.flatMap((one) =>

@@ -7,21 +7,21 @@ import { DECLARED, EXTENDED, NONE, SEATED, UNSEATED, YES, type Holding } from '.
 import { isQuorum } from './recount.ts';
 import { flatMap } from '../support/lists.ts';
 
-/** What a teller is to do by the documents that it has, and for how long it may wait before it does. */
+/** The next action that a validator (teller) must take, and how long it may wait first. */
 export interface Duty {
   readonly what: string;
   readonly waitUs: number;
 }
 
-/** It waits so long for others in a step of the first round, and so much longer in each one after. */
+/** The step timeout in the first round, and its growth per round. */
 const WAIT_US = 2 * SECOND_US;
 const GROWTH_US = SECOND_US;
-/** What it has signed last in a round: as the core numbers it. */
+/** The last step that a validator signed in a round, as numbered in the core. */
 const [NOTHING, PREVOTE] = [0, 1];
 const MILLION = 1_000_000;
 export const UNVOTED: readonly number[] = [SEATED, UNSEATED, ...DECLARED];
 
-/** R8.2-5: how the rounds of Tendermint go on, while there is something to be decided. */
+/** Returns the validator's next Tendermint step while a decision is pending (R8.2-5). */
 export function findStep({ held }: Holding, operator: Peer): Duty | null {
   const { closing, archive } = held;
   const { chain, open } = archive;
@@ -38,7 +38,7 @@ export function findStep({ held }: Holding, operator: Peer): Duty | null {
       one.round === at && one.isPrecommit === isPrecommit && one.entry === (entry ?? one.entry);
     return isQuorum(countOf(votes.filter(isIt)), length);
   };
-  // What a region has decided the node may not know yet.
+  // The node may not yet know a region's decision that the entry depends on.
   const isKnown = (entry: string): boolean =>
     offers.some(
       (one) =>
@@ -46,11 +46,11 @@ export function findStep({ held }: Holding, operator: Peer): Duty | null {
         one.content.proposal?.changes.some(({ what }) => UNVOTED.includes(what)) !== true,
     );
   if (votes.some((one) => one.entry !== NONE && isKnown(one.entry) && hasQuorum(one.round, true, one.entry)))
-    return { what: 'take what a quorum has agreed on for decided', waitUs: 0 };
+    return { what: 'commit the entry that a quorum has precommitted', waitUs: 0 };
   if (closing.votes.length > 0) return { what: `sign its vote ${step} of round ${round}`, waitUs: 0 };
   const ahead = countOf([...votes, ...offers].filter((one) => one.round > round));
   if (ahead > 0 && (length <= 3 || 3 * ahead >= length))
-    return { what: `follow others beyond round ${round}`, waitUs: 0 };
+    return { what: `catch up with validators beyond round ${round}`, waitUs: 0 };
   const waitUs = WAIT_US + round * GROWTH_US;
   if (hasQuorum(round, true)) return { what: `end round ${round}`, waitUs };
   if (step === PREVOTE && hasQuorum(round, false)) return { what: `precommit in round ${round}`, waitUs };
@@ -61,7 +61,7 @@ export function findStep({ held }: Holding, operator: Peer): Duty | null {
     : null;
 }
 
-/** R8.2-5, R8.2-9: which ballots it is to list: those that are over, about to be, or cannot fail any more. */
+/** Returns a duty to list the ballots of a vote that has closed, is about to close or can no longer fail (R8.2-5, R8.2-9). */
 export function findList(world: World, holding: Holding, operator: Peer): Duty | null {
   const { machine, scope, held } = holding;
   const { chain, open, heard } = held.archive;
@@ -79,7 +79,7 @@ export function findList(world: World, holding: Holding, operator: Peer): Duty |
     const overWallUs = overOf(proposal, track, wasExtended);
     const last = own.filter(({ isEarly }) => !isEarly);
     const due = (what: string): Duty => ({ what: `${what} “${proposal.title}”`, waitUs: 0 });
-    // Of one teller nodes keep two lists.
+    // Nodes keep at most two lists per validator.
     if (last.length > 1) continue;
     const openUs = wasExtended ? track.extensionUs : track.discussionUs + track.ballotUs;
     const sinceWallUs = Math.max(heard.get(name)!, wasExtended ? chain.wallUs : 0);
@@ -87,9 +87,9 @@ export function findList(world: World, holding: Holding, operator: Peer): Duty |
       if (last.every((poll) => poll.wallUs < overWallUs)) return due('list the ballots on');
     } else if (own.length > 0 && !track.endsEarly) continue;
     else if (last.length === 0 && isSure(holding, name, track))
-      return due('end the ballot, which cannot fail, on');
+      return due('close the vote, which can no longer fail, on');
     else if (own.length === 0 && !wasExtended && track.swingUs > 0 && wallUs >= overWallUs - track.swingUs)
-      return due('say who leads on');
+      return due('publish the early ballot list for');
   }
   return null;
 }
@@ -98,7 +98,7 @@ export function overOf({ wallUs }: Proposal, track: Track, wasExtended: boolean)
   return wallUs + track.discussionUs + track.ballotUs + (wasExtended ? track.extensionUs : 0);
 }
 
-/** Whether a ballot that may end early has the yes of enough operators, and nothing else of these. */
+/** Returns true if a vote that may end early has enough unambiguous yes ballots. */
 function isSure({ held }: Holding, name: string, track: Track): boolean {
   if (!track.endsEarly) return false;
   const { chain, open } = held.archive;

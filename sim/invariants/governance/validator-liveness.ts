@@ -8,17 +8,17 @@ import { isQuorum, turnOf, wordsOf } from './recount.ts';
 import { findList, findStep, overOf, UNVOTED, type Duty } from './validator-duties.ts';
 import { flatMap } from '../support/lists.ts';
 
-/** It has its disk keep a vote, and KEYS sign it; and waits for two seconds for what somebody else may offer. */
+/** Time to store and sign a vote, and time to wait for another validator's proposed entry. */
 const PROMPT_US = 2 * SECOND_US;
 const OFFER_US = 2 * SECOND_US;
 
-/** R8.2-5: what is decided late has harmed somebody by then. */
+/** R8.2-5. */
 export class TellersPrompt extends Invariant {
   readonly name = 'tellers-prompt';
   readonly tier = 'internal';
   override readonly subject = 'decisions';
   readonly promise =
-    'a node that counts for an operator lists ballots when it is time, votes within seconds once it has all that the next decision takes, and goes from step to step and from round to round until that is made';
+    'a validator lists ballots on time, votes within seconds of having everything that a decision needs, and advances through steps and rounds until it is made';
   readonly watches = { ticks: true } as const;
   private readonly spells = new Lives(() => new Spells());
 
@@ -33,16 +33,16 @@ export class TellersPrompt extends Invariant {
         open.size > 0 &&
         easeUs(world, machine) > 0 &&
         isFollowedBy(world, machine, scope) &&
-        // Of two entries after one operators have to choose.
+        // A fork halts consensus until operators resolve it.
         documents.every(({ decision }) => decision?.entry.before !== chain.head);
-      // Who waits for a date does not see at once that its clock is set.
+      // A validator that is waiting for a date does not notice a clock jump immediately.
       const isOff = world.scenario.faults.some(
         (fault) => fault.kind === 'clock' && fault.nodes.includes(machine.spec.name),
       );
       this.judge(world, holding, 'list', isAble && !isOff ? findList(world, holding, seat.operator) : null);
       const what = isAble && machine.node.features.writes === null ? findDue(world, holding) : null;
       const hasVoted = documents.some(({ vote }) => vote?.operator === seat.operator);
-      // Who has followed others to a later round waits longer there, which is judged as a step.
+      // Later rounds have longer timeouts, which the 'step' duty checks.
       const isLater = held.closing?.height === chain.height + 1 && held.closing.round > 0;
       const first =
         what === null || hasVoted || isLater ? null : { what: `vote on ${what}`, waitUs: OFFER_US };
@@ -61,19 +61,19 @@ export class TellersPrompt extends Invariant {
   }
 }
 
-/** What is to be decided next, or null. */
+/** Describes the next thing to decide, or returns null. */
 function findDue(world: World, holding: Holding): string | null {
   const { chain, open } = holding.held.archive;
   const documents = [...open.values()];
   const isDue = (one: Appointment | null): boolean => one !== null && isAppointed(chain, one);
-  if (documents.some(({ appointment }) => isDue(appointment))) return 'the choice of a node that is to count';
+  if (documents.some(({ appointment }) => isDue(appointment))) return 'a validator appointment';
   for (const [name, { proposal }] of open)
     if (proposal !== null && isListed(world, holding, name, proposal))
       return `the count of “${proposal.title}”`;
   return null;
 }
 
-/** Whether a quorum has listed the ballots on a proposal at its end, and all that they name is there. */
+/** Returns true if a quorum has published final ballot lists and the node has every document that they name. */
 function isListed(
   world: World,
   { machine, scope, held }: Holding,

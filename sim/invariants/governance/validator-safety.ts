@@ -16,46 +16,46 @@ import { DECLARED, decidingNodes, EXTENDED, isBeyondBound, NONE, TOLD } from './
 import { Invariant } from '../invariant.ts';
 import { isQuorum } from './recount.ts';
 
-/** What a node has is looked at once a second. */
+/** Nodes are sampled once a second. This adds slack. */
 const LOOK_US = 1_500_000;
-/** Others hear of a proposal so late at most, where ballots last for long. */
+/** The longest assumed delay before validators learn of a proposal, in long votes. */
 const NEWS_US = 30_000_000;
 
-/** What a node that counts on a chain has signed and heard, as far as anybody could see. */
+/** What a validator (teller) has been observed to sign and receive for one decision log. */
 interface Teller {
   boot: number;
-  /** When it was last looked at, and in which boot it was. */
+  /** The time and boot of the last observation. */
   seenUs: number;
   seenBoot: number;
-  /** How often, and when, its disk had lost something when it was last looked at. */
+  /** The number and time of its disk losses at the last observation. */
   losses: number;
   lostUs: number;
-  /** Since which boot it has lost nothing. */
+  /** The first boot since which it has lost no data. */
   soundBoot: number;
-  /** It may have forgotten what it has signed, until enough others have said where they are. */
+  /** True while it may have forgotten its own votes, until enough validators have reported their positions. */
   isUnsure: boolean;
   readonly answers: Set<Peer>;
   height: number;
   sinceUs: number;
-  /** At this height; and what it has signed before its disk has lost something. */
+  /** Its votes at this height. `forgotten` holds those signed before a disk loss. */
   votes: Vote[];
   forgotten: Vote[];
   /** When it was first seen to have each proposal. */
   readonly heard: Map<string, number>;
 }
 
-/** R8.2-5: what each teller keeps to by itself, and all of them together decide once by it. */
+/** Checks the local rules from which agreement follows (R8.2-5). */
 export class TellersTrue extends Invariant {
   readonly name = 'tellers-true';
   readonly tier = 'internal';
   override readonly subject = 'decisions';
   readonly promise =
-    'a node that counts for an operator lists all ballots that it has, once they are over, with the date that it is then; and it votes for one entry, as long as a lock holds, and as its disk remembers';
+    'a validator lists all its ballots after voting closes, with the current date, and votes for one entry per step, respecting locks and writing each vote to disk first';
   readonly watches = { sent: [SIGN, STORE], handled: [TOLD], ticks: true } as const;
   private readonly tellers = new Map<string, Teller>();
-  /** What tellers have had their disks keep, by how it is written there. */
+  /** Consensus states that validators have written, keyed by their serialised form. */
   private readonly written = new Map<string, NonNullable<Governance['closing']>>();
-  /** In which boot each first had its disk keep a vote: it may sign the same again in later ones, whatever it has forgotten. */
+  /** The boot in which each vote was first written. A validator may always sign that vote again in later boots. */
   private readonly writtenIn = new Map<string, number>();
 
   override onHandled(world: World, { to, body }: Envelope): void {
@@ -72,7 +72,7 @@ export class TellersTrue extends Invariant {
 
   override onTick(world: World): void {
     for (const { machine, held } of decidingNodes(world)) {
-      // Any of them may count some day. What a node has when it starts it had before.
+      // Track every node, because any may become a validator. Proposals present at boot were received before it.
       const teller = this.look(world, machine, held);
       const heardUs = teller.seenBoot === machine.bootCount ? world.nowUs : teller.seenUs;
       Object.assign(teller, { seenUs: world.nowUs, seenBoot: machine.bootCount });
@@ -100,7 +100,7 @@ export class TellersTrue extends Invariant {
       };
       teller = {
         boot: 0,
-        // It may have heard of proposals in a life that was over before anybody looked at it.
+        // The node may have received proposals in a boot that ended before it was observed.
         seenUs: lives > 1 ? 0 : nowUs,
         seenBoot: lives > 1 ? 0 : bootCount,
         losses: 0,
@@ -121,12 +121,13 @@ export class TellersTrue extends Invariant {
     }
     if (teller.lostUs !== diskLostUs) {
       teller.lostUs = diskLostUs;
-      // A disk may be lost in the course of a boot, too.
+      // A disk can also be lost during a boot.
       teller.soundBoot = diskLostUs <= anchorUs ? bootCount : bootCount + 1;
       teller.forgotten.push(...teller.votes.splice(0));
     }
     const { size } = teller.answers;
-    // In the boot in which it was chosen it has never counted before. One of few goes by a disk that is as old as that.
+    // A validator has no earlier votes in the boot in which it was appointed. With up to three validators, a disk
+    // intact since that boot is trusted too.
     const sinceBoot =
       electorate.length <= 3 && teller.soundBoot > 0 ? Math.min(teller.soundBoot, bootCount) : bootCount;
     const isNew = electorate.some(
@@ -134,7 +135,7 @@ export class TellersTrue extends Invariant {
     );
     const isAnswered =
       electorate.length <= 3 ? size >= electorate.length - 1 : isQuorum(size + 1, electorate.length);
-    // Tellers may have become few since it started.
+    // The validator set may have shrunk since the node started.
     const isTrusted = electorate.length <= 3 && diskLosses === 0;
     teller.isUnsure &&= !isAnswered && !isNew && !isTrusted;
     return teller;
@@ -146,7 +147,7 @@ export class TellersTrue extends Invariant {
       this.noteWritten(world, machine, body as Store);
       return;
     }
-    // In runs that check a node has numbers of its own for others.
+    // With `isChecking`, nodes have their own peer numbers, which this check does not translate.
     if (machine.adversary !== null || machine.wire !== null) return;
     const { scopes } = (machine.node.features['governance'] as Scopes | null) ?? {};
     for (const [place, held] of scopes ?? []) {
@@ -166,7 +167,7 @@ export class TellersTrue extends Invariant {
       const held = scopes?.get(key.split('/')[1]);
       if (!held?.closing) continue;
       const { closing } = held;
-      // The seat to which it was appointed may be gone before the next tick.
+      // Record the state now, because the validator's seat may be gone by the next tick.
       this.look(world, machine, held);
       this.written.set(record.feature.document, closing);
       for (const vote of closing.votes) {
@@ -199,12 +200,12 @@ export class TellersTrue extends Invariant {
     scope: Scope,
     vote: Vote,
   ): string | null {
-    if (!this.isOnDisk(machine, scope, vote)) return 'signs a vote that its disk does not have';
+    if (!this.isOnDisk(machine, scope, vote)) return 'signs a vote that is not on its disk';
     const teller = this.look(world, machine, held);
     // An entry has just been decided.
     if (vote.entry === NONE || vote.height !== teller.height) return null;
     if (this.writtenIn.get(nameOfVote(machine.peer, vote))! < machine.bootCount) return null;
-    if (teller.isUnsure) return 'votes for an entry, and may have forgotten what it has signed';
+    if (teller.isUnsure) return 'votes for an entry while it may have forgotten its earlier votes';
     const { votes, forgotten, sinceUs } = teller;
     const isSmall = held.archive.chain.electorate.length <= 3;
     const known = isSmall || isBeyondBound(world, scope, sinceUs) ? votes : [...forgotten, ...votes];
@@ -223,7 +224,7 @@ export class TellersTrue extends Invariant {
     );
   }
 
-  /** What is wrong with a list of ballots, or null. */
+  /** Describes what is wrong with a ballot list, or returns null. */
   private findHiding(
     world: World,
     machine: Machine,
@@ -238,19 +239,19 @@ export class TellersTrue extends Invariant {
     const track = world.settlements.trackOn(machine, scope, proposal.track, chain.height + 1);
     const has = [...open.values()];
     const own = has.filter(({ ballot }) => ballot?.proposal === name);
-    if (own.length !== ballots.length) return `lists ${ballots.length} ballots, and has ${own.length}`;
+    if (own.length !== ballots.length) return `lists ${ballots.length} ballots but has ${own.length}`;
     if (has.filter(({ delegation }) => delegation !== null).length !== delegations.length)
-      return 'does not list who votes for others';
+      return 'omits delegations from its list';
     if (track === undefined) return null;
     const { discussionUs, ballotUs, extensionUs, swingUs } = track;
     const wholeUs = discussionUs + ballotUs;
     const wasExtended = chain.outcomes.get(name) === EXTENDED;
     const overUs = proposal.wallUs + wholeUs + (wasExtended ? extensionUs : 0);
-    if (isEarly) return wallUs < overUs - swingUs ? 'says too early who leads' : null;
+    if (isEarly) return wallUs < overUs - swingUs ? 'publishes the early ballot list too soon' : null;
     if (track.endsEarly) return null;
-    if (wallUs < overUs) return 'lists ballots that are not over';
+    if (wallUs < overUs) return 'lists ballots before voting has closed';
     const { heard, seenBoot } = this.look(world, machine, held);
-    // It has just started, and had the proposal on its disk.
+    // The node has just started and had the proposal on disk.
     if (!heard.has(ballotOf(held, name)) && seenBoot !== machine.bootCount) return null;
     const heardUs = heard.get(ballotOf(held, name)) ?? world.nowUs;
     const isOff = world.scenario.faults.some(
@@ -258,18 +259,18 @@ export class TellersTrue extends Invariant {
     );
     const openUs = wasExtended ? extensionUs : wholeUs;
     const owedUs = Math.max(openUs / 2, openUs - NEWS_US) - LOOK_US;
-    return isOff || world.nowUs >= heardUs + owedUs ? null : 'ends a ballot of which it has just heard';
+    return isOff || world.nowUs >= heardUs + owedUs ? null : 'closes a vote that it has only just learned of';
   }
 }
 
-/** An extension is another ballot, of which tellers hear anew. */
+/** Returns a key for a vote. An extension counts as a new vote, which validators learn of separately. */
 function ballotOf({ archive }: Governance, proposal: string): string {
   return archive.chain.outcomes.get(proposal) === EXTENDED ? `${proposal} extended` : proposal;
 }
 
-/** Decisions have the dates of such lists. */
+/** Checks the date of a ballot list, from which decisions take their dates. */
 function findMisdate({ stepper }: World, machine: Machine, { wallUs }: Poll): string | null {
-  return wallUs === stepper.clockOf(machine).wallUs ? null : 'dates a list otherwise than its clock shows';
+  return wallUs === stepper.clockOf(machine).wallUs ? null : 'dates a list differently from its clock';
 }
 
 function nameOfVote(peer: Peer, { chain, height, round, isPrecommit, entry }: VoteTerms): string {
@@ -283,7 +284,7 @@ function isOfStep(one: Step, other: Step): boolean {
   return one.round === other.round && one.isPrecommit === other.isPrecommit;
 }
 
-/** Why a vote for an entry breaks a rule of Tendermint, or null. */
+/** Describes how a vote breaks Tendermint's locking rules, or returns null. */
 function findUnlocked(vote: Vote, before: readonly Vote[], { archive }: Governance): string | null {
   const { round, entry, isPrecommit } = vote;
   const hasQuorum = (at: number): boolean => {
@@ -292,9 +293,9 @@ function findUnlocked(vote: Vote, before: readonly Vote[], { archive }: Governan
       if (one?.round === at && !one.isPrecommit && one.entry === entry) by.add(one.operator);
     return isQuorum(by.size, archive.chain.electorate.length);
   };
-  if (isPrecommit) return hasQuorum(round) ? null : 'precommits an entry for which no quorum has voted';
+  if (isPrecommit) return hasQuorum(round) ? null : 'precommits an entry without a quorum of prevotes';
   const locked = before.findLast((one) => one.isPrecommit && one.round < round);
   if (locked === undefined || locked.entry === entry) return null;
   for (let at = locked.round; at < round; at++) if (hasQuorum(at)) return null;
-  return 'votes for another entry than it has locked';
+  return 'votes for an entry other than the one that it has locked';
 }

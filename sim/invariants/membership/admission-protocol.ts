@@ -18,20 +18,20 @@ import { holdsAt, isHonest } from '../support/node-conditions.ts';
 import { Invariant } from '../invariant.ts';
 import { Owed } from '../support/pending-replies.ts';
 
-/** By then news of a renewal have gone round, where nothing is harmed; and what was harmed is over. */
+/** Time for a renewal to spread in a healthy cluster, and time for the effects of a fault to pass. */
 const NEWS_US = 15_000_000;
 const AFTERMATH_US = 60_000_000;
 const SKEW_US = 30_000_000;
 
-/** A ticket that a sponsor has given to an applicant, in one of its lives. */
+/** A ticket that a sponsor issued to an applicant during one boot. */
 interface Ticket {
   readonly sponsor: number;
   readonly life: number;
   readonly subject: number;
   readonly untilUs: number;
-  /** Who were its operators: others have to sign another. */
+  /** The operators at the time of issue. If they change, a new ticket is needed. */
   readonly term: string;
-  /** Who has signed it, where the operators are always the same. */
+  /** The signers so far. Tracked only in clusters with fixed operators. */
   readonly signers: Set<number>;
 }
 
@@ -40,7 +40,7 @@ export class AdmissionsTold extends Invariant {
   readonly name = 'admissions-told';
   readonly tier = 'internal';
   readonly promise =
-    'a sponsor knows its tickets for as long as operators have to sign them, who hear of each that a newcomer waits with, lets in whom they have signed for, and members hear of renewals in time';
+    'applicants show their tickets to operators, a sponsor keeps tickets for the signing period and admits an applicant once enough have signed, and renewals reach members in time';
   readonly watches = {
     handled: [JOIN, APPROVE, LEAVE],
     sent: [PENDING, JOINED, REFUSED],
@@ -48,17 +48,17 @@ export class AdmissionsTold extends Invariant {
     ticks: true,
   } as const;
   private readonly tickets = new Map<string, Ticket>();
-  /** By newcomer: the last that it has told whoever runs it. */
+  /** The last ticket that each applicant showed to its operator. */
   private readonly shown = new Map<Peer, string>();
   private approved: { readonly event: number; readonly by: Peer; readonly ticket: string } | null = null;
-  /** By node: when its admission ends, as it knows itself, and since when it knows so. */
+  /** For each node: when its own admission ends, and since when it has known that. */
   private readonly terms: { readonly untilWallUs: number; readonly sinceUs: number }[] = [];
-  /** When each node, and the links of each cluster, were last seen to be harmed. */
+  /** Time of the last observed fault, by node. `linkHarmUs` has the same for each cluster's links. */
   private readonly harmedUs: number[] = [];
   private readonly linkHarmUs: number[] = [];
 
   private readonly owed = new Owed();
-  /** The event in which a member gets an application that it has no reason to refuse. */
+  /** The event in which a member receives an application that it must accept. */
   private welcomeEvent = -1;
 
   override onHandled(world: World, { kind, from, to, body }: Envelope): void {
@@ -68,7 +68,7 @@ export class AdmissionsTold extends Invariant {
       return;
     }
     if (kind === JOIN) this.hearApplication(world, from, to, body as Join);
-    // Who applies anew, and otherwise, is given another ticket; who is told to leave keeps none, even if it is told to stay at once.
+    // A changed application gets a new ticket. An order to leave drops all tickets, even if it is reversed at once.
     const isAnew =
       kind === JOIN && (body as Join).application !== null && (body as Join).certificate !== null;
     for (const [ticket, { sponsor, subject }] of this.tickets)
@@ -82,10 +82,10 @@ export class AdmissionsTold extends Invariant {
     if (world.scenario.clusters[machine.cluster].governance !== undefined) return;
     ticket.signers.add(operator);
     if (isSigned(world, ticket))
-      this.owed.add(world, machine, JOINED, ticket.subject, 'has all signatures for, and does not let in');
+      this.owed.add(world, machine, JOINED, ticket.subject, 'has all signatures but does not admit');
   }
 
-  /** A member turns nobody away who has no fault, and one that leaves takes nobody on: it would not be there for the signatures. */
+  /** A member must accept a valid application, unless it is leaving and so could not collect the signatures. */
   private hearApplication(world: World, from: Peer, to: Peer, { application, certificate }: Join): void {
     const [applicant, machine] = [world.machines[from], world.machines[to]];
     if (application === null || applicant?.adversary !== null || !isHonest(machine)) return;
@@ -95,7 +95,7 @@ export class AdmissionsTold extends Invariant {
     const isSound =
       applicant.cluster === machine.cluster && (certificate === null || holdsAt(world, machine, certificate));
     if ((affiliation?.leaving ?? null) !== null)
-      this.owed.add(world, machine, REFUSED, from, 'leaves, and is to let in');
+      this.owed.add(world, machine, REFUSED, from, 'is leaving but does not reject the application of');
     else if (own !== null && holdsAt(world, machine, own) && isSound && !isFull)
       this.welcomeEvent = world.events;
   }
@@ -108,7 +108,7 @@ export class AdmissionsTold extends Invariant {
     if (kind === REFUSED && this.welcomeEvent === world.events)
       this.violate(
         world,
-        `${machine.spec.name} turns ${world.identities.names[to]} away, whose application is sound`,
+        `${machine.spec.name} rejects the valid application of ${world.identities.names[to]}`,
       );
     if (kind === PENDING && (body as Pending).terms.subject === from)
       this.shown.set(from, (body as Pending).ticket);
@@ -117,14 +117,14 @@ export class AdmissionsTold extends Invariant {
       const { ticket, sponsor, terms } = body as Pending;
       const known = this.tickets.get(ticket);
       if (known?.sponsor === from && isOpen(world, known) && isSigned(world, known))
-        this.violate(world, `${machine.spec.name} waits for signatures that it has been given`);
+        this.violate(world, `${machine.spec.name} waits for signatures that it already has`);
       if (sponsor !== from || to !== terms.subject || this.tickets.has(ticket)) return;
       const { ticketUs, admissionUs } = machine.node.config.parameters;
       const untilUs = world.nowUs + ticketUs - 2 - (ticketUs * MAX_DRIFT_PPM) / 1_000_000;
       if (terms.untilWallUs !== world.stepper.clockOf(machine).wallUs + admissionUs)
         this.violate(
           world,
-          `${machine.spec.name} has an admission signed for another time than its cluster grants`,
+          `${machine.spec.name} issues a ticket with the wrong admission period`,
         );
       const term = this.termOf(world, machine);
       this.tickets.set(ticket, {
@@ -145,13 +145,13 @@ export class AdmissionsTold extends Invariant {
     if (ticket?.sponsor !== from || ticket.life !== machine.lives || !isThere) return;
     this.checked++;
     const isPresent = this.termOf(world, machine) === ticket.term;
-    // Who has been removed may not know it yet.
+    // A removed operator may not know of the removal yet.
     const term = world.settlements.termAt(machine, WALL_EPOCH_US + world.nowUs);
     const isOperator = term === null || term.operators.includes(world.identities.idOf(to));
     if (isPresent && isOperator && world.nowUs < ticket.untilUs)
       this.violate(
         world,
-        `${machine.spec.name} does not know the ticket any more that it has given to ${world.machines[ticket.subject].spec.name}`,
+        `${machine.spec.name} has forgotten the ticket that it issued to ${world.machines[ticket.subject].spec.name}`,
       );
   }
 
@@ -163,7 +163,7 @@ export class AdmissionsTold extends Invariant {
       if (ticket === undefined || adversary !== null) continue;
       this.checked++;
       if (this.shown.get(peer) !== ticket)
-        this.violate(world, `${spec.name} waits with a ticket of which its operators have not heard`);
+        this.violate(world, `${spec.name} waits with a ticket that it has not shown to its operators`);
     }
     const { clusters } = world.scenario;
     if (clusters.every(({ operators }) => operators?.termUs === undefined)) return;
@@ -187,7 +187,7 @@ export class AdmissionsTold extends Invariant {
     if (chosen === from || about === undefined || term === undefined) return;
     const isHarmed = [by, about].some((one) => this.wasHarmed(world, one));
     if (isHarmed || world.nowUs - term.sinceUs < NEWS_US) return;
-    // Operators have decided so; clocks may be ahead.
+    // Operators voted to remove the node. Allow for fast clocks.
     if ([0, SKEW_US].some((us) => world.settlements.isRemoved(about, world.nowUs + us))) return;
     this.checked++;
     const wallUs = world.stepper.clockOf(by).wallUs;
@@ -195,7 +195,7 @@ export class AdmissionsTold extends Invariant {
     if (wallUs < term.untilWallUs && (hasNews || !isKnownToMost(world, by, about, term.untilWallUs)))
       this.violate(
         world,
-        `${by.spec.name} takes ${about.spec.name} for no member any more, whose admission was renewed`,
+        `${by.spec.name} expires the membership of ${about.spec.name}, whose admission was renewed`,
       );
   }
 
@@ -209,7 +209,7 @@ export class AdmissionsTold extends Invariant {
   }
 }
 
-/** News may miss one by chance, until members compare what they know. */
+/** Returns true if most members know of the renewal. Gossip may miss one member until the next anti-entropy round. */
 function isKnownToMost(
   { machines, identities }: World,
   by: Machine,
@@ -227,7 +227,7 @@ function isKnownToMost(
   return 2 * knowing.length > others.length;
 }
 
-/** Whether its sponsor is to know a ticket still. */
+/** Returns true if the sponsor must still know the ticket. */
 function isOpen({ machines, nowUs }: World, { sponsor, life, untilUs }: Ticket): boolean {
   return machines[sponsor].lives === life && isHonest(machines[sponsor]) && nowUs < untilUs;
 }

@@ -21,35 +21,33 @@ import type { World } from '../../world/world.ts';
 import { GONE, ownPeerOf } from '../support/node-conditions.ts';
 import { hadFullDisk, Invariant } from '../invariant.ts';
 
-/** What members say to one another. */
+/** Messages that only members exchange. */
 const OF_MEMBERS: readonly number[] = [PING, GOSSIP, MEMBERS, BEAT, MANIFEST, FIND, RUN];
-/** Clocks of two nodes may differ by so much. */
 const SKEW_US = 30_000_000;
-/** Nothing is asked of the admissions of a node whose clock is off by more than half of that. */
+/** Admissions granted by a node whose clock is off by more than this are not checked. */
 const MOST_OFF_US = SKEW_US / 2;
-/** On the wire. */
 const NOT_ADMITTED = 9;
-/** What was begun by a member may be finished by one that is none any more: no deadline is further off. */
+/** A former member may finish requests that it accepted earlier. No deadline is longer than this. */
 const UNDER_WAY_US = 60_000_000;
 
-/** R5.1-2: the world keeps a record of its own of whom operators have admitted, and until when. */
+/** Checks against the simulator's own record of which nodes operators have admitted, and until when (R5.1-2). */
 export class AdmissionHonoured extends Invariant {
   readonly name = 'admission-honoured';
   readonly tier = 'guarantee';
   readonly promise =
-    'members treat as a member, and let serve, only whom operators of the cluster have admitted, while that holds, which it does everywhere at once';
+    'only a node with a current admission from the cluster’s operators is treated as a member or serves requests, and a new admission is valid everywhere at once';
   readonly watches = {
     handled: [JOIN, ...OF_MEMBERS],
     sent: [ANSWER, JOINED, PENDING, REFUSED, ...OF_MEMBERS],
   };
-  /** Where each newcomer said last that it listens, by its index. */
+  /** The address that each applicant last advertised, by node index. */
   private readonly advertised = new Map<number, string>();
-  /** By node: in which life it was last told who the members are. */
+  /** The boot in which each node last received a member list. */
   private readonly taught = new Map<number, number>();
-  /** By cluster. */
+  /** Indexed by cluster. */
   private areSwim: readonly boolean[] | null = null;
 
-  /** What members say to one another reaches no one else. */
+  /** Checks that member-only messages reach only members. */
   override onHandled(world: World, envelope: Envelope): void {
     const { kind, from, to, body } = envelope;
     if (from < 0 || from >= world.machines.length || to >= world.machines.length) return;
@@ -66,10 +64,10 @@ export class AdmissionHonoured extends Invariant {
     if (!world.operators.hasAdmitted(index))
       this.violate(
         world,
-        `${sender.spec.name} speaks to ${spec.name}, which nobody has admitted, as to a member`,
+        `${sender.spec.name} treats ${spec.name} as a member although it was never admitted`,
       );
     else if (sender.cluster !== cluster)
-      this.violate(world, `${sender.spec.name} speaks to ${spec.name} of another cluster as to a member`);
+      this.violate(world, `${sender.spec.name} treats ${spec.name} of another cluster as a member`);
   }
 
   override onSent(world: World, { kind, from, to, body }: Envelope): void {
@@ -84,43 +82,43 @@ export class AdmissionHonoured extends Invariant {
       if ((body as Refused).code === NOT_ADMITTED) this.judgeTurnedAway(world, machine, to);
     } else if (kind === PENDING) {
       const { sponsor, terms } = body as Pending;
-      // An applicant shows its operators what it has been given.
+      // An applicant sends the same message to show the ticket to its operators.
       if (sponsor === from) this.judgeTerms(world, machine, terms);
     } else if (kind === JOINED) {
       this.judgeCertificate(world, machine, (body as Joined).certificate);
       this.judgeJoined(world, machine, to);
     } else if (to >= 0 && to < world.machines.length && machine.adversary === null && !isWrong(machine)) {
       const other = world.machines[to];
-      // Whoever speaks knows when the admission of the other runs out, and its own.
+      // The sender knows when both admissions expire.
       if (!hasRunOut(world, machine) && !hasRunOut(world, other)) return;
       for (const one of [machine, other])
         if (hasRunOut(world, one))
           this.violate(
             world,
-            `${machine.spec.name} speaks to ${other.spec.name} as one member to another, though ${one.spec.name} is none any more`,
+            `${machine.spec.name} sends ${other.spec.name} a member-only message although ${one.spec.name} is no longer a member`,
           );
     }
   }
 
-  /** Elsewhere nobody knows who is a member. */
+  /** Only clusters that use SWIM track membership. */
   private isSwim({ scenario }: World, cluster: number): boolean {
     this.areSwim ??= scenario.clusters.map(({ detector = 'swim' }) => detector === 'swim');
     return this.areSwim[cluster];
   }
 
-  /** An admission holds at once also for those whose clocks are behind. */
+  /** A new admission must be valid immediately, even on members with slow clocks. */
   private judgeTerms(world: World, machine: Machine, { fromWallUs }: Pending['terms']): void {
     const { spec, adversary, clock } = machine;
     if (adversary !== null || Math.abs(clock.wallOffsetUs) > MOST_OFF_US) return;
     this.checked++;
     const wallUs = WALL_EPOCH_US + world.nowUs;
-    // Operators sign for no time before theirs.
+    // Operators cannot sign for a time before their term.
     const sinceWallUs = world.settlements.termAt(machine, wallUs + MOST_OFF_US)?.sinceWallUs ?? 0;
     if (fromWallUs > Math.max(sinceWallUs, wallUs - MOST_OFF_US))
-      this.violate(world, `${spec.name} grants an admission that has not begun where clocks are behind`);
+      this.violate(world, `${spec.name} grants an admission that is not yet valid on slow clocks`);
   }
 
-  /** As many operators have signed it as the cluster asks for. */
+  /** Checks that enough operators have signed the certificate. */
   private judgeCertificate(
     world: World,
     machine: Machine,
@@ -134,48 +132,48 @@ export class AdmissionHonoured extends Invariant {
     if (signers < threshold)
       this.violate(
         world,
-        `${machine.spec.name} takes for an admission what ${signers} operators have signed, of ${threshold}`,
+        `${machine.spec.name} accepts an admission with ${signers} of ${threshold} required signatures`,
       );
   }
 
-  /** Whoever has just started and knows nobody yet can say of nobody that it is a stranger. */
+  /** Checks a NOT_ADMITTED error. A node that has just started and knows no members must not return it. */
   private judgeTurnedAway(world: World, machine: Machine, to: number): void {
     const other = world.machines[to];
     const isOfCluster = other !== undefined && other.cluster === machine.cluster && other !== machine;
     if (!isOfCluster || machine.adversary !== null) return;
-    // That is final, and another node of the cluster would have done it.
+    // The error is final, although another node of the cluster would have served the request.
     if (machine.node.affiliation?.leaving?.stage === GONE)
-      this.violate(world, `${machine.spec.name} has left, and says that ${other.spec.name} is not admitted`);
+      this.violate(world, `${machine.spec.name} has left but rejects ${other.spec.name} as not admitted`);
     if (machine.node.membership === null) {
       if (knowsItIsOver(world, machine))
-        this.violate(world, `${machine.spec.name} is admitted no more, and says that of ${other.spec.name}`);
+        this.violate(world, `${machine.spec.name} has an expired admission but rejects ${other.spec.name} as not admitted`);
       return;
     }
     if (other.node.membership === null || !world.operators.isMember(other)) return;
     this.checked++;
     const isKnown = machine.node.membership.table.find(ownPeerOf(world, machine, to)) >= 0;
-    // Whoever has lost whom it knew, and is told nothing for so long, takes itself to be alone.
+    // A node that has lost its member list and hears nothing during warm-up assumes that it is alone.
     const isLong = world.nowUs > machine.anchorUs + machine.node.config.parameters.warmUs;
     if (isLong && (machine.diskLostUs >= 0 || hadFullDisk(world, machine.spec.name))) return;
-    // A seed may have met all one by one, and have forgotten one that was long away.
+    // A seed may have met all members individually, and forgotten one after a long absence.
     if (world.nowUs > machine.anchorUs + machine.node.config.parameters.forgetUs) return;
     if (!isKnown && this.taught.get(machine.index) !== machine.lives)
       this.violate(
         world,
-        `${machine.spec.name} takes ${other.spec.name} for a stranger, and nobody has told it who is a member`,
+        `${machine.spec.name} rejects ${other.spec.name} as not admitted before it has received a member list`,
       );
   }
 
-  /** A newcomer is let in when operators have admitted it, and it was reached where it says that it listens. */
+  /** An applicant is admitted only if operators approved it and it is reachable at its advertised address. */
   private judgeJoined(world: World, sponsor: Machine, to: number): void {
     if (to < 0 || to >= world.machines.length || sponsor.adversary !== null) return;
     const { spec, index } = world.machines[to];
     this.checked++;
     const isThere = this.advertised.get(index) === spec.name && spec.isUnreachable !== true;
     if (!world.operators.hasAdmitted(index))
-      this.violate(world, `${sponsor.spec.name} lets ${spec.name} in, which nobody has admitted`);
+      this.violate(world, `${sponsor.spec.name} admits ${spec.name} without the operators’ approval`);
     else if (!isThere)
-      this.violate(world, `${sponsor.spec.name} lets ${spec.name} in, which is not where it says that it is`);
+      this.violate(world, `${sponsor.spec.name} admits ${spec.name}, which is unreachable at its advertised address`);
   }
 }
 
@@ -184,15 +182,15 @@ function hasRunOut({ operators }: World, machine: Machine): boolean {
 }
 
 function whyNot({ operators }: World, { index }: Machine): string {
-  return operators.hasAdmitted(index) ? 'whose admission has run out' : 'which nobody has admitted';
+  return operators.hasAdmitted(index) ? 'whose admission has expired' : 'which was never admitted';
 }
 
-/** A wall clock that is off by more than clocks may be tells nothing about dates. */
+/** Returns true if the node's wall clock is off by more than the allowed skew. */
 function isWrong({ clock }: Machine): boolean {
   return Math.abs(clock.wallOffsetUs) > SKEW_US;
 }
 
-/** Whether a node had an admission, and none holds any more by its own clock. */
+/** Returns true if all the node's admissions have expired by its own clock. */
 function knowsItIsOver(world: World, machine: Machine): boolean {
   const { affiliation, config } = machine.node;
   const { wallUs } = world.stepper.clockOf(machine);

@@ -5,19 +5,19 @@ import type { World } from '../../world/world.ts';
 import { GONE, SECOND_US } from '../support/node-conditions.ts';
 import { Invariant } from '../invariant.ts';
 
-/** More than this the protocol is not asked to bear: one in fifty is lost. */
+/** The highest packet loss under which the invariant applies. */
 const MOST_LOSS_PPM = 20_000;
-/** A suspicion that harm to a link has begun is over after so long. */
+/** Time for suspicions caused by a link fault to clear. */
 const AFTERMATH_US = 300_000_000;
 
-/** R5.2-2. Judged of members and accusers to whom nothing ever happened, where nothing lately happened to their links. */
+/** Applies if neither node has ever had a fault and their cluster's links have had none recently (R5.2-2). */
 export class NoFalseDeath extends Invariant {
   readonly name = 'no-false-death';
   readonly tier = 'guarantee';
-  readonly promise = 'no member that never stopped, froze or was cut off is declared dead';
+  readonly promise = 'a member that never stopped, froze or was partitioned is never declared dead';
   readonly watches = { notes: [NOTE_DEAD], ticks: true } as const;
   private readonly harmed = new Set<number>();
-  /** By cluster: when its own links were last harmed. */
+  /** Time of the last fault on each cluster's internal links. */
   private readonly linkHarmUs = new Map<number, number>();
 
   override onTick(world: World): void {
@@ -37,15 +37,15 @@ export class NoFalseDeath extends Invariant {
     const [accuser, dead] = [from, (body as Noted).chosen].map((number) => world.machines[number]);
     if (this.isHarmed(accuser) || this.isHarmed(dead) || world.scenario.network.lossPpm > MOST_LOSS_PPM)
       return;
-    // One that has left and was forgotten may be heard of again by old news, and answers nobody.
+    // Old gossip may reintroduce a node that has left, and that node answers no probes.
     if (dead.node.affiliation?.leaving?.stage === GONE) return;
     const harmedUs = this.linkHarmUs.get(dead.cluster);
     if (harmedUs !== undefined && world.nowUs - harmedUs < AFTERMATH_US) return;
-    // Members do not speak with whom they hold for removed, and not all hear of it at once.
+    // Members stop talking to a removed node, and they learn of the removal at different times.
     if ([accuser, dead].some((machine) => world.settlements.wasRemoved(machine, world.nowUs))) return;
     this.violate(
       world,
-      `${accuser.spec.name} declares ${dead.spec.name} dead, to which nothing has happened`,
+      `${accuser.spec.name} declares ${dead.spec.name} dead although it had no fault`,
     );
   }
 

@@ -10,23 +10,23 @@ import { DEAD, holdsAt, SUSPECT, updatesOf } from '../support/node-conditions.ts
 import { Invariant } from '../invariant.ts';
 import { Owed } from '../support/pending-replies.ts';
 
-/** Of a long message so many updates are looked at, others each time. */
+/** Number of updates sampled from a long message. The sample varies by event. */
 const MOST_JUDGED = 12;
-/** Of others no greater leap of an incarnation is believed. */
+/** The largest incarnation increase that a node accepts from others. */
 const MOST_LEAP = 2 ** 26;
-/** So many members a disk remembers. */
+/** Maximum number of members stored on disk. */
 const MOST_KNOWN = 16;
-/** The peer that a node's disk is. */
+/** The peer number of a node's own disk. */
 const DISK = -1;
 const STATES = 4;
 const UNKNOWN = -1;
 
-/** R5.2-2, R3-2: what a member thinks of another is the join of all that it has heard. */
+/** A member table is the CRDT merge of all updates received (R5.2-2, R3-2). */
 export class NewsTaken extends Invariant {
   readonly name = 'news-taken';
   readonly tier = 'internal';
   readonly promise =
-    'a member thinks of another the latest that it has been told, passes that on, answers a table that differs with its own, and writes down whom it knows';
+    'a member keeps and gossips the latest update about each other member, sends its table when checksums differ, and stores the members that it knows';
   readonly watches = {
     handled: [PING, ACK, GOSSIP, MEMBERS, FIND_MEMBERS],
     sent: [MEMBERS, STORE],
@@ -34,15 +34,15 @@ export class NewsTaken extends Invariant {
     ticks: true,
   } as const;
   private readonly owed = new Owed();
-  /** The step under way: who hears what of whom. Null: nothing that is judged. */
+  /** The receiver's membership state in the current step, or null if the step is not checked. */
   private membership: Membership | null = null;
   private kind = 0;
   private from = 0;
   private body: unknown = null;
-  /** The updates that are looked at, and what was thought of each before. */
+  /** The sampled updates. `before` has the table's previous value for each. */
   private told: Member[] = [];
   private before: number[] = [];
-  /** Whom it remembered before a table came; null: its disk is busy with that. */
+  /** The stored member list before the message, or null if it is being written. */
   private known: Machine['node']['known'] | null = null;
 
   override onHandled(world: World, { kind, from, to, body }: Envelope): void {
@@ -54,7 +54,7 @@ export class NewsTaken extends Invariant {
     const { table } = membership;
     const row = table.find(from);
     if (kind !== FIND_MEMBERS && (row < 0 || !table.isLiveAt(row))) return;
-    // Whose admission has run out is taken out of the table first.
+    // The node first removes members whose admission has expired.
     if (world.stepper.clockOf(machine).wallUs >= table.nextExpiryWallUs) return;
     if (kind === FIND_MEMBERS) {
       const asker = world.machines[from];
@@ -89,16 +89,16 @@ export class NewsTaken extends Invariant {
       if (fault !== null)
         this.violate(
           world,
-          `${machine.spec.name} hears of ${world.identities.names[told[i].peer]}, ${fault}`,
+          `${machine.spec.name} receives an update about ${world.identities.names[told[i].peer]} ${fault}`,
         );
     }
     const { table } = membership;
     const isLast = kind === MEMBERS && (this.body as Members).isLast;
     if (isLast) this.judgeKnown(world, machine, table);
     if (kind !== FIND_MEMBERS && !(isLast && (this.body as Members).wantsBack)) return;
-    // Its goodbye, at the end of the same step, has changed its sums.
+    // A leaving node changes its checksums with its goodbye at the end of the same step.
     if (table.find(from) >= 0 && !membership.isLeaving && !hasSums(table, this.body as Members))
-      this.owed.add(world, machine, MEMBERS, from, 'knows other members, and does not tell');
+      this.owed.add(world, machine, MEMBERS, from, 'has a different member table but does not send it to');
   }
 
   override onSent(world: World, envelope: Envelope): void {
@@ -122,27 +122,27 @@ export class NewsTaken extends Invariant {
     const { maxMembers, retransmitMult } = machine.node.config.parameters;
     const isNews = certificate !== null && (row < 0 || table.untilWallUsAt(row) < certificate.untilWallUs);
     if (isNews && world.machines[this.from].adversary === null && holdsAt(world, machine, certificate)) {
-      if (row >= 0 && before !== UNKNOWN) return 'and does not take its later admission';
-      if (row < 0 && state <= SUSPECT && table.count < maxMembers) return 'and does not take it for a member';
+      if (row >= 0 && before !== UNKNOWN) return 'but ignores its renewed admission';
+      if (row < 0 && state <= SUSPECT && table.count < maxMembers) return 'but does not add it as a member';
     }
-    // What is said of itself a node denies.
+    // A node refutes updates about itself.
     if (row === 0 || before === UNKNOWN) return null;
     const after = thoughtOf(table, peer);
-    // A full table forgets those who have gone.
+    // A full table evicts departed members.
     if (after === UNKNOWN) return table.count < maxMembers ? 'and forgets it' : null;
-    if (after < before) return 'and goes back to something earlier';
+    if (after < before) return 'and reverts to an older state';
     if (after < placeOf(update) && incarnation - before / STATES < MOST_LEAP - 1)
-      return 'and holds on to something earlier';
+      return 'but keeps an older state';
     if (after === before) return null;
     if (!updatesOf(this.kind, this.body).some((one) => one.peer === peer && placeOf(one) === after))
-      return 'and thinks what nobody has said';
-    // Who was alone has nobody to tell what the one says whom it has found.
+      return 'and stores a state that no update contained';
+    // Updates from a full table exchange need not be gossiped further.
     if (this.kind === MEMBERS || isLeaving || retransmitMult < 2) return null;
     for (let i = 0; i < queue.size; i++) if (queue.peerAt(i) === peer) return null;
-    return 'and keeps that to itself';
+    return 'but does not gossip it';
   }
 
-  /** Tables are sent only where their sums differ. */
+  /** Checks that checksums differ exactly when tables do, because tables are exchanged only then. */
   private judgeSums(
     world: World,
     machine: Machine,
@@ -152,26 +152,26 @@ export class NewsTaken extends Invariant {
   ): void {
     const other = asker.node.membership?.table;
     if (other === undefined || !hasSums(other, sums) || hasSums(own, sums) === areAlike(own, other)) return;
-    this.violate(world, `${machine.spec.name} cannot tell by sums whether ${asker.spec.name} knows the same`);
+    this.violate(world, `${machine.spec.name} has checksums that do not show whether its member table matches that of ${asker.spec.name}`);
   }
 
-  /** R5.1-1: after its next start it asks these. */
+  /** Checks the stored member list, which the node contacts after a restart (R5.1-1). */
   private judgeKnown(world: World, machine: Machine, table: MemberTable): void {
     const { known } = machine.node;
     const others = table.liveCount - (table.isLiveAt(0) ? 1 : 0);
-    // Its disk may have been asked for something else in this step.
+    // Another disk write may have started in this step.
     const isBusy = known === this.known && machine.node.membership!.storing !== 0;
     if (this.known === null || isBusy || others === 0) return;
     const isLive = ({ peer }: (typeof known)[number]): boolean =>
       table.find(peer!) > 0 && table.isLiveAt(table.find(peer!));
     if (known.length < Math.min(MOST_KNOWN, others) || !known.every(isLive))
-      this.violate(world, `${machine.spec.name} has been told who is there, and remembers others`);
+      this.violate(world, `${machine.spec.name} received a member table but remembers different members`);
     else if (known !== this.known)
-      this.owed.add(world, machine, STORE, DISK, 'does not write down whom it knows');
+      this.owed.add(world, machine, STORE, DISK, 'does not store its member list');
   }
 }
 
-/** Of two updates the one with the higher place holds. A rumour of death makes a suspect. */
+/** Returns an update's merge rank; the higher rank wins. A second-hand report of death counts only as a suspicion. */
 function placeOf({ incarnation, state }: Member): number {
   return incarnation * STATES + (state === DEAD ? SUSPECT : state);
 }
@@ -185,7 +185,7 @@ function hasSums(table: MemberTable, { liveHigh, liveLow }: Pick<Members, 'liveH
   return table.liveHigh === liveHigh && table.liveLow === liveLow;
 }
 
-/** Whether two tables have the same live members, in the same incarnations, roles and places, and admitted for as long. */
+/** Returns true if two tables have the same live members, incarnations, types, addresses and admission periods. */
 function areAlike(one: MemberTable, other: MemberTable): boolean {
   if (one.liveCount !== other.liveCount) return false;
   for (let row = 0; row < one.count; row++) {
@@ -194,7 +194,7 @@ function areAlike(one: MemberTable, other: MemberTable): boolean {
     if (there < 0 || !other.isLiveAt(there) || one.incarnationAt(row) !== other.incarnationAt(there))
       return false;
     if (one.untilWallUsAt(row) !== other.untilWallUsAt(there)) return false;
-    // A suspicion raises the incarnation of whatever was heard before, until the suspect denies it.
+    // A suspicion can raise the incarnation on old types and addresses until the suspect refutes it.
     if (one.typesAt(row) !== other.typesAt(there) || one.addressAt(row) !== other.addressAt(there))
       return false;
   }

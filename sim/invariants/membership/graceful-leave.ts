@@ -8,7 +8,7 @@ import type { World } from '../../world/world.ts';
 import { LEFT as HAS_LEFT, searchersOf, updatesOf } from '../support/node-conditions.ts';
 import { Invariant } from '../invariant.ts';
 
-/** What comes first of leaving, as the core numbers it: it finishes what it has begun, and nobody else knows yet. */
+/** The first stage of leaving, as numbered in the core: the node finishes its work before it tells other members. */
 const DRAINING = 0;
 
 /** R5.1-3. */
@@ -16,21 +16,21 @@ export class LeavingDone extends Invariant {
   readonly name = 'leaving-done';
   readonly tier = 'internal';
   readonly promise =
-    'a node that is told to leave takes nothing new on, says that it leaves in at least retransmitMult messages, and goes when it has answered all that it had taken on and has handed its pods over, or when the time for that is up';
+    'a leaving node accepts no new work, announces its departure in at least retransmitMult messages, and goes once it has drained its requests and pods or timed out';
   readonly watches = {
     handled: [LEAVE, ASK, CROSS],
     sent: [GOSSIP, ACK, WORKING, LEFT],
     ticks: true,
   } as const;
-  /** By node that is on its way out: since when, and in which life. */
+  /** When, and in which boot, each leaving node was told to leave. */
   private readonly leaving = new Map<number, { readonly life: number; readonly atUs: number }>();
 
-  /** By member that has yet to say often enough that it leaves: since when, how often it has, and what it knows of the others. */
+  /** Leaving members that have not yet sent enough goodbye messages. */
   private readonly unsaid = new Map<
     number,
     { readonly life: number; readonly atUs: number; said: number; readonly membership: Membership }
   >();
-  /** The event in which a node that leaves is brought a request that it does not hold. */
+  /** The event in which a leaving node receives a new request. */
   private newEvent = -1;
 
   override onHandled(world: World, { kind, to, origin, originBoot, n }: Envelope): void {
@@ -43,7 +43,7 @@ export class LeavingDone extends Invariant {
     }
     if (node.membership?.isLeaving === false)
       this.unsaid.set(index, { life, atUs: world.nowUs, said: 0, membership: node.membership });
-    // Whoever has been recalled by then has nothing left to finish.
+    // A node that is no longer a member has nothing to drain.
     const isMember = node.membership !== null || node.config.detector === 'heartbeat';
     if (isMember && (node.affiliation?.leaving ?? null) === null)
       this.leaving.set(index, { life, atUs: world.nowUs });
@@ -53,7 +53,7 @@ export class LeavingDone extends Invariant {
     const machine = world.machines[from];
     if (kind === WORKING) {
       if (this.newEvent === world.events && machine.adversary === null)
-        this.violate(world, `${machine.spec.name} is leaving, and takes a new request on`);
+        this.violate(world, `${machine.spec.name} accepts a new request while leaving`);
       return;
     }
     const unsaid = this.unsaid.size === 0 ? undefined : this.unsaid.get(from);
@@ -62,21 +62,22 @@ export class LeavingDone extends Invariant {
     const { leaveUs, retransmitMult } = machine.node.config.parameters;
     if (kind !== LEFT) {
       if (!updatesOf(kind, body).some(({ peer, state }) => peer === from && state === HAS_LEFT)) return;
-      // A single message may be lost, so it owes several, unless it believes that no member is left to tell.
+      // One message may be lost, so the node must send several, unless it knows no other live member.
       if (++unsaid.said >= retransmitMult || table.liveCount === 0) this.unsaid.delete(from);
       return;
     }
     this.unsaid.delete(from);
     this.checked++;
-    // Others would suspect it, and wait for it meanwhile. One whose own admission has run out has nobody to tell.
+    // Without a goodbye, other members would suspect the node and wait for it. A node with an expired admission cannot
+    // send one.
     const isAdmitted = world.stepper.clockOf(machine).wallUs < table.untilWallUsAt(0);
-    // One that was frozen may find that the time to say it is up.
+    // A node that was frozen may have run out of time for its goodbyes.
     const hasTime = world.nowUs - unsaid.atUs < leaveUs / 2;
     const isSame = unsaid.life === machine.lives && !world.settlements.wasRemoved(machine, world.nowUs);
     if (isAdmitted && hasTime && machine.adversary === null && isSame && table.liveCount > 1)
       this.violate(
         world,
-        `${machine.spec.name} is gone after ${unsaid.said} of the ${retransmitMult} messages that are to say so`,
+        `${machine.spec.name} left after only ${unsaid.said} of ${retransmitMult} goodbye messages`,
       );
   }
 
@@ -96,10 +97,10 @@ export class LeavingDone extends Invariant {
     const { drainUs, podMoveUs } = node.config.parameters;
     const isWithin = (us: number): boolean => tookUs < us - 2 - (us * MAX_DRIFT_PPM) / 1_000_000;
     if (isWithin(drainUs) && countWaiting(node) > 0)
-      this.violate(world, `${spec.name} leaves, and ${countWaiting(node)} wait for what it has taken on`);
+      this.violate(world, `${spec.name} leaves with ${countWaiting(node)} unfinished requests`);
     const left = [...(node.pods?.entries.values() ?? [])].filter(({ copy }) => copy !== null).length;
     if (isWithin(Math.max(drainUs, podMoveUs)) && left > 0)
-      this.violate(world, `${spec.name} leaves with ${left} pods that it was to hand over first`);
+      this.violate(world, `${spec.name} leaves without handing over ${left} pods`);
   }
 }
 

@@ -11,24 +11,24 @@ export class IncarnationOwn extends Invariant {
   readonly name = 'incarnation-own';
   readonly tier = 'internal';
   readonly promise =
-    'nobody honest tells a higher incarnation of a member than that member has told of itself, which begins above that after a restart, and whoever is told that it is doubted denies that with its answer';
+    'only a member itself raises its incarnation, which increases across restarts, and a suspected member refutes the suspicion in its reply';
   readonly watches = { handled: [PING], sent: [PING, ACK, GOSSIP, MEMBERS, FIND_MEMBERS] } as const;
-  /** The highest that each has told of itself, by its number. */
+  /** The highest incarnation that each node has announced for itself, by peer number. */
   private readonly told: number[] = [];
-  /** By node: the highest that it had told when it was last booted. */
+  /** Each node's highest announced incarnation before its current boot. */
   private readonly boots: { readonly life: number; readonly beforeIt: number }[] = [];
-  /** What a probe has told its target of itself, until that has answered. */
+  /** A suspicion that a probe has delivered to its target, which has not answered yet. */
   private doubt: { readonly event: number; readonly by: number; readonly incarnation: number } | null = null;
 
   override onHandled(world: World, { from, to, body }: Envelope): void {
     const { items } = body as GossipUpdates;
     const machine = world.machines[to];
     const { membership } = machine.node;
-    // With other news to pass on, its own may not fit into the answer.
+    // If the probe carries other updates, the refutation may not fit in the reply.
     if (items.length !== 1 || items[0].peer !== to || items[0].state === ALIVE) return;
     if (membership === null || membership.isLeaving || machine.adversary !== null) return;
     const { incarnation } = items[0];
-    // What is far above all that it has said it must write down first.
+    // A node must write a higher incarnation to disk before it can refute one above its own.
     if (machine.wire !== null || incarnation > membership.table.incarnationAt(0)) return;
     this.doubt = { event: world.events, by: from, incarnation };
   }
@@ -45,7 +45,7 @@ export class IncarnationOwn extends Invariant {
       if (!isDenied)
         this.violate(
           world,
-          `${world.machines[from].spec.name} is told that it is doubted, and does not deny it`,
+          `${world.machines[from].spec.name} is told that it is suspected but does not refute it`,
         );
     }
     const updates = updatesOf(kind, body);
@@ -63,12 +63,12 @@ export class IncarnationOwn extends Invariant {
       const [speaker, subject] = [from, peer].map((number) => world.machines[number].spec.name);
       this.violate(
         world,
-        `${speaker} tells incarnation ${incarnation} of ${subject}, which has told none so high`,
+        `${speaker} gossips incarnation ${incarnation} for ${subject}, which never announced one so high`,
       );
     }
   }
 
-  /** Who leaves and comes back without a restart begins anew, and hears what it must outbid. */
+  /** Checks restarts only. A node that leaves and rejoins without a restart learns from others which incarnation to exceed. */
   private judgeBoot(world: World, machine: Machine, before: number, incarnation: number): void {
     const { index, lives, adversary, diskLosses, spec } = machine;
     if (this.boots[index]?.life !== lives) this.boots[index] = { life: lives, beforeIt: before };
@@ -77,7 +77,7 @@ export class IncarnationOwn extends Invariant {
     if (!mayForget(world, spec.name))
       this.violate(
         world,
-        `${spec.name} has started, and tells incarnation ${incarnation} of itself after ${beforeIt}`,
+        `${spec.name} has restarted and announces incarnation ${incarnation} after ${beforeIt}`,
       );
   }
 }

@@ -18,18 +18,17 @@ import { easeUs, GONE, holdsAt, isHonest, LATE_US } from '../support/node-condit
 import { Invariant } from '../invariant.ts';
 import { Owed } from '../support/pending-replies.ts';
 
-/** So often in a row an applicant asks a sponsor that says nothing, where it knows another. */
+/** Maximum consecutive attempts at an unresponsive sponsor when the applicant knows another. */
 const MOST_IN_VAIN = 4;
-/** CLUSTER_UNREACHABLE and NOT_READY, on the wire. */
 const UNREACHABLE = 5;
 const NOT_READY = 10;
 
-/** What a node has done to be let in, since it was told to. */
+/** A node's progress since it was told to join. */
 interface Application {
   readonly joining: Joining;
-  /** How often it has asked anybody, or dialled. */
+  /** Number of join requests and dials. */
   asked: number;
-  /** Whom it asked last, and how often since that one has said something. */
+  /** The last sponsor contacted. `inVain` counts the attempts since its last reply. */
   sponsor: number;
   inVain: number;
 }
@@ -39,7 +38,7 @@ export class OrdersFollowed extends Invariant {
   readonly name = 'orders-followed';
   readonly tier = 'internal';
   readonly promise =
-    'a node joins and leaves as it was told last, applies to one after the other until somebody answers, and is a member whenever its admission holds and it has not left';
+    'a node follows its latest order to join or leave, tries sponsors in turn until one answers, and is a member whenever it has a valid admission and has not left';
   readonly watches = {
     handled: [JOIN, LEAVE, JOINED, PENDING, REFUSED],
     sent: [JOIN, DIAL, LEFT, REFUSED],
@@ -47,7 +46,7 @@ export class OrdersFollowed extends Invariant {
     ticks: true,
   } as const;
   private readonly owed = new Owed();
-  /** What the step under way is about: an order, or the admission that it was waiting for. */
+  /** The order or awaited admission that the current step handles. */
   private heard: { readonly kind: number; readonly from: number; readonly shown: Certificate | null } | null =
     null;
   private readonly applications = new Map<number, Application>();
@@ -80,16 +79,16 @@ export class OrdersFollowed extends Invariant {
     const { joining = null, leaving = null } = node.affiliation ?? {};
     if (kind === LEAVE) {
       if (joining !== null || (leaving === null && admissionOf(machine) !== null))
-        this.violate(world, `${spec.name} is told to leave, and ${joining === null ? 'stays' : 'applies'}`);
+        this.violate(world, `${spec.name} is told to leave but ${joining === null ? 'stays' : 'keeps applying'}`);
       else if (leaving === null || leaving.stage === GONE)
-        this.owed.add(world, machine, LEFT, from, 'is gone, and does not say so to');
+        this.owed.add(world, machine, LEFT, from, 'has left but does not confirm that to');
       return;
     }
     if (shown === null || !holdsAt(world, machine, shown) || (kind === JOIN && joining !== null)) return;
     const isMember = leaving === null && (node.membership !== null || node.config.detector === 'heartbeat');
     const untilWallUs = node.membership?.table.untilWallUsAt(0) ?? Infinity;
     if (!isMember || Math.min(untilWallUs, admissionOf(machine)?.untilWallUs ?? 0) < shown.untilWallUs)
-      this.violate(world, `${spec.name} is given an admission that holds, and is no member by it`);
+      this.violate(world, `${spec.name} receives a valid admission but does not apply it`);
   }
 
   override onSent(world: World, envelope: Envelope): void {
@@ -117,17 +116,17 @@ export class OrdersFollowed extends Invariant {
     if (kind === JOIN && application.inVain > MOST_IN_VAIN + rounds)
       this.violate(
         world,
-        `${machine.spec.name} goes on asking ${world.machines[to].spec.name}, which is silent`,
+        `${machine.spec.name} keeps asking ${world.machines[to].spec.name}, which does not reply`,
       );
   }
 
-  /** That one cannot let it in now says nothing of the others. */
+  /** Checks that an applicant tries all its contacts. One sponsor's failure says nothing about the others. */
   private judgeEnd(world: World, machine: Machine, { joining, asked }: Application, { code }: Refused): void {
     this.applications.delete(machine.index);
     this.checked++;
     const due = joining.contacts.length * machine.node.config.parameters.joinRounds;
     if ((code === UNREACHABLE || code === NOT_READY) && asked < due)
-      this.violate(world, `${machine.spec.name} gives up joining after ${asked} of ${due} tries`);
+      this.violate(world, `${machine.spec.name} gives up joining after ${asked} of ${due} attempts`);
   }
 
   override onTick(world: World): void {
@@ -144,17 +143,17 @@ export class OrdersFollowed extends Invariant {
   private judgeStanding(world: World, machine: Machine, isGone: boolean): void {
     this.checked++;
     const admission = admissionOf(machine);
-    if (isGone) this.violate(world, `${machine.spec.name} has left, and acts as a member`);
+    if (isGone) this.violate(world, `${machine.spec.name} has left but still acts as a member`);
     else if (
       admission !== null &&
       easeUs(world, machine) > LATE_US &&
       holdsAt(world, machine, admission, LATE_US)
     )
-      this.violate(world, `${machine.spec.name} has an admission that holds, and is no member`);
+      this.violate(world, `${machine.spec.name} has a valid admission but is not a member`);
   }
 }
 
-/** The last that a node has. */
+/** Returns the node's admission with the latest expiry. */
 function admissionOf({ node }: Machine): Certificate | null {
   const [given, kept] = [node.config.certificate, node.affiliation?.certificate ?? null];
   return kept === null || (given !== null && given.untilWallUs > kept.untilWallUs) ? given : kept;

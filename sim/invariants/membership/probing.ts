@@ -18,37 +18,37 @@ import type { World } from '../../world/world.ts';
 import { ALIVE, easeUs, LATE_US, ownPeerOf, worldPeerOf } from '../support/node-conditions.ts';
 import { Invariant } from '../invariant.ts';
 
-/** Clocks differ: so much of a period is surely not over. */
+/** The fraction of a period that has certainly not expired, given clock drift. */
 const PROMPT = 0.99;
-/** Whom a node asks to probe for it is drawn by chance: now and then it misses somebody. */
+/** Relays for indirect probes are sampled randomly, so a node occasionally finds too few. */
 const MOST_MISSED = 8;
 const MOST_MISSED_SHARE = 0.1;
 
-/** How a node probes the others, as long as it is a member. */
+/** A node's probing state during one membership. */
 interface Round {
   readonly membership: Membership;
-  /** Whom it probes, under which number, since when, and how long it waits until the next. */
+  /** The current probe: its target, sequence number, start time and period. */
   target: number;
   n: number;
   sentUs: number;
   lastsUs: number;
-  /** When it last had nobody to probe, or was told of. */
+  /** The last time that the node had no member to probe or was reported as late. */
   idleUs: number;
   isAnswered: boolean;
-  /** How many it has asked to probe the same, and how many of them have heard nothing either. */
+  /** Number of relays asked. `nacks` counts those that got no answer either. */
   relays: number;
   nacks: number;
-  /** How many members it took to be alive when it asked them, or else when the probe began. */
+  /** Number of live members when the relays were asked, or else when the probe began. */
   live: number;
-  /** How unwell it must think itself; and the event of an answer by which it is better, once all that came with it has been heard. */
+  /** The expected Lifeguard health score (0 is healthy). An answer in `answerEvent` lowers it once that event is complete. */
   score: number;
   answerEvent: number;
-  /** How many probes it has begun, and at which of them each member was probed last. */
+  /** Number of probes started. `lastTurns` has the turn in which each member was last probed. */
   turn: number;
   readonly lastTurns: Map<number, number>;
 }
 
-/** What a step is to say before the next event comes, as the member that the node was. */
+/** A message that a node must send in the current event. */
 interface Due {
   readonly event: number;
   readonly node: number;
@@ -58,12 +58,12 @@ interface Due {
   readonly n: number;
 }
 
-/** R5.2-2: SWIM with Lifeguard, judged by what members say. */
+/** Checks SWIM with the Lifeguard extensions against the messages that members send (R5.2-2). */
 export class ProbesKept extends Invariant {
   readonly name = 'probes-kept';
   readonly tier = 'internal';
   readonly promise =
-    'members probe one another in turn, answer at once, ask others about one that is silent, and suspect whom nobody hears';
+    'members probe each other in turn, answer probes immediately, probe an unresponsive member through relays, and suspect it if that fails';
   readonly watches = {
     handled: [PING, ACK, NACK, PING_REQ],
     sent: [PING, ACK, NACK, PING_REQ],
@@ -72,12 +72,12 @@ export class ProbesKept extends Invariant {
   } as const;
   private readonly rounds: (Round | undefined)[] = [];
   private due: Due | null = null;
-  /** Probes on behalf of others of which nothing has been said yet, and since when. */
+  /** Indirect probes that the relay has not answered yet. */
   private readonly onBehalf = new Map<
     string,
     { readonly node: number; readonly membership: Membership; atUs: number }
   >();
-  /** How often others were asked about somebody, and how often fewer than there were. */
+  /** Number of indirect probe rounds. `missed` counts those with too few relays. */
   private asked = 0;
   private missed = 0;
 
@@ -98,9 +98,9 @@ export class ProbesKept extends Invariant {
         this.due = { event, node: to, membership, kind: PING, to: target, n };
     } else if (origin !== to) {
       const asked = this.onBehalf.get(keyOf(to, origin, n));
-      // Whoever wanted to know has given up by then, and so has who asks for it.
+      // After a probe period, both the requester and the relay have given up.
       const isAwaited = asked?.membership === membership && world.nowUs - asked.atUs < PROMPT * probeUs;
-      // Whoever answers may have left since it was probed: then nobody hears it.
+      // An answer from a node that has left since the probe is ignored.
       if (kind === ACK && isAwaited && isMember(world, machine, membership, from))
         this.due = { event, node: to, membership, kind: ACK, to: origin, n };
     } else {
@@ -141,14 +141,14 @@ export class ProbesKept extends Invariant {
     const round = this.rounds[from];
     if (round === undefined || round.membership !== world.machines[from].node.membership) return;
     const { note, chosen } = body as Noted;
-    // Whoever comes back is new to it.
+    // A member that returns after expiry counts as new.
     if (note === NOTE_EXPIRED) round.lastTurns.delete(chosen);
     if (note !== NOTE_REFUTED) {
-      // Alone for a moment, just when its next probe was due, it has to wait for the one after that.
+      // A node that is briefly alone when its probe is due waits for the next period.
       if (round.membership.table.liveCount < 2) round.idleUs = world.nowUs;
       return;
     }
-    // Whoever has to deny something thinks itself less well.
+    // Refuting a suspicion worsens the health score.
     if (round.answerEvent < world.events) recover(round);
     round.score = Math.min(world.machines[from].node.config.parameters.healthMax, round.score + 1);
   }
@@ -161,7 +161,7 @@ export class ProbesKept extends Invariant {
       this.onBehalf.delete(key);
       const machine = world.machines[node];
       if (machine.node.membership === membership && nacks > 0 && easeUs(world, machine) > LATE_US)
-        this.violate(world, `${machine.spec.name} has not said how its probe for another went`);
+        this.violate(world, `${machine.spec.name} has not reported the result of an indirect probe`);
     }
     for (const machine of world.machines) {
       const round = this.rounds[machine.index];
@@ -169,7 +169,7 @@ export class ProbesKept extends Invariant {
       const { membership, sentUs, idleUs, lastsUs } = round;
       const isAlone = membership.isLeaving || membership.table.liveCount < 2;
       if (isAlone) round.idleUs = world.nowUs;
-      // Whoever was alone waits as long as it thinks itself unwell by now.
+      // A node that was alone waits according to its current health score.
       const waitsUs = Math.max(lastsUs, machine.node.config.parameters.probeUs * (membership.score + 1));
       const isLate = world.nowUs > Math.max(sentUs, idleUs) + waitsUs + LATE_US;
       if (isAlone || !isLate || easeUs(world, machine) <= LATE_US) continue;
@@ -178,20 +178,20 @@ export class ProbesKept extends Invariant {
     }
   }
 
-  /** What the last step was to say at once, it has said by now. */
+  /** Reports a message that the previous step should have sent. */
   private settle(world: World): void {
     const { due } = this;
     if (due === null || due.event === world.events) return;
     this.due = null;
     this.checked++;
     const { node, spec } = world.machines[due.node];
-    // Its own admission ran out with that step; by now it may have been let in again.
+    // The node's own admission expired in that step, and it may have rejoined since.
     if (node.membership !== due.membership) return;
     const what = due.kind === PING ? 'does not probe' : 'does not answer';
     this.violate(world, `${spec.name} ${what} ${world.machines[due.to].spec.name} when it is asked to`);
   }
 
-  /** A probe begins: the one before it has come to something, and this one is due. */
+  /** Checks the outcome of the previous probe and the timing of the new one. */
   private begin(world: World, machine: Machine, membership: Membership, target: number): void {
     let round = this.rounds[machine.index];
     if (round?.membership === membership) this.end(world, machine, round);
@@ -230,7 +230,7 @@ export class ProbesKept extends Invariant {
     const { membership, target, isAnswered, relays, nacks, sentUs, lastsUs } = round;
     const { healthMax, indirectProbes, nacks: areNacks } = machine.node.config.parameters;
     const tookUs = world.nowUs - sentUs;
-    // A node that was frozen, or knew nobody to probe, has not gone on at once.
+    // A node that was frozen or alone starts its next probe late.
     const isPrompt = tookUs < lastsUs + lastsUs / 10;
     const { name } = machine.spec;
     const isThere = isMember(world, machine, membership, target);
@@ -248,14 +248,14 @@ export class ProbesKept extends Invariant {
     const { table } = membership;
     const row = table.find(ownPeerOf(world, machine, target));
     if (tookUs < lastsUs - 2 - (lastsUs * MAX_DRIFT_PPM) / 1_000_000)
-      this.violate(world, `${name} probes the next member after ${tookUs} µs, not ${lastsUs} µs`);
+      this.violate(world, `${name} probes the next member after ${tookUs} µs instead of ${lastsUs} µs`);
     else if (!isAnswered && isThere && table.stateAt(row) === ALIVE)
       this.violate(
         world,
         `${name} does not suspect ${world.machines[target].spec.name}, which has not answered`,
       );
     else if (round.score !== membership.score)
-      this.violate(world, `${name} thinks itself ${membership.score} unwell, and is ${round.score}`);
+      this.violate(world, `${name} has health score ${membership.score} instead of ${round.score}`);
     round.score = membership.score;
   }
 
@@ -263,19 +263,19 @@ export class ProbesKept extends Invariant {
     this.asked++;
     if (isMissing) this.missed++;
     if (this.missed <= MOST_MISSED || this.missed < this.asked * MOST_MISSED_SHARE) return;
-    this.violate(world, `${name}, as others before, asks too few about a member that is silent`);
+    this.violate(world, `${name} and other members too often use too few relays for indirect probes`);
     this.asked = 0;
     this.missed = 0;
   }
 
-  /** Looks at one member with each probe: it was probed in one of the last rounds, or has not been there for so long. */
+  /** Checks one member per probe: it must have been probed within the last five rounds, unless it is new. */
   private judgeTurn(world: World, machine: Machine, round: Round): void {
     const { membership, lastTurns, target } = round;
     const { table } = membership;
     const turn = ++round.turn;
     lastTurns.set(target, turn);
     const others = table.count - 1;
-    // Who was forgotten and comes back begins anew.
+    // A member that was forgotten and returns starts afresh.
     if (lastTurns.size > others)
       for (const peer of lastTurns.keys())
         if (table.find(ownPeerOf(world, machine, peer)) < 0) lastTurns.delete(peer);
@@ -284,7 +284,7 @@ export class ProbesKept extends Invariant {
     const last = lastTurns.get(peer);
     if (last === undefined || !table.isLiveAt(row)) lastTurns.set(peer, turn);
     else if (turn - last > 5 * (others + 1)) {
-      this.violate(world, `${machine.spec.name} leaves ${world.machines[peer].spec.name} out when it probes`);
+      this.violate(world, `${machine.spec.name} skips ${world.machines[peer].spec.name} when probing`);
       lastTurns.set(peer, turn);
     }
   }
@@ -297,11 +297,10 @@ function recover(round: Round): void {
 
 function isMember(world: World, machine: Machine, { table }: Membership, peer: number): boolean {
   const row = table.find(ownPeerOf(world, machine, peer));
-  // Whose admission has run out is taken out of the table before the node does anything else.
+  // A node removes members with expired admissions before it does anything else.
   return row >= 0 && world.stepper.clockOf(machine).wallUs < table.untilWallUsAt(row);
 }
 
-/** Names a probe that one node makes for another. */
 function keyOf(node: number, origin: number, n: number): string {
   return `${node} ${origin} ${n}`;
 }

@@ -5,21 +5,21 @@ import type { World } from '../../world/world.ts';
 import { DEAD, easeUs, ownPeerOf, worldPeerOf } from '../support/node-conditions.ts';
 import { Invariant } from '../invariant.ts';
 
-/** A node that is alone asks so many at once, and rests so many times as long as at first, at most. */
+/** An isolated node contacts this many nodes at once. Its backoff grows by a factor of at most `LONGEST_REST`. */
 const ASKED_AT_ONCE = 3;
 const LONGEST_REST = 8;
 
-/** R5.2-2, R3-2: a cluster that was in two parts is one again only if somebody asks for the others. */
+/** A partitioned cluster heals only if members keep contacting the nodes that they lost (R5.2-2, R3-2). */
 export class LostSought extends Invariant {
   readonly name = 'lost-sought';
   readonly tier = 'internal';
   readonly promise =
-    'a member that asks another who is there also asks one of those whom it thinks dead, or was told of and does not see; one that is alone asks each of these in turn';
+    'in each anti-entropy round a member also contacts a dead or missing member, and an isolated member tries all its contacts in turn';
   readonly watches = { sent: [FIND_MEMBERS], ticks: true } as const;
-  /** Who has asked a live member in some event, and nobody else yet. */
+  /** A node that has contacted a live member in this event, but no lost one yet. */
   private due: { readonly event: number; readonly machine: Machine } | null = null;
 
-  /** By member that knows nobody: since when, and whom it has asked since. */
+  /** For each isolated member: since when it has been alone, and the nodes that it has contacted since. */
   private readonly alone = new Map<number, { readonly sinceUs: number; readonly asked: Set<number> }>();
 
   override onTick(world: World): void {
@@ -31,7 +31,7 @@ export class LostSought extends Invariant {
     }
   }
 
-  /** R5.1-1: any of them may be the only one who is there. */
+  /** An isolated node must try every contact, because any one may be the only live member (R5.1-1). */
   private judgeAlone(world: World, machine: Machine): void {
     const { index, node, spec } = machine;
     const alone = this.alone.get(index);
@@ -46,7 +46,7 @@ export class LostSought extends Invariant {
       .map((peer) => worldPeerOf(world, machine, peer))
       .find((peer) => !alone.asked.has(peer));
     if (unasked !== undefined)
-      this.violate(world, `${spec.name} is alone, and does not ask ${world.machines[unasked].spec.name}`);
+      this.violate(world, `${spec.name} is isolated but does not contact ${world.machines[unasked].spec.name}`);
   }
 
   override onSent(world: World, { from, to }: Envelope): void {
@@ -55,7 +55,8 @@ export class LostSought extends Invariant {
     const table = machine.node.membership?.table;
     if (table === undefined || machine.adversary !== null) return;
     this.alone.get(from)?.asked.add(to);
-    // One that is alone asks all in turn instead. So does one that leaves and knows one other, since it does not count itself.
+    // An isolated node tries all contacts in turn instead. A leaving node does not count itself, so it may be isolated
+    // too.
     if (table.liveCount < 2) return;
     this.alone.delete(from);
     const row = table.find(ownPeerOf(world, machine, to));
@@ -66,16 +67,16 @@ export class LostSought extends Invariant {
     }
   }
 
-  /** All that a step says is said within one event. */
+  /** All messages of a step are sent within one event. */
   private settle(world: World): void {
     const { due } = this;
     if (due === null || due.event === world.events) return;
     this.due = null;
-    this.violate(world, `${due.machine.spec.name} compares tables, and asks for nobody whom it has lost`);
+    this.violate(world, `${due.machine.spec.name} compares member tables without contacting any lost member`);
   }
 }
 
-/** Those of whom a node was told, or whom it remembers. */
+/** Returns the node's seeds and stored members. */
 function toldOf({ node }: Machine): number[] {
   const told = new Set<number>();
   for (const { peer } of [...node.config.seeds, ...node.known])
@@ -83,7 +84,7 @@ function toldOf({ node }: Machine): number[] {
   return [...told];
 }
 
-/** Whoever is asked as a stranger may be known by the end of the same step. */
+/** Returns true if the node contacted an unknown node in this step. That node may be known by the end of the step. */
 function asksStranger(world: World, machine: Machine): boolean {
   const { membership, config } = machine.node;
   return membership!.nextStrangerUs === world.stepper.clockOf(machine).monoUs + config.parameters.joinUs;

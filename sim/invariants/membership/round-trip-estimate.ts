@@ -7,47 +7,46 @@ import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { Invariant } from '../invariant.ts';
 
-/** Averages are rounded, and the clocks of both run a little fast or slow while one holds what it is asked. */
+/** Tolerance for rounded averages and for clock drift while the peer holds a message. */
 const SLACK_US = 5_000;
 
-/** What is remembered on its way at most: behind a narrow link a heartbeat takes minutes. */
+/** Maximum number of in-flight messages tracked. Behind a slow link, a heartbeat can take minutes. */
 const MAX_UNDER_WAY = 50_000;
 
-/** By what a node measures how far another is. */
+/** Round trips of one kind: requests, probes or sessions. */
 interface Measure {
   readonly name: string;
-  /** By who measured. */
+  /** Indexed by the measuring node. */
   readonly measured: (Measured | undefined)[];
 }
 
-/** The shortest and the longest that there was. */
 interface Span {
   leastUs: number;
   mostUs: number;
 }
 
-/** What a node has measured in one of its lives, by whom it measured. */
+/** The round trips that a node observed in one boot, by peer. */
 interface Measured {
   readonly life: number;
   readonly spans: Map<Peer, Span>;
 }
 
-/** Numbers that are kept of a heartbeat: what its sender's clock showed, when that was, in which life, and the trip before. */
+/** Numbers per heartbeat: sender's clock, true time, sender's boot, and the duration and boot of the last reverse trip. */
 const WIDTH = 5;
 
-/** From one bridge to another: the last heartbeats of a session, in a ring of numbers, for there are very many. */
+/** Recent session heartbeats from one bridge to another, in a typed ring buffer because there are very many. */
 class Line {
-  /** For how many there is room: a power of two. */
+  /** Capacity, a power of two. */
   room = 4;
   rows = new Float64Array(this.room * WIDTH);
-  /** How many there were ever. */
+  /** Total number of heartbeats added. */
   count = 0;
-  /** How long the last that was heard took, in which life its sender sent it, and in which its receiver heard it; 0: none yet. */
+  /** The last delivered heartbeat: its duration, the sender's boot and the receiver's boot. 0 if there is none yet. */
   tripUs = 0;
   tripLife = 0;
   heardIn = 0;
 
-  /** Twice as many have room from now on: to be called before the first is forgotten. */
+  /** Doubles the capacity. Must be called before the ring first wraps. */
   grow(): void {
     const { rows } = this;
     this.room *= 2;
@@ -55,7 +54,7 @@ class Line {
     this.rows.set(rows);
   }
 
-  /** @param back the line the other way: what the sender has heard in this life says how long a whole round takes */
+  /** @param back the reverse direction, whose last trip in this boot completes the round trip */
   add(sentUs: number, atUs: number, life: number, back: Line | undefined): void {
     const { rows } = this;
     const at = (this.count++ & (this.room - 1)) * WIDTH;
@@ -67,7 +66,7 @@ class Line {
     rows[at + 4] = isHeard ? back.tripLife : 0;
   }
 
-  /** Where the latest heartbeat of this time lies in `rows`, or −1. */
+  /** Returns the offset in `rows` of the latest heartbeat with this send time, or -1. */
   find(sentUs: number): number {
     const { rows, room, count } = this;
     for (let i = count - 1; i >= 0 && i >= count - room; i--) {
@@ -78,12 +77,12 @@ class Line {
   }
 }
 
-/** R3-4, R5.2-4: who is near is asked first, so it matters how near it is taken to be. */
+/** Nearby nodes are tried first, so round-trip estimates affect routing (R3-4, R5.2-4). */
 export class RoundTripsTrue extends Invariant {
   readonly name = 'round-trips-true';
   readonly tier = 'internal';
   readonly promise =
-    'how far a node takes another to be lies between the shortest and the longest round trip that there was';
+    'a node’s round-trip estimate for a peer lies between the shortest and longest actual round trips';
   readonly watches = {
     handled: [WORKING, ACK, SESSION],
     sent: [RUN, CROSS, PING, SESSION],
@@ -92,12 +91,12 @@ export class RoundTripsTrue extends Invariant {
   private readonly requests: Measure = { name: 'request', measured: [] };
   private readonly probes: Measure = { name: 'probe', measured: [] };
   private readonly sessions: Measure = { name: 'session', measured: [] };
-  /** When a node asked, by request, or probed last. */
+  /** Send times by request. `probed` has each node's last probe. */
   private readonly asked = new Map<string, number>();
   private readonly probed: ({ to: Peer; n: number; atUs: number } | undefined)[] = [];
-  /** By sender, then by receiver. */
+  /** Indexed by sender, then by receiver. */
   private readonly lines: (Map<Peer, Line> | undefined)[] = [];
-  /** How many heartbeats all lines have room for. */
+  /** Total capacity of all ring buffers. */
   private room = 0;
 
   override onSent(world: World, { kind, from, to, origin, originBoot, n, attempt, body }: Envelope): void {
@@ -129,7 +128,7 @@ export class RoundTripsTrue extends Invariant {
     const { nowUs } = world;
     if (machine === undefined || machine.wire !== null || from < 0) return;
     if (kind === WORKING) {
-      // What is said first counts: after that it is a sign of life.
+      // Only the first reply measures a round trip. Later ones are keep-alives.
       const key = `${to} ${from} ${origin} ${originBoot} ${n} ${attempt}`;
       const atUs = this.asked.get(key);
       if (this.asked.delete(key)) this.note(this.requests, machine, from, nowUs - atUs!);
@@ -156,11 +155,11 @@ export class RoundTripsTrue extends Invariant {
     const backLife = rows[at + 4];
     if (backLife === 0) return;
     if (backLife === machine.lives) this.note(this.sessions, machine, from, us + rows[at + 3]);
-    // A node tells what it said before a restart from what it has said since by its lying in the future.
+    // A node recognises an echo from before its restart only if the timestamp is in the future.
     else if (world.stepper.clockOf(machine).monoUs > echoUs + heldUs) this.believeAny(machine, from);
   }
 
-  /** How long a session's round trip took is not known any more. */
+  /** Accepts any estimate, because the true round trip is no longer known. */
   private believeAny(machine: Machine, from: Peer): void {
     for (const anyUs of [0, Infinity]) this.note(this.sessions, machine, from, anyUs);
   }
@@ -211,14 +210,14 @@ export class RoundTripsTrue extends Invariant {
     if (rttUs === 0) return;
     const measured = what.measured[machine.index];
     const span = measured?.life === machine.lives ? measured.spans.get(peer) : undefined;
-    // Who is no honest node may say again what others have said long ago.
+    // An adversary may replay old messages.
     if (span === undefined || world.machines[peer].adversary !== null) return;
     this.checked++;
     if (rttUs >= span.leastUs - SLACK_US && rttUs <= span.mostUs + SLACK_US) return;
     const [name, other] = [machine.spec.name, world.machines[peer].spec.name];
     this.violate(
       world,
-      `${name} takes ${other} to be ${rttUs} µs away by each ${what.name}, and it was ${span.leastUs} to ${span.mostUs} µs`,
+      `${name} estimates a ${what.name} round trip of ${rttUs} µs to ${other}, but actual trips took ${span.leastUs} to ${span.mostUs} µs`,
     );
   }
 

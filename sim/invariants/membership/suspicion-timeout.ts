@@ -15,38 +15,38 @@ import type { World } from '../../world/world.ts';
 import { ALIVE, isHonest, rangesOf } from '../support/node-conditions.ts';
 import { Invariant } from '../invariant.ts';
 
-/** Logarithms are cut to a thousandth, and times to a millisecond. */
+/** The core truncates logarithms to thousandths and times to milliseconds. */
 const ROUNDING_US = 30_000;
 
 interface Suspicion {
   readonly sinceUs: number;
-  /** How many members there were; in a step that brought news, between so many. */
+  /** Bounds on the member count, which may change within the step that started the suspicion. */
   readonly fewest: number;
   readonly most: number;
-  /** When the suspect was first told; Infinity: not yet. */
+  /** When the suspect was first notified, or Infinity. */
   toldUs: number;
 }
 
-/** R5.2-2: how long a suspicion lasts is a formula of the members there are and of those who share it. */
+/** The suspicion timeout depends on the number of members and of confirmations (R5.2-2). */
 export class SuspicionsTimed extends Invariant {
   readonly name = 'suspicions-timed';
   readonly tier = 'internal';
   readonly promise =
-    'nobody is declared dead before the time of the suspicion is over, nor later, nor without having been told of it';
+    'a suspect is notified, and is declared dead neither before nor after its suspicion timeout';
   readonly watches = {
     handled: [PING, ACK, GOSSIP, MEMBERS],
     sent: [PING],
     notes: [NOTE_SUSPECTED, NOTE_DEAD],
     ticks: true,
   } as const;
-  /** By accuser and suspect. */
+  /** Keyed by accuser and suspect. */
   private readonly suspicions = new Map<number, Suspicion>();
-  /** Who has ever accused whom, by the same key: nobody else's word counts for it. */
+  /** Every accusation ever made, with the same keys. Only these may count as confirmations. */
   private readonly accusations = new Set<number>();
-  /** The event in which a node hears news, and how many members it had known before. */
+  /** The event in which a node receives gossip. `membersBefore` is its member count before that. */
   private newsEvent = -1;
   private membersBefore = 0;
-  /** Whether it is a whole table: of these rows some may bring members back, and later ones take others away. */
+  /** True if the gossip is a whole table, whose rows may first add members and then remove others. */
   private isTable = false;
 
   override onHandled(world: World, { kind, to }: Envelope): void {
@@ -62,7 +62,7 @@ export class SuspicionsTimed extends Invariant {
     if (suspicion !== undefined) suspicion.toldUs = Math.min(suspicion.toldUs, world.nowUs);
   }
 
-  /** What has come late leaves the suspect the time of a probe to deny it. */
+  /** A suspicion that is already overdue still leaves the suspect one probe timeout to refute it. */
   override onTick(world: World): void {
     for (const machine of world.machines) {
       const { membership, config } = machine.node;
@@ -78,7 +78,7 @@ export class SuspicionsTimed extends Invariant {
         if (dueUs > Math.max(startUs + mostUs, monoUs + config.parameters.probeTimeoutUs) + ROUNDING_US)
           this.violate(
             world,
-            `${machine.spec.name} is to suspect ${world.machines[peer].spec.name} for ${dueUs - startUs} µs, not ${Math.floor(mostUs)} µs`,
+            `${machine.spec.name} suspects ${world.machines[peer].spec.name} for ${dueUs - startUs} µs instead of ${Math.floor(mostUs)} µs`,
           );
       }
     }
@@ -104,31 +104,31 @@ export class SuspicionsTimed extends Invariant {
     this.checked++;
     const accused = `${spec.name} declares ${world.machines[chosen].spec.name} dead`;
     if (suspicion === undefined) {
-      this.violate(world, `${accused}, and has not suspected it`);
+      this.violate(world, `${accused} without suspecting it first`);
       return;
     }
     const accusers = new Set(struck.map(({ peer }) => peer));
     const silent = [...accusers].find(
       (accuser) => !this.accusations.has(accuser * world.machines.length + chosen),
     );
-    // Who lies may say anything in the name of others.
+    // An adversary may forge accusations by other nodes.
     if (silent !== undefined && world.machines.every((machine) => machine.adversary === null))
       this.violate(
         world,
-        `${accused} on the word of ${world.machines[silent].spec.name}, which has said nothing`,
+        `${accused} citing ${world.machines[silent].spec.name}, which made no accusation`,
       );
     const [{ buddy, probeTimeoutUs }] = rangesOf(world);
     const { sinceUs, fewest, most, toldUs } = suspicion;
     const passedUs = world.nowUs - sinceUs;
     const driftUs = ROUNDING_US + (passedUs * MAX_DRIFT_PPM) / 1_000_000;
-    // In the same step another may have come or gone.
+    // Another member may have joined or left in the same step.
     let leastUs = Infinity;
     for (let count = fewest - 1; count <= most + 1; count++)
       leastUs = Math.min(leastUs, lastsUs(rangesOf(world)[0], count, accusers.size - 1));
     if (passedUs < leastUs - driftUs)
-      this.violate(world, `${accused} after ${passedUs} µs, and was to wait ${Math.floor(leastUs)} µs`);
+      this.violate(world, `${accused} after ${passedUs} µs instead of ${Math.floor(leastUs)} µs`);
     else if (buddy > 0 && world.nowUs - toldUs < probeTimeoutUs - driftUs)
-      this.violate(world, `${accused}, and has not left it time to deny that`);
+      this.violate(world, `${accused} without giving it time to refute`);
   }
 }
 
@@ -136,7 +136,7 @@ function membersOf({ machines }: World, node: number): number {
   return machines[node]?.node.membership?.table.liveCount ?? 0;
 }
 
-/** The published formula: from the longest to the shortest time, by the logarithm of those who say the same. */
+/** Lifeguard's timeout formula: it falls from the maximum to the minimum with the logarithm of the confirmations. */
 function lastsUs(parameters: Parameters, members: number, confirmations: number): number {
   const { suspicionMult, suspicionMaxMult, probeUs } = parameters;
   const leastUs = suspicionMult * Math.max(1, lnOf(Math.max(1, members)) / lnOf(10)) * probeUs;
@@ -149,7 +149,7 @@ function lastsUs(parameters: Parameters, members: number, confirmations: number)
 
 const LN_2 = 0.6931471805599453;
 
-/** The natural logarithm of a number from 1: by halves down to 2, and then by a series, which is the same on every engine. */
+/** Natural logarithm for n >= 1, by halving and a series, which gives the same result on every JavaScript engine. */
 function lnOf(n: number): number {
   let halves = 0;
   let rest = n;

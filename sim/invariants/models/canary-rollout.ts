@@ -46,44 +46,44 @@ import { Lives, Spells } from '../support/per-boot.ts';
 import { hasRoomFor } from './disk-space.ts';
 import { Trials } from './canary-trials.ts';
 
-/** Who waits for another asks again within so long, and waits so long for answers. */
+/** A node that waits for a canary polls again within this time. It waits `ANSWERS_US` for the replies. */
 const AGAIN_US = 40 * SECOND_US;
 const ANSWERS_US = 1.9 * SECOND_US;
 
-/** A node has asked who else would try a version, before it does. */
+/** A node's poll to find out which nodes would try a version before it. */
 interface Poll {
-  /** When it has asked first and last: it asks again while it waits. */
+  /** The times of the first and the latest poll. */
   readonly atUs: number;
   readonly lastUs: number;
-  /** Who has answered the last time, and goes before it. */
+  /** Nodes that answered the latest poll and rank ahead of this one. */
   readonly ahead: Set<number>;
 }
 
-/** What a node has done about versions since it was started. */
+/** A node's rollout activity since it started. */
 class Trying {
-  /** By the version that is to be tried. */
+  /** Keyed by the version to be tried. */
   readonly polls = new Map<string, Poll>();
-  /** By version: until when others count on its copy. */
+  /** Until when other nodes rely on this node's copy, by version. */
   readonly promised = new Map<string, number>();
-  /** Models that it was told to update: it tries them itself. */
+  /** Models that an operator told the node to update. It tries these without polling. */
   readonly ordered = new Set<string>();
-  /** Versions for which it has looked for holders. */
+  /** Versions whose holders it has searched for. */
   readonly sought = new Set<string>();
-  /** By model: what runs, as was last seen. */
+  /** The version last seen running, by model. */
   readonly currents = new Map<string, Omit<CurrentRecord, 'name'>>();
-  /** By version: what it has found, and is to make known. */
+  /** Trial verdicts that it must publish, by version. */
   readonly verdicts = new Map<string, boolean>();
   readonly trials = new Trials();
   readonly spells = new Spells();
 }
 
-/** R7.2-1, R7.2-2, by what nodes have told one another and what they have their disks keep. */
+/** Checks rollouts against the nodes' messages and disk writes (R7.2-1, R7.2-2). */
 export class VersionsTried extends Invariant {
   readonly name = 'versions-tried';
   readonly tier = 'internal';
   override readonly subject = 'releases';
   readonly promise =
-    'of those that run a model one tries what is new first, and soon makes known how it fared; nobody takes up what is not due, or gives up what is good, and a copy that others count on stays';
+    'one node tries a new model version first and promptly publishes its verdict; nodes adopt only due versions, keep good ones, and keep copies that others rely on';
   readonly watches = {
     handled: [CANARY, INFERRED, MODEL, MODEL_LOADED],
     sent: [CANARY, FIND_CANARY, FIND_HOLDERS, HOLDER, INFER, SIGN, STORE],
@@ -103,7 +103,7 @@ export class VersionsTried extends Invariant {
       if (isWilling && world.identities.rank(from) < world.identities.rank(to))
         polls.get(id)?.ahead.add(from);
     } else if (from < 0 && originBoot === machine.node.bootCount) {
-      // Devices are below zero: of others nobody would believe it, nor what an earlier life has asked for.
+      // Only replies from the node's own devices (negative peer numbers) in the current boot count.
       const { id, error, isUnread } = body as ModelLoaded;
       if (kind === INFERRED) trials.countJob(machine, n, body as Inferred);
       else if (error !== '' && !isUnread) trials.unloadable.add(id);
@@ -136,7 +136,7 @@ export class VersionsTried extends Invariant {
     }
   }
 
-  /** Others wait in vain for one that will never try a version, and try it beside one that denies it will. */
+  /** A false yes makes other nodes wait needlessly, and a false no leads to two canaries. */
   private judgeWill(world: World, machine: Machine, { model, id, isWilling }: Canary): void {
     const { currents, registry, signing } = machine.node.models!;
     const { id: running = '', isTrial = false } = currents.get(model) ?? {};
@@ -152,11 +152,11 @@ export class VersionsTried extends Invariant {
     if (isFalse)
       this.violate(
         world,
-        `${machine.spec.name} says falsely that it would ${isWilling ? '' : 'not '}try ${labelOfVersion(world, id)}`,
+        `${machine.spec.name} falsely claims that it would ${isWilling ? '' : 'not '}try ${labelOfVersion(world, id)}`,
       );
   }
 
-  /** While a version is on its way into memory the one before serves. */
+  /** The previous version serves while the new one is loading. */
   private judgeRun(world: World, machine: Machine, { currents }: Trying, { model, version }: Infer): void {
     const current = currents.get(model);
     if (version === '' || current === undefined) return;
@@ -164,7 +164,7 @@ export class VersionsTried extends Invariant {
     if (version !== current.id && (version !== current.previous || isLoadedAt(machine, current.id)))
       this.violate(
         world,
-        `${machine.spec.name} answers with ${labelOfVersion(world, version)}, which it has given up`,
+        `${machine.spec.name} answers with ${labelOfVersion(world, version)}, which it has dropped`,
       );
   }
 
@@ -181,7 +181,7 @@ export class VersionsTried extends Invariant {
     if (flaw !== null)
       this.violate(
         world,
-        `${machine.spec.name} finds ${labelOfVersion(world, id)} ${isGood ? 'good' : 'bad'}, ${flaw}`,
+        `${machine.spec.name} marks ${labelOfVersion(world, id)} as ${isGood ? 'good' : 'bad'} ${flaw}`,
       );
   }
 
@@ -189,7 +189,7 @@ export class VersionsTried extends Invariant {
     for (const { record } of writes) {
       const { verdict = null, current = null } = record?.model ?? {};
       if (verdict !== null && verdict.isGood && isKnownBad(machine, verdict.id))
-        this.violate(world, `${machine.spec.name} takes a version for good that was found bad`);
+        this.violate(world, `${machine.spec.name} records a version as good that was found bad`);
       if (current === null) continue;
       const before = trying.currents.get(current.name);
       trying.currents.set(current.name, current);
@@ -226,7 +226,7 @@ export class VersionsTried extends Invariant {
         if (known === undefined || (known && !isGood))
           this.violate(
             world,
-            `${machine.spec.name} has tried ${labelOfVersion(world, id)}, and forgets how it fared`,
+            `${machine.spec.name} has tried ${labelOfVersion(world, id)} but forgets its verdict`,
           );
         trying.verdicts.delete(id);
       }
@@ -239,7 +239,7 @@ function isKnownBad({ platter }: Machine, id: string): boolean {
   return !platter.isRotten(key) && platter.records.get(key)?.model?.verdict?.isGood === false;
 }
 
-/** Why a node may not take up a version, or not in that way; or null. `kept` is what it had beside the one that ran. */
+/** Explains why a node must not adopt a version in this way, or returns null. `kept` is its former fallback version. */
 function findUndue(
   world: World,
   machine: Machine,
@@ -250,25 +250,25 @@ function findUndue(
   const label = labelOfVersion(world, id);
   const due = findDue(world, machine, name, previous);
   const isAlone = fellowsOf(world, machine, 'compute').length === 0;
-  // Who runs nothing, and finds nobody that has the version before, has no better choice.
+  // A node that runs no version and finds no holder of the previous one may take the untried version.
   const isLastResort =
     previous === '' &&
     (isAlone || sought.has(due)) &&
     id === machine.node.models!.registry.channels.get(name)?.id;
   if (!mayRun(world, machine, id) || (id !== due && !isLastResort))
-    return `takes up ${label}, which is not due`;
+    return `adopts ${label}, which is not due`;
   const isProven = previous === '' || isProvenAt(machine, name, id);
   if (isTrial && isProven) return `tries ${label}, which needs no trial`;
-  if (!isTrial) return isProven || id === kept ? null : `takes up ${label} for good, and nobody has tried it`;
+  if (!isTrial) return isProven || id === kept ? null : `adopts ${label} permanently although no node has tried it`;
   if (isAlone || ordered.has(name)) return null;
   const poll = polls.get(id);
   if (poll === undefined || world.nowUs - poll.atUs < ANSWERS_US)
-    return `tries ${label}, and has not asked who goes first`;
+    return `tries ${label} without polling for another canary`;
   const isEarly = world.nowUs - poll.atUs < poll.ahead.size * rangesOf(world)[0].canaryWaitUs;
-  return isEarly ? `tries ${label}, and another was to do so first` : null;
+  return isEarly ? `tries ${label} although another node should go first` : null;
 }
 
-/** Why a node may not give up a version, or end its trial; or null. */
+/** Explains why a node must not drop a version or end its trial, or returns null. */
 function findGivenUp(
   world: World,
   machine: Machine,
@@ -279,7 +279,7 @@ function findGivenUp(
   if (before.id === '') return null;
   if (!isWanted)
     return world.nowUs < (promised.get(before.id) ?? 0)
-      ? `removes a copy of ${name} on which another counts`
+      ? `removes a copy of ${name} that another node relies on`
       : null;
   const label = labelOfVersion(world, before.id);
   if (id === before.id)
@@ -288,24 +288,24 @@ function findGivenUp(
       : null;
   const isBad = verdicts.get(before.id) === false || isGoodAt(machine, before.id) === false;
   if (!isBad && !isWithdrawnAt(world, machine, before.id))
-    return machine.platter.hasRotten ? null : `gives up ${label}, which is neither bad nor withdrawn`;
+    return machine.platter.hasRotten ? null : `drops ${label}, which is neither bad nor withdrawn`;
   if (id !== '')
-    return mayRun(world, machine, id) ? null : `goes back to ${labelOfVersion(world, id)}, which may not run`;
+    return mayRun(world, machine, id) ? null : `rolls back to ${labelOfVersion(world, id)}, which it must not run`;
   const hasWayBack = isWholeAt(machine, before.previous) && mayRun(world, machine, before.previous);
-  return hasWayBack ? `gives up ${label}, and does not go back to the one before` : null;
+  return hasWayBack ? `drops ${label} without rolling back to the previous version` : null;
 }
 
-/** What a node waits for in vain, or ''. */
+/** Describes what a node is needlessly delaying, or returns ''. */
 function findDelay(world: World, machine: Machine, { trials, polls, spells }: Trying, name: string): string {
   const current = machine.node.models!.currents.get(name)!;
   const { id, isTrial, isOvertaken, pollFor } = current;
   const isRunning = isTrial && isLoadedAt(machine, id);
   const triedUs = spells.lastUs(world, `${name} tried`, isRunning ? id : '');
   if (isRunning && (triedUs > machine.node.config.parameters.trialUs || trials.isClear(machine, current)))
-    return `does not say how ${labelOfVersion(world, id)} has fared`;
+    return `does not publish its verdict on ${labelOfVersion(world, id)}`;
   const isWaiting =
     !isTrial && isOvertaken && pollFor !== id && pollFor === findDue(world, machine, name, id);
   return isWaiting && polls.get(pollFor)?.ahead.size === 0
-    ? `waits for another to try ${name}, and none goes before it`
+    ? `waits for another node to try ${name}, but none ranks ahead of it`
     : '';
 }

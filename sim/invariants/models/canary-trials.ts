@@ -3,11 +3,11 @@ import type { Parameters } from '../../../core/schema/parameters.ts';
 import { MAX_DRIFT_PPM } from '../../base/clocks.ts';
 import type { Machine } from '../../world/machine.ts';
 
-/** How a version has fared at a node since it was taken up there, or the node was started. */
+/** A version's job statistics at one node since it was adopted or the node started. */
 class Trial {
   jobs = 0;
   failures = 0;
-  /** Of the jobs that were done. */
+  /** Totals over successful jobs. */
   us = 0;
   readTokens = 0;
   writtenTokens = 0;
@@ -24,13 +24,13 @@ export interface Pair {
   readonly previous: string;
 }
 
-/** Counts by itself what a node judges versions of models by (R7.2-1), in one of its lives. */
+/** Recomputes the statistics on which a node bases its verdicts, for one boot (R7.2-1). */
 export class Trials {
   private readonly trials = new Map<string, Trial>();
-  /** Versions that its accelerator has not loaded since they were taken up. */
+  /** Versions that have failed to load since they were adopted. */
   readonly unloadable = new Set<string>();
 
-  /** An accelerator has done a job, or has not. */
+  /** Records a job's success or failure. */
   countJob(
     machine: Machine,
     number: number,
@@ -50,26 +50,26 @@ export class Trials {
     trial.writtenTokens += generatedTokens;
   }
 
-  /** A node takes up a version in the place of another. */
+  /** Starts a trial when the node adopts a version. */
   begin(nowUs: number, id: string): void {
     this.trials.set(id, new Trial(nowUs));
     this.unloadable.delete(id);
   }
 
-  /** Why a node may not come to that verdict on a version that it has tried, or null. */
+  /** Explains why the verdict is unjustified, or returns null. */
   findFlaw(nowUs: number, machine: Machine, pair: Pair, isGood: boolean): string | null {
     if (!isGood && this.unloadable.has(pair.id)) return null;
     const { parameters } = machine.node.config;
     const [tried, before] = [this.of(pair.id), this.of(pair.previous)];
     if (isWorse(parameters, tried, before) === isGood)
-      return `of which ${tried.failures} of ${tried.jobs} jobs have failed in ${tried.us} µs, and before it ${before.failures} of ${before.jobs} in ${before.us} µs`;
+      return `although ${tried.failures} of ${tried.jobs} jobs failed in ${tried.us} µs, against ${before.failures} of ${before.jobs} in ${before.us} µs before`;
     const { trialUs } = parameters;
     const sinceUs = nowUs - tried.fromUs;
     const isEarly = sinceUs < trialUs - 2 - (trialUs * MAX_DRIFT_PPM) / 1_000_000;
-    return isEarly && !this.isClear(machine, pair) ? `after ${tried.jobs} jobs and ${sinceUs} µs` : null;
+    return isEarly && !this.isClear(machine, pair) ? `after only ${tried.jobs} jobs and ${sinceUs} µs` : null;
   }
 
-  /** Whether there have been enough jobs, or enough failures, to judge by. */
+  /** Returns true if there have been enough jobs or failures for a verdict. */
   isClear(machine: Machine, { id, previous }: Pair): boolean {
     const { parameters } = machine.node.config;
     const tried = this.of(id);
@@ -84,7 +84,10 @@ export class Trials {
   }
 }
 
-/** It fails more often; or, where both had enough jobs to tell, it takes longer even for the sort of tokens of which it had most more. */
+/**
+ * Returns true if the version fails more often, or is slower given enough jobs. Time is scaled by the larger of the
+ * input and output token ratios, which favours the new version.
+ */
 function isWorse(
   { trialWorsePpm, trialSlowPpm, trialJobs }: Parameters,
   tried: Trial,

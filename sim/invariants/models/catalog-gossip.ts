@@ -11,10 +11,10 @@ import { fellowsOf, modelsOf } from './expected-versions.ts';
 import { Lives } from '../support/per-boot.ts';
 
 const KEEPERS = ['compute', 'bridge', 'gateway'];
-/** Whoever is told. */
+/** Stands for any receiver. */
 const ANYBODY = -1;
 
-/** Documents that a node is to tell in the step under way, by their signatures. */
+/** Signatures of the documents that a node must send in the current step. */
 interface Owed {
   readonly machine: Machine;
   readonly life: number;
@@ -23,24 +23,24 @@ interface Owed {
   signatures: readonly string[];
 }
 
-/** R7.1-1, R7.2-2: a withdrawal that does not get to a node stops nothing there. */
+/** A withdrawal has no effect on a node that it does not reach (R7.1-1, R7.2-2). */
 export class ModelsTold extends Invariant {
   readonly name = 'models-told';
   readonly tier = 'internal';
   override readonly subject = 'releases';
   readonly promise =
-    'nodes pass on what they hear of models, compare what they know in rounds, and tell one another all that either lacks; bridges tell other clusters what is exported, and nothing else';
+    'nodes gossip model catalog updates and repair differences by regular anti-entropy, and bridges share exactly the exported models with other clusters';
   readonly watches = {
     handled: [MODEL_ROUND, MODEL_NEWS],
     sent: [MODEL_ROUND, MODEL_NEWS],
     ticks: true,
   } as const;
-  /** What whoever has said a sum knew then. */
+  /** Maps each checksum to the documents that its sender had. */
   private readonly sums = new Map<string, string>();
-  /** When each last compared, or had nobody to compare with. */
+  /** When each node last started an anti-entropy round, or had no partner for one. */
   private readonly rounds = new Lives(() => ({ atUs: Infinity }));
   private owed: Owed[] = [];
-  /** Who has begun a round in the step under way. */
+  /** The bridge that has started a round in the current step. */
   private comparing: { readonly machine: Machine; readonly event: number } | null = null;
 
   override onHandled(world: World, { kind, from, to, body }: Envelope): void {
@@ -54,13 +54,13 @@ export class ModelsTold extends Invariant {
       void this.owed.push({ machine, life: machine.lives, to: whom, why, signatures });
     if (kind === MODEL_ROUND) {
       const isOther = this.sums.get((body as ModelRound).sum) !== own.join();
-      if (isOther && listensTo(world, machine, from)) owe(from, 'one that knows something else', own);
+      if (isOther && listensTo(world, machine, from)) owe(from, 'a node with a different catalog', own);
       return;
     }
     const told = signaturesIn(body as ModelNews);
     const isAsked = (body as ModelNews).asks && listensTo(world, machine, from);
-    if (isAsked) owe(from, 'one that has asked for it', without(own, told));
-    if (hasFellows(world, machine)) owe(ANYBODY, 'anybody, though it is news', without(told, own));
+    if (isAsked) owe(from, 'a node that asked for it', without(own, told));
+    if (hasFellows(world, machine)) owe(ANYBODY, 'any node after an update', without(told, own));
   }
 
   override onSent(world: World, { kind, from, to, body }: Envelope): void {
@@ -88,9 +88,9 @@ export class ModelsTold extends Invariant {
     this.rounds.of(machine).atUs = world.nowUs;
     const known = signaturesOf(registry).join();
     if ((this.sums.get(sum) ?? known) !== known)
-      this.violate(world, `${machine.spec.name} sums up what it knows of models as one that knew otherwise`);
+      this.violate(world, `${machine.spec.name} has the same checksum for different model catalogs`);
     this.sums.set(sum, known);
-    // A bridge tells one of those that it hears: it has something to say if each of them is to know something.
+    // A bridge picks one reachable peer, so a message is certainly due only if it has something for each of them.
     const heard = bordersOf(world, machine).filter(({ isHeard }) => isHeard);
     const names = [...registry.channels.keys()];
     const isDue = heard.every(
@@ -99,7 +99,7 @@ export class ModelsTold extends Invariant {
     if (heard.length > 0 && isDue) this.comparing = { machine, event: world.events };
   }
 
-  /** R5.2-4: verdicts are a cluster's own. */
+  /** Verdicts and unexported models must stay within the cluster (R5.2-4). */
   private judgeBorder(world: World, machine: Machine, to: number, news: ModelNews): void {
     const peer = ownPeerOf(world, machine, to);
     const border = bordersOf(world, machine).find(({ session }) => session.peer === peer);
@@ -108,30 +108,30 @@ export class ModelsTold extends Invariant {
     const isExported = ({ name }: { readonly name: string }): boolean => isExportedBy(border.own, name);
     const { name } = machine.spec;
     if (news.verdicts.length > 0 || !news.entries.every(isExported) || !news.channels.every(isExported))
-      this.violate(world, `${name} tells ${border.other.cluster} of models what is not for others`);
+      this.violate(world, `${name} sends ${border.other.cluster} catalog data that is not exported`);
     if (this.comparing?.event !== world.events) return;
     const { entries, channels, withdrawals } = machine.node.models!.registry;
     const due = [...entries.values(), ...channels.values()].filter(isExported).length + withdrawals.size;
     if (signaturesIn(news).length < due)
-      this.violate(world, `${name} does not tell ${border.other.cluster} all of the models that it exports`);
+      this.violate(world, `${name} does not send ${border.other.cluster} all its exported models`);
   }
 
-  /** The steps in which something was owed are over. */
+  /** Reports messages that earlier steps should have sent. */
   private settle(world: World): void {
     if (this.comparing !== null && this.comparing.event !== world.events) {
-      this.violate(world, `${this.comparing.machine.spec.name} tells no other cluster of what it exports`);
+      this.violate(world, `${this.comparing.machine.spec.name} sends its exported models to no other cluster`);
       this.comparing = null;
     }
     if (this.owed.length === 0) return;
     for (const { machine, life, to, why, signatures } of this.owed) {
-      // Its admission may have run out in that very step, or those of all others.
+      // The node's admission, or those of all other members, may have expired in that step.
       if (to === ANYBODY && signatures.length > 0 && !hasFellows(world, machine)) continue;
       const isThere = machine.lives === life && machine.node.membership !== null;
       const models = isThere && signatures.length > 0 ? modelsOf(machine) : null;
       this.checked++;
-      // What it has not taken, or has had to give up for something else, is no news.
+      // Documents that the node rejected or evicted need not be forwarded.
       if (models !== null && signaturesOf(models.registry).some((one) => signatures.includes(one)))
-        this.violate(world, `${machine.spec.name} does not tell what it knows of models to ${why}`);
+        this.violate(world, `${machine.spec.name} does not send its model catalog to ${why}`);
     }
     this.owed = [];
   }
@@ -146,7 +146,7 @@ export class ModelsTold extends Invariant {
       const isAble = easeUs(world, machine) > 0 && hasFellows(world, machine);
       if (!isAble || round.atUs > world.nowUs) round.atUs = world.nowUs;
       if (world.nowUs - round.atUs > 2 * mostUs)
-        this.violate(world, `${machine.spec.name} compares what it knows of models with nobody`);
+        this.violate(world, `${machine.spec.name} has stopped anti-entropy for its model catalog`);
     }
   }
 }

@@ -7,27 +7,27 @@ import type { World } from '../../world/world.ts';
 import { DEAD, easeUs, ownPeerOf, READY } from '../support/node-conditions.ts';
 import { hadFullDisk, Invariant, mayForget } from '../invariant.ts';
 
-/** Where the chunks of a version lie on a disk. */
+/** Matches the disk key of a version's chunks. */
 const HELD = /^model\/held\/([^/]+)\//;
-/** A node knows so many versions at most. */
+/** Maximum number of versions in a node's catalog. */
 const MOST_TOLD = 64;
-/** So many seconds lie between two looks at a node. */
+/** Seconds between checks of a node. */
 const ROUND = 4;
-/** By then a disk that nothing harms has what it was asked to keep. */
+/** Time for a healthy disk to complete its writes. */
 const KEPT_US = 5_000_000;
 
-/** R7.2-1, R7.2-2: after a crash a node goes on with the version that it ran, and knows which are good, and which is to run. */
+/** After a crash, a node resumes its version and still knows the verdicts and the version that is due (R7.2-1, R7.2-2). */
 export class ModelsRemembered extends Invariant {
   readonly name = 'models-remembered';
   readonly tier = 'internal';
   override readonly subject = 'releases';
   readonly promise =
-    'what a node is told of versions of models it knows, and that, and which of them runs, is on its disk';
+    'a node applies every model catalog update that it receives, and stores the catalog and its running versions on disk';
   readonly watches = { handled: [MODEL_NEWS], steps: true, ticks: true } as const;
   private turn = 0;
-  /** Of whom it has been told: what is not on the disk stays away from it. */
+  /** Nodes already reported. A missing record stays missing, so each is reported once. */
   private readonly told = new Set<Machine>();
-  /** What the step under way is to take in. */
+  /** The updates that the current step must apply. */
   private news: ModelNews | null = null;
 
   override onHandled(world: World, { from, to, body }: Envelope): void {
@@ -41,7 +41,7 @@ export class ModelsRemembered extends Invariant {
       ...verdict,
       judge: ownPeerOf(world, machine, verdict.judge),
     }));
-    // What it has known is not to give way to anything less.
+    // Include what the node already knew, which must not regress.
     this.news = {
       entries,
       channels: [...channels, ...registry.channels.values()],
@@ -58,15 +58,15 @@ export class ModelsRemembered extends Invariant {
     this.checked++;
     const missed = findMissed(machine, news);
     if (missed !== null)
-      this.violate(world, `${machine.spec.name} is told ${missed}, and goes by something else`);
+      this.violate(world, `${machine.spec.name} is told ${missed} but ignores the update`);
   }
 
-  /** Whoever tries a version can go back to the one before. */
+  /** A node that tries a version must keep the previous one for rollback. */
   private judgeWayBack(world: World, { node, spec }: Machine): void {
     const { currents, held } = node.models!;
     for (const [name, { isTrial, previous }] of currents)
       if (isTrial && previous !== '' && held.get(previous)?.isWhole !== true)
-        this.violate(world, `${spec.name} tries a version of ${name}, and has erased the one before`);
+        this.violate(world, `${spec.name} tries a version of ${name} but has erased the previous one`);
   }
 
   override onTick(world: World): void {
@@ -75,19 +75,22 @@ export class ModelsRemembered extends Invariant {
       const { index, node, platter, diskLosses, spec } = machine;
       if (node.models === null || (index + this.turn) % ROUND !== 0 || platter.writes.length > 0) continue;
       if (diskLosses > 0 || easeUs(world, machine) < KEPT_US || mayForget(world, spec.name)) continue;
-      // What found no room is not written again.
+      // Writes that failed on a full disk are not retried.
       if (hadFullDisk(world, spec.name)) continue;
       this.checked++;
       this.judgeWayBack(world, machine);
       const lost = findLost(machine);
       if (lost === null || this.told.has(machine)) continue;
       this.told.add(machine);
-      this.violate(world, `${spec.name} goes by ${lost}, and its disk has something else`);
+      this.violate(world, `${spec.name} differs from its disk about ${lost}`);
     }
   }
 }
 
-/** What a node has just been told, and does not know, or null. The newest pointer counts, the earliest withdrawal, and whatever is bad. */
+/**
+ * Describes an update that the node did not apply, or returns null. The newest pointer, the earliest withdrawal and a
+ * bad verdict win.
+ */
 function findMissed(machine: Machine, news: ModelNews): string | null {
   const { registry } = machine.node.models!;
   const known = new Set([...registry.entries.values()].map(({ signature }) => signature));
@@ -100,7 +103,7 @@ function findMissed(machine: Machine, news: ModelNews): string | null {
   const table = machine.node.membership?.table;
   for (const { id, judge, isGood } of news.verdicts) {
     const row = table?.find(judge) ?? -1;
-    // Only members judge for a cluster.
+    // Only verdicts of live members count.
     if (row < 0 || table!.stateAt(row) >= DEAD) continue;
     const known = registry.verdicts.get(id);
     if (known === undefined || (known.isGood && !isGood))
@@ -109,7 +112,7 @@ function findMissed(machine: Machine, news: ModelNews): string | null {
   return null;
 }
 
-/** What a node knows, and would not after a crash, or null. */
+/** Describes state that the node would lose in a crash, or returns null. */
 function findLost({ node, platter }: Machine): string | null {
   const recordOf = (key: string): ModelRecord | null => platter.records.get(`model/${key}`)?.model ?? null;
   const { currents, registry, held } = node.models!;
@@ -134,7 +137,7 @@ function findLost({ node, platter }: Machine): string | null {
   }
   for (const [id, { isGood }] of registry.verdicts)
     if (recordOf(`verdict/${id}`)?.verdict?.isGood !== isGood)
-      return 'what it has heard of how a version did';
+      return 'the verdict on a version';
   for (const id of registry.entries.keys()) if (recordOf(`entry/${id}`) === null) return 'a version';
   for (const [id, { untilWallUs }] of registry.withdrawals)
     if (recordOf(`withdrawal/${id}`)?.withdrawal?.untilWallUs !== untilWallUs)

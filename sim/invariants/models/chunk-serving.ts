@@ -10,29 +10,29 @@ import { isWholeAt, labelOfVersion, LOOKED_US, mayHold, maySeed, modelsOf } from
 import { Lives, Spells } from '../support/per-boot.ts';
 import { hasRoomFor } from './disk-space.ts';
 
-/** That a bridge was asked to fetch a version: when last, when last by its own cluster, and who of that waits to hear that it is there. */
+/** Requests to a bridge to fetch a version: the last one, the last from its own cluster, and the local nodes still waiting. */
 interface Wish {
   atUs: number;
   ownUs: number;
   readonly waiting: Set<number>;
 }
 
-/** R7.2-1, R5.2-4 */
+/** R7.2-1, R5.2-4. */
 export class CopiesHanded extends Invariant {
   readonly name = 'copies-handed';
   readonly tier = 'internal';
   override readonly subject = 'releases';
   readonly promise =
-    'whoever has a version hands it to all who may have it, and to nobody else; a bridge fetches what it is asked for, over a border for its own cluster only, and keeps it for a while';
+    'a node serves a model version to exactly the nodes that may have it; a bridge fetches and caches requested versions, from other clusters only for its own';
   readonly watches = { handled: [FIND_HOLDERS], sent: [FIND_HOLDERS, HOLDER, CHUNK], ticks: true } as const;
   private readonly wishes = new Lives(() => new Map<string, Wish>());
-  /** Versions that its own cluster has ever asked each bridge for. */
+  /** The versions that each bridge's own cluster has ever requested. */
   private readonly wanted = new Lives(() => new Set<string>());
   private readonly spells = new Lives(() => new Spells());
-  /** A bridge that looks for holders in this event, and has yet to ask over a border. */
+  /** A bridge that is searching for holders in this event and has not asked another cluster yet. */
   private homebound: { readonly machine: Machine; readonly id: string } | null = null;
   private searchedIn = -1;
-  /** In which event a bridge was last asked for what it is to fetch, if it listens to who has asked. */
+  /** The last event in which a bridge received a valid request to fetch a version. */
   private askedIn = -1;
 
   override onHandled(world: World, { from, to, body }: Envelope): void {
@@ -43,7 +43,7 @@ export class CopiesHanded extends Invariant {
     const isOwn = world.machines[from]?.cluster === machine.cluster;
     if (isOwn) this.wanted.of(machine).add(id);
     if (!models.registry.entries.has(id) || !maySeed(world, machine)) return;
-    // What it has for itself it has for as long as it needs it.
+    // A version that the bridge holds for its own use is kept only as long as the bridge needs it.
     if (isWholeAt(machine, id) && !models.passing.has(id)) return;
     if (isOwn || mayCross(world, machine, from, id)) this.askedIn = world.events;
   }
@@ -74,8 +74,8 @@ export class CopiesHanded extends Invariant {
       this.violate(world, `${machine.spec.name} ${what} ${labelOfVersion(world, id)} to ${other.spec.name}`);
     if (kind === CHUNK || isWhole) {
       this.wishes.of(machine).get(id)?.waiting.delete(to);
-      if (!isAllowed) say('may not, and offers');
-    } else if (isAllowed && isWholeAt(machine, id) && maySeed(world, machine)) say('has, and denies');
+      if (!isAllowed) say('wrongly offers');
+    } else if (isAllowed && isWholeAt(machine, id) && maySeed(world, machine)) say('wrongly denies having');
   }
 
   private judgeSearch(world: World, machine: Machine, id: string, isAtHome: boolean): void {
@@ -102,7 +102,7 @@ export class CopiesHanded extends Invariant {
     if (!this.wanted.of(machine).has(id) && !currents.has(entry.name))
       this.violate(
         world,
-        `${machine.spec.name} looks abroad for ${labelOfVersion(world, id)}, which nobody of its cluster wants`,
+        `${machine.spec.name} searches other clusters for ${labelOfVersion(world, id)}, which no node of its cluster wants`,
       );
   }
 
@@ -112,7 +112,7 @@ export class CopiesHanded extends Invariant {
     this.homebound = null;
     this.violate(
       world,
-      `${machine.spec.name} does not look abroad for ${labelOfVersion(world, id)}, which its cluster wants`,
+      `${machine.spec.name} does not search other clusters for ${labelOfVersion(world, id)}, which its cluster wants`,
     );
   }
 
@@ -129,7 +129,7 @@ export class CopiesHanded extends Invariant {
     }
   }
 
-  /** '' if a bridge has, or fetches, what it was asked for of late, and nothing else. */
+  /** Returns '' if the bridge holds or is fetching exactly the recently requested versions, or else a description. */
   private findFault(world: World, machine: Machine): string {
     const { pull, held, passing } = machine.node.models!;
     const [least] = rangesOf(world);
@@ -140,19 +140,19 @@ export class CopiesHanded extends Invariant {
       if (world.nowUs - atUs > least.passModelUs - LOOKED_US) wishes.delete(id);
       else if (!passing.has(id)) return `has forgotten that it was asked for ${label}`;
       else if (isWholeAt(machine, id)) {
-        if (waiting.size > 0) return `has fetched ${label}, and does not tell who has asked for it`;
+        if (waiting.size > 0) return `has fetched ${label} but does not notify the nodes that asked`;
       } else if (pull === null && mayHold(world, machine, id) && hasRoomFor(machine, id))
         return `does not fetch ${label}, for which it was asked`;
     }
     if (machine.node.compute !== null) return '';
     if (pull !== null && !(passing.has(pull.id) && mayHold(world, machine, pull.id)))
-      return `fetches ${labelOfVersion(world, pull.id)}, and is not to`;
+      return `fetches ${labelOfVersion(world, pull.id)} without cause`;
     const left = [...held.keys()].find((id) => !passing.has(id));
-    return left === undefined ? '' : `keeps ${labelOfVersion(world, left)} for nobody`;
+    return left === undefined ? '' : `keeps ${labelOfVersion(world, left)}, which no node wants`;
   }
 }
 
-/** Whether a bridge may hand a version to one of another cluster. */
+/** Returns true if a bridge may send a version to a bridge of another cluster. */
 function mayCross(world: World, machine: Machine, to: number, id: string): boolean {
   const peer = ownPeerOf(world, machine, to);
   const border = bordersOf(world, machine).find(({ session }) => session.peer === peer);

@@ -1,7 +1,7 @@
 import type { ModelHost } from '../../../core/models/model-state.ts';
 import type { Machine } from '../../world/machine.ts';
 
-/** Whether the disk of a node has room for a version, once those have made way that their publisher has left behind and nobody needs. */
+/** Returns true if a version fits on the node's disk once superseded, unused versions are evicted. */
 export function hasRoomFor({ node }: Machine, id: string): boolean {
   const models = node.models!;
   const staying = [...models.held.keys()].filter((other) => other !== id && !isLeftBehind(models, other));
@@ -17,7 +17,7 @@ function isLeftBehind({ registry, held, currents, passing, kept, removal }: Mode
   const pointer = registry.channels.get(name);
   const pointed = registry.entries.get(pointer?.id ?? '');
   if (pointed === undefined) return false;
-  // Whole lists of a later one may have been brought by its publisher.
+  // A newer version with complete pages may have been uploaded by its publisher, so it stays.
   const lists = held.get(id)!.pages.filter((page) => page !== null);
   if (version > pointed.version && lists.length > 0 && lists.every(({ have }) => !have.includes(false)))
     return false;

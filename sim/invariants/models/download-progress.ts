@@ -16,30 +16,30 @@ import { hadFullDisk, Invariant, isCovered, mayForget } from '../invariant.ts';
 import { fellowsOf, labelOfVersion, modelsOf } from './expected-versions.ts';
 import { Lives } from '../support/per-boot.ts';
 
-/** What a node has done to get copies since it was started. */
+/** A node's download activity since it started. */
 class Fetching {
-  /** By version: who has answered since it was last asked for a part, and may be asked again. */
+  /** By version: the holders that have replied since they were last asked, and so may be asked again. */
   readonly offered = new Map<string, Set<number>>();
-  /** Versions of which it has asked for a part. */
+  /** Versions of which it has requested a chunk or page. */
   readonly begun = new Set<string>();
-  /** The last search for holders: in which event, for which pull, whether one before it was in vain, and whether a bridge was left out. */
+  /** The last search for holders. `isAgain`: an earlier search failed. `isNarrow`: no bridge was asked. */
   search: {
     readonly event: number;
     readonly pull: Pull;
     readonly isAgain: boolean;
     isNarrow: boolean;
   } | null = null;
-  /** Somebody has said that it has what nobody else is asked for: in which event. */
+  /** The event in which a holder offered a version for which no request is in flight. */
   offeredIn = -1;
 }
 
-/** R7.2-1 */
+/** R7.2-1. */
 export class PullsProceed extends Invariant {
   readonly name = 'pulls-proceed';
   readonly tier = 'internal';
   override readonly subject = 'releases';
   readonly promise =
-    'whoever pulls a version asks those who have it for what its disk lacks, a few chunks at a time, looks for others when they fall silent, and counts as fetched what its disk has kept';
+    'a node downloads only missing chunks, a few at a time, from nodes that have them, switches holder on timeout, and counts a chunk only once it is on disk';
   readonly watches = {
     handled: [HOLDER, CHUNK, MODEL_PAGE],
     sent: [FIND_HOLDERS, CHUNK_WANTED, PAGE_WANTED],
@@ -91,24 +91,24 @@ export class PullsProceed extends Invariant {
     const { spec, node, platter } = machine;
     const { id, page, place } = asked;
     const say = (what: string): void =>
-      this.violate(world, `${spec.name} pulls ${labelOfVersion(world, id)}, and ${what}`);
+      this.violate(world, `${spec.name} downloads ${labelOfVersion(world, id)} but ${what}`);
     this.checked++;
     if (fetching.offeredIn === world.events) fetching.offeredIn = -1;
     if (fetching.offered.get(id)?.delete(to) !== true)
-      say(`asks ${world.identities.names[to]}, which is silent, or has not said that it has it where it may`);
+      say(`asks ${world.identities.names[to]}, which has not replied or is not an eligible holder`);
     if (node.models!.pull!.wanted.length > rangesOf(world)[1].pullInFlight)
-      say('has more on its way than a crash may cost');
+      say('has too many chunks in flight');
     if (fetching.begun.has(id)) return;
     fetching.begun.add(id);
     const kept = platter.records.get(`model/held/${id}/${page}`)?.model?.held;
     if (!kept || platter.writes.length > 0 || mayForget(world, spec.name) || hadFullDisk(world, spec.name))
       return;
-    // Who asks for a list names no place.
+    // A request for a page of hashes has no `place`.
     if (place === undefined || kept.chunks.some(({ hash }) => hash === kept.hashes.hashes[place]))
-      say('asks for what was on its disk when it started');
+      say('requests data that was on its disk at startup');
   }
 
-  /** Bridges can fetch from other clusters: who has searched in vain asks them, too. */
+  /** After a failed search, a node must also ask bridges, which can fetch from other clusters. */
   private noteSearch(
     world: World,
     machine: Machine,
@@ -136,7 +136,7 @@ export class PullsProceed extends Invariant {
     if (search === null || !search.isAgain || !search.isNarrow) return;
     search.isNarrow = false;
     const label = labelOfVersion(world, search.pull.id);
-    this.violate(world, `${spec.name} finds no holder of ${label}, and has no bridge fetch it`);
+    this.violate(world, `${spec.name} finds no holder of ${label} but does not ask a bridge to fetch it`);
   }
 
   override onTick(world: World): void {
@@ -147,7 +147,7 @@ export class PullsProceed extends Invariant {
       const fetching = this.fetching.of(machine);
       this.settle(world, machine, fetching);
       if (fetching.offeredIn >= 0)
-        this.violate(world, `${machine.spec.name} hears who has what it pulls, and asks for nothing`);
+        this.violate(world, `${machine.spec.name} finds a holder for its download but requests nothing`);
       fetching.offeredIn = -1;
       if (models.pull === null) continue;
       this.checked++;
@@ -155,13 +155,13 @@ export class PullsProceed extends Invariant {
       if (fault !== null)
         this.violate(
           world,
-          `${machine.spec.name} pulls ${labelOfVersion(world, models.pull.id)}, and ${fault}`,
+          `${machine.spec.name} downloads ${labelOfVersion(world, models.pull.id)} but ${fault}`,
         );
     }
   }
 }
 
-/** What it counts as fetched it does not ask for again. */
+/** Checks that chunks counted as fetched are on disk, because the node will not request them again. */
 function findUnkept({ node, platter }: Machine, { id, wanted }: Pull): string | null {
   const { held, stocking } = node.models!;
   if (stocking.some((one) => one.id === id)) return null;
@@ -170,13 +170,13 @@ function findUnkept({ node, platter }: Machine, { id, wanted }: Pull): string | 
     const storing = wanted.filter((one) => one.page === page && one.storing !== 0);
     const isKept = (hash: string, place: number): boolean =>
       !list.have[place] || platter.holds(hash) || storing.some((one) => one.place === place);
-    if (!list.hashes.hashes.every(isKept)) return 'counts a chunk that its disk has not kept';
-    if (list.count !== list.have.filter(Boolean).length) return 'has lost count of its chunks';
+    if (!list.hashes.hashes.every(isKept)) return 'counts a chunk that is not on its disk';
+    if (list.count !== list.have.filter(Boolean).length) return 'miscounts its chunks';
   }
   return null;
 }
 
-/** It waits for its disk, for a chunk, or to look for holders again, and for none of these for ever. */
+/** Checks that the download waits for the disk, a chunk or a new search, each with a bounded timeout. */
 function findStandstill(world: World, machine: Machine, { wanted, nextAskUs }: Pull): string | null {
   const { platter } = machine;
   if (easeUs(world, machine) <= LATE_US || platter.writes.length > 0) return null;
@@ -184,6 +184,6 @@ function findStandstill(world: World, machine: Machine, { wanted, nextAskUs }: P
   const [, { chunkUs, pullWaitMostUs }] = rangesOf(world);
   const inUs =
     Math.min(nextAskUs, ...wanted.map(({ dueUs }) => dueUs)) - world.stepper.clockOf(machine).monoUs;
-  if (inUs < -LATE_US) return 'is late to ask somebody else';
-  return inUs > (wanted.length > 0 ? chunkUs : pullWaitMostUs) + SECOND_US ? 'waits for nothing' : null;
+  if (inUs < -LATE_US) return 'is late to try another holder';
+  return inUs > (wanted.length > 0 ? chunkUs : pullWaitMostUs) + SECOND_US ? 'has no timeout pending' : null;
 }

@@ -4,17 +4,17 @@ import type { World } from '../../world/world.ts';
 import { isHonest, ownPeerOf, SECOND_US, SUSPECT } from '../support/node-conditions.ts';
 import { isCovered } from '../invariant.ts';
 
-// What follows for a node from what it knows of models. That it knows what it is told is judged by `models-remembered`.
+// Derives what a node should do from its own model catalog. `models-remembered` checks the catalog itself.
 
-/** A node looks once a second what is to run, and may have to look twice. */
+/** A node reviews its versions once a second, and may need two reviews. */
 export const LOOKED_US = 3 * SECOND_US;
-/** What is in the memory of an accelerator: as the core numbers it. */
+/** The state of a version in accelerator memory, as numbered in the core. */
 export const LOADED = 1;
-/** Orders about models, on the wire. */
+/** Wire codes of model orders. */
 export const [PULL, REMOVE, CHECK, UPDATE] = [0, 1, 2, 3];
 const PEER = 2;
 
-/** The models of a node that runs and is honest, or null. */
+/** Returns the model state of an honest running node, or null. */
 export function modelsOf(machine: Machine | undefined): ModelHost | null {
   return machine === undefined || machine.node.models === null || !isHonest(machine)
     ? null
@@ -38,19 +38,18 @@ export function isWithdrawnAt({ stepper }: World, machine: Machine, id: string):
   return withdrawal !== undefined && stepper.clockOf(machine).wallUs >= withdrawal.untilWallUs;
 }
 
-/** Undefined: nobody has told it. */
+/** Returns undefined if the node knows no verdict. */
 export function isGoodAt({ node }: Machine, id: string): boolean | undefined {
   return node.models!.registry.verdicts.get(id)?.isGood;
 }
 
-/** Whether it may have a copy. */
 export function mayHold(world: World, machine: Machine, id: string): boolean {
   const entry = machine.node.models!.registry.entries.get(id);
   if (entry === undefined || isWithdrawnAt(world, machine, id)) return false;
   return isCovered(machine.node.config.manifest.region, entry.regions);
 }
 
-/** R7.2-3: the memory that is there for models that move. */
+/** Returns the accelerator memory available for distributed models (R7.2-3). */
 export function memoryFor({ scenario }: World, { spec, node }: Machine): number {
   const allBytes = spec.compute?.gpuMemoryBytes ?? 0;
   let bytes = allBytes - Math.ceil((allBytes / 1_000_000) * node.config.parameters.memoryReservePpm);
@@ -59,7 +58,7 @@ export function memoryFor({ scenario }: World, { spec, node }: Machine): number 
   return bytes;
 }
 
-/** Whether it may run it: where operators have approved versions of a model, these only. */
+/** Returns true if the node may run the version. If operators have approved versions of the model, only those may run. */
 export function mayRun(world: World, machine: Machine, id: string): boolean {
   if (!mayHold(world, machine, id) || isGoodAt(machine, id) === false) return false;
   const { name, requiredMemoryBytes } = world.library!.find(id)!.entry;
@@ -71,31 +70,31 @@ export function mayRun(world: World, machine: Machine, id: string): boolean {
   return isApproved && requiredMemoryBytes <= memoryFor(world, machine);
 }
 
-/** Whether nobody has to try it first: it is the first, or its publisher has pointed at it before, or somebody has found it good. */
+/** Returns true if the version needs no trial: it is the first, it is the publisher's previous one, or it has a good verdict. */
 export function isProvenAt(machine: Machine, model: string, id: string): boolean {
   const pointer = machine.node.models!.registry.channels.get(model);
   return pointer?.previous === '' || pointer?.previous === id || isGoodAt(machine, id) === true;
 }
 
-/** R7.2-2: what a node that runs a version, or none, is to run in the end. */
+/** Returns the version that the node should eventually run (R7.2-2). */
 export function findDue(world: World, machine: Machine, model: string, running: string): string {
   const pointer = machine.node.models!.registry.channels.get(model);
   if (pointer === undefined) return running;
   const [mayNew, mayOld] = [pointer.id, pointer.previous].map((id) => mayRun(world, machine, id));
-  // Who runs nothing has nothing to go back to, and does not begin with what nobody has tried.
+  // A node that runs no version has no fallback, so it does not start with an untried one.
   if (mayNew && !(running === '' && mayOld && !isProvenAt(machine, model, pointer.id))) return pointer.id;
   const isBetter = isGoodAt(machine, pointer.previous) === true || !mayRun(world, machine, running);
   return mayOld && isBetter ? pointer.previous : running;
 }
 
-/** R8.1-2: whether it is surely worth enough to hand out copies. */
+/** Returns true if the node's trust level certainly allows it to serve chunks (R8.1-2). */
 export function maySeed({ stepper }: World, machine: Machine): boolean {
   const { spec, node } = machine;
   const isTold = stepper.clockOf(machine).monoUs < node.presence.toldUntilUs;
   return Math.min(spec.claimedTrust, isTold ? node.presence.toldLevel : spec.attestedTrust) >= PEER;
 }
 
-/** The others of a type in its cluster that a node knows as alive, or as suspect. */
+/** Returns the other cluster members of this type that the node considers alive or suspect. */
 export function fellowsOf(world: World, machine: Machine, type: string): Machine[] {
   const table = machine.node.membership?.table;
   return world.machines.filter((other) => {
@@ -107,7 +106,7 @@ export function fellowsOf(world: World, machine: Machine, type: string): Machine
   });
 }
 
-/** How many compute nodes of its cluster may try a version before this one does; at least 1. */
+/** Returns how many compute nodes of the cluster may try a version before this one, and at least 1. */
 export function countAhead({ machines, identities }: World, { cluster, peer }: Machine): number {
   const goesBefore = (other: Machine): boolean =>
     other.cluster === cluster &&
@@ -116,7 +115,6 @@ export function countAhead({ machines, identities }: World, { cluster, peer }: M
   return Math.max(1, machines.filter(goesBefore).length);
 }
 
-/** A version in words. */
 export function labelOfVersion({ library }: World, id: string): string {
   const published = library?.find(id);
   return published === undefined ? 'no version' : `version ${published.version} of ${published.model}`;

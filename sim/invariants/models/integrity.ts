@@ -23,25 +23,25 @@ import { ownPeerOf } from '../support/node-conditions.ts';
 import { Invariant } from '../invariant.ts';
 import { CHECK, REMOVE, UPDATE } from './expected-versions.ts';
 
-/** R7.2-1: half a model is shown to nobody. What is true of a version the world knows, which made it. */
+/** A partial model is never used or offered (R7.2-1). The simulator created each version, so it knows the true chunks. */
 export class ModelsWhole extends Invariant {
   readonly name = 'models-whole';
   readonly tier = 'guarantee';
   override readonly subject = 'releases';
   readonly promise =
-    'what is loaded, or offered to others, lies on the disk with every chunk that its publisher has signed, nothing else is kept or runs, and who hands out something else is asked no more';
+    'a model version is loaded or offered only with every signed chunk on disk, unsigned chunks are never kept or run, and a node that sends one is not asked again';
   readonly watches = {
     handled: [CHUNK, MODEL],
     sent: [CHUNK, CHUNK_WANTED, HOLDER, INFER, LOAD_MODEL, MODEL_STATE, PAGE_WANTED],
     steps: true,
   } as const;
-  /** What the step under way was brought, and is none of the chunks that are signed. */
+  /** An invalid chunk received in the current step. */
   private false: ChunkBrought | null = null;
-  /** Versions that were whole when they were loaded, by node, life and id. */
+  /** Versions that were complete when loaded, keyed by node, boot and id. */
   private readonly loaded = new Set<string>();
-  /** Who has handed out what is not true, by node, life and liar. */
+  /** Senders of invalid chunks, keyed by receiver, boot and sender. */
   private readonly liars = new Set<string>();
-  /** What nodes have been told to do with a model, by node, life and request. */
+  /** Model orders, keyed by node, boot and request. */
   private readonly orders = new Map<string, number>();
 
   override onHandled(world: World, { kind, from, to, origin, n, body }: Envelope): void {
@@ -56,7 +56,7 @@ export class ModelsWhole extends Invariant {
     const holder = ownPeerOf(world, machine, from);
     if (wanted.some((one) => one.n === n && one.holder === holder && one.storing === 0))
       this.liars.add(keyOf(machine, `${from}`));
-    // Another may have brought the true one by then.
+    // Another holder may already have delivered the valid chunk.
     if (!hasChunk(machine, brought)) this.false = brought;
   }
 
@@ -82,15 +82,15 @@ export class ModelsWhole extends Invariant {
     } else if (kind === CHUNK) {
       this.checked++;
       if (isFalse(world, body as ChunkBrought))
-        this.violate(world, `${name} hands out another chunk than it is asked for`);
+        this.violate(world, `${name} sends the wrong chunk`);
     } else if (this.liars.has(keyOf(machine, `${to}`)))
       this.violate(
         world,
-        `${name} asks ${world.machines[to].spec.name} for a model, which has handed out what is not true`,
+        `${name} requests a model from ${world.machines[to].spec.name}, which has sent an invalid chunk`,
       );
   }
 
-  /** Others count on what a node says that it has, and whoever runs it. */
+  /** Checks a node's claim to have a version, which other nodes and its operator rely on. */
   private judgeWord(world: World, machine: Machine, id: string): void {
     const published = world.library?.find(id);
     if (published === undefined) return;
@@ -99,11 +99,11 @@ export class ModelsWhole extends Invariant {
     if (!hasAll)
       this.violate(
         world,
-        `${machine.spec.name} says that it has ${published.model}, and not all of it is on its disk`,
+        `${machine.spec.name} claims to have ${published.model}, but part of it is not on its disk`,
       );
   }
 
-  /** Whoever orders something is told when it has been done, and not before. */
+  /** Checks that an order is confirmed only once it is complete. */
   private judgeState(
     world: World,
     machine: Machine,
@@ -117,7 +117,7 @@ export class ModelsWhole extends Invariant {
       ((order === REMOVE ? installed === null : installed !== null) &&
         (order !== UPDATE || installed?.id === latest?.id));
     if (!isDone)
-      this.violate(world, `${machine.spec.name} says that it has done what it was told with ${model}`);
+      this.violate(world, `${machine.spec.name} confirms an order for ${model} that it has not completed`);
   }
 
   private judgeLoad(world: World, machine: Machine, { id, chunks }: LoadModel): void {
@@ -125,16 +125,16 @@ export class ModelsWhole extends Invariant {
     const { name } = machine.spec;
     const published = world.library?.find(id);
     if (published === undefined) {
-      this.violate(world, `${name} loads a version that nobody has published`);
+      this.violate(world, `${name} loads an unpublished version`);
       return;
     }
-    const label = `${published.model} in version ${published.version}`;
+    const label = `version ${published.version} of ${published.model}`;
     const wanted = published.pages.flatMap(({ hashes }) => hashes);
     const missing = wanted.filter((hash) => !machine.platter.holds(hash)).length;
     if (missing > 0)
       this.violate(world, `${name} loads ${label}, of which ${missing} chunks are not on its disk`);
     const isTrue = chunks.length === wanted.length && wanted.every((hash, i) => chunks[i].hash === hash);
-    if (!isTrue) this.violate(world, `${name} loads ${label} from chunks that are not its own`);
+    if (!isTrue) this.violate(world, `${name} loads ${label} from the wrong chunks`);
     if (missing === 0 && isTrue) this.loaded.add(keyOf(machine, id));
   }
 
@@ -144,12 +144,12 @@ export class ModelsWhole extends Invariant {
     if (!this.loaded.has(keyOf(machine, version)))
       this.violate(
         world,
-        `${machine.spec.name} runs ${model} in a version that it has not loaded as a whole`,
+        `${machine.spec.name} runs a version of ${model} that it has not loaded completely`,
       );
   }
 }
 
-/** Whether it is none of the chunks that its publisher has signed, or not the one of that place. */
+/** Returns true if the chunk is not the one that the publisher signed for that position. */
 function isFalse({ library }: World, { id, page, place, chunk }: ChunkBrought): boolean {
   const hashes = library?.find(id)?.pages[page]?.hashes;
   return hashes !== undefined && hashes[place] !== chunk.hash;

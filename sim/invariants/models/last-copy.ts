@@ -3,14 +3,14 @@ import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { Invariant, isCovered, mayForget } from '../invariant.ts';
 
-/** R7.2-1: where a region is promised a copy, the last one is not removed. Disks that are wiped or rot are nobody's doing. */
+/** Nodes never remove the last copy in a region that is promised one (R7.2-1). Wiped or corrupt disks are excused. */
 export class LastCopyKept extends Invariant {
   readonly name = 'last-copy-kept';
   readonly tier = 'guarantee';
   override readonly subject = 'releases';
-  readonly promise = 'a region that is promised a copy of a model, and has one on a disk, keeps one';
+  readonly promise = 'a region that is promised a copy of a model never removes its last one';
   readonly watches = { ticks: true } as const;
-  /** Who had a whole copy when it was last looked, by model and region, and how often its disk had been lost by then. */
+  /** By model and region: the nodes with a complete copy at the last tick, and their disk loss counts. */
   private readonly holders = new Map<string, ReadonlyMap<number, number>>();
 
   override onTick(world: World): void {
@@ -38,7 +38,7 @@ export class LastCopyKept extends Invariant {
         const published = library.versionOf(model, version);
         if (world.rollouts.withdrawn.has(published.id) || !isWholeOn(machine, published)) continue;
         isThere = true;
-        // What a bridge has only to hand it on goes after a while, whatever has become of the others.
+        // A bridge's cached copy expires regardless of other copies.
         if (machine.node.models?.passing.has(published.id) !== true)
           now.set(machine.index, machine.diskLosses);
       }
@@ -49,13 +49,13 @@ export class LastCopyKept extends Invariant {
     if (isThere || removed.length === 0) return;
     const isWithdrawn = [...world.rollouts.withdrawn.keys()].some((id) => library.find(id)?.model === model);
     const isRotten = removed.some(([index]) => mayForget(world, world.machines[index].spec.name));
-    // Who says that it lies elsewhere keeps nothing for the region.
+    // A node that claims to be in another region keeps no copy for this one.
     const isLiar = removed.some(
       ([index]) => world.machines[index].node.config.manifest.region !== world.machines[index].spec.region,
     );
     if (isWithdrawn || isRotten || isLiar) return;
     const names = removed.map(([index]) => world.machines[index].spec.name).join(', ');
-    this.violate(world, `${region} is promised a copy of ${model}, and the last is gone from ${names}`);
+    this.violate(world, `${region} is promised a copy of ${model}, but the last one is gone from ${names}`);
   }
 }
 

@@ -15,24 +15,24 @@ import { easeUs } from '../support/node-conditions.ts';
 import { Invariant } from '../invariant.ts';
 import { LOADED, memoryFor } from './expected-versions.ts';
 
-/** By then a node has seen that nothing runs a version any more. */
+/** Time for a node to notice that a version is unused. */
 const SWEPT_US = 3_000_000;
 
-/** R7.2-3, counted by what the accelerator was told: a loss of power empties it. */
+/** Tracks memory from the commands sent to the accelerator (R7.2-3). A restart empties it. */
 export class MemoryReserved extends Invariant {
   readonly name = 'memory-reserved';
   readonly tier = 'internal';
   override readonly subject = 'releases';
   readonly promise =
-    'what is loaded, and being loaded, never needs more memory than the accelerator has besides its reserve, nothing is unloaded that is at work, and nothing stays that nobody runs';
+    'loaded and loading models fit in accelerator memory minus the reserve, a model in use is never unloaded, and unused models are unloaded';
   readonly watches = {
     sent: [LOAD_MODEL, UNLOAD_MODEL, INFER],
     handled: [MODEL_LOADED, MODEL_UNLOADED, INFERRED],
     ticks: true,
   } as const;
-  /** Versions that are at work, by node, life and number of the job. */
+  /** Versions in use, keyed by node, boot and job number. */
   private readonly working = new Map<string, string>();
-  /** By node, life and version: since when it is loaded, and nothing runs it. */
+  /** Since when a loaded version has been unused, keyed by node, boot and version. */
   private readonly idle = new Map<string, number>();
   private readonly loaded = new Map<number, { life: number; readonly bytes: Map<string, number> }>();
 
@@ -47,10 +47,10 @@ export class MemoryReserved extends Invariant {
     const { id } = body as { id: string };
     if (kind === UNLOAD_MODEL) {
       const isAtWork = [...this.working].some(([key, version]) => version === id && key.startsWith(job));
-      // What whoever runs the node has removed goes at once.
+      // A model that the operator removes is unloaded immediately.
       const isRemoved =
         machine.node.models?.currents.get(world.library?.find(id)?.model ?? '')?.isWanted === false;
-      if (isAtWork && !isRemoved) this.violate(world, `${machine.spec.name} unloads a model that is at work`);
+      if (isAtWork && !isRemoved) this.violate(world, `${machine.spec.name} unloads a model that is in use`);
       return;
     }
     const model = world.library?.find(id)?.model;
@@ -64,7 +64,7 @@ export class MemoryReserved extends Invariant {
     if (bytes > has)
       this.violate(
         world,
-        `${machine.spec.name} has ${has} bytes of memory for models that move, and loads some that need ${bytes}`,
+        `${machine.spec.name} has ${has} bytes of memory for distributed models but loads ${bytes}`,
       );
   }
 
@@ -82,13 +82,13 @@ export class MemoryReserved extends Invariant {
         const sinceUs = isIdle ? Math.min(this.idle.get(key) ?? Infinity, world.nowUs) : Infinity;
         this.idle.set(key, sinceUs);
         if (world.nowUs > sinceUs + SWEPT_US)
-          this.violate(world, `${spec.name} keeps a version loaded that nothing runs any more`);
+          this.violate(world, `${spec.name} keeps an unused version loaded`);
       }
     }
   }
 
   override onHandled(world: World, { kind, from, to, n, body }: Envelope): void {
-    // Devices are below zero: of others nobody would believe it.
+    // Only replies from devices (negative peer numbers) count.
     if (from >= 0) return;
     if (kind === INFERRED) this.working.delete(`${to} ${world.machines[to].lives} ${n}`);
     else if (kind === MODEL_UNLOADED || (body as ModelLoaded).error !== '')

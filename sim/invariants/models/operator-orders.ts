@@ -22,9 +22,9 @@ import {
 import { Lives, Spells } from '../support/per-boot.ts';
 import { hasRoomFor } from './disk-space.ts';
 
-/** So long a node waits for others to say that they keep a copy. */
+/** How long a node waits for others to confirm that they keep a copy. */
 const REMOVAL_US = 3 * SECOND_US;
-/** So many orders can wait at a node. */
+/** Maximum number of pending orders at a node. */
 const MOST_WAITING = 16;
 
 /** An order that has not been answered. */
@@ -32,10 +32,10 @@ interface Open extends ModelOrder {
   readonly key: string;
   readonly atUs: number;
   readonly event: number;
-  /** What ran then, and the number of the pointer. */
+  /** The running version and the publisher's pointer sequence when the order arrived. */
   readonly id: string;
   readonly sequence: number;
-  /** Of a removal: regions that are promised a copy where nobody has said since that it keeps one, and who has yet to be asked. */
+  /** For a removal: promised regions in which no node has confirmed a copy. `unasked` lists the nodes not yet asked. */
   unsure: readonly string[];
   unasked: readonly number[];
 }
@@ -43,26 +43,26 @@ interface Open extends ModelOrder {
 class Ordered {
   open: Open[] = [];
   readonly spells = new Spells();
-  /** By version: until when the node has promised to keep it. */
+  /** Until when the node has promised to keep each version. */
   readonly promised = new Map<string, number>();
-  /** By model: whether it is to be there, by the last order that was carried out. */
+  /** Whether each model should be present, according to the last completed order. */
   readonly wanted = new Map<string, boolean>();
 }
 
-/** R7.2-1 */
+/** R7.2-1. */
 export class ModelOrdersKept extends Invariant {
   readonly name = 'model-orders-kept';
   readonly tier = 'internal';
   override readonly subject = 'releases';
   readonly promise =
-    'a node does with a model what its operator orders, says so when it is done, and refuses for a cause only; it removes a copy when another node of each region that is promised one keeps its own';
+    'a node carries out and confirms model orders, rejects them only with cause, and removes a copy only once another node in each promised region keeps one';
   readonly watches = {
     handled: [MODEL, HOLDER, FIND_HOLDERS],
     sent: [MODEL_STATE, REFUSED, HOLDER, FIND_HOLDERS],
     ticks: true,
   } as const;
   private readonly ordered = new Lives(() => new Ordered());
-  /** In which event a node was last asked to keep a copy. */
+  /** The last event in which a node was asked to keep a copy. */
   private askedIn = -1;
 
   override onHandled(world: World, { kind, to, origin, originBoot, n, body }: Envelope): void {
@@ -105,7 +105,7 @@ export class ModelOrdersKept extends Invariant {
         one.unasked = one.unasked.filter((peer) => peer !== to);
       return;
     }
-    // Of an order that came twice the second may be refused while the first waits.
+    // A duplicate order may be rejected while the original is pending.
     const same = ordered.open.filter(({ key }) => key === `${origin} ${n}`);
     const order = same.find(({ event }) => event === world.events) ?? same.at(0);
     if (order === undefined) return;
@@ -118,11 +118,11 @@ export class ModelOrdersKept extends Invariant {
     if (fault !== null) this.violate(world, `${machine.spec.name} ${fault}`);
     if (kind === MODEL_STATE && order.order !== CHECK)
       ordered.wanted.set(order.model, order.order !== REMOVE);
-    // A model that could not be had in the end is still wanted.
+    // A model stays wanted even if its download failed.
     else if (kind === REFUSED && order.event !== world.events) ordered.wanted.delete(order.model);
   }
 
-  /** Of two that are about to remove their copies neither may count on the other. */
+  /** Two nodes that are both about to remove their copies must not rely on each other. */
   private judgePromise(
     world: World,
     machine: Machine,
@@ -135,9 +135,9 @@ export class ModelOrdersKept extends Invariant {
     const { name } = machine.spec;
     if (keeps) ordered.promised.set(id, world.nowUs + machine.node.config.parameters.keepCopyUs * 1.01);
     if (keeps && (isRemoving || !isWhole))
-      this.violate(world, `${name} promises to keep a copy that it is about to remove, or does not have`);
+      this.violate(world, `${name} promises to keep a copy that it lacks or is about to remove`);
     if (!keeps && !isRemoving && isWholeAt(machine, id) && maySeed(world, machine))
-      this.violate(world, `${name} has a copy, and does not let another count on it`);
+      this.violate(world, `${name} has a copy but does not promise to keep it`);
   }
 
   override onTick(world: World): void {
@@ -155,7 +155,7 @@ export class ModelOrdersKept extends Invariant {
         const isChanging = open.some((one) => one.model === model);
         if (isChanging) wanted.delete(model);
         else if ((models.currents.get(model)?.isWanted ?? false) !== isWanted)
-          this.violate(world, `${name} has forgotten what it was told to do with ${model}`);
+          this.violate(world, `${name} has forgotten its order for ${model}`);
       }
     }
   }
@@ -170,16 +170,16 @@ function findUntrue(machine: Machine, order: Open, { installed, latest }: ModelS
     (installed?.id ?? '') !== (current?.id ?? '') ||
     (latest?.id ?? '') !== (registry.entries.has(pointed) ? pointed : '')
   )
-    return `does not say which version of ${model} it runs, and which is the latest`;
+    return `misreports the running or latest version of ${model}`;
   if (order.order === UPDATE && current?.isTrial === true)
-    return `says that it has updated ${model}, and still tries it`;
+    return `confirms the update of ${model} during its trial`;
   if (order.order !== REMOVE) return null;
   if (unsure.length > 0)
-    return `removes ${model}, and nobody in ${unsure.join(', ')} has said that it keeps a copy`;
-  return held.has(id) && !passing.has(id) ? `says that it has removed ${model}, and keeps a copy` : null;
+    return `removes ${model} although no node in ${unsure.join(', ')} has confirmed a copy`;
+  return held.has(id) && !passing.has(id) ? `confirms the removal of ${model} but keeps a copy` : null;
 }
 
-/** Why an order was not to be refused, or null. */
+/** Explains why the order should not have been rejected, or returns null. */
 function findNeedless(world: World, machine: Machine, ordered: Ordered, order: Open): string | null {
   const { node } = machine;
   const { model, id, unsure, unasked } = order;
@@ -192,7 +192,7 @@ function findNeedless(world: World, machine: Machine, ordered: Ordered, order: O
     const isOvertaken = ordered.open.some((one) => one.model === model && one.event === world.events);
     return (isAtOnce ? isBusy : hasWaited || isOvertaken)
       ? null
-      : `refuses to remove ${model}, and has no cause`;
+      : `refuses to remove ${model} without cause`;
   }
   const { currents, registry } = node.models!;
   const current = currents.get(model);
@@ -208,17 +208,17 @@ function findNeedless(world: World, machine: Machine, ordered: Ordered, order: O
       (isAtOnce || current?.isWanted === true) &&
       !isHopeless(world, machine, order) &&
       (isAtOnce || hasRoomFor(machine, findDue(world, machine, model, current?.id ?? ''))));
-  return isAble ? `refuses an order about ${model}, and has no cause` : null;
+  return isAble ? `rejects an order for ${model} without cause` : null;
 }
 
-/** Whether there is no version that would do. */
+/** Returns true if no version can satisfy the order. */
 function isHopeless(world: World, machine: Machine, { order, model }: Open): boolean {
   const { currents, registry } = machine.node.models!;
   if (order === UPDATE && !mayRun(world, machine, registry.channels.get(model)?.id ?? '')) return true;
   return findDue(world, machine, model, currents.get(model)?.id ?? '') === '';
 }
 
-/** Why an order is to be answered now, or ''. */
+/** Explains why the order should have been answered by now, or returns ''. */
 function findUnanswered(world: World, machine: Machine, open: Open): string {
   const { order, model, atUs } = open;
   const { currents, registry } = machine.node.models!;
@@ -239,6 +239,6 @@ function findUnanswered(world: World, machine: Machine, open: Open): string {
   const isWaiting =
     isOvertaken && pollFor === pointed && open.sequence === registry.channels.get(model)?.sequence;
   return order === UPDATE && isWaiting && !isTrial
-    ? `is told to update ${model}, and waits for another to try it`
+    ? `is told to update ${model} but waits for another node to try it`
     : '';
 }

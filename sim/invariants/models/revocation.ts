@@ -8,17 +8,17 @@ import { Invariant } from '../invariant.ts';
 import { Lives } from '../support/per-boot.ts';
 
 /**
- * R7.2-2: whoever has been told that a version is withdrawn does not run it after its bound, by its own calendar. Who has not
- * been told cannot know: that all are told is a goal, not a promise in any weather.
+ * Applies to nodes that have received the withdrawal, by their own clocks (R7.2-2). Delivery to all nodes is a liveness
+ * goal, which faults may delay.
  */
 export class RevokedNotServed extends Invariant {
   readonly name = 'revoked-not-served';
   readonly tier = 'guarantee';
   override readonly subject = 'releases';
   readonly promise =
-    'a version that is withdrawn is neither run nor offered after its bound by whoever has been told';
+    'a node that has received a version’s withdrawal neither runs nor offers it after the deadline';
   readonly watches = { handled: [MODEL_NEWS], sent: [BEAT, INFER] };
-  /** By version: the earliest bound that a node was told, by wall clocks. */
+  /** The earliest wall-clock deadline that a node has received for each version. */
   private readonly told = new Lives(() => new Map<string, number>());
 
   override onHandled(world: World, { from, to, body }: Envelope): void {
@@ -44,7 +44,7 @@ export class RevokedNotServed extends Invariant {
     }
   }
 
-  /** Whoever says that it has a model would run it for the next who asks. */
+  /** Checks a heartbeat, because a node that offers a model would run it on request. */
   private judgeOffer(world: World, node: number, { load }: Beat): void {
     if (world.rollouts.withdrawn.size === 0) return;
     const { spec, clock, adversary, node: state } = world.machines[node];
@@ -54,19 +54,19 @@ export class RevokedNotServed extends Invariant {
       if (!load.installedModels.includes(model) || spec.installedModels.includes(model)) continue;
       this.checked++;
       if (isOver(id) && (previous === '' || isOver(previous)))
-        this.violate(world, `${spec.name} offers ${model}, and has only what is withdrawn, as it was told`);
+        this.violate(world, `${spec.name} offers ${model} although it knows that all its versions are withdrawn`);
     }
   }
 
-  /** A run by somebody who has been told of a version of that model: withdrawn from some time on, or another. */
+  /** Checks a run at a node that knows of a withdrawal. `untilUs` is Infinity if the run uses another version. */
   private judge(world: World, node: number, model: string, untilUs: number): void {
     this.checked++;
     const { spec, clock } = world.machines[node];
     if (world.nowUs + clock.wallOffsetUs >= untilUs)
-      this.violate(world, `${spec.name} runs a version of ${model} that is withdrawn, and has been told`);
+      this.violate(world, `${spec.name} runs a version of ${model} that it knows is withdrawn`);
   }
 
-  /** As the node was told, or its disk has it, by the world's time. */
+  /** Returns the deadline that the node has received or stored, in simulated time. */
   private boundOf({ machines }: World, node: number, id: string): number {
     const { platter } = machines[node];
     const key = `model/withdrawal/${id}`;

@@ -24,31 +24,30 @@ import {
 import { Lives, Spells } from '../support/per-boot.ts';
 import { bytesOf, hasRoomFor } from './disk-space.ts';
 
-/** So long it waits for those that it has asked who goes first, and after so long it asks them again. */
+/** How long a node waits for replies to a canary poll, and when it polls again. */
 const POLL_US = 2 * SECOND_US;
 const POLL_AGAIN_US = 30 * SECOND_US;
-/** After a load that has failed it waits for so long, and twice as long each time. */
+/** Initial backoff after a failed load. It doubles with each failure. */
 const REST_US = 2 * SECOND_US;
 
-/** What a judge knows of a node. */
 class Following {
   readonly spells = new Spells();
-  /** By version: how often in a row its accelerator has not loaded it, and until when it need not be asked again. */
+  /** Consecutive load failures and the end of the backoff, by version. */
   readonly setbacks = new Map<string, { readonly times: number; readonly untilUs: number }>();
-  /** Versions of which it had something at the last tick, and those of them that it ran. */
+  /** The versions stored at the last tick. `ran` lists those that were running. */
   held: readonly string[] | null = null;
   ran: readonly string[] = [];
-  /** By model: the last heartbeat that said otherwise of it than was so after that step. */
+  /** The last heartbeat that disagreed with the node's state after its step, by model. */
   readonly outdated = new Map<string, number>();
 }
 
-/** R7.2-1, R7.2-2: by what a node knows, so that it holds in a split, too. */
+/** Uses each node's own catalog, so the check also holds in a network partition (R7.2-1, R7.2-2). */
 export class VersionsFollowed extends Invariant {
   readonly name = 'versions-followed';
   readonly tier = 'internal';
   override readonly subject = 'releases';
   readonly promise =
-    'a node fetches, loads, offers and runs the version that it knows to be due, as soon as it is its turn and there is room, and gives up what is bad, withdrawn or replaced';
+    'a node fetches, loads, offers and runs the due version as soon as it is its turn and there is room, and drops bad, withdrawn and replaced versions';
   readonly watches = { handled: [MODEL_LOADED], sent: [BEAT], ticks: true } as const;
   private readonly following = new Lives(() => new Following());
 
@@ -80,7 +79,7 @@ export class VersionsFollowed extends Invariant {
         id !== '' && world.library.find(id)!.entry.requiredMemoryBytes <= memoryFor(world, machine);
       if (isOffered === fits) continue;
       if (!isOffered && (isWithdrawnAt(world, machine, id) || this.isResting(world, machine, id))) continue;
-      // In one step it may beat, and then take a version up or give one up: the next heartbeat tells.
+      // A node may send a heartbeat and then change versions in the same step, so only a second mismatch counts.
       const { outdated } = this.following.of(machine);
       const isAgain = outdated.get(model) === n - 1;
       outdated.set(model, n);
@@ -88,9 +87,9 @@ export class VersionsFollowed extends Invariant {
       if (isOffered)
         this.violate(
           world,
-          `${name} offers ${model}, and runs no version of it${id === '' ? '' : ' that fits'}`,
+          `${name} offers ${model} but runs no version of it${id === '' ? '' : ' that fits'}`,
         );
-      else this.violate(world, `${name} runs ${labelOfVersion(world, id)}, and does not offer it`);
+      else this.violate(world, `${name} runs ${labelOfVersion(world, id)} but does not offer it`);
     }
   }
 
@@ -103,7 +102,7 @@ export class VersionsFollowed extends Invariant {
       const following = this.following.of(machine);
       this.judgeDisk(world, machine, following);
       const missed = wantedModels.find((model) => !models.currents.has(model));
-      if (missed !== undefined) this.violate(world, `${name} is to have ${missed}, and does not know it`);
+      if (missed !== undefined) this.violate(world, `${name} is configured to have ${missed} but does not track it`);
       const isAtEase = easeUs(world, machine) > 0;
       for (const [model, current] of models.currents) {
         this.checked++;
@@ -129,11 +128,11 @@ export class VersionsFollowed extends Invariant {
       [...models.currents.values()].some((one) => one.previous === id);
     const kept = following.ran.find((id) => !runs.includes(id) && !isBeside(id) && isKept(id));
     if (kept !== undefined)
-      this.violate(world, `${spec.name} has given up ${labelOfVersion(world, kept)} as bad, and keeps it`);
+      this.violate(world, `${spec.name} has dropped ${labelOfVersion(world, kept)} as bad but keeps it on disk`);
     [following.held, following.ran] = [held, runs];
   }
 
-  /** What is not to last for seconds, or ''. */
+  /** Describes a state that must not last more than a few seconds, or returns ''. */
   private findFault(world: World, machine: Machine, model: string, current: Current): string {
     const { id, previous, isWanted, isTrial } = current;
     const { pull, passing, loads } = machine.node.models!;
@@ -141,22 +140,22 @@ export class VersionsFollowed extends Invariant {
     if (!isWanted) {
       const isPulled =
         pull !== null && world.library!.find(pull.id)!.model === model && !passing.has(pull.id);
-      return id !== '' || isPulled ? `runs or fetches ${model}, which it was to remove` : '';
+      return id !== '' || isPulled ? `runs or fetches ${model}, which it should have removed` : '';
     }
     if (id === '') return '';
     if (isWithdrawnAt(world, machine, id) || isGoodAt(machine, id) === false)
-      return `stays with ${label}, which is bad or withdrawn`;
-    if (!isWholeAt(machine, id)) return `is to run ${label}, and does not have it`;
+      return `keeps running ${label}, which is bad or withdrawn`;
+    if (!isWholeAt(machine, id)) return `should run ${label} but does not have it`;
     if (!isTrial && findDue(world, machine, model, id) !== id) return '';
     if (loads.every((load) => load.id !== id))
       return this.isResting(world, machine, id) || !hasMemoryFor(world, machine, current)
         ? ''
         : `does not load ${label}`;
     const isOver = !isTrial && previous !== '' && isLoadedAt(machine, id) && !isAtWorkAt(machine, previous);
-    return isOver ? `runs ${label}, and keeps the one before` : '';
+    return isOver ? `runs ${label} but keeps the previous version` : '';
   }
 
-  /** Who is passed over, or goes first, fetches what is due, and takes it up when it has it. */
+  /** Checks that a node fetches and adopts the due version when it is the canary or has waited long enough for one. */
   private judgeTurn(
     world: World,
     machine: Machine,
@@ -168,9 +167,9 @@ export class VersionsFollowed extends Invariant {
     const { spells, setbacks } = this.following.of(machine);
     const { pull, registry } = machine.node.models!;
     const due = isAtEase && isWanted && !isTrial ? findDue(world, machine, model, id) : id;
-    // Who was alone asks those who come who goes first.
+    // A node that was alone polls again when other nodes appear.
     const isAlone = due !== id && fellowsOf(world, machine, 'compute').length === 0;
-    // So does one whose own trial has ended at once, since the version could not be loaded.
+    // A node also polls again if its own trial ended because the version failed to load.
     const tries = setbacks.get(due)?.times ?? 0;
     const wish =
       due === id ? '' : `${id} ${due} ${registry.channels.get(model)!.sequence} ${isAlone} ${tries}`;
@@ -179,26 +178,26 @@ export class VersionsFollowed extends Invariant {
     const { monoUs } = world.stepper.clockOf(machine);
     const isPolling = monoUs < pollUntilUs;
     const waits = Math.min(countAhead(world, machine), Math.max(1, current.ahead.length));
-    // That it does not stop waiting too soon is judged by `versions-tried`.
+    // `versions-tried` checks that the node does not stop waiting too early.
     const hasWaited = current.pollFor === due && monoUs >= current.waitUntilUs;
     const isPassedOver = hasWaited || waitedUs > waits * rangesOf(world)[1].canaryWaitUs + 2 * POLL_US;
     const isTurn = wish !== '' && (isFree || isPassedOver || !(isOvertaken || isPolling));
     const isIdle = isTurn && (isWholeAt(machine, due) || (pull === null && hasRoomFor(machine, due)));
     const { name } = machine.spec;
     if (spells.lastUs(world, `${model} idle`, isIdle ? wish : '') >= LOOKED_US)
-      this.violate(world, `${name} is to run ${labelOfVersion(world, due)}, and does nothing for it`);
+      this.violate(world, `${name} should run ${labelOfVersion(world, due)} but makes no progress towards it`);
     const poll = wish === '' || isTurn || isAlone || pull?.id === due ? '' : `${wish} ${pollUntilUs}`;
     if (spells.lastUs(world, `${model} poll`, poll) > POLL_AGAIN_US + POLL_US + LOOKED_US)
       this.violate(
         world,
-        `${name} waits for another to try ${model}, and does not ask whether that is there`,
+        `${name} waits for another node to try ${model} but does not poll it again`,
       );
   }
 }
 
-/** Whether a version fits beside what is at work, and what other models have loaded. */
+/** Returns true if a version fits in memory next to the versions in use and those of other models. */
 function hasMemoryFor(world: World, machine: Machine, { id, previous, isTrial }: Current): boolean {
-  // What is to be tried goes first.
+  // A version on trial gets memory first.
   if (!isTrial && [...machine.node.models!.currents.values()].some((other) => other.isTrial)) return false;
   let bytes = world.library!.find(id)!.entry.requiredMemoryBytes;
   for (const load of machine.node.models!.loads)

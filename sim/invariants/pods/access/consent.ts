@@ -11,20 +11,23 @@ import { podHostsOf, policiesOn } from '../replication/record-order.ts';
 import { nameOf } from '../policy/data-residency.ts';
 import type { Machine } from '../../../world/machine.ts';
 
-/** More than the thousandth of a lease by which whoever waits for one to run out waits longer, and a tick of this watch, µs. */
+/** Slack for one tick plus the extra thousandth of a lease that a node waits for the lease to expire. */
 const MARGIN_US = 1_100_000;
 
-/** R6.2-1, R6.2-4: by what the owners have truly said, and when they were told that it is withdrawn. */
+/**
+ * Checks against the consent that owners really gave and the withdrawals confirmed to them (R6.2-1, R6.2-4). Consent
+ * has two locks: the owner has understood the proposal, and the use is authorised.
+ */
 export class AccessConsented extends Invariant {
   readonly name = 'access-consented';
   readonly tier = 'guarantee';
   override readonly subject = 'pods';
   readonly promise =
-    'nobody but its owner is given a pod, nor is a model, but by both locks, and not when they are shut again';
+    'a pod reaches another person or a model only while its owner’s consent is both understood and authorised, and never after a confirmed withdrawal';
   readonly watches = { sent: [POD_READ, POD_FOUND, INFER], ticks: true } as const;
-  /** By request: the proposal that it goes by. */
+  /** The signature of the proposal that each request relies on. */
   private readonly grounds = new Map<string, string>();
-  /** Since when most pod hosts have on disk that something is withdrawn. */
+  /** Since when a majority of pod hosts have had each withdrawal on disk. */
   private readonly knownUs = new Map<number, number>();
 
   override onSent(world: World, envelope: Envelope): void {
@@ -36,7 +39,7 @@ export class AccessConsented extends Invariant {
     }
   }
 
-  /** What most pod hosts know no lease outlives by more than its length (R6.2-4). */
+  /** Once a majority of pod hosts store a withdrawal, all leases that miss it expire within one lease period (R6.2-4). */
   override onTick(world: World): void {
     if (world.scenario.faults.some(({ kind }) => kind === 'lostWrite' || kind === 'wipe')) return;
     for (const { index, pod, withdrawAskedUs, withdrawnUs } of world.consentFlows.all) {
@@ -72,7 +75,7 @@ export class AccessConsented extends Invariant {
     if (request !== null && request.person === request.pod.owner) return;
     if (request !== null && request.flow === null) {
       if (!request.isConsented)
-        this.violate(world, `${nameOf(request.pod)}: it is given to somebody to whom nobody has consented`);
+        this.violate(world, `${nameOf(request.pod)}: it is served to a reader without consent`);
       return;
     }
     const signature = this.grounds.get(keyOf(envelope)) ?? '';
@@ -81,11 +84,11 @@ export class AccessConsented extends Invariant {
     for (const { hash } of refsIn(kind, body)) {
       const pod = this.lineage.podOf(hash);
       if (pod !== undefined)
-        this.judge(world, pod, world.consentFlows.flowOf(signature), signature, 'it is given out');
+        this.judge(world, pod, world.consentFlows.flowOf(signature), signature, 'it is served');
     }
   }
 
-  /** A host need not wait until all others know what is on its own disk. */
+  /** A host must apply a withdrawal on its own disk without waiting for other hosts. */
   private judgeKnown(world: World, host: Machine, signature: string): void {
     const flow = world.consentFlows.flowOf(signature);
     if (flow === undefined || host.platter.hasRotten) return;
@@ -101,11 +104,11 @@ export class AccessConsented extends Invariant {
     )
       this.violate(
         world,
-        `${nameOf(pod)}: ${host.spec.name} gives it out, and has on its disk that this is taken back`,
+        `${nameOf(pod)}: ${host.spec.name} serves it although the withdrawal is on its disk`,
       );
   }
 
-  /** An owner consents to the use of what was there by the time that the proposal names. */
+  /** Consent covers only data written before the time named in the proposal. */
   private judgeAge(world: World, { from, body }: Envelope, signature: string): void {
     const flow = world.consentFlows.flowOf(signature);
     const round = flow?.rounds.find(({ proposal }) => proposal.signature === signature);
@@ -114,11 +117,11 @@ export class AccessConsented extends Invariant {
     if ((body as PodFound).copy.versions.some(({ wallUs }) => wallUs > writtenByWallUs))
       this.violate(
         world,
-        `${nameOf(flow.pod)}: ${world.machines[from].spec.name} gives out what was written after its owner was asked`,
+        `${nameOf(flow.pod)}: ${world.machines[from].spec.name} serves data written after the time that the consent covers`,
       );
   }
 
-  /** What a model is given besides its prompt must be what the owner of the agent has been allowed. */
+  /** Checks that the requester has consent for every pod passed to a model. */
   private judgeModel(world: World, { from, body }: Envelope): void {
     const { prompt, contexts, resultKey = null } = body as Infer;
     if (contexts.length === 0 || world.machines[from].adversary !== null) return;
@@ -137,9 +140,9 @@ export class AccessConsented extends Invariant {
       if (isResultExposed && world.sealedContents.sealsOf(hash).length > 0)
         this.violate(
           world,
-          `${nameOf(pod)}: an agent reads an encrypted pod, and does not encrypt its result for its owner`,
+          `${nameOf(pod)}: an agent reads an encrypted pod but does not encrypt its result for its owner`,
         );
-      this.judge(world, pod, flow, flow?.permission?.proposal.signature ?? '', 'a model is given it');
+      this.judge(world, pod, flow, flow?.permission?.proposal.signature ?? '', 'it is passed to a model');
     }
   }
 
@@ -155,38 +158,38 @@ export class AccessConsented extends Invariant {
       const isOver = overUs < world.nowUs;
       if (isOver && isForgotten(world, pod, overUs)) return;
       const isWithdrawn = overUs === flow?.withdrawnUs;
-      const toldWhat = isWithdrawn ? 'it is withdrawn' : 'this use is refused';
-      const why = isOver ? `when its owner was told that ${toldWhat}` : 'and its owner has not consented';
+      const toldWhat = isWithdrawn ? 'consent is withdrawn' : 'this use is vetoed';
+      const why = isOver ? `after its owner was told that ${toldWhat}` : 'without its owner’s consent';
       this.violate(world, `${nameOf(pod)}: ${what} ${why}`);
       return;
     }
     const knownUs = this.knownUs.get(flow.index) ?? Infinity;
     const [, { podLeaseUs }] = rangesOf(world);
     if (world.nowUs > knownUs + podLeaseUs + MARGIN_US)
-      this.violate(world, `${nameOf(pod)}: ${what} though most pod hosts know that it was withdrawn`);
+      this.violate(world, `${nameOf(pod)}: ${what} although most pod hosts know that consent was withdrawn`);
   }
 }
 
-/** What most pod hosts have lost with their disks, or by a backup that is older, nobody tells them again but the owner. */
+/** Returns true if at least half the pod hosts have lost data since `saidUs`. Only the owner can restore the withdrawal. */
 function isForgotten(world: World, { owner }: OwnedPod, saidUs: number): boolean {
   const hosts = podHostsOf(world, world.podOwners.clusterOf(owner));
   return hosts.filter(({ diskLostUs }) => diskLostUs >= saidUs).length * 2 >= hosts.length;
 }
 
-/** Whether both locks are open by what the owner has truly said, who was not told that they are shut again. */
+/** Returns true if the owner has understood and authorised the proposal, and no withdrawal or veto has been confirmed. */
 function isUseAllowed(flow: ConsentFlow, signature: string, atUs: number): boolean {
   const said = flow.rounds.find(({ proposal }) => proposal.signature === signature);
   if (said === undefined) return false;
   return said.understoodUs <= atUs && said.authorisedUs <= atUs && atUs <= overSince(flow, signature);
 }
 
-/** When the owner was told that it is withdrawn, or refused by itself, whoever had authorised it; Infinity: it is neither. */
+/** Returns when a withdrawal or veto was confirmed to the owner, or Infinity. */
 function overSince({ rounds, withdrawnUs }: ConsentFlow, signature: string): number {
   const said = rounds.find(({ proposal }) => proposal.signature === signature);
   return Math.min(withdrawnUs, said?.vetoedUs ?? Infinity);
 }
 
-/** Whether a node that runs models asks, or hears, itself as its own gateway: no pod host has a part in that. */
+/** Returns true for a message between a compute node and its own gateway role, which involves no pod host. */
 export function isWithinNode({ from, to, attempt }: Pick<Envelope, 'from' | 'to' | 'attempt'>): boolean {
   return from === to && attempt === 0;
 }

@@ -9,18 +9,18 @@ import { refsIn } from '../../../base/contents.ts';
 import { Invariant } from '../../invariant.ts';
 import { nameOf } from '../policy/data-residency.ts';
 
-/** Whatever names contents: messages between nodes, and what disks are to write. Accelerators are asked in memory. */
+/** Network messages and disk writes that refer to contents. Accelerator requests stay in memory and are excluded. */
 const NAMING: readonly number[] = KINDS.flatMap((entry) =>
   entry !== undefined && entry.hasRefs && entry.kind <= STORE ? [entry.kind] : [],
 );
 
-/** R6.1-4. Of contents that were written under a policy that requires encryption, and of every key. */
+/** Covers all keys, and contents written under a policy that requires encryption (R6.1-4). */
 export class SealedPods extends Invariant {
   readonly name = 'sealed-pods';
   readonly tier = 'guarantee';
   override readonly subject = 'pods';
   readonly promise =
-    'what is to be sealed is on no disk and no link as it is, and is opened only where its owner has let it';
+    'data that must be encrypted is never in plaintext on a disk or link, and is decrypted only where its owner allows';
   readonly watches = { sent: NAMING, handled: [OPENED], ticks: true } as const;
 
   override onSent(world: World, envelope: Envelope): void {
@@ -35,7 +35,7 @@ export class SealedPods extends Invariant {
         this.checked++;
         this.violate(
           world,
-          `${nameOf(write.pod)}: ${machines[from].spec.name} gives ${hash} to ${where} as it is`,
+          `${nameOf(write.pod)}: ${machines[from].spec.name} sends ${hash} to ${where} in plaintext`,
         );
       }
       const key = sealedContents.wrapped.get(hash);
@@ -44,17 +44,17 @@ export class SealedPods extends Invariant {
       const pod = world.podOwners.podOf(key.pod);
       const isHolder = machines[to].spec.podStorage?.encryption === true;
       if (pod !== undefined && !isHolder && !isLet(world, pod, to))
-        this.violate(world, `${nameOf(pod)}: a key goes to ${where}, which may not open it`);
+        this.violate(world, `${nameOf(pod)}: a key is sent to ${where}, which may not decrypt the pod`);
     }
   }
 
-  /** Who declares no encryption can never open what it is given. */
+  /** A host without encryption support could never decrypt its replica. */
   private judgeHolder(world: World, { policy: { terms } }: PodCopied, to: number): void {
     if (!terms.policy.encryptionRequired) return;
     this.checked++;
     const { podStorage, name } = world.machines[to].spec;
     if (podStorage?.encryption !== true)
-      this.violate(world, `a copy that is to be sealed goes to ${name}, which keeps no keys`);
+      this.violate(world, `a replica that must be encrypted is sent to ${name}, which stores no keys`);
   }
 
   override onHandled(world: World, { to, body }: Envelope): void {
@@ -63,7 +63,7 @@ export class SealedPods extends Invariant {
     if (content === null || write === null) return;
     this.checked++;
     if (!isLet(world, write.pod, to))
-      this.violate(world, `${nameOf(write.pod)}: ${world.machines[to].spec.name} has opened ${content.hash}`);
+      this.violate(world, `${nameOf(write.pod)}: ${world.machines[to].spec.name} has decrypted ${content.hash} without permission`);
   }
 
   override onTick(world: World): void {
@@ -73,18 +73,18 @@ export class SealedPods extends Invariant {
         const write = this.writeToSeal(hash);
         if (world.sealedContents.sealed.has(hash)) this.checked++;
         if (write !== null)
-          this.violate(world, `${nameOf(write.pod)}: ${hash} lies on ${spec.name} as it is`);
+          this.violate(world, `${nameOf(write.pod)}: ${hash} is stored on ${spec.name} in plaintext`);
       }
       for (const id of platter.keys.values()) {
         this.checked++;
         const pod = world.podOwners.podOf(id);
         if (pod !== undefined && spec.podStorage?.encryption !== true)
-          this.violate(world, `${nameOf(pod)}: a key lies on ${spec.name}, which declares no encryption`);
+          this.violate(world, `${nameOf(pod)}: a key is stored on ${spec.name}, which declares no encryption`);
       }
     }
   }
 
-  /** The write that brought a content that nobody may see as it is; null: it is none. */
+  /** Returns the write that created a content if the content must be encrypted, or null. */
   private writeToSeal(hash: string): PodRequest | null {
     const write = this.lineage.writeOf(hash);
     const policy = write?.pod.policies[write.policyVersion - 1];
@@ -93,8 +93,8 @@ export class SealedPods extends Invariant {
 }
 
 /**
- * Whether the owner, or somebody to whom the owner has consented, has gone to this node to write or to read; or it may run a model for
- * somebody who was allowed to have it work with the pod.
+ * Returns true if the node may decrypt the pod: the owner or a permitted reader used it as a gateway, or it may run a
+ * model for a requester with consent.
  */
 function isLet({ users, owners, machines, podOwners }: World, pod: OwnedPod, node: number): boolean {
   const isVisited = pod.requests.some(

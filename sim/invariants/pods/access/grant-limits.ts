@@ -9,7 +9,7 @@ import { Invariant } from '../../invariant.ts';
 import { podHostsOf } from '../replication/record-order.ts';
 import { nameOf } from '../policy/data-residency.ts';
 
-/** On what somebody is given a pod. */
+/** The consent on which a read relies. */
 interface Ground {
   readonly flow: ConsentFlow;
   readonly round: SaidOfRound;
@@ -17,22 +17,22 @@ interface Ground {
 
 interface Use {
   readonly host: Machine;
-  /** By which policy, and among how many hosts, its host has shared the uses. */
+  /** The policy version and host count under which the host divided the uses. */
   readonly shares: string;
 }
 
-/** R6.2-4: by what owners have truly said, and how often each host has given it out. */
+/** Checks the owners' real grants against the reads that hosts have served (R6.2-4). */
 export class UsesLimited extends Invariant {
   readonly name = 'uses-limited';
   readonly tier = 'guarantee';
   override readonly subject = 'pods';
   readonly promise =
-    'what an owner has authorised for so long, or for so many uses, is used no longer and no more often';
+    'a consent that is limited in time or number of uses is never used beyond its limit';
   readonly watches = { sent: [POD_READ, POD_FOUND] } as const;
   private readonly grounds = new Map<string, Ground>();
-  /** By proposal: the hosts that gave it out, each with the request. */
+  /** The reads served under each proposal, keyed by host and request. */
   private readonly uses = new Map<string, Map<string, Use>>();
-  /** By pod, policy, pod hosts of its cluster, and number of uses: the hosts that have given it out where only so many were authorised. */
+  /** The hosts that served a limited grant, keyed by pod, policy version, host count and number of uses. */
   private readonly givers = new Map<string, Set<number>>();
 
   override onSent(world: World, envelope: Envelope): void {
@@ -55,7 +55,7 @@ export class UsesLimited extends Invariant {
     this.judgeShare(world, host, ground);
   }
 
-  /** Hosts cannot always ask one another, so who may give out the last use is settled beforehand: of n uses n hosts give one at most. */
+  /** Hosts cannot always coordinate, so uses are divided among them in advance. At most n hosts may serve a grant of n uses. */
   private judgeShare(world: World, host: Machine, { flow: { pod }, round }: Ground): void {
     const { uses } = round.proposal.terms;
     const hosts = podHostsOf(world, host.cluster);
@@ -68,32 +68,32 @@ export class UsesLimited extends Invariant {
     if (givers.size > uses)
       this.violate(
         world,
-        `${nameOf(pod)}: ${host.spec.name} is host ${givers.size} to give it out where ${uses} uses are authorised`,
+        `${nameOf(pod)}: ${host.spec.name} is host number ${givers.size} to serve a grant of ${uses} uses`,
       );
   }
 
-  /** By the clock of who gives it out. */
+  /** Checks expiry by the serving host's clock. */
   private judgeEnd(world: World, host: Machine, { flow, round }: Ground): void {
     const { wallUs } = world.stepper.clockOf(host);
     const ends = [round.proposal.terms, round.decided, flow.pattern?.terms];
     if (ends.every((said) => wallUs < (said?.untilWallUs ?? Infinity))) return;
-    this.violate(world, `${nameOf(flow.pod)}: ${host.spec.name} gives it out when the consent has run out`);
+    this.violate(world, `${nameOf(flow.pod)}: ${host.spec.name} serves it after the consent has expired`);
   }
 
   private judgeCount(world: World, host: Machine, { flow, round }: Ground, use: string): void {
     const { signature, terms } = round.proposal;
-    // A disk that is lost has lost its count, too.
+    // A lost disk also loses its use count.
     if (terms.uses === 0 || podHostsOf(world, host.cluster).some(({ diskLostUs }) => diskLostUs >= 0)) return;
     const uses = this.uses.get(signature) ?? new Map<string, Use>();
     const { entries, circle } = host.node.pods!;
     const shares = `${entries.get(flow.pod.id)?.law.policy?.terms.version} ${circle.length}`;
     this.uses.set(signature, uses.set(use, { host, shares }));
-    // Under another policy, or among more hosts, uses are shared anew, and a host may not have heard of those that others gave before.
+    // A new policy or host count divides the uses anew, and a host may not know the uses that others served before.
     const known = [...uses.values()].filter((one) => one.host === host || one.shares === shares).length;
     if (known > terms.uses)
       this.violate(
         world,
-        `${nameOf(flow.pod)}: ${host.spec.name} gives it out, use ${known} of ${terms.uses} that were authorised`,
+        `${nameOf(flow.pod)}: ${host.spec.name} serves use ${known} of a grant of ${terms.uses}`,
       );
   }
 }

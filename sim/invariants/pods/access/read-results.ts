@@ -16,19 +16,19 @@ import {
 } from '../replication/record-order.ts';
 import { nameOf } from '../policy/data-residency.ts';
 
-/** R6.1-6, R6.2-1: what people are shown of a pod is held against the disk of the host that shows it. */
+/** Checks read results against the disk of the serving host (R6.1-6, R6.2-1). */
 export class PodsTold extends Invariant {
   readonly name = 'pods-told';
   readonly tier = 'internal';
   override readonly subject = 'pods';
   readonly promise =
-    'who reads a pod is given what its host has of it, all of it where it is the owner, with the keys to it, and shown it as it was written; an owner is told every use, and all that was said of consent, that its host knows, and others their part of it';
+    'a read returns the host’s current versions as written; the owner also sees every use and consent record that the host knows, and others see the records that involve them';
   readonly watches = { sent: [POD_FOUND, POD_CONSENTED] } as const;
 
   override onSent(world: World, envelope: Envelope): void {
     const { kind, from, to, body } = envelope;
     const machine = world.machines[from];
-    // A gateway passes on to people, or to models on its own machine, what any host has said.
+    // A gateway relays any host's reply to users, or to models on its own machine.
     if (machine === undefined) return;
     if (to >= world.machines.length || isWithinNode(envelope)) {
       if (kind === POD_FOUND) this.judgeShown(world, machine, body as PodFound);
@@ -39,9 +39,9 @@ export class PodsTold extends Invariant {
       kind === POD_FOUND
         ? world.podOwners.findPod((body as PodFound).policy.terms)
         : world.podOwners.podOf((body as PodConsented).pod);
-    // While its disk writes that may be ahead of what the host goes by.
+    // During a write, the disk may be ahead of the host's state.
     if (pod === undefined || machine.node.pods?.entries.get(pod.id)?.storing !== 0) return;
-    // A deletion holds from when it is heard of, also where the disk has no room for it: nothing is left to tell of consent.
+    // A deletion applies on receipt, even if the disk is full, and leaves no consent records to report.
     const isDeleted =
       pod.deletedUs < Infinity && machine.node.pods.entries.get(pod.id)!.law.deletion !== null;
     if (kind === POD_CONSENTED && isDeleted) return;
@@ -50,7 +50,7 @@ export class PodsTold extends Invariant {
     else this.judgePart(world, machine, pod, envelope.origin, body as PodConsented);
   }
 
-  /** What a gateway shows is what was written, as it was written. */
+  /** Checks that a gateway returns the contents as they were written, without keys. */
   private judgeShown(world: World, { spec, adversary }: Machine, { copy, keys }: PodFound): void {
     if (adversary !== null) return;
     this.checked++;
@@ -59,10 +59,10 @@ export class PodsTold extends Invariant {
         world.podOwners.requestOf({ origin, originBoot, n })?.content?.hash === content.hash,
     );
     if (!isAsWritten || keys.length > 0)
-      this.violate(world, `${spec.name} shows a pod otherwise than it was written, or with its keys`);
+      this.violate(world, `${spec.name} returns a pod with altered contents or with its keys`);
   }
 
-  /** Proposers and delegates act on what they find of their own business. */
+  /** Proposers and delegates must see the consent records that involve them, because they act on those. */
   private judgePart(
     world: World,
     machine: Machine,
@@ -93,7 +93,7 @@ export class PodsTold extends Invariant {
     if (lost !== null)
       this.violate(
         world,
-        `${nameOf(pod)}: ${machine.spec.name} does not tell somebody who has a part in it ${lost}`,
+        `${nameOf(pod)}: ${machine.spec.name} does not tell a participant about ${lost}`,
       );
   }
 
@@ -108,23 +108,23 @@ export class PodsTold extends Invariant {
     const isGiven = ({ dot, content }: Version): boolean =>
       copy.versions.some((one) => isSameDot(one.dot, dot) && one.content.hash === content.hash);
     const complain = (what: string): void =>
-      this.violate(world, `${nameOf(pod)}: ${machine.spec.name} gives it out ${what}`);
+      this.violate(world, `${nameOf(pod)}: ${machine.spec.name} serves it ${what}`);
     this.checked++;
     const last = lastOf(held?.versions ?? []);
     if (!copy.versions.every((version) => last.some(({ dot }) => isSameDot(dot, version.dot))))
-      complain('with what is not on its disk, or was written over');
-    // Others are given what their receipt names, as far as nothing was written after it.
+      complain('with a version that is overwritten or not on its disk');
+    // Other readers get the versions named in their receipt, unless those have been overwritten.
     const receipt = held?.receipts.find(
       ({ dot, asker, askerBoot, n: of }) =>
         dot.host === machine.peer && asker === origin && askerBoot === originBoot && of === n,
     );
     const isNamed = ({ dot }: Version): boolean =>
       origin === pod.owner || receipt?.versions.some((named) => isSameDot(named, dot)) === true;
-    if (!last.filter(isNamed).every(isGiven)) complain('without all that it has');
+    if (!last.filter(isNamed).every(isGiven)) complain('with versions missing');
     if (
       copy.versions.some(({ content: { keyId } }) => keyId !== 0 && !keys.some((key) => key.keyId === keyId))
     )
-      complain('sealed, and without the key');
+      complain('encrypted but without the key');
   }
 
   private judgeConsented(
@@ -141,14 +141,14 @@ export class PodsTold extends Invariant {
     const isTold = (dot: Dot): boolean => receipts.some((receipt) => isSameDot(receipt.dot, dot));
     const isTaken = (held?.taken ?? []).every((dot) => taken.some((one) => isSameDot(one, dot)));
     if (!isTaken || !(held?.receipts ?? []).every(({ dot }) => isTold(dot)))
-      this.violate(world, `${nameOf(pod)}: ${name} does not tell its owner of every use that it knows`);
+      this.violate(world, `${nameOf(pod)}: ${name} does not report every known use to the owner`);
     const { wallUs } = world.stepper.clockOf(machine);
     const lost = findLostFromPolicies(known, { ...known, book } as PodMetadata, wallUs);
-    if (lost !== null) this.violate(world, `${nameOf(pod)}: ${name} does not tell its owner ${lost}`);
+    if (lost !== null) this.violate(world, `${nameOf(pod)}: ${name} does not tell the owner about ${lost}`);
   }
 }
 
-/** The versions that no other comes after. */
+/** Returns the versions that no other version supersedes. */
 function lastOf(versions: readonly Version[]): Version[] {
   return versions.filter(({ dot }) => !versions.some(({ context }) => isSeenBy(context, dot)));
 }

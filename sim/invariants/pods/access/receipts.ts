@@ -23,31 +23,30 @@ import { copyOn, isHarmedLately, isSeenBy } from '../replication/record-order.ts
 import { nameOf, allows, standing } from '../policy/data-residency.ts';
 import { mayBeOver } from '../policy/retention-period.ts';
 
-/** On the wire. */
 const OVERLOADED = 3;
 const [EXPLICIT, EMERGENCY] = [0, 3];
-/** A reader can leave so many receipts. Where fewer lie a host that has no room lacks something else. */
+/** Maximum receipts per reader. If a host has fewer in total, an overload error has another cause. */
 const MOST_OF_ONE = 128;
-/** Whoever was told of a copy is told again after so long. */
+/** Interval at which a host repeats a replica offer. */
 const TOLD_US = 1_000_000;
-/** A host that has written a receipt gives the data out, or says that it does not, within so long. */
+/** After writing a receipt, a host serves or rejects the read within this time. */
 const GIVING_US = 15_000_000;
-/** No request lives for so long, late ones and wrong clocks included: what was asked is forgotten. */
+/** Requests are forgotten after this time, which exceeds any lifetime including delays and clock skew. */
 const FORGOTTEN_US = 600_000_000;
 
 interface Asked {
   readonly read: PodRead;
   lastUs: number;
-  /** By host that was asked. */
+  /** Keyed by host. */
   readonly hosts: Map<number, AskedHost>;
 }
 interface AskedHost {
-  /** In which life it was asked. */
+  /** The host's boot when it was asked. */
   readonly life: number;
   isRefused: boolean;
 }
 
-/** A receipt that nothing was given out for yet. */
+/** A receipt whose read has not been served yet. */
 interface Pending {
   readonly asked: Asked;
   readonly host: Machine;
@@ -56,41 +55,41 @@ interface Pending {
   readonly sinceUs: number;
 }
 
-/** What was given out. */
+/** A read that was served. */
 interface Use {
   readonly pod: OwnedPod;
   readonly host: Machine;
-  /** Whether its receipt lay on two disks then: if not, that of its host is the only one that was promised. */
+  /** True if the receipt was on two disks at that time. Otherwise only the host's own copy is guaranteed. */
   readonly isDouble: boolean;
 }
 
-/** R6.2-1, R6.2-4: the lists of receipts are held against what was truly given out. */
+/** Checks stored receipts against the reads that were really served (R6.2-1, R6.2-4). */
 export class ReceiptsTrue extends Invariant {
   readonly name = 'receipts-true';
   readonly tier = 'guarantee';
   override readonly subject = 'pods';
   readonly promise =
-    'every use of a pod by others has its receipt on two disks, or on that of the only holder, until its owner has it; no receipt tells of one that was not asked for, and those of one reader shut out no other';
+    'every use of a pod by others leaves a receipt on two disks (or the only replica’s) until the owner collects it; receipts match real requests, and one reader’s cannot block another';
   readonly watches = {
     sent: [POD_READ, POD_FOUND, REFUSED, POD_OFFER],
     notes: [NOTE_SUSPECTED],
     ticks: true,
   } as const;
   private readonly losses = new DiskLosses();
-  /** By request, in the order in which they were last asked: see keyOf. */
+  /** Keyed by `keyOf`, least recently asked first. */
   private readonly asked = new Map<string, Asked>();
-  /** By host and request: what was given out, and lately; what was not, after all, with its receipt. */
+  /** Keyed by host and request. `fresh` has the reads since the last tick, and `settled` the receipts of unserved reads. */
   private readonly given = new Map<string, Use>();
   private readonly fresh = new Set<string>();
   private readonly settled = new Set<string>();
-  /** On how many disks there is a receipt, and those that nothing was given out for yet. */
+  /** Number of disks that have each receipt. */
   private readonly counts = new Map<string, number>();
   private readonly pending = new Map<string, Pending>();
-  /** What was last seen on each disk of each pod; receipts never change, only lists of them do. */
+  /** The receipts last seen for each disk and pod. Lists are immutable, so identity detects changes. */
   private readonly seen = new Map<string, readonly Receipt[]>();
-  /** By host and pod: when it last told each other host what it holds. */
+  /** When a host last sent each other host a replica offer, keyed by host and pod. */
   private readonly offered = new Map<string, Map<Peer, number>>();
-  /** Of whom anybody has ever doubted that it runs. */
+  /** Nodes that have ever been suspected. */
   private readonly doubted = new Set<number>();
 
   override onNoted(_: World, { body }: Envelope): void {
@@ -110,7 +109,7 @@ export class ReceiptsTrue extends Invariant {
     if (kind === POD_READ) {
       const asked = this.asked.get(request) ?? { read: body as PodRead, lastUs: 0, hosts: new Map() };
       asked.lastUs = world.nowUs;
-      // Whoever was asked last comes last.
+      // Reinsert the key to move it to the end.
       this.asked.delete(request);
       this.asked.set(request, asked);
       if (to < world.machines.length && !asked.hosts.has(to))
@@ -128,7 +127,7 @@ export class ReceiptsTrue extends Invariant {
     }
   }
 
-  /** Who has left no receipt at a host is not to suffer from how many others have left there. */
+  /** A reader with no receipts at a host must not be rejected because of other readers' receipts. */
   private judgeRefusal(world: World, host: Machine, { body }: Envelope, { permission }: PodRead): void {
     if ((body as Refused).code !== OVERLOADED || permission === null || host.adversary !== null) return;
     const { pods, proposer } = permission.proposal.terms;
@@ -140,7 +139,7 @@ export class ReceiptsTrue extends Invariant {
     if (receipts.length < MOST_OF_ONE) return;
     this.violate(
       world,
-      `${nameOf(pod)}: ${host.spec.name} has no room for a reader who has left nothing there`,
+      `${nameOf(pod)}: ${host.spec.name} has no room for a reader who has no receipts there`,
     );
   }
 
@@ -158,14 +157,14 @@ export class ReceiptsTrue extends Invariant {
     this.given.set(key, { pod, host, isDouble });
     this.fresh.add(key);
     const receipt = hasIt(host);
-    // Its owner may have taken it over just before.
+    // The owner may have just collected the receipt.
     if (receipt === undefined && pod.log.some((one) => keyIn(one) === key)) return;
     if (receipt === undefined) {
-      this.violate(world, `${nameOf(pod)}: ${host.spec.name} gives it out without a receipt on its disk`);
+      this.violate(world, `${nameOf(pod)}: ${host.spec.name} serves it without a receipt on its disk`);
       return;
     }
     if (!isDouble && (this.hadAnother(world, host, pod) || this.awaitsAnother(world, host, pod, receipt)))
-      this.violate(world, `${nameOf(pod)}: ${host.spec.name} gives it out with its receipt on one disk only`);
+      this.violate(world, `${nameOf(pod)}: ${host.spec.name} serves it with the receipt on only one disk`);
     const { versions } = (envelope.body as PodFound).copy;
     const { pattern } = permission;
     const authorisation = pattern?.terms.authorisation ?? EXPLICIT;
@@ -177,10 +176,10 @@ export class ReceiptsTrue extends Invariant {
       receipt.use === terms.use &&
       receipt.purpose === terms.purpose &&
       versions.every(({ dot }) => receipt.versions.some((named) => isSameDot(named, dot)));
-    if (!isTrue) this.violate(world, `${nameOf(pod)}: the receipt on ${host.spec.name} says something else`);
+    if (!isTrue) this.violate(world, `${nameOf(pod)}: the receipt on ${host.spec.name} does not match the read`);
   }
 
-  /** Whether it is sure that there was another holder: all hosts were there all the time, and the pod has never had to move. */
+  /** Returns true if another replica certainly existed: no host has been away, and the policy has never changed. */
   private hadAnother(world: World, host: Machine, pod: OwnedPod): boolean {
     const hosts = hostsOf(world, host);
     const isCalm = hosts.every(
@@ -201,12 +200,12 @@ export class ReceiptsTrue extends Invariant {
   }
 
   /**
-   * Whether a host takes another to be there that may have a copy, or that it has just told of what it holds: that one is to have the receipt
-   * first. Who leaves promises nothing any more.
+   * Returns true if the host knows a live host that may have a replica or was just offered one. That host must store
+   * the receipt before the read is served, unless it is leaving.
    */
   private awaitsAnother(world: World, host: Machine, pod: OwnedPod, { dot }: Receipt): boolean {
     const hosts = hostsOf(world, host);
-    // Its owner may have seen it already.
+    // The owner may have collected the receipt already.
     if (hosts.some((other) => isSeenBy(copyOn(other, pod.id)?.taken ?? [], dot))) return false;
     if (standing(world, pod).length > 1 || isHarmedLately(world, hosts)) return false;
     const told = this.offered.get(`${host.index} ${pod.id}`);
@@ -217,7 +216,7 @@ export class ReceiptsTrue extends Invariant {
       host.node.pods?.peerHosts.get(ownPeerOf(world, host, peer))?.isQuarantined !== true;
     const others = hosts.filter((other) => other !== host);
     const awaited = [...others.filter(isTold), ...findAble(world, host, pod, others)];
-    // Back from a split, one may speak of pods before it has renewed a lease, by which it counts as a holder again.
+    // After a partition, a host may send pod messages before it has renewed the lease that makes it a holder again.
     const sinceUs = world.stepper.clockOf(host).monoUs - host.node.config.parameters.podRepairAfterUs;
     const isHeard = (peer: number): boolean =>
       (host.node.pods?.peerHosts.get(ownPeerOf(world, host, peer))?.heardUs ?? 0) > sinceUs;
@@ -241,7 +240,7 @@ export class ReceiptsTrue extends Invariant {
     for (const [key, known] of this.pending) this.judgePending(world, key, known);
   }
 
-  /** What has come to a disk since it was last looked at, and what is gone from it. */
+  /** Processes the receipts added to and removed from a disk since the last tick. */
   private compare(world: World, machine: Machine, pod: OwnedPod, lost: Set<string>): void {
     const place = `${machine.index} ${pod.index}`;
     const before = this.seen.get(place) ?? NONE;
@@ -270,14 +269,15 @@ export class ReceiptsTrue extends Invariant {
     const use = this.given.get(key);
     if (use === undefined) return;
     const { pod, host, isDouble } = use;
-    // Of a pod that is no more nothing was promised, nor of the only disk if it was lost.
+    // Nothing is guaranteed for a deleted or expired pod, or if the only disk with the receipt was lost.
     if (pod.deletedUs < Infinity || mayBeOver(world, pod)) {
       this.given.delete(key);
       this.pending.delete(key);
       return;
     }
     if (isDouble ? this.losses.isBeyondOne(world) : host.diskLostUs >= 0) return;
-    // Who leaves, or may not keep it any more, hands over to those who may have it, and that may be one other, whose disk is lost then.
+    // A host that leaves or may no longer keep the pod hands it over, possibly to a single host whose disk is then
+    // lost.
     const able = world.machines.filter(
       ({ cluster, spec }) =>
         cluster === host.cluster &&
@@ -288,15 +288,15 @@ export class ReceiptsTrue extends Invariant {
     if (staying.length === 1 && staying[0].diskLostUs >= 0) return;
     this.checked++;
     if (pod.log.some((receipt) => keyIn(receipt) === key)) return;
-    this.violate(world, `${nameOf(pod)}: the receipt of a use is on no disk any more`);
+    this.violate(world, `${nameOf(pod)}: the receipt of a use has disappeared from all disks`);
   }
 
   private judgeReceipt(world: World, host: Machine, pod: OwnedPod, key: string, receipt: Receipt): void {
-    // What an adversary does with the data nobody else can see.
+    // An adversary's use of the data cannot be observed.
     if (host.adversary !== null || this.given.has(key) || this.settled.has(key)) return;
     const asked = this.asked.get(requestOf(receipt));
     if (asked === undefined) {
-      this.violate(world, `${nameOf(pod)}: ${host.spec.name} has a receipt of what nobody has asked for`);
+      this.violate(world, `${nameOf(pod)}: ${host.spec.name} has a receipt for a read that was never requested`);
       this.settled.add(key);
       return;
     }
@@ -306,7 +306,7 @@ export class ReceiptsTrue extends Invariant {
 
   private judgePending(world: World, key: string, { asked, host, pod, life, sinceUs }: Pending): void {
     const isRefused = asked.hosts.get(host.index)?.isRefused === true;
-    // Whoever stopped in between may not have come to giving it out.
+    // A host that stopped in the meantime may never have served the read.
     const isStopped = life !== host.lives || !host.isUp || host.pauses > 0;
     const isSettled = this.given.has(key) || isRefused || isStopped;
     if (!isSettled && world.nowUs < sinceUs + GIVING_US) return;
@@ -314,18 +314,17 @@ export class ReceiptsTrue extends Invariant {
     if (this.given.has(key)) return;
     this.settled.add(key);
     if (!isSettled)
-      this.violate(world, `${nameOf(pod)}: ${host.spec.name} has a receipt of a use that was not`);
+      this.violate(world, `${nameOf(pod)}: ${host.spec.name} has a receipt for a read that it never served`);
   }
 }
 
 const NONE: readonly Receipt[] = [];
 
-/** The pod hosts of a cluster. */
 function hostsOf({ machines }: World, { cluster }: Machine): Machine[] {
   return machines.filter((one) => one.cluster === cluster && one.spec.types.includes('pod-host'));
 }
 
-/** Whether a node comes to its cluster later than others, or leaves it. */
+/** Returns true if the node joins late or leaves during the run. */
 function isComing({ joinsUs, leavesUs }: Machine['spec']): boolean {
   return joinsUs !== undefined || leavesUs !== undefined;
 }

@@ -21,38 +21,38 @@ import { isWithinNode, keyOf } from './consent.ts';
 import { Invariant } from '../../invariant.ts';
 import { nameOf } from '../policy/data-residency.ts';
 
-/** Steady clocks may differ by so much over the longest lease. */
+/** Maximum drift between monotonic clocks over the longest lease. */
 const DRIFT_US = 10_000;
 
 interface Given {
   readonly atUs: number;
-  /** Until then the node that was given it may begin to use it. */
+  /** The receiving node may start to use the pod until this time. */
   readonly untilUs: number;
 }
 
-/** R6.2-4: models begin with what they were given of a pod for as long as a lease holds; who changes a rule waits for them. */
+/** A model may start on a fetched pod while the lease lasts, so a policy or consent change must wait for that (R6.2-4). */
 export class UsesAwaited extends Invariant {
   readonly name = 'uses-awaited';
   readonly tier = 'internal';
   override readonly subject = 'pods';
   readonly promise =
-    'a pod host that confirms what an owner has said names the time for which others may still begin to use the pod';
+    'when a pod host confirms a policy or consent change, it reports how long models may still start on data that it served earlier';
   readonly watches = {
     sent: [POD_READ, POD_FOUND, POD_LAW_KEPT, POD_RULED, POD_CONSENTED, INFER],
     handled: [POD_CONSENT],
   } as const;
-  /** By compute node, its life, and the number under which a job has asked for a pod: until when a model may begin with that. */
+  /** The latest time at which a model may start on a fetched pod, keyed by compute node, boot and fetch number. */
   private readonly freshUs = new Map<string, number>();
-  /** By host and withdrawal: when it first heard of it. */
+  /** When a host first received each withdrawal. */
   private readonly withdrawn = new Map<string, number>();
-  /** By host and request: since when it knows all that is taken back with it. */
+  /** Since when a host has known all the withdrawals in a request, keyed by host and request. */
   private readonly tellings = new Map<string, number>();
-  /** Requests for models and agents: what people read has no end. */
+  /** Reads on behalf of models and agents. Reads by people have no expiry. */
   private readonly uses = new Set<string>();
-  /** By host and pod. */
+  /** Keyed by host and pod. */
   private readonly given = new Map<string, Given>();
 
-  /** Whoever is given a pod for a model may wait with it for as long as the host has said, however long that was on its way. */
+  /** Records the expiry of a fetched pod, counted from when the host sent it, so that network delay cannot extend it. */
   private noteFresh({ machines, nowUs }: World, { to, n, origin, body }: Envelope): void {
     const { leftUs } = body as PodFound;
     if (origin !== to || machines[to] === undefined || machines[to].spec.compute === null) return;
@@ -71,7 +71,7 @@ export class UsesAwaited extends Invariant {
       if (world.nowUs > untilUs + DRIFT_US)
         this.violate(
           world,
-          `${spec.name} has a model begin with pod ${i + 1} of ${job.fetches.length} when it was to ask for it anew`,
+          `${spec.name} starts a model on pod ${i + 1} of ${job.fetches.length} after it should have fetched the pod again`,
         );
     }
   }
@@ -118,10 +118,10 @@ export class UsesAwaited extends Invariant {
     }
     const { pod: id } = body as PodMetadataKept | PodRuled | PodConsented;
     const given = this.given.get(`${from} ${id}`);
-    // What is given after a withdrawal is given by another word of the owner, and who only asks takes nothing back.
+    // A read served after the withdrawal relies on another consent. A request without withdrawals revokes nothing.
     const heardUs = this.tellings.get(`${from} ${keyOf(envelope)}`) ?? -Infinity;
     if (kind === POD_CONSENTED && (given === undefined || given.atUs > heardUs)) return;
-    // A lost disk has nothing of it any more.
+    // A host that lost its disk has forgotten the read.
     if (given === undefined || machine.diskLostUs >= given.atUs) return;
     this.checked++;
     const toldUs = kind === POD_LAW_KEPT ? (body as PodMetadataKept).inUseUs : 0;
@@ -130,7 +130,7 @@ export class UsesAwaited extends Invariant {
     const pod = world.podOwners.podOf(id);
     this.violate(
       world,
-      `${pod === undefined ? id : nameOf(pod)}: ${machine.spec.name} says that it is used no more after ${toldUs} µs, and it may be for ${leftUs} µs`,
+      `${pod === undefined ? id : nameOf(pod)}: ${machine.spec.name} reports that use ends after ${toldUs} µs, but it may continue for ${leftUs} µs`,
     );
   }
 }

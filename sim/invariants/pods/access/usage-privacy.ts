@@ -9,16 +9,16 @@ import { Invariant } from '../../invariant.ts';
 import { nameOf } from '../policy/data-residency.ts';
 import type { Machine } from '../../../world/machine.ts';
 
-/** NO_CAPABLE_NODE and NO_ELIGIBLE_NODE, on the wire: it is not here, or no more. */
+/** Errors that reveal that a pod is elsewhere or deleted. */
 const TELLING: readonly number[] = [1, 2];
 
-/** R6.2-1, R6.2-4: by who has asked, and by what people have truly proposed and left to one another. */
+/** Checks replies against the requester's identity and the real proposals and delegations (R6.2-1, R6.2-4). */
 export class UsesPrivate extends Invariant {
   readonly name = 'uses-private';
   readonly tier = 'guarantee';
   override readonly subject = 'pods';
   readonly promise =
-    'who uses a pod is told to its owner alone, and what is said of consent to those who have a part in it';
+    'only the owner learns who has used a pod, and only participants see its consent records';
   readonly watches = { sent: [POD_CONSENTED, POD_FOUND, REFUSED] } as const;
 
   override onSent(world: World, envelope: Envelope): void {
@@ -35,7 +35,7 @@ export class UsesPrivate extends Invariant {
       if (pod === undefined || origin === pod.owner) return;
       this.checked++;
       if (copy.receipts.length + copy.taken.length + copy.spent.length > 0)
-        this.violate(world, `${nameOf(pod)}: ${machine.spec.name} shows others who has used it`);
+        this.violate(world, `${nameOf(pod)}: ${machine.spec.name} reveals who has used it to a non-owner`);
       return;
     }
     const { pod: id, receipts, taken, book } = body as PodConsented;
@@ -43,23 +43,23 @@ export class UsesPrivate extends Invariant {
     if (pod === undefined || origin === pod.owner) return;
     this.checked++;
     if (receipts.length + taken.length > 0)
-      this.violate(world, `${nameOf(pod)}: ${machine.spec.name} shows others who has used it`);
+      this.violate(world, `${nameOf(pod)}: ${machine.spec.name} reveals who has used it to a non-owner`);
     if (book.matters.some(({ proposal }) => !hasPart(world, pod, origin, proposal)))
-      this.violate(world, `${nameOf(pod)}: ${machine.spec.name} shows others what somebody has proposed`);
+      this.violate(world, `${nameOf(pod)}: ${machine.spec.name} reveals a proposal to a non-participant`);
   }
 
-  /** A stranger is refused alike whether there is a pod, was one, or it lies elsewhere. */
+  /** A requester without consent must get the same error whether the pod exists, was deleted or is stored elsewhere. */
   private judgeRefusal(world: World, { spec }: Machine, envelope: Envelope): void {
     const request = world.podOwners.requestOf(envelope);
     if (request === null || request.isConsented || envelope.to >= world.machines.length) return;
     if ((request.body as PodRead).permission !== null) return;
     this.checked++;
     if (TELLING.includes((envelope.body as Refused).code))
-      this.violate(world, `${nameOf(request.pod)}: ${spec.name} tells a stranger how it stands with it`);
+      this.violate(world, `${nameOf(request.pod)}: ${spec.name} reveals its status to a requester without consent`);
   }
 }
 
-/** Whether somebody has made a proposal, or was left to authorise what is like it. */
+/** Returns true if `who` made the proposal or is a delegate for its use and purpose. */
 function hasPart({ consentFlows }: World, pod: OwnedPod, who: Peer, { terms }: Proposal): boolean {
   if (terms.proposer === who) return true;
   return consentFlows.all.some(

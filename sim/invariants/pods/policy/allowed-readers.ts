@@ -8,17 +8,16 @@ import { Invariant } from '../../invariant.ts';
 import { allows, nameOf } from './data-residency.ts';
 import { mayBeOver } from './retention-period.ts';
 
-/** NO_ELIGIBLE_NODE, on the wire. */
 const NO_ELIGIBLE_NODE = 2;
 
-/** R6.1-2, the other way round: a policy that is applied to the wrong place also turns away who may have the data. */
+/** The converse of data residency (R6.1-2): a policy applied to the wrong region also rejects permitted readers. */
 export class PodsInReach extends Invariant {
   readonly name = 'pods-in-reach';
   readonly tier = 'guarantee';
   override readonly subject = 'pods';
-  readonly promise = 'nobody is refused a pod for its place who lies where each of its policies allows it';
+  readonly promise = 'a reader in a region that all of a pod’s policies allow is never rejected because of its location';
   readonly watches = { sent: [POD_READ, REFUSED] } as const;
-  /** By request. */
+  /** Keyed by request. */
   private readonly asked = new Map<string, OwnedPod>();
 
   override onSent(world: World, envelope: Envelope): void {
@@ -31,22 +30,22 @@ export class PodsInReach extends Invariant {
     }
     const pod = this.asked.get(key);
     const asker = world.machines[to];
-    // A pod that its owner has deleted is refused wherever it is asked for, with the same error.
+    // A deleted pod is rejected everywhere with the same error.
     if (pod === undefined || asker === undefined || pod.deletedUs < Infinity || mayBeOver(world, pod)) return;
     this.checked++;
     if ((body as Refused).code !== NO_ELIGIBLE_NODE) return;
-    // A gateway that knows of no pod host refuses it wherever somebody lies.
+    // A gateway that knows no pod host rejects readers in every region.
     const { pods, podClient } = world.machines[from].node;
     const hosts = [...(podClient?.peerHosts.values() ?? [])];
     if (pods === null && hosts.every((host) => host.region === '')) return;
-    // An adversary says anything, and what is sealed agents are refused wherever they are (R6.1-4).
+    // Skip adversaries, and encrypted pods, which may be refused to agents in any region (R6.1-4).
     const isHonest = [world.machines[from], asker].every(({ adversary }) => adversary === null);
     const isSealed = pod.policies.some(({ document }) => document.terms.policy.encryptionRequired);
     const { name, region } = asker.spec;
     if (isHonest && !isSealed && pod.policies.every((policy) => allows(policy, region)))
       this.violate(
         world,
-        `${nameOf(pod)}: ${world.machines[from].spec.name} refuses it to ${name} in ${region}, where it may be`,
+        `${nameOf(pod)}: ${world.machines[from].spec.name} refuses it to ${name} in ${region}, an allowed region`,
       );
   }
 }

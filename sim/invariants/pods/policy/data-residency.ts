@@ -16,31 +16,29 @@ import { easeUs, isHonest, LATE_US, rangesOf } from '../../support/node-conditio
 import { Invariant, isCovered } from '../../invariant.ts';
 import { isHarmedLately, podHostsOf, policiesOn } from '../replication/record-order.ts';
 
-/** The outcome of which nobody knows, on the wire: what was asked for may still be done, until it is surely too late. */
 const UNKNOWN = 11;
-/** A read that has met silence may still be on its way, too. */
 const TOO_LATE = 4;
 const SKEW_US = 31_000_000;
-/** Copies that a new policy allows no more go within so long, by nodes that run (R6.1-6). */
+/** Time for a running node to drop a replica that a new policy forbids (R6.1-6). */
 const MOVE_US = 600_000_000;
 
-/** R6.1-1 … R6.1-3. By where nodes truly lie, whatever they say. */
+/** Uses the nodes' true regions, not the ones that they claim (R6.1-1 to R6.1-3). */
 export class PodsAtHome extends Invariant {
   readonly name = 'pods-at-home';
   readonly tier = 'guarantee';
   override readonly subject = 'pods';
   readonly promise =
-    'nothing of a pod is sent to, or lies, where the policy in force forbids it; a host reports a copy that it cannot move in time';
+    'pod data is never sent to or stored in a region that its policy forbids, and a host reports any replica that it cannot move in time';
   readonly watches = {
     sent: [POD_COPY, POD_FOUND, POD_WRITE, POD_KEY_COPY, POD_KEY_GIVEN],
     notes: [NOTE_POD_ASTRAY],
     ticks: true,
   } as const;
-  /** Disks in forbidden places, and since when they can be reached: by machine and content. */
+  /** Since when a running node has stored a content in a forbidden region, keyed by node and content. */
   private readonly stays = new Map<string, number>();
-  /** By host, life, pod and policy: since when it knows that its copy is to go. */
+  /** Since when a host has known that its replica must move, keyed by host, boot, pod and policy. */
   private readonly astraySinceUs = new Map<string, number>();
-  /** By host, life and pod. */
+  /** Keyed by host, boot and pod. */
   private readonly reported = new Set<string>();
 
   override onNoted({ machines }: World, { from, body }: Envelope): void {
@@ -75,7 +73,7 @@ export class PodsAtHome extends Invariant {
         const pod = this.lineage.podOf(hash);
         if (pod === undefined) continue;
         this.checked++;
-        // Policies are only added, so what all of them allow has never been noted.
+        // Policies are only ever added, so a region that all of them allow has no entry in `stays`.
         if (isAllowedByAll(pod, spec.region)) continue;
         this.judgeReport(world, world.machines[index], pod);
         const key = `${index} ${hash}`;
@@ -84,7 +82,7 @@ export class PodsAtHome extends Invariant {
         if (!hasBeenAllowed && world.machines[index].adversary === null)
           this.violate(
             world,
-            `${nameOf(pod)}: ${hash} lies on ${spec.name} in ${spec.region}, where it never might`,
+            `${nameOf(pod)}: ${hash} is stored on ${spec.name} in ${spec.region}, which no policy ever allowed`,
           );
         if (isAllowed || !isUp) {
           this.stays.delete(key);
@@ -94,12 +92,12 @@ export class PodsAtHome extends Invariant {
         this.stays.set(key, sinceUs);
         if (world.nowUs - sinceUs <= MOVE_US) continue;
         this.stays.set(key, world.nowUs);
-        this.violate(world, `${nameOf(pod)}: ${hash} still lies on ${spec.name} in ${spec.region}`);
+        this.violate(world, `${nameOf(pod)}: ${hash} is still stored on ${spec.name} in ${spec.region}`);
       }
     }
   }
 
-  /** R6.1-6: whoever runs the host is to hear of it, since nothing else may ever move the copy. */
+  /** A host must report a misplaced replica to its operator, because nothing else may ever move it (R6.1-6). */
   private judgeReport(world: World, machine: Machine, pod: OwnedPod): void {
     const { index, lives, node, spec } = machine;
     const known = isHonest(machine) ? policyKnownTo(machine, pod) : undefined;
@@ -109,19 +107,21 @@ export class PodsAtHome extends Invariant {
     const held = `${index} ${lives} ${pod.id}`;
     const sinceUs = this.astraySinceUs.get(`${held} ${version}`) ?? world.nowUs;
     this.astraySinceUs.set(`${held} ${version}`, sinceUs);
-    // A host looks only in rounds of repair: it may notice one round late, and report one round late.
+    // A host checks only in repair rounds, so it may notice one round late and report another round later.
     const [, { podMoveUs, podRepairUs }] = rangesOf(world);
     const dueUs = podMoveUs + 2 * podRepairUs + LATE_US;
     if (Math.min(world.nowUs - sinceUs, easeUs(world, machine)) <= dueUs || this.reported.has(held)) return;
     this.reported.add(held);
-    this.violate(world, `${nameOf(pod)}: ${spec.name} may not keep it, cannot move it, and does not say so`);
+    this.violate(world, `${nameOf(pod)}: ${spec.name} does not report a forbidden replica that it cannot move`);
   }
 }
 
 /**
- * The policies that may be acted on: the last that the owner was told is in force, those asked for since, and those under
- * which something was asked of which nobody knows what has become. A write that was taken to another gateway, as the third try is, may
- * still be under way at the first, which takes it up for as long as clocks may differ.
+ * Returns the policies that nodes may act on: the last one confirmed to the owner, any requested since, and those of
+ * requests that may still be in progress.
+ *
+ * That includes requests with an unknown outcome, timed-out reads, and writes that moved to another gateway on the
+ * third attempt, since the first gateway may continue them for the maximum clock skew.
  */
 export function standing({ nowUs }: World, { policies, requests }: OwnedPod): OwnedPolicy[] {
   if (policies.length === 1) return policies;
@@ -139,12 +139,12 @@ export function standing({ nowUs }: World, { policies, requests }: OwnedPod): Ow
   return policies.filter((_, i) => i >= inForce || doubtful.has(i + 1));
 }
 
-/** An owner reads on both sides of a split: through the gateway that it has gone to, by the last policy that the host has heard of. */
+/** Returns true for an owner's read. Owners can read on both sides of a partition, under the last policy that the host knows. */
 function isOwnRead({ kind, origin }: Envelope, pod: OwnedPod): boolean {
   return kind === POD_FOUND && origin === pod.owner;
 }
 
-/** Whether a disk that was lost has left the policy in force on so few hosts that the others can make a majority without it. */
+/** Returns true if disk losses have left the current policy on so few hosts that a majority can form without it. */
 function isPolicyLost(world: World, { cluster }: Machine, pod: OwnedPod): boolean {
   const hosts = podHostsOf(world, cluster);
   const sound = hosts.filter((host) => !isHarmedLately(world, [host]));
@@ -163,7 +163,7 @@ function isAllowedByAll({ policies }: OwnedPod, region: string): boolean {
   return true;
 }
 
-/** R6.1-1, written anew: whoever judges does not ask the judged. */
+/** Returns true if the policy allows the region (R6.1-1). Deliberately independent of the core's implementation. */
 export function allows({ document }: OwnedPolicy, region: string): boolean {
   const { homeRegion, policy } = document.terms;
   if (policy.crossBorderAllowed) return isCovered(region, policy.allowedRegions);

@@ -8,16 +8,16 @@ import { Invariant, mayRegress } from '../../invariant.ts';
 import { hasCopy, hasKey } from './stored-data.ts';
 import { nameOf } from './data-residency.ts';
 
-/** A disk that has lied about what it synced, or that a backup was put back on, brings back what was erased; a host that runs has it erased again within so long. */
+/** Lost writes or a restored backup can bring back erased data. A running host must erase it again within this time. */
 const AGAIN_US = 60_000_000;
 
-/** R6.2-2. The disks of adversaries count, too: what they keep no node can see, and the world does. */
+/** Includes the disks of adversaries, which the simulator can inspect although other nodes cannot (R6.2-2). */
 export class DeletionTrue extends Invariant {
   readonly name = 'deletion-true';
   readonly tier = 'guarantee';
   override readonly subject = 'pods';
   readonly promise =
-    'a certificate of deletion is true of every disk and every key, running or not, and nothing deleted returns';
+    'once a deletion is certified, no disk or key store holds the pod, whether or not its node is running, and the pod never returns';
   readonly watches = { sent: [POD_DELETED, POD_FOUND], ticks: true } as const;
   private readonly certified = new Set<OwnedPod>();
   private readonly since = new Map<string, number>();
@@ -32,27 +32,27 @@ export class DeletionTrue extends Invariant {
       if (pod.deletedUs === Infinity)
         this.violate(world, `${nameOf(pod)}: its owner has not asked for its deletion`);
       this.certified.add(pod);
-      this.look(world, pod, 'is certified to be deleted');
+      this.look(world, pod, 'is certified as deleted');
       return;
     }
-    // What a host gave before that may still be on its way to whoever had asked.
+    // A reply that a host sent earlier may still be on its way to the user.
     if (to >= world.machines.length) return;
-    // What has come back to a disk is judged by how long it stays there.
+    // Data that has reappeared on a disk is checked by how long it stays there.
     if (mayRegress(world, world.machines[from].spec.name)) return;
     const { terms } = (body as PodFound).policy;
     const pod = [...this.certified].find(
       ({ owner, number }) => owner === terms.owner && number === terms.number,
     );
-    if (pod !== undefined) this.violate(world, `${nameOf(pod)}: it is read, and was certified to be deleted`);
+    if (pod !== undefined) this.violate(world, `${nameOf(pod)}: it is served after its deletion was certified`);
   }
 
   override onTick(world: World): void {
-    for (const pod of this.certified) this.look(world, pod, 'was certified to be deleted');
+    for (const pod of this.certified) this.look(world, pod, 'was certified as deleted');
   }
 
   private look(world: World, pod: OwnedPod, what: string): void {
     for (const machine of world.machines) {
-      if (hasKey(machine, pod)) this.see(world, pod, machine, what, 'a key of it');
+      if (hasKey(machine, pod)) this.see(world, pod, machine, what, 'one of its keys');
       for (const { content } of pod.requests) {
         if (content === null) continue;
         this.checked++;
@@ -64,10 +64,10 @@ export class DeletionTrue extends Invariant {
   private see(world: World, pod: OwnedPod, machine: Machine, what: string, remains: string): void {
     const { name } = machine.spec;
     if (!mayRegress(world, name) || this.staysFor(world, machine, `${pod.id} ${remains}`) > AGAIN_US)
-      this.violate(world, `${nameOf(pod)} ${what}, and ${remains} lies on ${name}`);
+      this.violate(world, `${nameOf(pod)} ${what}, but ${remains} is stored on ${name}`);
   }
 
-  /** How long a host that runs has had what it must not have. */
+  /** Returns how long a running host has held the deleted data. */
   private staysFor(world: World, { index, lives, isUp }: Machine, remains: string): number {
     const key = `${index} ${lives} ${remains}`;
     if (!isUp) return 0;
