@@ -16,20 +16,20 @@ import { Invariant, labelOf } from '../invariant.ts';
 import { NO_ACCOUNT } from '../economy/usage/accounts.ts';
 import { isEligible } from './rejection-cause.ts';
 
-/** Why a candidate was passed over: its breaker. On the wire. */
+/** Wire code for a candidate that was skipped because its circuit breaker is open. */
 const EJECTED = 12;
-/** Where the choice among nodes of a cluster is noted. On the wire. */
+/** Wire code for the routing stage that chooses a node within the cluster. */
 const STAGE_CLUSTER = 1;
 
-/** What a node was told for a request, until it has chosen. */
+/** A node's lookup result and attempts for one request. */
 interface Choice {
   readonly life: number;
   attempt: number;
   candidates: readonly Candidate[] | null;
-  /** Whom it has asked already, and passed over in earlier choices: a note names all of them. */
+  /** Nodes already tried. `passedOver` has those skipped in earlier choices, which each note repeats. */
   readonly asked: number[];
   passedOver: readonly number[];
-  /** Whether the request goes before some others: nodes that are full for these are not for it. */
+  /** True if the request can displace lower-priority ones, so a full node is still eligible. */
   isProtected: boolean;
 }
 
@@ -37,9 +37,9 @@ interface Choice {
 export class BreakersBounded extends Invariant {
   readonly name = 'breakers-bounded';
   readonly tier = 'internal';
-  readonly promise = 'breakers eject at most their share of a small pool, and never everybody';
+  readonly promise = 'circuit breakers eject at most the configured share of a small pool, and never all of a pool';
   readonly watches = { sent: [FIND, RUN, REFUSED], handled: [FOUND], notes: [NOTE_ASKED] };
-  /** By request and node. */
+  /** Keyed by request and node. */
   private readonly choices = new Map<number, Choice>();
 
   override onSent(world: World, envelope: Envelope): void {
@@ -47,7 +47,7 @@ export class BreakersBounded extends Invariant {
     const request = world.users.requestOf(envelope);
     if (request === null || from >= world.machines.length) return;
     const key = keyOf(world, request, from);
-    // Who is asked for the same once more begins anew.
+    // A retry after a rejection starts afresh.
     if (kind === REFUSED) {
       this.choices.delete(key);
       return;
@@ -63,7 +63,7 @@ export class BreakersBounded extends Invariant {
       choice.asked.push(to);
       choice.isProtected = ((envelope.body as Run).priority ?? NO_ACCOUNT) < NO_ACCOUNT;
     }
-    // What an index node says once somebody was asked comes too late: the choice was made by what was remembered.
+    // Ignore a lookup result that arrives after an attempt has begun, because that choice used the cache.
     choice.attempt = envelope.attempt;
   }
 
@@ -87,7 +87,7 @@ export class BreakersBounded extends Invariant {
     const passedOver = struck.filter(({ reason }) => reason === EJECTED).map(({ peer }) => peer);
     choice.passedOver = passedOver;
     if (stage !== STAGE_CLUSTER || choice.candidates === null || choice.asked.at(-1) !== chosen) return;
-    // Who was asked before is none of the pool.
+    // Nodes already tried are not in the pool.
     const earlier = choice.asked.slice(0, -1);
     const pool = choice.candidates.filter(
       (candidate) =>
@@ -102,7 +102,7 @@ export class BreakersBounded extends Invariant {
     if (ejected > most)
       this.violate(
         world,
-        `${labelOf(request)}: ${world.machines[from].spec.name} passed over ${ejected} of ${pool.length} as failing, at most ${most} are allowed`,
+        `${labelOf(request)}: ${world.machines[from].spec.name} ejected ${ejected} of ${pool.length} nodes, but the limit is ${most}`,
         request,
       );
   }

@@ -18,11 +18,13 @@ import { Invariant } from '../invariant.ts';
 import { NO_ACCOUNT } from '../economy/usage/accounts.ts';
 import { isEligible, isGone } from './rejection-cause.ts';
 
-/** Refusals of a node that cannot do its work, NOT_READY and INTERNAL: others say that it is full, or may not. On the wire. */
+/**
+ * NOT_READY and INTERNAL count as failures of a node. Errors about capacity or permission do not. NO_CAPABLE_NODE
+ * counts too, unless it comes from another cluster.
+ */
 const BROKEN: readonly number[] = [10, 12];
-/** As good as these, unless it is another cluster that has nobody. */
 const NO_CAPABLE_NODE = 1;
-/** Stages of a search. */
+/** Routing stages. */
 const [LOCAL, FEDERATION] = [0, 2];
 
 /** R5.3-3. */
@@ -30,16 +32,16 @@ export class BreakersTrue extends Invariant {
   readonly name = 'breakers-true';
   readonly tier = 'internal';
   readonly promise =
-    'whoever fails so many times in a row, and nobody else, is passed over for the time that is due, and no more once it has answered';
+    'a circuit breaker ejects exactly the nodes with enough consecutive failures, for the correct backoff time, and resets on an answer';
   readonly watches = {
     handled: [ANSWER],
     sent: [ANSWER, RUN, CROSS],
     notes: [NOTE_EJECTED, NOTE_REJECTED],
     ticks: true,
   } as const;
-  /** Until when each was last passed over. */
+  /** The end of each target's last ejection. */
   private readonly outUntilUs = new WeakMap<Target, number>();
-  /** Who has answered whom in this event, and from which search. */
+  /** The target whose answer a node received in this event. */
   private answered: { readonly event: number; readonly node: number; readonly target: Target } | null = null;
 
   override onHandled(world: World, { from, to, origin, originBoot, n, attempt }: Envelope): void {
@@ -69,7 +71,7 @@ export class BreakersTrue extends Invariant {
     this.checked++;
     const { failures, ejections, ejectedUntilUs, isOnTrial } = answered.target;
     if (failures + ejections + ejectedUntilUs > 0 || isOnTrial)
-      this.violate(world, `${machine.spec.name} still holds failures against a node that has just answered`);
+      this.violate(world, `${machine.spec.name} does not reset the breaker of a node that has just answered`);
   }
 
   override onNoted(world: World, { from, body }: Envelope): void {
@@ -78,42 +80,42 @@ export class BreakersTrue extends Invariant {
     if (machine.wire !== null) return;
     const searchers = searchersOf(machine.node);
     const known = searchers.flatMap(({ targets }) => targets.get(chosen) ?? []);
-    // Whom a full table has no place for is not judged.
+    // A full table does not track new targets.
     const { maxTargets } = machine.node.config.parameters;
     if (known.length === 0 || searchers.some(({ targets }) => targets.size >= maxTargets)) return;
     this.checked++;
     const { spec } = world.machines[chosen];
-    // A refusal is judged by its code; silence is always a failure.
+    // A rejection counts according to its code. A timeout (code 0) is always a failure.
     if (note === NOTE_REJECTED && code !== 0) {
       const isBroken = BROKEN.includes(code) || (code === NO_CAPABLE_NODE && stage !== FEDERATION);
       const isHeld = ({ failures, ejections }: Target): boolean => failures + ejections > 0;
       const isWrong = known.every((target) => isHeld(target) !== isBroken);
-      const holds = isBroken ? 'does not hold it' : 'holds it';
+      const holds = isBroken ? 'does not count a failure' : 'wrongly counts a failure';
       if (isWrong)
         this.violate(
           world,
-          `${machine.spec.name} ${holds} against ${spec.name} that it has refused with code ${code}`,
+          `${machine.spec.name} ${holds} for ${spec.name} after error ${code}`,
         );
       return;
     }
     if (note === NOTE_REJECTED) {
       if (known.every(({ failures }) => failures === 0))
-        this.violate(world, `${machine.spec.name} does not hold it against ${spec.name} that it was silent`);
+        this.violate(world, `${machine.spec.name} does not count the timeout of ${spec.name} as a failure`);
       return;
     }
     const monoUs = monoOf(world, machine);
     const due = known.find((target) => isJustOut(machine, target, monoUs));
     if (due === undefined) {
-      this.violate(world, `${machine.spec.name} does not pass ${spec.name} over for the time that is due`);
+      this.violate(world, `${machine.spec.name} does not eject ${spec.name} for the correct time`);
       return;
     }
-    // What was asked of it before it was passed over fails then, too.
+    // Requests sent before an ejection may fail during it, and must not extend it.
     if (due.ejections > 1 && monoUs < (this.outUntilUs.get(due) ?? 0))
-      this.violate(world, `${machine.spec.name} passes ${spec.name} over anew while it does so already`);
+      this.violate(world, `${machine.spec.name} ejects ${spec.name} again during an ejection`);
     this.outUntilUs.set(due, due.ejectedUntilUs);
   }
 
-  /** Failures and the times that somebody was passed over go together. */
+  /** Checks that failure and ejection counts are consistent. */
   override onTick(world: World): void {
     const [least, most] = rangesOf(world);
     for (const machine of world.machines) {
@@ -129,13 +131,13 @@ export class BreakersTrue extends Invariant {
           if (!isTrue)
             this.violate(
               world,
-              `${machine.spec.name} has passed ${world.machines[peer].spec.name} over ${ejections} times after ${failures} failures in a row`,
+              `${machine.spec.name} has ejected ${world.machines[peer].spec.name} ${ejections} times after ${failures} consecutive failures`,
             );
         }
     }
   }
 
-  /** Who is asked is judged by how it does, unless all places are taken by others who were asked lately. */
+  /** Checks that a node tracks each target, unless its table is full of recently used ones. */
   private judgeRoom(
     world: World,
     { spec, node }: Machine,
@@ -146,10 +148,10 @@ export class BreakersTrue extends Invariant {
     this.checked++;
     const isOld = ({ lastAskedUs }: Target): boolean => monoUs - lastAskedUs >= targetForgetUs;
     if (targets.size < maxTargets || [...targets.values()].some(isOld))
-      this.violate(world, `${spec.name} does not note how those do whom it asks, and has room for it`);
+      this.violate(world, `${spec.name} does not track a target although its table has room`);
   }
 
-  /** One that is passed over is asked only if there is nobody else, or too many would be. */
+  /** Checks that an ejected node is chosen only if there is no other, or too many are ejected. */
   private judgeChoice(world: World, machine: Machine, envelope: Envelope): void {
     const request = world.users.requestOf(envelope);
     if (request === null || machine.adversary !== null) return;
@@ -160,14 +162,14 @@ export class BreakersTrue extends Invariant {
       const target = targets.get(to);
       if (search?.asked === to && target === undefined) this.judgeRoom(world, machine, targets, monoUs);
       if (search?.asked !== to || search.candidates === null || target === undefined) continue;
-      // Who asks itself first has no others to choose from, also when a request comes home.
+      // The local stage has no other candidates, also for a request that returns from another cluster.
       if (search.stage === LOCAL) return;
-      // It may have been asked in the same step, and before.
+      // The target may have been chosen earlier in the step that ejected it.
       if (target.isOnTrial || target.ejectedUntilUs <= monoUs || isJustOut(machine, target, monoUs)) return;
       const earlier = search.tried.slice(0, -1);
-      // Whoever is protected may take the place of others that wait (R2-5).
+      // A high-priority request may displace queued ones (R2-5).
       const mayDisplace = (search.priority ?? NO_ACCOUNT) < NO_ACCOUNT;
-      // Who asks a second node leaves out whom it knows to be gone by then.
+      // A retry excludes nodes that are known to be gone by then.
       const isThere = (peer: number): boolean => earlier.length === 0 || !isGone(world, machine, peer);
       const pool = search.candidates.filter(
         (one: Candidate) =>
@@ -182,14 +184,14 @@ export class BreakersTrue extends Invariant {
       if (out < pool.length && out <= most)
         this.violate(
           world,
-          `${machine.spec.name} asks ${world.machines[to].spec.name}, which it is to pass over, and others are there`,
+          `${machine.spec.name} calls the ejected node ${world.machines[to].spec.name} although others are available`,
         );
       return;
     }
   }
 }
 
-/** Whether it is passed over from this step on, for as long as is due. */
+/** Returns true if the target was ejected in this step for the correct duration. */
 function isJustOut({ node }: Machine, { ejections, ejectedUntilUs }: Target, monoUs: number): boolean {
   const { breakerLeastUs, breakerMostUs } = node.config.parameters;
   const lastsUs = Math.min(breakerLeastUs * 2 ** (ejections - 1), Math.max(breakerLeastUs, breakerMostUs));

@@ -5,10 +5,10 @@ import type { World } from '../../world/world.ts';
 import { easeUs, lastHarmUs, SECOND_US, worldPeerOf } from '../support/node-conditions.ts';
 import { Invariant, labelOf } from '../invariant.ts';
 
-/** After a fault, a job that an earlier try has left behind is found by its next keep-alive, hop by hop. */
+/** After a fault, a job orphaned by an earlier attempt is cancelled through its keep-alives, hop by hop. */
 const AFTER_FAULT_US = 10 * SECOND_US;
 
-/** R5.3-6. It is checked only while the network loses nothing and no node is faulty or behind with its work. */
+/** Applies only while the network loses nothing and no node is faulty or overloaded (R5.3-6). */
 export class CancelsObeyed extends Invariant {
   readonly name = 'cancels-obeyed';
   readonly tier = 'guarantee';

@@ -17,42 +17,38 @@ import type { UserRequest } from '../../people/users.ts';
 import type { World } from '../../world/world.ts';
 import { Invariant, labelOf, OK } from '../invariant.ts';
 
-/** R5.3-3: clocks are assumed to differ by no more. */
+/** The assumed maximum clock skew (R5.3-3). */
 const BOUND_US = 30_000_000;
 
-/** DEADLINE_EXCEEDED, on the wire. */
 const TOO_LATE = 4;
 
-/** A request that a gateway has taken in and has not answered. */
+/** A request that a gateway has accepted and not answered. */
 interface Taken {
   readonly life: number;
-  /** When its time is up, by the slowest clock that a node may have. */
+  /** Its latest possible expiry, on the slowest permitted clock. */
   readonly untilUs: number;
 }
 
-/** What a node was given of a request, in whichever role. */
+/** The deadline that a node received for a request, in any role. */
 interface Given {
   readonly life: number;
-  /** When its time is up at the soonest, by the fastest clock that a node may have. */
+  /** Its earliest possible expiry, on the fastest permitted clock. */
   readonly soonestUs: number;
   readonly notAfterWallUs: number;
 }
 
-/**
- * R5.3-3: the deadline travels twice. By the wall clock no answer comes 30 s after it; and a gateway counts what was left
- * when it took the request in, also while it is frozen.
- */
+/** A request carries two deadlines (R5.3-3): a wall time, and the time left, which a gateway counts down even while frozen. */
 export class DeadlinesKept extends Invariant {
   readonly name = 'deadlines-kept';
   readonly tier = 'guarantee';
   readonly promise =
-    'no answer is released later than 30 s after its deadline, nor when the gateway’s own time for it is up, and nobody says before that it is';
+    'no answer is released more than 30 s after its deadline or after the gateway’s own timer has expired, and no node reports a deadline as exceeded early';
   readonly watches = {
     handled: [ASK, RUN, CROSS, REFUSED],
     sent: [PIECE, ANSWER, REFUSED],
     notes: [NOTE_OUTCOME],
   };
-  /** By request and gateway. */
+  /** Keyed by request and gateway. */
   private readonly taken = new Map<number, Taken>();
   private readonly given = new Map<number, Given>();
   /** Requests whose stream has begun: the deadline applied to their first piece (R5.3-5). */
@@ -65,14 +61,14 @@ export class DeadlinesKept extends Invariant {
     const life = world.machines[envelope.to].lives;
     this.noteGiven(world, envelope, key, life);
     if (envelope.kind !== ASK) return;
-    // A duplicate does not win time: what counts is when it was first taken in.
+    // A duplicate does not extend the deadline.
     if (this.taken.get(key)?.life === life) return;
     const { timeLeftUs } = envelope.body as RequestSpec;
     const driftUs = Math.ceil((timeLeftUs * (MAX_DRIFT_PPM + 1)) / 1_000_000) + 2;
     this.taken.set(key, { life, untilUs: world.nowUs + timeLeftUs + driftUs });
   }
 
-  /** A node that was asked more than once goes by one of these; what it is told by whom it has asked holds for it, too. */
+  /** Records the earliest deadline among duplicates. A node may also pass on a DEADLINE_EXCEEDED that it received. */
   private noteGiven({ nowUs }: World, { kind, body }: Envelope, key: number, life: number): void {
     const before = this.given.get(key);
     const isOfLife = before?.life === life;
@@ -91,16 +87,16 @@ export class DeadlinesKept extends Invariant {
     const given = this.given.get(key);
     if (given?.life !== machine.lives || machine.adversary !== null) return;
     const { soonestUs, notAfterWallUs } = given;
-    // What was refused once is refused again.
+    // A duplicate of a rejected request gets the same error.
     this.given.set(key, { ...given, soonestUs: 0 });
-    // By a clock that is wrong by more than is assumed nothing is in time.
+    // A clock that is off by more than the assumed skew may see any request as late.
     const isLate = world.stepper.clockOf(machine).wallUs >= notAfterWallUs;
     if (isLate || Math.abs(machine.clock.wallOffsetUs) > BOUND_US) return;
     this.checked++;
     if (world.nowUs < soonestUs)
       this.violate(
         world,
-        `${labelOf(request)}: ${machine.spec.name} says that the time for it is up, ${Math.ceil(soonestUs - world.nowUs)} µs before it is`,
+        `${labelOf(request)}: ${machine.spec.name} reports the deadline as exceeded ${Math.ceil(soonestUs - world.nowUs)} µs early`,
         request,
       );
   }
@@ -122,7 +118,7 @@ export class DeadlinesKept extends Invariant {
     if (world.nowUs > taken.untilUs)
       this.violate(
         world,
-        `${labelOf(request)}: ${world.machines[from].spec.name} released an answer ${world.nowUs - taken.untilUs} µs after its time for it was up`,
+        `${labelOf(request)}: ${world.machines[from].spec.name} released an answer ${world.nowUs - taken.untilUs} µs after its timer expired`,
         request,
       );
   }

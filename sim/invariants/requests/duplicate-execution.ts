@@ -7,29 +7,29 @@ import type { World } from '../../world/world.ts';
 import { Invariant, labelOf } from '../invariant.ts';
 import { LEAST_REMEMBERED } from './single-outcome.ts';
 
-/** What a node, in one of its lives, was asked to run for a request, and what it ran. */
+/** The attempts that a node received for a request in one boot, and the runs that it made. */
 interface Work {
   readonly life: number;
-  /** Who asked under which attempt, each once. */
+  /** Distinct pairs of caller and attempt number. */
   readonly askings: Set<string>;
   runs: number;
-  /** When the time is up for each of these, by the slowest clock that the node may have. */
+  /** The latest deadline among them, on the slowest permitted clock. */
   untilUs: number;
 }
 
 /**
- * R5.3-2: duplicates have one effect, and cost one run. Runs that fail do not count: nothing is remembered of them. What a
- * node asks itself does not count either: it crosses no network that could double it.
+ * Duplicates cost one run (R5.3-2). Failed runs do not count, because their results are not remembered. Nor do a node's
+ * calls to itself, which no network can duplicate.
  */
 export class WorkOnce extends Invariant {
   readonly name = 'work-once';
   readonly tier = 'internal';
   readonly promise =
-    'a node runs a model once for each time that it is asked, however often that arrives, and only while there is time';
+    'a node runs a model at most once per attempt, however often the message arrives, and only before the deadline';
   readonly watches = { handled: [RUN, INFERRED], sent: [INFER, CANCEL] };
-  /** By request and node. */
+  /** Keyed by request and node. */
   private readonly works = new Map<number, Work>();
-  /** By job: what to take back if it fails. */
+  /** Maps each job to the count that must be decremented if it fails. */
   private readonly jobs = new Map<number, Work>();
 
   override onHandled(world: World, envelope: Envelope): void {
@@ -47,7 +47,7 @@ export class WorkOnce extends Invariant {
     let work = this.works.get(key);
     if (work === undefined || work.life !== life)
       this.works.set(key, (work = { life, askings: new Set(), runs: 0, untilUs: 0 }));
-    // An adversary that repeats what it has told itself has asked once more.
+    // An adversary that replays a message to itself makes a new attempt.
     const isRepeated = from === to && world.machines[to].adversary !== null;
     work.askings.add(`${from} ${attempt} ${isRepeated ? world.events : ''}`);
     const { timeLeftUs } = envelope.body as RequestSpec;
@@ -78,10 +78,10 @@ export class WorkOnce extends Invariant {
     if (world.nowUs > work.untilUs)
       this.violate(
         world,
-        `${labelOf(request)}: ${spec.name} begins to run it ${world.nowUs - work.untilUs} µs after its time is up`,
+        `${labelOf(request)}: ${spec.name} starts it ${world.nowUs - work.untilUs} µs after its deadline`,
         request,
       );
-    // A memory that was made smaller than what comes promises nothing.
+    // Deduplication is not guaranteed if the result cache is configured too small.
     if (node.config.parameters.maxRemembered < LEAST_REMEMBERED) return;
     work.runs++;
     this.jobs.set(n * world.machines.length + from, work);
@@ -89,7 +89,7 @@ export class WorkOnce extends Invariant {
     if (work.runs > work.askings.size)
       this.violate(
         world,
-        `${labelOf(request)}: ${spec.name} runs it ${work.runs} times, and was asked ${work.askings.size} times`,
+        `${labelOf(request)}: ${spec.name} runs it ${work.runs} times for ${work.askings.size} attempts`,
         request,
       );
   }

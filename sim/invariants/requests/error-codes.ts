@@ -7,16 +7,14 @@ import type { World } from '../../world/world.ts';
 import { isPlain, ownLevelOf, trustOf } from '../trust/attested-trust.ts';
 import { Invariant, isCovered, labelOf, trustFor } from '../invariant.ts';
 
-/** Codes of refusals, on the wire. */
 const NO_CAPABLE_NODE = 1;
 const NO_ELIGIBLE_NODE = 2;
 const OVERLOADED = 3;
 const DEADLINE_EXCEEDED = 4;
 const CLUSTER_UNREACHABLE = 5;
 const TRUST_TOO_LOW = 6;
-/** Those after which it may help to ask again: NOT_READY, UNKNOWN_OUTCOME and INTERNAL among them. */
 const TO_BE_RETRIED: readonly number[] = [1, 3, 4, 5, 10, 11, 12];
-/** The reasons for which candidates are passed over, by the error that they come to: the first that there is says most. */
+/** Maps the reasons for skipping candidates to error codes. The first row that matches decides. */
 const BY_REASON: readonly (readonly [code: number, reasons: readonly number[]])[] = [
   [OVERLOADED, [5, 6, 18, 19, 22, 23]],
   [CLUSTER_UNREACHABLE, [9]],
@@ -25,13 +23,12 @@ const BY_REASON: readonly (readonly [code: number, reasons: readonly number[]])[
   [NO_ELIGIBLE_NODE, [2, 4, 14, 15, 16, 17, 20, 21]],
 ];
 const TOO_LITTLE_MEMORY = 2;
-/** Nobody is told to ask again sooner. */
+/** The shortest retry delay that a user is given. */
 const LEAST_WAIT_US = 1_000_000;
-/** Wall clocks may differ by so much (R5.3-3). */
 const SKEW_US = 30_000_000;
-/** Of the places of a gateway the least protected may take so many. */
+/** The share of a gateway's capacity that the lowest priority may use. */
 const LEAST_SHARE = 5 / 8;
-/** What a gateway says to whoever has no account, when others have used up what there is for them. */
+/** Start of the error detail when the daily quota for users without an account is used up. */
 const STRANGER = 'who has no account';
 const TRUST = 3;
 const PEER = 2;
@@ -42,17 +39,17 @@ export class RefusalsTrue extends Invariant {
   readonly name = 'refusals-true';
   readonly tier = 'internal';
   readonly promise =
-    'an error is the one that its reasons come to, each of them is so, and it says when to ask again';
+    'an error’s code follows from its stated reasons, each reason is true, and a retry delay is given exactly when a retry may help';
   readonly watches = { handled: [RUN, REFUSED], sent: [REFUSED] } as const;
-  /** What a node is asked to compute in this event; it may refuse others then, whose time is up. */
+  /** The run that a node receives in this event. The node may also reject other, expired runs in the same step. */
   private run: { readonly event: number; readonly asked: string; readonly want: RequestSpec } | null = null;
-  /** By search: the soonest at which one that was full has advised to ask again. */
+  /** The shortest retry delay that an overloaded node has returned, by search. */
   private readonly soonestUs = new WeakMap<Search, number>();
   private last: { readonly event: number; readonly search: Search } | null = null;
 
-  /** By request and gateway. */
+  /** Keyed by request and gateway. */
   private readonly refused = new Set<number>();
-  /** By gateway and question: until when nobody was to have room for it. */
+  /** Until when all candidates are known to be full, keyed by gateway and lookup. */
   private readonly fullUntilUs = new Map<string, number>();
 
   override onHandled(world: World, envelope: Envelope): void {
@@ -88,12 +85,12 @@ export class RefusalsTrue extends Invariant {
     if (fault !== null)
       this.violate(
         world,
-        `${labelOf(request)}: ${world.machines[from].spec.name} refuses it ${fault}`,
+        `${labelOf(request)}: ${world.machines[from].spec.name} rejects it ${fault}`,
         request,
       );
   }
 
-  /** What is wrong with it that a gateway refuses a request for which it has passed over nobody, or null. */
+  /** Checks a rejection for which the gateway considered no candidates. Returns the fault, or null. */
   private faultAtDoor(
     world: World,
     { index, want }: UserRequest,
@@ -102,14 +99,14 @@ export class RefusalsTrue extends Invariant {
   ): string | null {
     const { code, struck, retryAfterUs, detail } = refused;
     if (code !== OVERLOADED && code !== TRUST_TOO_LOW) return null;
-    // A duplicate is told the same, whatever has changed.
+    // A duplicate gets the same error, whatever has changed since.
     const key = index * world.machines.length + gateway;
     if (this.refused.has(key)) return null;
     this.refused.add(key);
     const machine = world.machines[gateway];
     if (code === TRUST_TOO_LOW) {
       const isWorth = trustFor(want) < PEER || ownLevelOf(world, machine) >= COMMUNITY;
-      return struck.length === 0 && isWorth ? 'for want of trust in itself, and has it' : null;
+      return struck.length === 0 && isWorth ? 'for its own trust level, which is sufficient' : null;
     }
     const question = `${gateway} ${want.model} ${trustFor(want)} ${want.allowedRegions.join()}`;
     const untilUs = this.fullUntilUs.get(question) ?? 0;
@@ -117,27 +114,26 @@ export class RefusalsTrue extends Invariant {
       this.fullUntilUs.set(question, Math.max(untilUs, world.nowUs + retryAfterUs * 1.001));
     if (struck.length > 0 || world.nowUs <= untilUs || detail.startsWith(STRANGER)) return null;
     const { gateway: own, config } = machine.node;
-    // Where people pay, the last places are kept for those who are better protected.
+    // With billing, the last slots are reserved for higher priorities.
     const share = world.treasurers.list.length > 0 ? LEAST_SHARE : 1;
     const isFull = own!.searcher.searches.size >= config.parameters.maxSearches * share;
-    return isFull ? null : 'as too many, and has room, nor has the like of it found none lately';
+    return isFull ? null : 'as overloaded, although it has room and no similar request found the nodes full';
   }
 
-  /** The search has ended in this event, by the refusal that it had waited for. */
+  /** Checks the retry delay of a search that a rejection has ended in this event. */
   private faultOfAdvice(world: World, { code, retryAfterUs }: Refused): string | null {
     const { last } = this;
     if (code !== OVERLOADED || last?.event !== world.events) return null;
     const mostUs = Math.max(LEAST_WAIT_US, this.soonestUs.get(last.search)!);
-    return retryAfterUs <= mostUs ? null : `for ${retryAfterUs} µs, and somebody has room in ${mostUs} µs`;
+    return retryAfterUs <= mostUs ? null : `with a retry delay of ${retryAfterUs} µs, although a node has room in ${mostUs} µs`;
   }
 }
 
-/** One try of a request, by whoever asks for it. */
+/** Returns a key for one attempt by one caller. */
 function keyOf({ origin, originBoot, n, attempt }: Envelope, asker: number): string {
   return `${asker} ${origin} ${originBoot} ${n} ${attempt}`;
 }
 
-/** What a gateway does for a request, before it lets go of it. */
 function searchOf(
   { machines }: World,
   node: number,
@@ -148,34 +144,34 @@ function searchOf(
   return machine.node.gateway?.searcher.searches.get(origin, originBoot, n);
 }
 
-/** What is wrong with the refusal that a user gets, or null. */
+/** Describes what is wrong with the error that a user gets, or returns null. */
 function faultToUser(world: World, { want }: UserRequest, gateway: number, refused: Refused): string | null {
   const { code, struck, retryAfterUs } = refused;
   if (retryAfterUs > 0 !== TO_BE_RETRIED.includes(code))
-    return `with code ${code}, and is to be asked again in ${retryAfterUs} µs`;
+    return `with code ${code} and an inconsistent retry delay of ${retryAfterUs} µs`;
   const isOfReasons = BY_REASON.some(([named]) => named === code);
   if (!isOfReasons || struck.length === 0) return null;
   const [named] = BY_REASON.find(([, reasons]) => struck.some(({ reason }) => reasons.includes(reason))) ?? [
     NO_CAPABLE_NODE,
   ];
-  if (named !== code) return `with code ${code}, and the reasons that it gives come to ${named}`;
+  if (named !== code) return `with code ${code}, but its reasons imply code ${named}`;
   const required = world.scenario.models.find(({ name }) => name === want.model)?.requiredMemoryBytes ?? 0;
   for (const { peer, reason } of struck) {
     const machine = world.machines[peer];
     if (machine === undefined || machine.adversary !== null) continue;
     const { spec, cluster } = machine;
     const hasMemory = (spec.compute?.gpuMemoryBytes ?? 0) >= required;
-    if (reason === TOO_LITTLE_MEMORY && hasMemory) return `for want of memory at ${spec.name}, which has it`;
-    // What brings requests that are no tests must be of the community, whatever they ask for.
+    if (reason === TOO_LITTLE_MEMORY && hasMemory) return `for lack of memory at ${spec.name}, which has enough`;
+    // A node that forwards non-test requests needs trust level `community`, whatever the request asks for.
     const least = want.minTrust >= PEER ? Math.max(want.minTrust, COMMUNITY) : trustFor(want);
     const isTrusted = isPlain(world, peer) && trustOf(world, peer) >= least;
     if (reason === TRUST && isTrusted && cluster === world.machines[gateway].cluster)
-      return `for want of trust in ${spec.name}, which has it`;
+      return `for the trust level of ${spec.name}, which is sufficient`;
   }
   return null;
 }
 
-/** What is wrong with the refusal of a node that is to compute, or null. */
+/** Describes what is wrong with a compute node's rejection, or returns null. */
 function faultToAsker(world: World, from: number, code: number, want: RequestSpec): string | null {
   const machine = world.machines[from];
   const { spec, node } = machine;
@@ -183,14 +179,14 @@ function faultToAsker(world: World, from: number, code: number, want: RequestSpe
   if (compute === null) return null;
   const isInTime =
     want.timeLeftUs > 0 && world.stepper.clockOf(machine).wallUs < want.notAfterWallUs + SKEW_US;
-  if (code === DEADLINE_EXCEEDED && isInTime) return 'as too late, and there is time';
+  if (code === DEADLINE_EXCEEDED && isInTime) return 'as too late, although there is time';
   if (code === NO_ELIGIBLE_NODE && isCovered(spec.region, want.allowedRegions))
-    return 'as not allowed in its region, and it is';
+    return 'for its region, which is allowed';
   const isFull = compute.jobs.length >= spec.slots + spec.queueLimit;
-  if (code === OVERLOADED && !isFull && want.minTrust !== PEER) return 'as full, and has room';
+  if (code === OVERLOADED && !isFull && want.minTrust !== PEER) return 'as overloaded, although it has room';
   if (code === TRUST_TOO_LOW && ownLevelOf(world, machine) >= trustFor(want))
-    return 'for want of trust, and has it';
+    return 'for its trust level, which is sufficient';
   if (code === NO_CAPABLE_NODE && spec.installedModels.includes(want.model))
-    return 'for want of its model, and has it';
+    return 'for lack of the model, which it has';
   return null;
 }

@@ -7,7 +7,7 @@ import type { World } from '../../world/world.ts';
 import { easeUs, LATE_US, rangesOf } from '../support/node-conditions.ts';
 import { Invariant, labelOf, trustFor } from '../invariant.ts';
 
-/** In which role a node holds a request: for somebody of its own cluster or of another, to be taken over a border, or to compute it. */
+/** The roles in which a node holds a request: routing it, forwarding it to another cluster, or computing it. */
 const SEARCHING = 0;
 const CROSSING = 1;
 const COMPUTING = 2;
@@ -15,48 +15,48 @@ const ROLES = 3;
 /** A minute to the first piece, ten minutes of streaming, and a minute to store the usage record. */
 const LONGEST_STREAM_US = 720_000_000;
 
-/** What a node has been asked for, until it has answered. */
+/** A request that a node has received and not answered. */
 interface Holding {
   readonly request: UserRequest;
   readonly node: number;
   readonly role: number;
   readonly life: number;
   readonly takenUs: number;
-  /** It grows to the limit of a stream when the first piece is passed on. */
+  /** Extended to the limit for streams when the first piece is forwarded. */
   timeLeftUs: number;
-  /** How well it is protected, as it was brought or first passed on; undefined: that is not known yet. */
+  /** The priority with which it arrived or was first forwarded. Undefined until then. */
   priority: number | null | undefined;
-  /** Whether it is to be served abroad only by who has it sooner. */
+  /** True if another cluster should serve it only if it can do so sooner. */
   readonly isOffered: boolean;
-  /** Under which attempts it was asked, and by whom: the answer goes to one of them. */
+  /** The callers and their attempt numbers. The answer goes to one of them. */
   readonly askers: number[];
   readonly attempts: number[];
-  /** Whom it has asked, and for what: a bridge that computes may be asked once to do either. */
+  /** The nodes called, with the role. A bridge that also computes may be called once in each role. */
   readonly asked: number[];
   saidUs: number;
 }
 
-/** R5.3-1, R5.3-3: what every hop of a request owes to the one before. */
+/** Checks what each hop of a request owes to its caller (R5.3-1, R5.3-3). */
 export class RequestsRelayed extends Invariant {
   readonly name = 'requests-relayed';
   readonly tier = 'internal';
   readonly promise =
-    'who holds a request passes it on unchanged, with the time that is left, to each node once and to no more than it may, says that it holds it, and answers in time';
+    'a node forwards a request unchanged, with the remaining time, once per target and within the retry limit, sends keep-alives, and answers by the deadline';
   readonly watches = {
     handled: [ASK, RUN, CROSS],
     sent: [RUN, CROSS, WORKING, PIECE, ANSWER, REFUSED],
     ticks: true,
   } as const;
-  /** By request, node and role. */
+  /** Keyed by request, node and role. */
   private readonly holdings = new Map<number, Holding>();
-  /** Those that have ended: a duplicate may have been refused while the request itself went on. */
+  /** Keys of ended holdings. A duplicate may have been rejected while the original continues. */
   private readonly ended = new Set<number>();
 
   override onHandled(world: World, envelope: Envelope): void {
     const { kind, from, to, attempt, body } = envelope;
     const request = world.users.requestOf(envelope);
     if (request === null || to >= world.machines.length) return;
-    // What has come in a circle is refused, whatever else is held under its id.
+    // A request that has looped is rejected, whatever else is held under its id.
     if (kind === CROSS && (body as Cross).path.length > 1) return;
     const isOutward = kind === CROSS && (body as Cross).path.length === 0;
     const role = kind === RUN ? COMPUTING : isOutward ? CROSSING : SEARCHING;
@@ -118,7 +118,7 @@ export class RequestsRelayed extends Invariant {
     }
   }
 
-  /** Whoever runs without harm says every so often that it holds a request, and lets go of it when its time is up. */
+  /** Checks that a healthy node sends keep-alives and ends a request at its deadline. */
   override onTick(world: World): void {
     const [, { workingUs }] = rangesOf(world);
     for (const [key, holding] of this.holdings) {
@@ -130,11 +130,11 @@ export class RequestsRelayed extends Invariant {
       }
       this.checked++;
       if (easeUs(world, machine) <= LATE_US) continue;
-      // What waits in the queue of a node that computes is looked at when its turn comes.
+      // A compute node checks a queued job's deadline only when the job's turn comes.
       const isLate = role !== COMPUTING && world.nowUs > takenUs + timeLeftUs + LATE_US;
       const isSilent = world.nowUs > saidUs + workingUs + LATE_US;
       if (!isSilent && !isLate) continue;
-      const how = isSilent ? 'and does not say so' : 'beyond its deadline';
+      const how = isSilent ? 'without sending keep-alives' : 'beyond its deadline';
       this.violate(world, `${labelOf(request)}: ${machine.spec.name} holds it ${how}`);
       this.holdings.delete(key);
     }
@@ -154,7 +154,7 @@ export class RequestsRelayed extends Invariant {
       this.violate(world, `${labelOf(request)}: ${asking} asks ${asked}${how}`);
     };
     if (holding === undefined || holding.life !== world.machines[from].lives) {
-      complain(', and was not asked itself');
+      complain(' without having received the request');
       return;
     }
     const { asked, takenUs, timeLeftUs } = holding;
@@ -166,14 +166,14 @@ export class RequestsRelayed extends Invariant {
     const question = 2 * to + Number(kind === RUN);
     if (asked.includes(question)) complain(' a second time');
     else if (asked.length > retries)
-      complain(`, after ${asked.length} others, at most ${retries + 1} are allowed`);
+      complain(` after ${asked.length} others, but the limit is ${retries + 1} attempts`);
     else if (Math.abs(passed.timeLeftUs - leftUs) > driftUs)
-      complain(` with ${passed.timeLeftUs} µs left, of which ${leftUs} µs are true`);
-    else if (!isSame(passed, request.want)) complain(' for something else');
+      complain(` with ${passed.timeLeftUs} µs left instead of ${leftUs} µs`);
+    else if (!isSame(passed, request.want)) complain(' with an altered request');
     else if (priority !== holding.priority) complain(' with another priority');
     else if (holding.role === CROSSING && holding.isOffered !== ((body as Cross).waitUs !== null))
-      complain(', and not for what it was asked: whether somebody has it sooner, or at all');
-    // To ask whether others have it sooner uses up no try.
+      complain(' but changes whether the request is only an offer to serve it sooner');
+    // Asking whether another cluster is faster does not use up an attempt.
     if (!isOffer) asked.push(question);
   }
 }
@@ -183,7 +183,7 @@ function isAsker({ askers, attempts }: Holding, peer: number, attempt: number): 
   return false;
 }
 
-/** All that a request is, but for the time that is left. */
+/** Compares everything but the time left. */
 function isSame(passed: RequestSpec, spec: RequestSpec): boolean {
   const [here, there] = [passed.allowedRegions, spec.allowedRegions];
   return (

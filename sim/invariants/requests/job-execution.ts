@@ -17,24 +17,24 @@ import { Invariant } from '../invariant.ts';
 
 type Job = NonNullable<Machine['node']['compute']>['jobs'][number];
 
-/** What the accelerator of a node is at work on in one of its lives. */
+/** The jobs on a node's accelerator during one boot. */
 interface Work {
   readonly life: number;
-  /** By the number of the job. */
+  /** Keyed by job number. */
   readonly begun: Map<number, Infer>;
-  /** What its jobs have been given of pods, by the number under which they have asked. */
+  /** The pods fetched for its jobs, keyed by fetch number. */
   readonly found: Map<number, PodFound>;
 }
 
-/** R3-4, R6.2-4: by what accelerators are asked, and answer. */
+/** Checks the requests to accelerators and their replies (R3-4, R6.2-4). */
 export class JobsRun extends Invariant {
   readonly name = 'jobs-run';
   readonly tier = 'internal';
   readonly promise =
-    'a node runs as many jobs at once as it has slots, equals in their order, each as it was asked for and with the pods that it names; and an answer says what was made, and where';
+    'a node fills its slots without exceeding them, runs equal-priority jobs in order with the requested inputs, and reports accurately how and where each answer was computed';
   readonly watches = { sent: [INFER, ANSWER], handled: [INFERRED, POD_FOUND], ticks: true } as const;
   private readonly works: (Work | undefined)[] = [];
-  /** What an accelerator has made in this event. */
+  /** The job that an accelerator completed in this event. */
   private made: { readonly event: number; readonly infer: Infer; readonly inferred: Inferred } | null = null;
 
   override onHandled(world: World, envelope: Envelope): void {
@@ -60,14 +60,14 @@ export class JobsRun extends Invariant {
     else if (this.made?.event === world.events) this.judgeAnswer(world, machine, body as Answer);
   }
 
-  /** What waits for a pod, or for a model to be loaded, leaves its slot to others. */
+  /** Checks that no slot is idle while a job is ready. Jobs that wait for a pod or a model use no slot. */
   override onTick(world: World): void {
     for (const machine of world.machines) {
       const { compute, models } = machine.node;
       if (compute === null || compute.jobs.length === 0 || models !== null || !isHonest(machine)) continue;
       this.checked++;
       if (this.workOf(machine).begun.size < machine.spec.slots && compute.jobs.some(isReady))
-        this.violate(world, `${machine.spec.name} lets a job wait, and has a slot for it`);
+        this.violate(world, `${machine.spec.name} lets a job wait although a slot is free`);
     }
   }
 
@@ -83,7 +83,7 @@ export class JobsRun extends Invariant {
     const say = (what: string): void => this.violate(world, `${spec.name} ${what}`);
     this.checked++;
     if (begun.set(number, infer).size > spec.slots)
-      say(`runs ${begun.size} jobs at once, and has ${spec.slots} slots`);
+      say(`runs ${begun.size} jobs at once in ${spec.slots} slots`);
     const { jobs } = node.compute!;
     const job = jobs.find((one) => one.number === number);
     if (job === undefined) return;
@@ -94,20 +94,20 @@ export class JobsRun extends Invariant {
           one.number < number && isReady(one) && one.want.model === want.model && one.priority === priority,
       )
     )
-      say('begins a job before one that has come earlier');
+      say('starts a job before an earlier one');
     if (
       infer.model !== want.model ||
       infer.prompt.hash !== want.prompt.hash ||
       infer.contextTokens !== want.contextTokens ||
       infer.maxTokens !== want.maxTokens
     )
-      say('runs a job otherwise than it was asked for');
+      say('runs a job that differs from the request');
     if (want.pods.length + infer.contexts.length === 0) return;
     const given = want.pods.map(({ owner, number: of }, i) => {
       const { policy, copy } = found.get(fetches[i]?.n) ?? {};
       const isIt = policy?.terms.owner === worldPeerOf(world, machine, owner) && policy.terms.number === of;
       if (!isIt) return ['nothing'];
-      // R5.3-2: two hosts may have taken one write.
+      // Two hosts may each have stored a version of the same write (R5.3-2).
       const writes = copy!.versions.map(
         ({ writer, writerBoot, n, content: { hash } }) =>
           [`${writer} ${writerBoot} ${n} ${hash}`, hash] as const,
@@ -118,7 +118,7 @@ export class JobsRun extends Invariant {
       given.flat().join() !== infer.contexts.map(({ hash }) => hash).join() ||
       infer.contexts.some(({ keyId }) => keyId !== 0)
     )
-      say('gives a model something else than what the pods of its job hold');
+      say('passes a model data that differs from the job’s pods');
   }
 
   private judgeAnswer(world: World, { spec }: Machine, answer: Answer): void {
@@ -131,11 +131,11 @@ export class JobsRun extends Invariant {
       answer.region === spec.region &&
       answer.cluster === spec.cluster;
     if (!isTrue)
-      this.violate(world, `${spec.name} tells something else of an answer than how and where it was made`);
+      this.violate(world, `${spec.name} misreports how or where an answer was computed`);
   }
 }
 
-/** Whether a job waits for nothing but a slot. */
+/** Returns true if a job needs only a free slot. */
 function isReady({ isStarted, want }: Job): boolean {
   return !isStarted && want.pods.length === 0;
 }

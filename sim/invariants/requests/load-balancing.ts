@@ -9,17 +9,17 @@ import { Invariant } from '../invariant.ts';
 import { NO_ACCOUNT } from '../economy/usage/accounts.ts';
 import { isEligible, isGone } from './rejection-cause.ts';
 
-/** What was reported of a queue counts for half after so long; a node that has not served yet is taken to need so long. */
+/** The age at which a reported queue counts half, and the service time assumed for a node that has not served yet. */
 const HALF_LIFE_US = 2_000_000;
 const UNKNOWN_SERVICE_US = 1_000_000;
-/** The stage in which a gateway asks itself, by what it knows of itself now. */
+/** The routing stage in which a gateway considers itself, using its current load. */
 const LOCAL = 0;
-/** So many standard deviations beyond what chance explains is no chance: once in a thousand million runs. */
+/** The threshold in standard deviations, for about one false alarm in a billion runs. */
 const BEYOND_CHANCE = 6;
-/** By so much at most one choice is worse than expected. Few choices are not distributed normally: the bound is Freedman's. */
+/** The most by which one choice can exceed its expected rank. Freedman's inequality uses it, since small samples are not normal. */
 const MOST_WORSE = 2 / 3;
 
-/** A choice by rank among those that it was made of: 0 nobody waits less, 1 nobody waits longer. */
+/** The rank of a choice among its candidates, from 0 (shortest wait) to 1 (longest). */
 interface Chance {
   readonly rank: number;
   readonly expected: number;
@@ -27,14 +27,14 @@ interface Chance {
 }
 
 /**
- * R3-4. Which two are drawn nobody can see; but the better of two is among the better ones more often than not, by how much can be
- * counted out, and a run makes many choices.
+ * A statistical test of power-of-two-choices routing (R3-4). The two sampled nodes are not observable, but the expected
+ * rank of the better one can be computed and compared over many choices.
  */
 export class ChoicesBetter extends Invariant {
   readonly name = 'choices-better';
   readonly tier = 'internal';
   readonly promise =
-    'of two nodes drawn by chance a request goes to the one where it can be expected to wait less, and to none where that is too long before others were asked';
+    'a request goes to the less loaded of two random nodes, and other clusters are asked before it is made to wait too long';
   readonly watches = { sent: [RUN] } as const;
   private worse = 0;
   private variance = 0;
@@ -42,7 +42,7 @@ export class ChoicesBetter extends Invariant {
   override onSent(world: World, envelope: Envelope): void {
     const request = world.users.requestOf(envelope);
     const machine = world.machines[envelope.from];
-    // In runs that check, nodes have numbers of their own, and choose the same.
+    // With `isChecking`, nodes have their own peer numbers but make the same choices.
     if (request === null || machine.adversary !== null || machine.wire !== null) return;
     const { gateway, bridge } = machine.node;
     const { origin, originBoot, n, to } = envelope;
@@ -51,7 +51,7 @@ export class ChoicesBetter extends Invariant {
       if (search === undefined || search.asked !== to || search.candidates === null) continue;
       const isFirst = search.tried.length === 1;
       this.judgeWait(world, machine, search, searcher === gateway?.searcher);
-      // Whoever is protected may take the place of others that wait (R2-5).
+      // A high-priority request may displace queued ones (R2-5).
       const mayDisplace = (search.priority ?? NO_ACCOUNT) < NO_ACCOUNT;
       const waits = waitsIn(
         world,
@@ -66,7 +66,7 @@ export class ChoicesBetter extends Invariant {
     }
   }
 
-  /** R5.3-1: by what the chosen one has reported; what was sent to it since only makes that longer. */
+  /** Checks the wait implied by the chosen node's reported load, which is a lower bound (R5.3-1). */
   private judgeWait(world: World, { node, spec }: Machine, search: Search, isAtHome: boolean): void {
     const { candidates, asked, hasLeft, want, waitUs, stage } = search;
     const load = candidates!.find(({ peer }) => peer === asked)?.load;
@@ -78,7 +78,7 @@ export class ChoicesBetter extends Invariant {
     if (leastUs > (isAtHome ? node.config.parameters.leaveAfterUs : waitUs))
       this.violate(
         world,
-        `${spec.name} has a request wait for ${Math.ceil(leastUs)} µs, ${isAtHome ? 'and asks no other cluster' : 'which is served sooner at home'}`,
+        `${spec.name} makes a request wait ${Math.ceil(leastUs)} µs ${isAtHome ? 'without asking another cluster' : 'although its own cluster would be faster'}`,
       );
   }
 
@@ -90,14 +90,14 @@ export class ChoicesBetter extends Invariant {
     if (this.worse <= 0 || this.worse * this.worse <= BEYOND_CHANCE * BEYOND_CHANCE * spread) return;
     this.violate(
       world,
-      `requests go where they wait longer, more often than by chance, in ${this.checked} choices`,
+      `over ${this.checked} choices, requests go to nodes with longer waits more often than chance explains`,
     );
     this.worse = 0;
     this.variance = 0;
   }
 }
 
-/** How long a request can be expected to wait at each that could have been drawn; null: some were passed over, and who is not seen. */
+/** Returns the expected wait at each candidate, or null if a breaker may have ejected some of them. */
 function waitsIn(
   world: World,
   machine: Machine,
@@ -123,7 +123,7 @@ function waitsIn(
   return waits;
 }
 
-/** Where the chosen one stands, and where the better of two drawn with replacement stands on average. */
+/** Returns the chosen node's rank, and the mean and variance for the better of two samples with replacement. */
 function rankOf(waits: ReadonlyMap<Peer, number>, chosen: Peer): Chance {
   const sorted = [...waits.values()].sort((left, right) => left - right);
   const count = sorted.length;

@@ -7,26 +7,23 @@ import type { World } from '../../world/world.ts';
 import { refsIn } from '../../base/contents.ts';
 import { Invariant, isCovered, labelOf } from '../invariant.ts';
 
-/** Whatever can name a content and crosses the network. */
+/** Network messages that can refer to a content. */
 const CARRIERS: readonly number[] = KINDS.flatMap((entry) =>
   entry !== undefined && entry.hasRefs && entry.kind < STORE ? [entry.kind] : [],
 );
 
-/**
- * R6.1-2: computing on data is exporting it, and so is keeping it, however briefly. A node lies where the world has put it,
- * whatever its manifest says.
- */
+/** Both computing on data and holding it briefly count as export (R6.1-2). Uses true regions, not those in manifests. */
 export class RegionsHonoured extends Invariant {
   readonly name = 'regions-honoured';
   readonly tier = 'guarantee';
   readonly promise =
-    'what derives from a prompt comes only to allowed regions and the user’s own cluster, for computing only to allowed regions';
+    'a prompt and data derived from it reach only allowed regions and the user’s own cluster, and are computed on only in allowed regions';
   readonly watches = { handled: CARRIERS };
 
   override onHandled(world: World, envelope: Envelope): void {
     const { kind, from, to } = envelope;
     if (to >= world.machines.length) return;
-    // What an adversary does with a prompt that it was rightly given, nobody can promise.
+    // Nothing is guaranteed about what an adversary does with a prompt that it legitimately received.
     if (from >= 0 && from < world.machines.length && world.machines[from].adversary !== null) return;
     for (const content of refsIn(kind, envelope.body)) {
       for (const request of this.lineage.requestsOf(content.hash)) {
@@ -39,7 +36,7 @@ export class RegionsHonoured extends Invariant {
   private judge(world: World, { spec, cluster }: Machine, kind: number, request: Asked): void {
     const { allowedRegions } = request.want;
     if (isCovered(spec.region, allowedRegions)) return;
-    // A pod host that says it lies elsewhere is believed in its other roles, too.
+    // A pod host that lies about its region is believed in its other roles too.
     const lie = world.scenario.malice?.find(
       ({ node, as }) => node === spec.name && as === 'region-lying-host',
     );
@@ -48,7 +45,7 @@ export class RegionsHonoured extends Invariant {
     if (isAtHome) return;
     this.violate(
       world,
-      `${labelOf(request)}: allowed in ${allowedRegions.join(', ')}, came with ${KINDS[kind]!.name} to ${spec.name} in ${spec.region}`,
+      `${labelOf(request)}: allowed in ${allowedRegions.join(', ')}, but ${KINDS[kind]!.name} carried it to ${spec.name} in ${spec.region}`,
       request,
     );
   }

@@ -20,61 +20,58 @@ import type { Machine } from '../../world/machine.ts';
 import { DEAD, LEFT, ownPeerOf } from '../support/node-conditions.ts';
 import { Invariant, isCovered, labelOf, trustFor } from '../invariant.ts';
 
-/**
- * The refusals that say “there is nobody”: NO_CAPABLE_NODE, NO_ELIGIBLE_NODE, OVERLOADED, CLUSTER_UNREACHABLE,
- * TRUST_TOO_LOW. Numbers of the wire.
- */
+/** Errors for having no node: NO_CAPABLE_NODE, NO_ELIGIBLE_NODE, OVERLOADED, CLUSTER_UNREACHABLE, TRUST_TOO_LOW. */
 const NOBODY_CODES: readonly number[] = [1, 2, 3, 5, 6];
 const UNKNOWN_MODEL = 8;
 const NOT_READY = 10;
-/** What a bridge says of itself, and not of what lies behind it: CLUSTER_UNREACHABLE and NOT_READY. */
+/** Errors that concern one bridge and not the clusters behind it: CLUSTER_UNREACHABLE and NOT_READY. */
 const OF_ONE_BRIDGE: readonly number[] = [5, NOT_READY];
 
 const NONE: readonly Candidate[] = [];
 
-/** What a node has done and heard for one request. */
+/** A node's routing state for one request. */
 interface Hearing {
   readonly life: number;
-  /** Under which number it asked last, index nodes or others: an answer to an earlier question is too late. */
+  /** The number of its last lookup or attempt. Replies to earlier ones are stale. */
   attempt: number;
-  /** The list that it was given for it, until it asks one of them; null if none came. */
+  /** The lookup's candidates until one is called, or null if no result came. */
   candidates: readonly Candidate[] | null;
   asked: number;
-  /** All that it was last told for it; null if nothing. */
+  /** The last lookup result, or null. */
   found: Found | null;
   foundUs: number;
-  /** Whom it has asked to answer it, and under which number the last of these. */
+  /** The nodes called. `triedAs` is the attempt number of the last. */
   readonly tried: number[];
-  /** Those of them that have refused to compute it: they may still be asked as bridges. */
+  /** Nodes that declined to compute the request. They may still be called as bridges. */
   readonly declined: number[];
-  /** Bridges among them that have not answered: who is silent in one role is not asked in the other. */
+  /** Bridges that have not replied. A node that times out in one role is not called in the other. */
   readonly silent: Set<number>;
   triedAs: number;
-  /** Whether that one is a bridge, and has said what others would say, too. */
+  /** True if the last node called is a bridge. `isFinal`: other bridges would return the same error. */
   isAbroad: boolean;
   isFinal: boolean;
 }
 
-/** R5.3-1, R3-4: an error names what is so. */
+/** R5.3-1, R3-4. */
 export class RefusedForCause extends Invariant {
   readonly name = 'refused-for-cause';
   readonly tier = 'internal';
   readonly promise =
-    'nobody refuses a request, or takes it abroad, without having asked anyone, when what it was told named an eligible node, nor gives it up while it may ask another';
+    'a node tries an eligible candidate before it rejects a request or sends it to another cluster, and keeps trying while attempts and candidates remain';
   readonly watches = {
     sent: [FIND, RUN, CROSS, ANSWER, REFUSED],
     handled: [FOUND, CROSS, REFUSED, CANCEL],
     notes: [NOTE_DEAD],
   };
-  /** By request and node. */
+  /** Keyed by request and node. */
   private readonly hearings = new Map<number, Hearing>();
-  /** What a neighbour takes only if it has it sooner than its home: it may say no to it. */
+  /** Requests that a peer cluster may decline unless it is faster than their home cluster. */
   private readonly offers = new Set<number>();
-  /** Who brought a node from abroad what it works on: it may refuse another bridge that brings the same. */
+  /** The remote bridge that sent each request. The same request from another bridge may be rejected. */
   private readonly bringers = new Map<number, number>();
-  /** When a node last took another for dead: from then on it asks it for nothing that it had begun. */
+  /** When one node last declared another dead. It then stops calling that node for requests in progress. */
   private readonly deathsUs = new Map<number, number>();
-  /** In which event a request last came in a circle: it is refused for that, whatever else goes on for it. */
+  /** The last event in which a request arrived in a loop. It is rejected for that, whatever else is in progress. */
   private circledIn = -1;
   /** The event in which a node last handled a CANCEL, which is cause enough to give up. */
   private cancelledIn = -1;
@@ -85,10 +82,10 @@ export class RefusedForCause extends Invariant {
     if (request === null || world.machines[from].adversary !== null || this.circledIn === world.events)
       return;
     const key = keyOf(world, request, from);
-    // A gateway that computes, too, tells itself how that went, and may still ask others.
+    // A gateway that also computes replies to itself, and may still try other nodes.
     const isLastWord = to !== from && (kind === ANSWER || kind === REFUSED);
     if (kind === REFUSED && this.hearings.has(key)) {
-      // That somebody may not bring it says nothing of how it goes.
+      // Rejecting a caller that may not send the request says nothing about the request itself.
       if ((this.bringers.get(key) ?? to) !== to || isClosed(world, from, to)) return;
     }
     if (kind === ANSWER) {
@@ -115,7 +112,7 @@ export class RefusedForCause extends Invariant {
         path.length === 0 &&
         (waitUs ?? 0) <= world.machines[envelope.from].node.config.parameters.leaveAfterUs
       )
-        this.judgeNeglect(world, request, envelope, hearing, 'took it abroad');
+        this.judgeNeglect(world, request, envelope, hearing, 'sent it to another cluster');
       if (path.length === 0) noteTried(hearing, envelope, true);
     } else {
       if (this.cancelledIn !== world.events) this.judge(world, request, envelope, hearing);
@@ -168,19 +165,19 @@ export class RefusedForCause extends Invariant {
     if (code === UNKNOWN_MODEL) {
       this.checked++;
       if (world.scenario.models.some(({ name }) => name === request.want.model))
-        this.violate(world, `${labelOf(request)}: ${refuser} says that there is no such model`, request);
+        this.violate(world, `${labelOf(request)}: ${refuser} wrongly reports an unknown model`, request);
       return;
     }
     const isDeclined = this.offers.delete(keyOf(world, request, envelope.from));
-    // A gateway that is a bridge, too, hears from itself that nobody abroad has it sooner, and asks at home then.
+    // A gateway that is also a bridge tells itself that no other cluster is faster, and then tries its own cluster.
     if (NOBODY_CODES.includes(code) && !isDeclined && envelope.to !== envelope.from)
-      this.judgeNeglect(world, request, envelope, hearing, 'refused it');
+      this.judgeNeglect(world, request, envelope, hearing, 'rejected it');
     if (NOBODY_CODES.includes(code) && isDeclined) this.judgeDeclined(world, request, envelope, hearing);
     if (envelope.to !== envelope.from && !isDeclined && (NOBODY_CODES.includes(code) || code === NOT_READY))
       this.judgeTries(world, request, envelope, hearing);
   }
 
-  /** Nobody has it sooner than one that has a free slot. */
+  /** Checks that an offer is not declined while a node has a free slot. */
   private judgeDeclined(world: World, request: UserRequest, { from }: Envelope, hearing: Hearing): void {
     const { node, spec, wire } = world.machines[from];
     if (hearing.candidates === null || hearing.asked > 0 || node.bridge === null || wire !== null) return;
@@ -195,20 +192,20 @@ export class RefusedForCause extends Invariant {
     if (free !== undefined)
       this.violate(
         world,
-        `${labelOf(request)}: ${spec.name} says that nobody has it sooner, and ${world.identities.names[free.peer]} has a free slot`,
+        `${labelOf(request)}: ${spec.name} declines it as no faster although ${world.identities.names[free.peer]} has a free slot`,
         request,
       );
   }
 
-  /** R5.3-3: who is refused by one is brought to another, as long as tries are left. */
+  /** Checks that a rejected request is retried elsewhere while attempts remain (R5.3-3). */
   private judgeTries(world: World, request: UserRequest, { from, to }: Envelope, hearing: Hearing): void {
     const { found, tried, declined, isFinal } = hearing;
     const { retries, retryBudgetLeast } = world.machines[from].node.config.parameters;
     if (found === null || isFinal || tried.length > retries) return;
-    // That no node was asked at all is neglect, and judged as that.
+    // `judgeNeglect` covers the case in which no node was called.
     if (tried.length === 0 && (to !== request.user || found.bridges.length === 0)) return;
     const { gateway, bridge } = world.machines[from].node;
-    // What others are tried anew with may have left nothing for this one.
+    // Other retries may have used up the retry budget.
     const isBusy = [gateway?.searcher, bridge?.inward].some((one) => (one?.retriesInFlight ?? 0) > 0);
     if (tried.length > 0 && (isBusy || retryBudgetLeast < 2)) return;
     this.checked++;
@@ -222,7 +219,7 @@ export class RefusedForCause extends Invariant {
     if (other === undefined) return;
     if (tried.length > 0 && this.countRetried(world, from, hearing) >= retryBudgetLeast) return;
     const names = [from, other].map((peer) => world.identities.names[peer]);
-    this.violate(world, `${labelOf(request)}: ${names[0]} gives up, and could ask ${names[1]}`);
+    this.violate(world, `${labelOf(request)}: ${names[0]} fails the request without trying ${names[1]}`);
   }
 
   /** Counts the other retries of a node from its messages. Its own counter is read after the step, when some may have ended. */
@@ -237,7 +234,7 @@ export class RefusedForCause extends Invariant {
     ).length;
   }
 
-  /** Whether a node has not found another silent, or taken it for dead, since it was told of it, nor knows by now that it has died or left. */
+  /** Returns true if the peer has not timed out or been declared dead since the lookup, and is not known to be gone. */
   private mayAsk(world: World, machine: Machine, { foundUs, silent }: Hearing, peer: number): boolean {
     const deathUs = this.deathsUs.get(peer * world.machines.length + machine.peer) ?? -1;
     return deathUs < foundUs && !silent.has(peer) && !isGone(world, machine, peer);
@@ -259,7 +256,7 @@ export class RefusedForCause extends Invariant {
     if (eligible === undefined) return;
     this.violate(
       world,
-      `${labelOf(request)}: ${world.machines[from].spec.name} ${does}, was told of ${world.identities.names[eligible.peer]}, and did not ask it`,
+      `${labelOf(request)}: ${world.machines[from].spec.name} ${does} without trying the eligible node ${world.identities.names[eligible.peer]}`,
       request,
     );
   }
@@ -294,7 +291,7 @@ function keyOf({ machines }: World, { index }: UserRequest, node: number): numbe
   return index * machines.length + node;
 }
 
-/** Whether a peering has ended: what is brought again is refused then, and what is under way goes on. */
+/** Returns true if a peering has ended. Resent requests are then rejected, while those in progress continue. */
 function isClosed({ machines, peerings, settlements, nowUs }: World, from: number, to: number): boolean {
   const own = machines[from].spec.cluster;
   const other = machines[to]?.spec.cluster ?? own;
@@ -302,7 +299,7 @@ function isClosed({ machines, peerings, settlements, nowUs }: World, from: numbe
   return peerings.inForce(own, other, nowUs) === undefined || settlements.isSuspended(own, other, nowUs);
 }
 
-/** Whether a node knows by now that a member has died or left. */
+/** Returns true if the node knows that the member has died or left. */
 export function isGone(world: World, machine: Machine, peer: number): boolean {
   const { membership } = machine.node;
   if (membership === null) return false;
@@ -310,10 +307,7 @@ export function isGone(world: World, machine: Machine, peer: number): boolean {
   return row >= 0 && [DEAD, LEFT].includes(membership.table.stateAt(row));
 }
 
-/**
- * R3-4: the hard filters, over what was told of a node.
- * @param mayDisplace whether it may take the place of others that wait
- */
+/** Applies the hard routing filters to a candidate (R3-4). `mayDisplace`: the request may displace queued ones. */
 export function isEligible(
   world: World,
   { want }: UserRequest,

@@ -4,21 +4,21 @@ import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { Invariant } from '../invariant.ts';
 
-/** How long jobs have taken in one life of a node. */
+/** A node's job durations during one boot. */
 interface Served {
   readonly life: number;
-  /** By the number of the job: when it was begun. */
+  /** Start times, by job number. */
   readonly begunUs: Map<number, number>;
   leastUs: number;
   mostUs: number;
 }
 
-/** R3-4: others choose by how long a job takes there. */
+/** Other nodes route by this estimate (R3-4). */
 export class ServicesTimed extends Invariant {
   readonly name = 'services-timed';
   readonly tier = 'internal';
   readonly promise =
-    'how long a node says that a job takes is no less than the shortest has taken, and no more than the longest';
+    'a node’s reported service time lies between its shortest and longest actual job';
   readonly watches = { sent: [INFER, ANSWER], handled: [INFERRED] } as const;
   private readonly served: (Served | undefined)[] = [];
 
@@ -55,7 +55,7 @@ export class ServicesTimed extends Invariant {
     if (serviceUs < leastUs || serviceUs > mostUs)
       this.violate(
         world,
-        `${machine.spec.name} says that a job takes ${serviceUs} µs, and they have taken ${leastUs} to ${mostUs} µs`,
+        `${machine.spec.name} reports a service time of ${serviceUs} µs, but its jobs took ${leastUs} to ${mostUs} µs`,
       );
   }
 }

@@ -13,9 +13,8 @@ import type { UserRequest } from '../../people/users.ts';
 import type { World } from '../../world/world.ts';
 import { Invariant, labelOf, OK } from '../invariant.ts';
 
-/** Not yet ready, not admitted: nobody has taken the request up, and it may still be asked elsewhere. On the wire. */
 const NOT_TAKEN_UP: readonly number[] = [9, 10];
-/** As many requests as may come to one node in two minutes in any scenario that is shipped. */
+/** The most requests that one node receives in two minutes in any bundled scenario. */
 export const LEAST_REMEMBERED = 10_000;
 
 /** R5.3-2. */
@@ -23,11 +22,11 @@ export class OneOutcome extends Invariant {
   readonly name = 'one-outcome';
   readonly tier = 'guarantee';
   readonly promise =
-    'each request has one terminal outcome, at most one answer is released, and none is worked on once it is refused';
+    'each request has one final outcome, at most one answer is released, and a rejected request is not processed again';
   readonly watches = { sent: [ANSWER, REFUSED], notes: [NOTE_OPENED, NOTE_OUTCOME] };
-  /** By request: who released its answer. */
+  /** The gateway that released each request's answer. */
   private readonly released = new Map<number, Speaker>();
-  /** By request and gateway: what it told the user. */
+  /** The outcome sent to the user, keyed by request and gateway. */
   private readonly told = new Map<number, Told>();
 
   override onNoted(world: World, envelope: Envelope): void {
@@ -67,12 +66,12 @@ export class OneOutcome extends Invariant {
     else if (before.outcome !== outcome)
       this.violate(
         world,
-        `${labelOf(request)}: ${nameOf(world, said)} said ${describeOutcome(before)}, and then ${describeOutcome(said)}`,
+        `${labelOf(request)}: ${nameOf(world, said)} returned ${describeOutcome(before)} and then ${describeOutcome(said)}`,
         request,
       );
   }
 
-  /** A duplicate of what was refused is told the same, as long as outcomes are remembered. */
+  /** Checks that a duplicate of a finished request is not processed again while its outcome is remembered. */
   private judgeOpened(world: World, request: UserRequest, node: number): void {
     const told = this.told.get(request.index * world.machines.length + node);
     const { lives, node: own } = world.machines[node];
@@ -81,29 +80,29 @@ export class OneOutcome extends Invariant {
     if (world.nowUs - told.atUs >= rememberUs - 2 - (rememberUs * MAX_DRIFT_PPM) / 1_000_000) return;
     this.violate(
       world,
-      `${labelOf(request)}: ${nameOf(world, told)} said ${describeOutcome(told)}, and begins anew with it`,
+      `${labelOf(request)}: ${nameOf(world, told)} returned ${describeOutcome(told)} and then processes the request again`,
       request,
     );
   }
 }
 
 /**
- * Whether a request that is said twice may have come to two gateways, or to two lives of one. The first time nobody listened at the one, so
- * the user went to the other, and the second time the one was there again; or the one has started anew since the first time.
+ * Returns true if a duplicated request may have reached two gateways, or two boots of one. The user fails over from a
+ * gateway that is down, and the duplicate may arrive once that gateway is back.
  */
 function isAskedTwice({ scenario }: World, { gateway }: UserRequest, one: Speaker, other: Speaker): boolean {
   if (scenario.network.duplicatePpm === 0) return false;
   return one.node === other.node ? one.life !== other.life : gateway > 0;
 }
 
-/** A gateway, in one of its lives. */
+/** A gateway in one boot. */
 interface Speaker {
   readonly node: number;
   readonly life: number;
 }
 
 interface Told extends Speaker {
-  /** What the answer hashes to, or the code of a refusal. */
+  /** The answer's hash, or the error code. */
   readonly outcome: string | number;
   readonly atUs: number;
 }
@@ -113,5 +112,5 @@ function describeOutcome({ outcome }: Told): string {
 }
 
 function nameOf({ machines }: World, { node, life }: Speaker): string {
-  return `${machines[node].spec.name}, life ${life}`;
+  return `${machines[node].spec.name}, boot ${life}`;
 }

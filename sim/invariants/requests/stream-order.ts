@@ -24,7 +24,6 @@ interface Sent {
   end: 'open' | 'answered' | 'refused';
 }
 
-/** NOT_ADMITTED and NOT_READY, which a node that has left its cluster sends for a duplicate of any request. */
 const NOT_TAKEN_UP: readonly number[] = [9, 10];
 
 /** R5.3-5, R5.3-6. */

@@ -15,10 +15,10 @@ import type { World } from '../../world/world.ts';
 import { easeUs, LATE_US, SECOND_US, searchersOf } from '../support/node-conditions.ts';
 import { Invariant } from '../invariant.ts';
 
-/** Clocks differ: so much of a time is surely not over. */
+/** The fraction of a timeout that has certainly not expired, given clock drift. */
 const PROMPT = 0.99;
 
-/** Whom a search waits for, and when it has asked that one or last heard of it. */
+/** A call in progress. `heardUs` is the time of the call or its last keep-alive. */
 interface Wait {
   readonly search: Search;
   readonly machine: Machine;
@@ -26,7 +26,7 @@ interface Wait {
   readonly asked: number;
   readonly attempt: number;
   heardUs: number;
-  /** When it was told that nobody listens there; Infinity: never; −Infinity: it has heard of it since. */
+  /** When the connection was refused. Infinity: never. -Infinity: a message has arrived since. */
   refusedUs: number;
 }
 
@@ -35,14 +35,14 @@ export class SilencesTimed extends Invariant {
   readonly name = 'silences-timed';
   readonly tier = 'internal';
   readonly promise =
-    'who holds a request waits for whom it has asked as long as that one says that it is at work, and goes on once it is silent or nobody listens there';
+    'a caller waits while keep-alives arrive, and moves on after a timeout or a refused connection';
   readonly watches = {
     handled: [WORKING, PIECE, DIALLED],
     sent: [RUN, CROSS],
     notes: [NOTE_REJECTED],
     ticks: true,
   } as const;
-  /** By the node that waits. */
+  /** Keyed by caller. */
   private readonly waits = new Map<number, Wait[]>();
 
   override onSent(world: World, { from, to, origin, originBoot, n, attempt }: Envelope): void {
@@ -68,13 +68,13 @@ export class SilencesTimed extends Invariant {
         if (n === 0 && (body as Dialled).peer === asked) wait.refusedUs = Math.min(wait.refusedUs, nowUs);
       } else if (asked === from && search.n === n && search.origin === origin && wait.attempt === attempt) {
         wait.heardUs = nowUs;
-        // What it had said before it went may come later.
+        // A message sent before the node went down may arrive after the refusal.
         if (wait.refusedUs < Infinity) wait.refusedUs = -Infinity;
       }
     }
   }
 
-  /** Without a code it is for silence that somebody is passed over. */
+  /** Checks a timeout, which is noted as a rejection with code 0. */
   override onNoted(world: World, { from, origin, n, body }: Envelope): void {
     const { chosen, code } = body as Noted;
     if (code !== 0) return;
@@ -88,7 +88,7 @@ export class SilencesTimed extends Invariant {
     if (silentUs < PROMPT * node.config.parameters.silenceUs)
       this.violate(
         world,
-        `${spec.name} passes ${world.machines[chosen].spec.name} over after ${silentUs} µs of silence`,
+        `${spec.name} times out ${world.machines[chosen].spec.name} after only ${silentUs} µs`,
       );
   }
 
@@ -107,7 +107,7 @@ export class SilencesTimed extends Invariant {
     if (world.nowUs < dueUs + SECOND_US || easeUs(world, machine) <= LATE_US) return false;
     this.violate(
       world,
-      `${machine.spec.name} goes on waiting for ${world.machines[asked].spec.name}, which is silent`,
+      `${machine.spec.name} keeps waiting for ${world.machines[asked].spec.name} after a timeout`,
     );
     return true;
   }

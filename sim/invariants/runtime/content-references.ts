@@ -8,8 +8,8 @@ import { Invariant } from '../invariant.ts';
 const ALL_KINDS: readonly number[] = KINDS.flatMap((entry) => (entry === undefined ? [] : [entry.kind]));
 
 /**
- * Content stays out of the core: only what the protocol table declares as a reference names a content, and only such as
- * the world has minted. It looks through every body, note and state, so it is judged in runs that check.
+ * Contents stay out of the core: only declared reference fields may name one, and it must exist. This scans every
+ * message, note and node state, so it runs only with `isChecking`.
  */
 export class ContentsDeclared extends Invariant {
   readonly name = 'contents-declared';
@@ -20,7 +20,7 @@ export class ContentsDeclared extends Invariant {
   private readonly clean = new Set<string>();
 
   override onHandled(world: World, envelope: Envelope): void {
-    // An adversary may say what it likes: what others keep of it is seen in their states.
+    // An adversary may send anything. Whatever honest nodes keep of it is found in their state.
     if ((world.machines[envelope.from]?.adversary ?? null) === null)
       this.walk(world, envelope.kind, envelope.body);
   }
@@ -50,12 +50,12 @@ export class ContentsDeclared extends Invariant {
     this.compare(world, entry.body, body, (found) => this.violate(world, `${entry.name} ${found}`));
   }
 
-  /** Holds a value against its shape. */
+  /** Checks a value against its declared shape. */
   private compare(world: World, shape: Shape, value: unknown, say: (found: string) => void): void {
     switch (shape.tag) {
       case 'ref': {
         const { hash } = value as Ref;
-        if (!this.isThere(world, hash)) say(`names ${hash}, which nobody has made`);
+        if (!this.isThere(world, hash)) say(`names ${hash}, which does not exist`);
         return;
       }
       case 'optional':
@@ -66,7 +66,7 @@ export class ContentsDeclared extends Invariant {
         return;
       case 'record': {
         const fields = value as Readonly<Record<string, unknown>>;
-        // What came with a later release may be left out.
+        // Fields added in a later release may be absent.
         for (const [i, name] of shape.names.entries())
           if (name in fields) this.compare(world, shape.shapes[i], fields[name], say);
         if (Object.keys(fields).some((name) => !shape.names.includes(name)))
@@ -74,20 +74,20 @@ export class ContentsDeclared extends Invariant {
         return;
       }
       default:
-        if (typeof value === 'string' && this.namesContent(value)) say(`names a content in a text: ${value}`);
+        if (typeof value === 'string' && this.namesContent(value)) say(`names a content in a string: ${value}`);
     }
   }
 
-  /** Looks through a state, which has no shape here. */
+  /** Scans node state, which has no declared shape. */
   private search(world: World, value: unknown, seen: Set<object>, say: (found: string) => void): void {
     if (typeof value === 'string') {
-      if (this.namesContent(value)) say(`names a content in a text: ${value}`);
+      if (this.namesContent(value)) say(`names a content in a string: ${value}`);
       return;
     }
     if (typeof value !== 'object' || value === null || ArrayBuffer.isView(value) || seen.has(value)) return;
     seen.add(value);
     if (isRef(value)) {
-      if (!this.isThere(world, value.hash)) say(`names ${value.hash}, which nobody has made`);
+      if (!this.isThere(world, value.hash)) say(`names ${value.hash}, which does not exist`);
       return;
     }
     if (value instanceof Map) {
@@ -97,18 +97,18 @@ export class ContentsDeclared extends Invariant {
       }
       return;
     }
-    // Structures carry the shapes of what they hold.
+    // Skip the shape descriptors that data structures carry.
     for (const [field, item] of Object.entries(value))
       if (field !== 'shape') this.search(world, item, seen, say);
   }
 
-  /** Somebody has made it, or published it: chunks of models are named in texts, too, which their publisher signs. */
+  /** Returns true if the content was created or is a chunk of a published model. */
   private isThere({ library }: World, hash: string): boolean {
     return this.lineage.isMinted(hash) || library?.hasChunk(hash) === true;
   }
 
   private namesContent(text: string): boolean {
-    // Nobody can name a content before it is made, so what was clean once stays clean.
+    // A content cannot be named before it exists, so a clean string stays clean.
     if (this.clean.has(text)) return false;
     const isNamed =
       this.lineage.isMinted(text) || text.split(/[^\w-]+/).some((word) => this.lineage.isMinted(word));
@@ -117,13 +117,13 @@ export class ContentsDeclared extends Invariant {
   }
 }
 
-/** Texts remembered as clean: names of models, regions and clusters mostly. */
+/** Maximum number of cached clean strings, which are mostly names of models, regions and clusters. */
 const MAX_CLEAN = 65_536;
 
-/** Between two looks through the states of all nodes, µs. */
+/** Interval between scans of all node states. */
 const PERIOD_US = 60_000_000;
 
-/** What a node has from its driver, and shares with it. */
+/** Fields that a node shares with its driver. */
 const LENT: readonly string[] = ['config', 'pure', 'self'];
 
 function isRef(value: object): value is Ref {

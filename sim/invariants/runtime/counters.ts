@@ -9,20 +9,18 @@ import type { World } from '../../world/world.ts';
 import { easeUs, LATE_US, LEFT, searchersOf } from '../support/node-conditions.ts';
 import { Invariant } from '../invariant.ts';
 
-/** So many seconds lie between two looks at the directory of an index node. */
+/** Seconds between checks of a node's directory, models and ledger. */
 const ROUND = 4;
-/** Sums of names start anew from there. */
+/** The modulus of ledger checksums. */
 const SUMS_BELOW = 2 ** 52;
-/** The bit of index nodes among the types of a member, on the wire. */
+/** The bit for index nodes in a member's type mask. */
 const INDEX = 1 << 3;
-/** Requests that may end in one step. */
+/** The number of requests assumed to end in one step. */
 const MOST_ENDED = 5;
-/** Of requests that are paid for, on the wire; and of all where nobody pays. */
 const PAID = 1;
-/** DEADLINE_EXCEEDED, on the wire. */
 const TOO_LATE = 4;
 
-/** A heartbeat that does not say what its node holds after the step. */
+/** A heartbeat that does not match its node's state after the step. */
 interface Doubt {
   readonly from: number;
   readonly nowUs: number;
@@ -30,18 +28,18 @@ interface Doubt {
   readonly what: string;
 }
 
-/** What a node counts is what it holds: choices, budgets and reports rest on it. */
+/** Checks that a node's counters and indexes match its data. Routing, budgets and reports depend on them. */
 export class CountsTrue extends Invariant {
   readonly name = 'counts-true';
   readonly tier = 'internal';
   readonly promise =
-    'what a node counts, and tells of its load, is what it holds, it gives no request up before that is due, and its jobs start in their order as soon as there is room';
+    'a node’s counters, indexes and reported load match its state, retries stay within budget, no request times out early, and jobs start in order when a slot is free';
   readonly watches = { sent: [BEAT, RUN, CROSS, REFUSED], ticks: true } as const;
   private turn = 0;
   private doubt: Doubt | null = null;
-  /** By node: its ledger when that was judged last. Names are replaced, and never changed. */
+  /** Each node's ledger at its last check. `names` is immutable, so identity detects changes. */
   private readonly ledgers: ({ readonly names: Ledger['names']; readonly size: number } | undefined)[] = [];
-  /** How many requests have been under way since the last tick, at most. */
+  /** The peak number of requests in flight since the last tick. */
   private readonly underWay = new WeakMap<Searcher, number>();
 
   override onTick(world: World): void {
@@ -54,7 +52,7 @@ export class CountsTrue extends Invariant {
       if (bridge !== null) this.judgeSearcher(world, machine, bridge.outward);
       if (bridge !== null) this.judgeSearcher(world, machine, bridge.inward);
       if (compute !== null && compute.jobs.length > 0) this.judgeJobs(world, machine);
-      // Tables are long where members are many: each is looked through in its turn.
+      // Larger member tables are checked less often.
       const isTurn = membership !== null && (machine.index + this.turn) % membership.table.count === 0;
       if (isTurn) this.judgeMembers(world, machine);
       if (machine.node.index !== null && (machine.index + this.turn) % ROUND === 0)
@@ -71,7 +69,7 @@ export class CountsTrue extends Invariant {
     const { kind, from, body } = envelope;
     if (this.doubt !== null && this.doubt.events !== world.events) this.settle();
     if (kind === REFUSED) {
-      // What has waited for too long is dropped after the heartbeat, in the same step.
+      // Expired jobs are dropped after the heartbeat, in the same step.
       if (this.doubt?.from === from && (body as Refused).code === TOO_LATE) this.doubt = null;
       return;
     }
@@ -85,9 +83,9 @@ export class CountsTrue extends Invariant {
     if (adversary === null && load.draining !== isLeaving)
       this.violate(
         world,
-        `${spec.name} says that it ${isLeaving ? 'stays, and leaves' : 'leaves, and stays'}`,
+        `${spec.name} reports that it is ${isLeaving ? 'staying while it leaves' : 'leaving while it stays'}`,
       );
-    // With models that move, or agents, jobs may begin or be dropped in this very step.
+    // With distributed models or agents, jobs may start or be dropped in this very step.
     const isStill = node.models === null && node.agents === null;
     if (node.compute === null || !isStill || adversary !== null) return;
     this.checked++;
@@ -102,11 +100,11 @@ export class CountsTrue extends Invariant {
       load.serviceUs === node.compute.serviceUs;
     if (isTrue) return;
     const { nowUs, events } = world;
-    const what = `${spec.name} says that it runs ${load.running}, holds ${load.queued} more and has room for ${load.room}: it is ${running}, ${jobs.length - running} and ${room}`;
+    const what = `${spec.name} reports ${load.running} running, ${load.queued} queued and room for ${load.room} instead of ${running}, ${jobs.length - running} and ${room}`;
     this.doubt = { from, nowUs, events, what };
   }
 
-  /** Nothing more is sent in the step of a doubtful heartbeat. */
+  /** Reports a mismatched heartbeat once its step has sent everything. */
   private settle(): void {
     if (this.doubt !== null) this.violate(this.doubt, this.doubt.what);
     this.doubt = null;
@@ -123,23 +121,23 @@ export class CountsTrue extends Invariant {
     let counted = 0;
     for (const count of inFlight.values()) counted += count;
     if (counted !== waiting.length)
-      this.violate(world, `${spec.name} counts ${counted} requests under way, and has ${waiting.length}`);
+      this.violate(world, `${spec.name} counts ${counted} requests in flight but has ${waiting.length}`);
     if (retriesInFlight !== retrying)
-      this.violate(world, `${spec.name} counts ${retriesInFlight} retries under way, and has ${retrying}`);
+      this.violate(world, `${spec.name} counts ${retriesInFlight} retries in flight but has ${retrying}`);
     if (searches.size > 0) this.judgePatience(world, machine, searcher);
   }
 
-  /** What is looked at before it is due is given up. That nothing is looked at too late alarms-kept sees. */
+  /** Checks that no timer is early, which would fail a request too soon. `alarms-kept` checks for late timers. */
   private judgePatience(world: World, machine: Machine, { searches }: Searcher): void {
     let firstUs = Infinity;
     for (const { held, silentAtUs, deadlineUs } of searches.entries())
       firstUs = Math.min(firstUs, held === null ? Math.min(silentAtUs, deadlineUs) : deadlineUs);
     const earlyUs = firstUs - searches.deadlines.nextUs;
     if (earlyUs > 0 && firstUs > world.stepper.clockOf(machine).monoUs)
-      this.violate(world, `${machine.spec.name} is to give up a request ${earlyUs} µs before that is due`);
+      this.violate(world, `${machine.spec.name} would time out a request ${earlyUs} µs early`);
   }
 
-  /** R5.3-3: of the requests under way only a share may be second tries. */
+  /** Checks the retry budget: only a share of the requests in flight may be retries (R5.3-3). */
   private judgeBudget(world: World, { from, to, origin, originBoot, n }: Envelope): void {
     const machine = world.machines[from];
     if (machine === undefined || machine.wire !== null || machine.adversary !== null) return;
@@ -150,7 +148,7 @@ export class CountsTrue extends Invariant {
       this.underWay.set(searcher, underWay);
       if (!search.isRetrying) continue;
       const { retryBudgetLeast, retryBudgetPpm } = machine.node.config.parameters;
-      // Others may have ended in the same step: few, or all at once where a node has slept.
+      // Other requests may have ended in the same step: usually a few, or all of them after a freeze.
       const most = Math.max(
         retryBudgetLeast,
         Math.floor(((underWay + MOST_ENDED) * retryBudgetPpm) / 1_000_000),
@@ -159,7 +157,7 @@ export class CountsTrue extends Invariant {
       if (searcher!.retriesInFlight > most)
         this.violate(
           world,
-          `${machine.spec.name} tries ${searcher!.retriesInFlight} requests anew at once, at most ${most} are allowed`,
+          `${machine.spec.name} retries ${searcher!.retriesInFlight} requests at once, but the budget is ${most}`,
         );
       return;
     }
@@ -170,20 +168,20 @@ export class CountsTrue extends Invariant {
     const { jobs, running } = node.compute!;
     const started = countStarted(jobs);
     if (started !== running)
-      this.violate(world, `${spec.name} counts ${running} jobs at work, and has ${started}`);
+      this.violate(world, `${spec.name} counts ${running} running jobs but has ${started}`);
     if (started > spec.slots)
-      this.violate(world, `${spec.name} has ${started} jobs at work in ${spec.slots} slots`);
-    // Others may wait for data, or for a model that is to be loaded.
+      this.violate(world, `${spec.name} has ${started} running jobs in ${spec.slots} slots`);
+    // Other jobs may be waiting for data or for a model to load.
     const ready = jobs.filter(
       ({ want }) => want.pods.length === 0 && spec.installedModels.includes(want.model),
     );
     const isInOrder = ready.every((job, i) => i === 0 || isBefore(ready[i - 1], job));
-    if (!isInOrder) this.violate(world, `${spec.name} does not serve first who came first`);
+    if (!isInOrder) this.violate(world, `${spec.name} has its job queue out of order`);
     if (started < spec.slots && countStarted(ready) < ready.length)
-      this.violate(world, `${spec.name} lets jobs wait, and has room`);
+      this.violate(world, `${spec.name} lets jobs wait although a slot is free`);
   }
 
-  /** What is missing of a model is asked for by what is counted. */
+  /** Checks chunk counts, which decide what a download requests. */
   private judgeModels(world: World, { spec }: Machine, { held }: ModelHost): void {
     for (const { pages } of held.values())
       for (const page of pages) {
@@ -191,40 +189,40 @@ export class CountsTrue extends Invariant {
         this.checked++;
         const there = page.have.reduce((sum, isHere) => sum + Number(isHere), 0);
         if (page.count !== there)
-          this.violate(world, `${spec.name} counts ${page.count} chunks of a model, and has ${there}`);
+          this.violate(world, `${spec.name} counts ${page.count} chunks of a model but has ${there}`);
       }
   }
 
-  /** Who is listed is found there, and once, under all that it is, and as long as it is heard. */
+  /** Checks that each listed node is indexed once under each of its roles and models, and has not timed out. */
   private judgeDirectory(world: World, machine: Machine, directory: Directory): void {
     this.checked++;
     const { spec, node } = machine;
     const slots = directory.slots();
     const stray = slots.find((slot) => directory.slotOf(directory.peerAt(slot)) !== slot);
     if (stray !== undefined)
-      this.violate(world, `${spec.name} lists a node that it does not find in its own directory`);
+      this.violate(world, `${spec.name} lists a node that it cannot look up in its own directory`);
     if (slots.length !== directory.size)
       this.violate(
         world,
-        `${spec.name} counts ${directory.size} nodes in its directory, and has ${slots.length}`,
+        `${spec.name} counts ${directory.size} nodes in its directory but has ${slots.length}`,
       );
     const counts = countOffers(directory, slots);
     const misplaced = [...counts].find(([model, count]) => directory.offeringOf(model).size !== count);
     if (misplaced !== undefined || directory.modelsOffered().length !== counts.size)
-      this.violate(world, `${spec.name} has listed others under a model than those who offer it`);
+      this.violate(world, `${spec.name} has a model index that does not match its directory`);
     const bridges = slots.filter(
       (slot) => directory.at(slot).manifest.types.includes('bridge') && !directory.isQuarantinedAt(slot),
     );
     if (bridges.length !== directory.bridgeSlots().size)
-      this.violate(world, `${spec.name} has listed others as bridges than those who are`);
+      this.violate(world, `${spec.name} has a bridge index that does not match its directory`);
     const { silentAfterUs, sweepUs } = node.config.parameters;
     const { monoUs } = world.stepper.clockOf(machine);
     const silent = slots.find((slot) => monoUs > directory.heardAt(slot) + silentAfterUs + sweepUs + LATE_US);
     if (silent !== undefined && easeUs(world, machine) > LATE_US)
-      this.violate(world, `${spec.name} lists a node of which it has not heard for too long`);
+      this.violate(world, `${spec.name} still lists a node that has timed out`);
   }
 
-  /** Members compare what operators have signed by sums, first of all, then of parts: who lacks something is found by both. */
+  /** Checks that the total and per-part checksums for anti-entropy cover every ledger document. */
   private judgeLedger(world: World, { spec, index }: Machine, { names, documents }: Ledger): void {
     const judged = this.ledgers[index];
     if (names === null || (judged?.names === names && judged.size === documents.size)) return;
@@ -233,7 +231,7 @@ export class CountsTrue extends Invariant {
     const sum = names.sums.reduce((all, one) => (all + one) % SUMS_BELOW, 0);
     const count = names.parts.reduce((all, part) => all + part.length, 0);
     if (sum !== names.sum || count !== documents.size)
-      this.violate(world, `${spec.name} does not compare all that it has of what operators have signed`);
+      this.violate(world, `${spec.name} has ledger checksums that do not cover all its documents`);
   }
 
   private judgeMembers(world: World, { node, spec }: Machine): void {
@@ -245,14 +243,14 @@ export class CountsTrue extends Invariant {
     for (let row = 0; row < table.count; row++) {
       counts[table.stateAt(row)]++;
       firstEndWallUs = Math.min(firstEndWallUs, table.certificateAt(row)?.untilWallUs ?? -1);
-      // A node that leaves is an index node until it has gone.
+      // A leaving node remains an index node until it has gone.
       if ((row > 0 && !table.isLiveAt(row)) || (table.typesAt(row) & INDEX) === 0) continue;
       indexes++;
       if (!indexNodes.includes(table.peerAt(row)))
-        this.violate(world, `${spec.name} knows an index node that is there, and does not count on it`);
+        this.violate(world, `${spec.name} omits a live member from its list of index nodes`);
     }
     if (firstEndWallUs !== table.nextExpiryWallUs)
-      this.violate(world, `${spec.name} does not know when the first admission of a member runs out`);
+      this.violate(world, `${spec.name} has the wrong time for the next admission expiry`);
     const [alive, suspect, dead, left] = counts;
     const isLeft = table.stateAt(0) === LEFT;
     for (let row = 0; row < table.count; row++) {
@@ -260,7 +258,7 @@ export class CountsTrue extends Invariant {
       if (subject === table.peerAt(row) && table.find(subject) === row) continue;
       this.violate(
         world,
-        `${spec.name} takes the admission, or the place, of one member for that of another`,
+        `${spec.name} confuses the admissions or table rows of two members`,
       );
       return;
     }
@@ -272,14 +270,14 @@ export class CountsTrue extends Invariant {
     if (!areTrue)
       this.violate(
         world,
-        `${spec.name} knows ${alive} members alive, ${suspect} suspects and ${dead + left} departed, and counts otherwise`,
+        `${spec.name} has ${alive} live, ${suspect} suspect and ${dead + left} departed members, but its counters differ`,
       );
   }
 }
 
 type Job = NonNullable<Machine['node']['compute']>['jobs'][number];
 
-/** How many compute nodes offer each model, but for those that are offered to nobody. */
+/** Returns the number of compute nodes that offer each model, excluding quarantined ones. */
 function countOffers(directory: Directory, slots: readonly number[]): Map<string, number> {
   const counts = new Map<string, number>();
   for (const slot of slots) {
@@ -297,10 +295,10 @@ function countStarted(jobs: readonly Job[]): number {
   return started;
 }
 
-/** R2-5: what is better protected starts first, and of what is protected alike what came first. */
+/** Returns true if two queued jobs are in the right order: by priority, then by arrival (R2-5). */
 function isBefore(one: Job, next: Job): boolean {
   const [rank, nextRank] = [one.priority ?? PAID, next.priority ?? PAID];
-  // A job goes before one that waits for pods, and so before those behind that one which had begun before it came.
+  // A job may overtake one that waits for pods, and with it any later jobs that had started before it arrived.
   if (rank !== nextRank)
     return one.isStarted || (next.isStarted ? next.number < one.number : rank < nextRank);
   return one.number < next.number && (one.isStarted || !next.isStarted);

@@ -2,14 +2,14 @@ import { countMissing } from '../../base/tally.ts';
 import type { World } from '../../world/world.ts';
 import { Invariant } from '../invariant.ts';
 
-/** Between two counts, µs: each looks at everything that is in flight. */
+/** Interval between checks. Each check scans all messages in flight. */
 const PERIOD_US = 10_000_000;
 
-/** The network is the world's own: it loses nothing that it does not count. */
+/** Checks the simulated network itself: it counts every message that it drops. */
 export class MessagesConserved extends Invariant {
   readonly name = 'messages-conserved';
   readonly tier = 'internal';
-  readonly promise = 'what was sent or doubled has been handled, or dropped, or is still on its way';
+  readonly promise = 'every message that was sent or duplicated has been handled, has been dropped or is still in flight';
   readonly watches = { ticks: true } as const;
   private nextUs = 0;
 

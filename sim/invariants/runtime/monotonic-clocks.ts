@@ -3,16 +3,16 @@ import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { Invariant } from '../invariant.ts';
 
-/** Rounding, µs. */
+/** Tolerance for rounding. */
 const SLACK_US = 2;
 
-/** All timeouts rest on it: a steady clock may drift, and never steps. */
+/** All timeouts depend on the monotonic clock, which may drift but never jumps. */
 export class ClocksSteady extends Invariant {
   readonly name = 'clocks-steady';
   readonly tier = 'internal';
-  readonly promise = 'a steady clock starts at each boot, never steps, and drifts by no more than 200 ppm';
+  readonly promise = 'a monotonic clock starts at each boot, never jumps, and drifts by at most 200 ppm';
   readonly watches = { steps: true } as const;
-  /** By node, at its last step. */
+  /** The values at each node's last step. */
   private lives = new Int32Array(0);
   private monoUs = new Float64Array(0);
   private worldUs = new Float64Array(0);
@@ -28,7 +28,7 @@ export class ClocksSteady extends Invariant {
       if (shownUs < 0 || Math.abs(shownUs - passedUs) > slackUs)
         this.violate(
           world,
-          `the steady clock of ${machine.spec.name} went on by ${shownUs} µs, while ${passedUs} µs passed`,
+          `the monotonic clock of ${machine.spec.name} advanced by ${shownUs} µs while ${passedUs} µs passed`,
         );
     }
     this.lives[index] = lives;

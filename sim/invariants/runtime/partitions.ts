@@ -7,7 +7,7 @@ import type { LinkFault } from '../../scenario/faults/resolved-link-faults.ts';
 import type { World } from '../../world/world.ts';
 import { Invariant } from '../invariant.ts';
 
-/** Clusters and single nodes, by index. */
+/** One side of a partition: clusters and single nodes, by index. */
 interface Side {
   readonly clusters: ReadonlySet<number>;
   readonly nodes: ReadonlySet<number>;
@@ -15,26 +15,26 @@ interface Side {
 
 type CutFault = LinkFault & { readonly kind: 'cut' };
 
-/** A cut of the scenario, and when it was seen to act: in events, by turns that came one after another. */
+/** A partition of the scenario, with the event ranges (`turns`) in which it was seen to be active. */
 interface Watched {
   readonly armed: ArmedFault<CutFault>;
-  /** Whom it parts from whom. */
+  /** The blocked directions. */
   readonly ways: readonly { readonly from: Side; readonly to: Side }[];
-  /** When it was last seen to act; −1: never. */
+  /** The last event in which it was seen to be active, or -1. */
   lastEvent: number;
   readonly turns: { readonly fired: number; readonly first: number; last: number }[];
 }
 
-/** So many turns of a cut are remembered; envelopes are not under way for longer. */
+/** Number of active periods remembered per partition. No message is in flight for longer. */
 const MAX_TURNS = 64;
 
 const ON_LINKS = KINDS.flatMap((entry) => (entry !== undefined && entry.kind < STORE ? [entry.kind] : []));
 
-/** A cut delivers nothing: whatever was sent while it was there does not arrive, whenever that would be. */
+/** Checks the simulated network itself: a message sent during a partition never arrives. */
 export class CutsRespected extends Invariant {
   readonly name = 'cuts-respected';
   readonly tier = 'internal';
-  readonly promise = 'nothing is delivered that was sent across a cut';
+  readonly promise = 'no message that was sent across a network partition is delivered';
   readonly watches = {
     handled: ON_LINKS,
     ticks: true as const,
@@ -43,7 +43,7 @@ export class CutsRespected extends Invariant {
   private arrivals = 0;
 
   override onHandled(world: World, envelope: Envelope, cause: number): void {
-    // A piece from an accelerator has crossed no link.
+    // A piece from an accelerator crosses no link.
     if (envelope.from < 0) return;
     this.cuts ??= cutsOf(world);
     if (this.cuts.length > 0) this.judge(world, this.cuts, envelope, cause);
@@ -55,11 +55,11 @@ export class CutsRespected extends Invariant {
     for (const cut of cuts) {
       if (!cut.armed.isOn && cause > cut.lastEvent) continue;
       look(cut, world.events);
-      // Sent after the cut was last seen to act: as if it had never been.
+      // A message sent after the partition was last seen active is not affected.
       if (cause > cut.lastEvent || !isMeant(cut.armed.fault, kind)) continue;
       if (!cut.ways.some((way) => isOn(way.from, machines[from]) && isOn(way.to, machines[to]))) continue;
       this.arrivals++;
-      // Seen to act before and after the envelope was sent, without an end in between: it acted then.
+      // The partition was active before and after the send, with no end in between.
       if (cut.turns.some(({ first, last }) => first <= cause && cause <= last))
         this.violate(
           world,
@@ -69,7 +69,7 @@ export class CutsRespected extends Invariant {
     }
   }
 
-  /** Whatever came up against a cut could have got through. */
+  /** Every message that a partition blocked counts as a check. */
   override onTick(world: World): void {
     this.cuts ??= cutsOf(world);
     this.checked = this.cuts.reduce((sum, { armed }) => sum + armed.affected, this.arrivals);

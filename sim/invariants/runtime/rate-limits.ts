@@ -5,27 +5,26 @@ import type { World } from '../../world/world.ts';
 import { isPlain, trustOf } from '../trust/attested-trust.ts';
 import { Invariant } from '../invariant.ts';
 
-/** The level that serves the public at a limited rate, and the least trust that makes a request public. */
 export const PEER = 2;
 const OVERLOADED = 3;
-/** Clocks run a little fast or slow. */
+/** Tolerance for clock drift. */
 const SLACK_US = 20_000;
 
-/** What a peer has taken on in one of its lives: which requests, and until when that is spread out evenly. */
+/** The requests that a node accepted in one boot, and the time by which its rate limit has paid them off. */
 interface Served {
   readonly life: number;
   readonly taken: Set<string>;
   evenUs: number;
 }
 
-/** R8.1-2. */
+/** A node at trust level `peer` serves public requests at a limited rate (R8.1-2). */
 export class RatesKept extends Invariant {
   readonly name = 'rates-kept';
   readonly tier = 'internal';
-  readonly promise = 'a peer serves the public at the rate that is allowed, and refuses nobody below it';
+  readonly promise = 'a node at trust level peer serves public requests up to its rate limit, and rejects none below it';
   readonly watches = { handled: [RUN], sent: [WORKING, REFUSED] } as const;
   private readonly served = new Map<number, Served>();
-  /** `hasTurn`: another of the public has made way for it, and will not be served. */
+  /** `hasTurn`: the request displaced another public request and takes over its allowance. */
   private asked: { readonly event: number; readonly key: string; hasTurn: boolean } | null = null;
 
   override onHandled(world: World, envelope: Envelope): void {
@@ -64,10 +63,10 @@ export class RatesKept extends Invariant {
       if (asked.hasTurn) return;
       served.evenUs = Math.max(served.evenUs, world.nowUs) + publicEveryUs;
       if (aheadUs > SLACK_US)
-        this.violate(world, `${spec.name} serves the public ${aheadUs} µs before it may do so again`);
+        this.violate(world, `${spec.name} serves a public request ${aheadUs} µs before its rate limit allows`);
     } else if ((body as Refused).code === OVERLOADED && aheadUs < -SLACK_US) {
       const isFull = node.compute!.jobs.length >= spec.slots + spec.queueLimit;
-      if (!isFull) this.violate(world, `${spec.name} refuses to serve the public, and may`);
+      if (!isFull) this.violate(world, `${spec.name} rejects a public request below its rate limit`);
     }
   }
 }

@@ -10,51 +10,50 @@ import type { World } from '../../world/world.ts';
 import { easeUs, GONE } from '../support/node-conditions.ts';
 import { Invariant, mayForget } from '../invariant.ts';
 
-/** A disk that works has taken by then what it was asked to. */
+/** A healthy disk completes a write within this time. */
 const LATE_US = 5_000_000;
 
 /**
- * By then a disk that was stalled has said that it refuses something (10 s), has been asked again (5 s), and has done it. Ease is
- * counted from the last tick of the harm, up to a second before its end.
+ * Time for a stalled write to fail (10 s), be retried (5 s) and complete. `easeUs` may start up to a second before the
+ * fault ends.
  */
 const AGAIN_US = 17_000_000;
 
-/** A time that never comes, as the core writes it. */
 const NEVER_US = Number.MAX_SAFE_INTEGER;
-/** Keys of records. */
+/** Disk keys. */
 const AFFILIATION = 'affiliation';
 const CONDUCT = 'conduct/0';
 
-/** What a feature has last asked a disk to keep under a key, and when; null: nothing more. */
+/** The last value that a feature wrote under a key, and when. Null means a deletion. */
 interface Kept {
   readonly document: string | null;
   readonly askedUs: number;
 }
 
-/** What a disk has brought since a node last began to read it. */
+/** The records that a node has read from disk during startup. */
 interface Reading {
   readonly life: number;
   records: DiskRecord[];
   isOver: boolean;
 }
 
-/** R5.1-1, R4-3, R8.1-3: of members, admissions, evidence and conduct; pods, models and agents have promises of their own. */
+/**
+ * Covers membership, admissions, evidence and uptime records (R5.1-1, R4-3, R8.1-3). Pods, models and agents have their
+ * own invariants.
+ */
 export class RestartsRemembered extends Invariant {
   readonly name = 'restarts-remembered';
   readonly tier = 'internal';
   readonly promise =
-    'a node that starts knows what its disk has kept of its cluster, and has a number that it never had; what would be wrong to forget is on its disk';
+    'a node stores the cluster state that it must not forget, restores that state on restart, and never reuses a boot number';
   readonly watches = { handled: [LOADED], sent: [STORE, JOINED], notes: [NOTE_READY], ticks: true } as const;
   private readonly readings = new Map<Peer, Reading>();
-  /** The highest number that a boot of each node had, and in which life. */
+  /** Each node's latest boot number. */
   private readonly boots = new Map<Peer, { readonly life: number; readonly number: number }>();
-  /** What a node has last told its disk of whether it has left, and in which life. */
+  /** The `hasLeft` flag that each node last wrote to disk. */
   private readonly left = new Map<Peer, { readonly life: number; readonly hasLeft: boolean }>();
 
-  /**
-   * By node, and in which of its lives: the keys of its features, each with the number under which the disk was last asked, and what of
-   * that the disk has not been seen to have yet.
-   */
+  /** For each node and boot: the last write number of each feature key, and the writes not yet seen on disk. */
   private readonly kept = new Map<
     Peer,
     { readonly life: number; readonly keys: Map<string, number>; readonly asked: Map<string, Kept> }
@@ -84,20 +83,20 @@ export class RestartsRemembered extends Invariant {
     for (const record of reading.records) {
       this.checked++;
       const lost = findLost(machine.node, record, now.wallUs);
-      if (lost !== null) this.violate(world, `${machine.spec.name} has started, and does not know ${lost}`);
+      if (lost !== null) this.violate(world, `${machine.spec.name} has restarted without restoring ${lost}`);
     }
   }
 
-  /** Others tell by the number of its boot whether a node still has what it had. */
+  /** Boot numbers must increase, because other nodes use them to detect that a node has lost its state. */
   private judgeBoot(world: World, { peer, lives, bootCount, spec }: Machine): void {
     const before = this.boots.get(peer);
     if (before?.life === lives) return;
     this.boots.set(peer, { life: lives, number: bootCount });
     if (before !== undefined && bootCount <= before.number)
-      this.violate(world, `${spec.name} counts its boots from ${bootCount} again`);
+      this.violate(world, `${spec.name} reuses boot number ${bootCount}`);
   }
 
-  /** Whoever has left is to be gone after a restart, too: what goes to the disk is what is so. */
+  /** Records disk writes. A node that has left must still be gone after a restart. */
   override onSent(world: World, { kind, from, to, n, body }: Envelope): void {
     if (kind === JOINED) {
       if (to >= world.machines.length) this.judgeJoined(world, world.machines[from], body as Joined);
@@ -118,7 +117,7 @@ export class RestartsRemembered extends Invariant {
     }
   }
 
-  /** Its operators see no more to a node that says that it is admitted. */
+  /** An admission must be on disk before it is confirmed, because operators take no further action after that. */
   private judgeJoined(world: World, machine: Machine, { certificate }: Joined): void {
     const { node, spec, platter, wire, adversary } = machine;
     const { subject, untilWallUs } = certificate;
@@ -127,7 +126,7 @@ export class RestartsRemembered extends Invariant {
     const kept = platter.records.get(AFFILIATION)?.affiliation?.certificate;
     this.checked++;
     if (Math.max(node.config.certificate?.untilWallUs ?? 0, kept?.untilWallUs ?? 0) < untilWallUs)
-      this.violate(world, `${spec.name} says that it is admitted, and its disk does not know it`);
+      this.violate(world, `${spec.name} confirms an admission that is not on its disk`);
   }
 
   override onTick(world: World): void {
@@ -141,7 +140,7 @@ export class RestartsRemembered extends Invariant {
       if (isGone !== hasLeft)
         this.violate(
           world,
-          `${spec.name} ${isGone ? 'has left' : 'is a member'}, and its disk is told otherwise`,
+          `${spec.name} ${isGone ? 'has left' : 'is a member'} but wrote the opposite to its disk`,
         );
     }
     for (const machine of world.machines) {
@@ -157,12 +156,12 @@ export class RestartsRemembered extends Invariant {
           machine.platter.records.get(`evidence/${world.identities.idOf(culprit)}`) !== undefined;
         if (isKept || unsaved.includes(culprit) || flying.includes(culprit)) continue;
         const { name } = world.machines[culprit].spec;
-        this.violate(world, `${machine.spec.name} has proof against ${name}, and not on its disk`);
+        this.violate(world, `${machine.spec.name} has not stored its proof against ${name}`);
       }
     }
   }
 
-  /** What a disk has refused is asked of it again. */
+  /** Checks that a failed write of the membership status is retried. */
   private judgeAffiliation(world: World, machine: Machine): void {
     const { node, platter, spec } = machine;
     const { storing, storeAtUs, leaving, certificate } = node.affiliation ?? {};
@@ -172,10 +171,10 @@ export class RestartsRemembered extends Invariant {
       kept?.hasLeft !== (leaving?.stage === GONE) ||
       kept.certificate?.untilWallUs !== certificate?.untilWallUs
     )
-      this.violate(world, `${spec.name} does not see to it that its disk knows whether it is a member`);
+      this.violate(world, `${spec.name} does not retry storing its membership status`);
   }
 
-  /** It takes days to observe. */
+  /** Checks that uptime records are saved, because they take days to collect. */
   private judgeConduct(world: World, machine: Machine): void {
     const { node, platter, spec } = machine;
     const everyUs = node.config.parameters.conductSaveUs + LATE_US;
@@ -184,16 +183,16 @@ export class RestartsRemembered extends Invariant {
     this.checked++;
     const keptWallUs = platter.records.get(CONDUCT)?.conduct?.atWallUs ?? -Infinity;
     if (world.stepper.clockOf(machine).wallUs - keptWallUs > everyUs)
-      this.violate(world, `${spec.name} does not write down how those do who are vouched for`);
+      this.violate(world, `${spec.name} does not store the uptime of vouched nodes`);
   }
 
-  /** What a disk has refused is written later, but not over what is newer. */
+  /** Checks that the retry of a failed write cannot overwrite a newer value. */
   private judgeRefused(world: World, { node, spec }: Machine, keys: ReadonlyMap<string, number>): void {
     for (const [n, { key, hasFailed }] of node.features.writes ?? []) {
       if (!hasFailed) continue;
       this.checked++;
       if ((keys.get(key) ?? n) !== n)
-        this.violate(world, `${spec.name} is to write ${key} as it was, over what it has written since`);
+        this.violate(world, `${spec.name} would overwrite ${key} with an older value`);
     }
   }
 
@@ -207,25 +206,25 @@ export class RestartsRemembered extends Invariant {
       if (mayForget(world, spec.name)) continue;
       for (const [key, { document, askedUs }] of asked) {
         if (world.nowUs - askedUs < LATE_US) continue;
-        // A disk that was stalled has what it was asked then before it.
+        // A disk that was stalled may still have the write queued.
         const isAsked = platter.writes.some(({ writes }) => writes.some((write) => write.key === key));
         if (isAsked) continue;
         this.checked++;
         const found = platter.records.get(key)?.feature?.document ?? null;
         if (found !== document)
-          this.violate(world, `${spec.name} is to keep ${key}, and its disk has something else`);
+          this.violate(world, `${spec.name} wrote ${key}, but its disk has another value`);
         else asked.delete(key);
       }
     }
   }
 }
 
-/** What a disk has kept and the node does not know, or null. */
+/** Describes something in a disk record that the node did not restore, or returns null. */
 function findLost(node: Node, { membership, affiliation, evidence, conduct }: DiskRecord, wallUs: number) {
   if (membership !== null) {
-    if (node.incarnation < membership.incarnation) return 'what it has said of itself';
+    if (node.incarnation < membership.incarnation) return 'its incarnation';
     const known = new Set(node.known.map(({ peer }) => peer));
-    if (membership.known.some(({ peer }) => !known.has(peer))) return 'whom it knew';
+    if (membership.known.some(({ peer }) => !known.has(peer))) return 'its known members';
   }
   if (affiliation !== null) {
     if (affiliation.hasLeft !== ((node.affiliation?.leaving ?? null) !== null)) return 'whether it has left';
@@ -235,11 +234,11 @@ function findLost(node: Node, { membership, affiliation, evidence, conduct }: Di
   if (node.index === null) return null;
   const { maxEvidence, conductKeptUs } = node.config.parameters;
   if (evidence !== null && node.index.evidence.size < maxEvidence)
-    if (!node.index.evidence.has(evidence.first.manifest.id)) return 'who has equivocated';
+    if (!node.index.evidence.has(evidence.first.manifest.id)) return 'its proofs of equivocation';
   if (conduct === null || wallUs - conduct.atWallUs > conductKeptUs / 2) return null;
   const isLost = conduct.subjects.some(({ subject, observedUs, awayUs }) => {
     const now = node.index!.book?.conduct.get(subject);
     return now === undefined || now.observedUs < observedUs || now.awayUs < awayUs;
   });
-  return isLost ? 'how those have done who are vouched for' : null;
+  return isLost ? 'the uptime of vouched nodes' : null;
 }

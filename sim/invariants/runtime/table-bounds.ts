@@ -4,19 +4,19 @@ import type { World } from '../../world/world.ts';
 import { searchersOf } from '../support/node-conditions.ts';
 import { Invariant } from '../invariant.ts';
 
-/** What a bridge can hold of sessions, whatever records name. */
+/** Maximum sessions per bridge, however many bridges the cluster records name. */
 const MAX_SESSIONS = 256;
 
-/** Nothing that strangers send can fill a node up. */
+/** No input from other nodes can exhaust a node's memory. */
 export class TablesBounded extends Invariant {
   readonly name = 'tables-bounded';
   readonly tier = 'internal';
-  readonly promise = 'every table of a node stays within the bound that its parameters set';
+  readonly promise = 'every table of a node stays within the limit that its parameters set';
   readonly watches = { ticks: true } as const;
-  /** What each node went by when it was last looked at, by index, and whether that is another now. */
+  /** Each node's parameters at the last check. `isChanged` is true if the current node's have changed since. */
   private readonly known: Parameters[] = [];
   private isChanged = false;
-  /** What tables held that were fuller than a bound that had been lowered: until they have room again they take nothing more. */
+  /** Sizes of tables that exceed a lowered limit. Such a table must not grow until it is below the limit again. */
   private readonly over = new Map<string, number>();
 
   override onTick(world: World): void {
@@ -38,11 +38,11 @@ export class TablesBounded extends Invariant {
         name,
         maxRecalled,
         gateway.searcher.recall.answers.length,
-        'answers of index nodes',
+        'cached lookup results',
       );
     }
     for (const searcher of searchersOf(node))
-      this.compare(world, name, maxTargets, searcher.targets.size, 'peers judged');
+      this.compare(world, name, maxTargets, searcher.targets.size, 'circuit breakers');
     for (const role of [compute, bridge])
       if (role !== null) this.compare(world, name, maxRemembered, role.answered.size, 'remembered answers');
     if (pods !== null) {
@@ -54,16 +54,16 @@ export class TablesBounded extends Invariant {
     if (index !== null) {
       const { maxDirectory, maxEvidence } = node.config.parameters;
       this.compare(world, name, maxDirectory, index.directory.size, 'nodes in its directory');
-      this.compare(world, name, maxDirectory, index.pending.size, 'nodes to tell of');
+      this.compare(world, name, maxDirectory, index.pending.size, 'pending directory updates');
       this.compare(world, name, maxEvidence, index.evidence.size, 'equivocations');
     }
     if (compute !== null)
       this.compare(world, name, spec.slots + spec.queueLimit, compute.jobs.length, 'jobs');
     if (bridge !== null) {
-      this.compare(world, name, maxSearches, bridge.outward.searches.size, 'requests on their way out');
-      this.compare(world, name, maxSearches, bridge.inward.searches.size, 'requests on their way in');
+      this.compare(world, name, maxSearches, bridge.outward.searches.size, 'outbound requests');
+      this.compare(world, name, maxSearches, bridge.inward.searches.size, 'inbound requests');
       this.compare(world, name, maxClusters, bridge.directory.entries.size, 'clusters');
-      this.compare(world, name, maxClusters, bridge.directory.news.length, 'clusters to tell of');
+      this.compare(world, name, maxClusters, bridge.directory.news.length, 'pending cluster updates');
       this.compare(world, name, maxPeerings, bridge.agreements.held.size, 'peerings');
       this.compare(world, name, MAX_SESSIONS, bridge.sessions.sessions.length, 'sessions');
     }

@@ -11,18 +11,17 @@ import type { World } from '../../world/world.ts';
 import { easeUs, isHonest, LATE_US, ownPeerOf, READY, searchersOf } from '../support/node-conditions.ts';
 import { Invariant } from '../invariant.ts';
 
-/** A time that never comes, as the core writes it. */
 const NEVER_US = Number.MAX_SAFE_INTEGER;
-/** All deadlines of a node reduce to one alarm: what that forgets is never done. */
+/** A node has a single alarm for all its timers, so a timer that the alarm misses never fires. */
 export class AlarmsKept extends Invariant {
   readonly name = 'alarms-kept';
   readonly tier = 'internal';
   readonly promise =
-    'a node has a time for whatever it has to do, wakes by the first of all, and does it then';
+    'a node has a timer for all pending work, wakes at the earliest one, and does the work then';
   readonly watches = { sent: [FIND, RUN, CROSS], ticks: true } as const;
   private readonly now: Now = { monoUs: 0, wallUs: 0 };
 
-  /** Whoever asks somebody is to notice when that one says nothing. */
+  /** Checks that a timeout is set for every call. */
   override onSent(world: World, { from, origin, originBoot, n }: Envelope): void {
     const machine = world.machines[from];
     if (machine === undefined || !isHonest(machine)) return;
@@ -33,7 +32,7 @@ export class AlarmsKept extends Invariant {
       if (hidesDue(searcher.searches, dueOf))
         this.violate(
           world,
-          `${machine.spec.name} asks somebody, and would not notice in time that somebody is silent`,
+          `${machine.spec.name} makes a call without setting a timeout for it`,
         );
     }
   }
@@ -51,122 +50,122 @@ export class AlarmsKept extends Invariant {
       const late = !isStarting
         ? (findDue(node, byUs) ?? findUnwritten(node, byUs))
         : node.retryAtUs < byUs
-          ? 'to ask its disk again'
+          ? 'to retry reading its disk'
           : null;
       if (late !== null) this.violate(world, `${machine.spec.name} is late ${late}`);
       const untimed = isStarting || machine.adversary !== null ? null : findUntimed(node);
-      if (untimed !== null) this.violate(world, `${machine.spec.name} has no time ${untimed}`);
+      if (untimed !== null) this.violate(world, `${machine.spec.name} has no timer ${untimed}`);
     }
   }
 }
 
-/** When a request is to go on if nobody says anything. */
+/** Returns when a search must continue if no reply arrives. */
 function dueOf({ asked, silentAtUs, deadlineUs }: Search): number {
   return asked < 0 ? deadlineUs : Math.min(silentAtUs, deadlineUs);
 }
 
-/** Whether something in a table is due before what that takes for the first. */
+/** Returns true if an entry is due before the table's earliest deadline. */
 function hidesDue<E extends RequestEntry>(table: RequestTable<E>, dueOfEntry: (entry: E) => number): boolean {
   const { nextUs } = table.deadlines;
   return table.size > 0 && table.entries().some((entry) => dueOfEntry(entry) < nextUs);
 }
 
-/** What is due before the time that a node has set itself, or null. */
+/** Describes work that is due before the node's alarm, or returns null. */
 function findOverslept(node: Node, now: Now): string | null {
   const { pods, podClient, models, features, wakeAtUs } = node;
   const due = findDue(node, wakeAtUs);
   if (due !== null) return due;
   if (searchersOf(node).some(({ searches }) => hidesDue(searches, dueOf)))
-    return 'to go on with one of its requests';
+    return 'to continue one of its requests';
   // A node that is behind with its work may set what is overdue to the present.
   const endOf = ({ dueUs }: { readonly dueUs: number }): number => Math.max(dueUs, now.monoUs);
   if (
     (podClient !== null && hidesDue(podClient.pending, endOf)) ||
     (pods !== null && hidesDue(pods.works, endOf))
   )
-    return 'to end what somebody waits for of a pod';
+    return 'to time out a pod request';
   if (pods !== null && Math.min(pods.nextRenewUs, pods.nextRepairUs) < wakeAtUs)
-    return 'to look after its pods';
+    return 'to renew leases and repair pods';
   if (models !== null && Math.min(models.nextRoundUs, models.nextLookUs) < wakeAtUs)
-    return 'to compare what it knows of models';
-  if (models?.pull?.wanted.some(({ dueUs }) => dueUs < wakeAtUs) === true) return 'to miss a part of a model';
-  if ((features.writeAgainUs ?? NEVER_US) < wakeAtUs) return 'to ask its disk again';
+    return 'to synchronise its model catalog';
+  if (models?.pull?.wanted.some(({ dueUs }) => dueUs < wakeAtUs) === true) return 'to time out a chunk request';
+  if ((features.writeAgainUs ?? NEVER_US) < wakeAtUs) return 'to retry a disk write';
   const ledger = features['ledger'] as Ledger | null;
   if (ledger !== null && Math.min(ledger.nextPassUs, ledger.nextRoundUs) < wakeAtUs)
-    return 'to tell what operators have signed';
+    return 'to gossip its ledger';
   const usage = features['usage'] as Usage | null;
   return usage !== null && Math.min(usage.nextBringUs, usage.nextRoundUs) < wakeAtUs
-    ? 'to tell others what was used'
+    ? 'to replicate usage records'
     : null;
 }
 
-/** What is due by then, or null. */
+/** Describes work that is due before `byUs`, or returns null. */
 function findDue(node: Node, byUs: number): string | null {
   const { presence, membership, index, compute, bridge, affiliation, config } = node;
   if (presence.nextBeatUs < byUs) return 'with its heartbeat';
   if (membership !== null) {
     const { nextProbeUs, nextGossipUs, nextSyncUs, suspicions, departed, relays } = membership;
     if (nextProbeUs < byUs) return 'to probe a member';
-    if (nextGossipUs < byUs) return 'to tell news of members';
-    if (nextSyncUs < byUs) return 'to compare tables of members';
-    if (suspicions.some(({ dueUs }) => dueUs < byUs)) return 'to give up a suspect';
+    if (nextGossipUs < byUs) return 'to gossip member updates';
+    if (nextSyncUs < byUs) return 'to compare member tables';
+    if (suspicions.some(({ dueUs }) => dueUs < byUs)) return 'to declare a suspect dead';
     if (departed.length > 0 && departed[0].atUs + config.parameters.forgetUs < byUs)
       return 'to forget a member';
-    if (relays.some(({ untilUs }) => untilUs < byUs)) return 'to end a probe for another';
+    if (relays.some(({ untilUs }) => untilUs < byUs)) return 'to end an indirect probe';
   }
   for (const searcher of searchersOf(node)) {
-    if (searcher.searches.deadlines.nextUs < byUs) return 'to go on with a request';
-    if (searcher.nextWorkingUs < byUs) return 'to say that it holds requests';
+    if (searcher.searches.deadlines.nextUs < byUs) return 'to continue a request';
+    if (searcher.nextWorkingUs < byUs) return 'to send keep-alives for requests';
   }
-  if (compute !== null && compute.nextWorkingUs < byUs) return 'to say that it is at work';
+  if (compute !== null && compute.nextWorkingUs < byUs) return 'to send keep-alives for jobs';
   if (index !== null) {
-    if (index.nextSweepUs < byUs) return 'to look for silent nodes';
+    if (index.nextSweepUs < byUs) return 'to remove timed-out nodes';
     if (index.nextExchangeUs < byUs) return 'to compare directories';
-    if (index.nextPassUs < byUs) return 'to pass on what is new in its directory';
+    if (index.nextPassUs < byUs) return 'to forward directory updates';
   }
   if (bridge !== null) {
     if (bridge.sessions.nextBeatUs < byUs) return 'with the heartbeat of its sessions';
     if (bridge.nextOffersUs < byUs) return 'to ask what its cluster offers';
     if (Math.min(bridge.directory.nextNewsUs, bridge.directory.nextRoundUs) < byUs)
-      return 'with news of clusters';
+      return 'to gossip cluster records';
   }
   if (affiliation === null) return null;
   const { joining, leaving, candidacies, storeAtUs } = affiliation;
-  if (joining !== null && joining.dueUs < byUs) return 'to go on joining';
-  if (leaving !== null && leaving.untilUs < byUs) return 'to go on leaving';
-  if (storeAtUs < byUs) return 'to write down that it is a member';
+  if (joining !== null && joining.dueUs < byUs) return 'to continue joining';
+  if (leaving !== null && leaving.untilUs < byUs) return 'to continue leaving';
+  if (storeAtUs < byUs) return 'to store its membership status';
   return candidacies.some(({ untilUs }) => untilUs < byUs) ? 'to end an application' : null;
 }
 
-/** What a node should have had its disk keep by then, or null. */
+/** Describes a disk write that should have started before `byUs`, or returns null. */
 function findUnwritten({ agents }: Node, byUs: number): string | null {
   for (const { isChanged, storing, sinceUs } of agents?.agents.entries() ?? [])
-    if (isChanged && storing === 0 && sinceUs < byUs) return 'to write down how an agent does';
+    if (isChanged && storing === 0 && sinceUs < byUs) return 'to store an agent’s checkpoint';
   return null;
 }
 
-/** What a node has to do, and would never do, or null. */
+/** Describes pending work that has no timer, or returns null. */
 function findUntimed(node: Node): string | null {
   const { self, membership, index, compute, bridge, features } = node;
   if (membership !== null && membership.table.liveCount > 1) {
     if (membership.nextProbeUs === NEVER_US) return 'to probe members';
-    if (membership.nextSyncUs === NEVER_US) return 'to compare tables of members';
-    if (membership.queue.size > 0 && membership.nextGossipUs === NEVER_US) return 'to tell news of members';
+    if (membership.nextSyncUs === NEVER_US) return 'to compare member tables';
+    if (membership.queue.size > 0 && membership.nextGossipUs === NEVER_US) return 'to gossip member updates';
     const hasOther = membership.indexNodes.some((peer) => peer !== self);
     if (index !== null && hasOther && index.nextExchangeUs === NEVER_US) return 'to compare directories';
   }
   for (const searcher of searchersOf(node))
     if (searcher.searches.size > 0 && searcher.nextWorkingUs === NEVER_US)
-      return 'to say that it holds requests';
+      return 'to send keep-alives for requests';
   if (compute !== null && compute.jobs.length > 0 && compute.nextWorkingUs === NEVER_US)
-    return 'to say that it is at work';
+    return 'to send keep-alives for jobs';
   if (bridge !== null && bridge.sessions.sessions.length > 0 && bridge.sessions.nextBeatUs === NEVER_US)
     return 'for the heartbeat of its sessions';
   const ledger = features['ledger'] as Ledger | null;
   if (ledger !== null && ledger.documents.size > 0 && ledger.nextRoundUs === NEVER_US)
-    return 'to compare what operators have signed';
+    return 'to compare ledgers';
   const usage = features['usage'] as Usage | null;
   if (usage === null) return null;
-  if (usage.fresh.size > 0 && usage.nextBringUs === NEVER_US) return 'to bring others what was used';
-  return usage.uses > 0 && usage.nextRoundUs === NEVER_US ? 'to compare what was used' : null;
+  if (usage.fresh.size > 0 && usage.nextBringUs === NEVER_US) return 'to replicate usage records';
+  return usage.uses > 0 && usage.nextRoundUs === NEVER_US ? 'to compare usage records' : null;
 }

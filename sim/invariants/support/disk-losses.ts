@@ -1,20 +1,20 @@
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 
-/** So long after the last harm has ended, everything that a lost disk had has been made good from others. */
+/** Time after the last fault by which a lost disk's data has been repaired from other replicas. */
 export const MADE_GOOD_US = 60_000_000;
 
-/** What a lost disk had is made good from others, and until then a second loss may take what lay on two. */
+/** Tracks disk losses and their repair. Until one is repaired, a second loss may destroy data that was on two disks. */
 export class DiskLosses {
-  /** Whether a disk has lost something, and nothing has kept others from making it good for long enough. */
+  /** True if a disk has lost data and there has been enough fault-free time to repair it. */
   isMadeGood = false;
   private hinderedUs = 0;
-  /** By when all that was lost before had been made good. */
+  /** The last time at which all earlier losses had been repaired. */
   private madeGoodUs = 0;
-  /** When each was last on its way out of its cluster, or out of it: it has handed over what it had, even if it comes back. */
+  /** When each node was last leaving or outside its cluster. It has handed over its data, even if it returns. */
   readonly leftUs = new Map<Machine, number>();
 
-  /** To be told of every simulated second. */
+  /** Call this every simulated second. */
   onTick(world: World): void {
     const { nowUs, machines } = world;
     if (isHindered(world)) this.hinderedUs = nowUs;
@@ -28,18 +28,18 @@ export class DiskLosses {
     if (isTime) this.madeGoodUs = nowUs;
   }
 
-  /** Whether a host has handed over what it had, and has had no time to get it again. */
+  /** Returns true if a host has handed over its data and has had no time to get it back. */
   hasLeftLately(machine: Machine): boolean {
     return (this.leftUs.get(machine) ?? -Infinity) > this.madeGoodUs - MADE_GOOD_US;
   }
 
-  /** Whether more disks than one have lost something that nobody had time to make good: what lay on two may be gone. */
+  /** Returns true if more than one disk has an unrepaired loss, so data on two disks may be gone. */
   isBeyondOne({ machines }: World): boolean {
     return machines.filter(({ diskLostUs }) => diskLostUs >= this.madeGoodUs).length > 1;
   }
 }
 
-/** Whether any harm acts, or a pod host does not run, or is not what it seems, or has lost what it will miss when it starts again. */
+/** Returns true if repair may be blocked: a fault is active, or a pod host is down, frozen, Byzantine or has corrupt records. */
 function isHindered({ faults, machines }: World): boolean {
   if (faults.counts.some(({ isActing }) => isActing)) return true;
   return machines.some(

@@ -12,7 +12,7 @@ import type { Searcher } from '../../../core/requests/search-state.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 
-/** The phase of a node that has started and does its work, and what is thought of a member: as the core numbers them. */
+/** The phase of a running node, followed by the member states, as numbered in the core. */
 export const READY = 4;
 export const ALIVE = 0;
 export const SUSPECT = 1;
@@ -22,17 +22,17 @@ export const LEFT = 3;
 export const GONE = 2;
 
 export const SECOND_US = 1_000_000;
-/** A node that nothing happens to may be so late. */
+/** The longest delay allowed for a healthy node. */
 export const LATE_US = 2 * SECOND_US;
 
-/** Wall clocks differ by so much at most, where some are wrong. */
+/** Maximum difference between wall clocks under clock faults. */
 export const CLOCKS_APART_US = 31_000_000;
 
 const ranges = new WeakMap<ResolvedScenario, readonly [least: Parameters, most: Parameters]>();
 
 /**
- * The least and the greatest value of each parameter that any node goes by at any time: operators may tell some another while they
- * run, or decide on one. What a node does at the moment follows from its own configuration; what has come about over time, or at several nodes, from these.
+ * Returns the minimum and maximum of each parameter over all nodes and the whole run, since operators may change them.
+ * Use these for properties that span time or nodes, and a node's own configuration for a single step.
  */
 export function rangesOf({ scenario }: World): readonly [least: Parameters, most: Parameters] {
   let range = ranges.get(scenario);
@@ -55,7 +55,7 @@ export function rangesOf({ scenario }: World): readonly [least: Parameters, most
   return range;
 }
 
-/** Values that are proposed for parameters, or as their limits (`retries.most`). */
+/** Returns the values proposed for parameters or for their limits, such as `retries.most`. */
 function proposedIn({ clusters, assemblies = [] }: ResolvedScenario): Partial<Parameters>[] {
   return [...clusters.map(({ governance }) => governance), ...assemblies]
     .flatMap((governance) => governance?.proposals ?? [])
@@ -64,7 +64,7 @@ function proposedIn({ clusters, assemblies = [] }: ResolvedScenario): Partial<Pa
     .map(({ name, value }) => ({ [name.split('.')[0]]: value }));
 }
 
-/** Where a node holds requests: as a gateway, on their way out of its cluster, and on their way in. */
+/** Returns a node's request routers: the gateway's, and the bridge's outbound and inbound ones. */
 export function searchersOf({ gateway, bridge }: Machine['node']): readonly Searcher[] {
   if (bridge === null) return gateway === null ? NO_SEARCHERS : [gateway.searcher];
   return gateway === null
@@ -73,12 +73,14 @@ export function searchersOf({ gateway, bridge }: Machine['node']): readonly Sear
 }
 const NO_SEARCHERS: readonly Searcher[] = [];
 
-/** By world: when it was last looked at, and since when nothing keeps each of its nodes from doing what is due. */
+/** For each world: the time of the last sample, and since when each node has been healthy. */
 const eased = new WeakMap<World, { atUs: number; readonly sinceUs: Float64Array }>();
 
 /**
- * For how long nothing has kept a node from doing what is due: it runs, unharmed and honest, and nothing waits for it. To be asked at
- * each tick: but for a start, what is over within a second goes unseen.
+ * Returns how long a node has been healthy: up, honest, free of faults and without a backlog.
+ *
+ * All invariants share one sample per tick, so some invariant must call this every tick; `alarms-kept` does.
+ * Disturbances between two samples go unnoticed, except for restarts.
  */
 export function easeUs(world: World, machine: Machine): number {
   const { machines, nowUs } = world;
@@ -99,7 +101,7 @@ function isAtEase(
   return (inbox?.size ?? 0) === 0 && busyUntilUs <= nowUs && anchorUs <= nowUs - SECOND_US;
 }
 
-/** When a fault last acted, anywhere. */
+/** Returns when a fault was last active anywhere. */
 export function lastHarmUs({ faults, nowUs }: World): number {
   return faults.counts.reduce(
     (lastUs, { isActing, endedUs }) => Math.max(lastUs, isActing ? nowUs : endedUs),
@@ -107,55 +109,55 @@ export function lastHarmUs({ faults, nowUs }: World): number {
   );
 }
 
-/** The world's number of a peer that a node names: in runs that check, each has numbers of its own. */
+/** Converts a node's peer number to the simulator's. They differ only with `isChecking`. */
 export function worldPeerOf({ identities }: World, { node, wire }: Machine, peer: Peer): Peer {
   return wire === null ? peer : identities.peerOf(node.pure.idOf(peer));
 }
 
-/** The number by which a node knows a peer of the world. */
+/** Converts the simulator's peer number to a node's. */
 export function ownPeerOf({ identities }: World, { node, wire }: Machine, peer: Peer): Peer {
   return wire === null ? peer : node.pure.peerOf(identities.idOf(peer));
 }
 
-/** In which version a directory lists a node that its own node knows by this number; undefined: it does not. */
+/** Returns the manifest version that a directory lists for a peer, given in the directory's own numbering. */
 export function versionListed(directory: Directory, peer: Peer): ManifestVersion | undefined {
   const slot = directory.slotOf(peer);
   return slot < 0 ? undefined : directory.at(slot).version;
 }
 
-/** Whether a node takes another for a member of its cluster, and so hears what only members say. */
+/** Returns true if the node considers the peer a member, and so accepts member-only messages from it. */
 export function listensTo(world: World, machine: Machine, peer: Peer): boolean {
   const { membership, config, phase } = machine.node;
   if (membership === null) return config.detector === 'heartbeat' && phase === READY;
   const { table } = membership;
   const row = table.find(ownPeerOf(world, machine, peer));
   if (row < 0 || table.stateAt(row) === LEFT) return false;
-  // Whose admission has run out is taken out of the table before the node does anything else.
+  // A node removes members with expired admissions before it does anything else.
   if (WALL_EPOCH_US + world.nowUs + machine.wallOffsetUs + SECOND_US < table.nextExpiryWallUs) return true;
   return world.stepper.clockOf(machine).wallUs < Math.min(table.untilWallUsAt(0), table.untilWallUsAt(row));
 }
 
-/** Whether a node takes another to be there. */
+/** Returns true if the node considers the peer alive. */
 export function isAlive(world: World, machine: Machine, peer: Peer): boolean {
   const table = machine.node.membership?.table;
   const row = table?.find(ownPeerOf(world, machine, peer)) ?? -1;
   return row >= 0 && table!.stateAt(row) === ALIVE;
 }
 
-/** Whether what a node holds says anything: it runs, and nobody has put words into its mouth. */
+/** Returns true if the node is up, ready and not Byzantine, so that its state can be checked. */
 export function isHonest({ isUp, node, adversary }: Machine): boolean {
   return isUp && node.phase === READY && adversary === null;
 }
 
-/** What a probe, its answer, gossip or a table says of members. */
+/** Returns the member updates in a probe, acknowledgement, gossip message or table. */
 export function updatesOf(kind: number, body: unknown): readonly Member[] {
   if (kind === MEMBERS) return (body as Members).rows;
   return kind === FIND_MEMBERS ? [(body as FindMembers).own] : (body as GossipUpdates).items;
 }
 
 /**
- * Whether an admission that operators have signed surely holds for a node, and has for so long. Where they decide together it may not have
- * heard of those who have signed a later one, or have heard that somebody is removed.
+ * Returns true if a node must accept the admission and has had to for `forUs`. Under governance, the node may not know
+ * later signers, or may know that the subject was removed.
  */
 export function holdsAt(world: World, machine: Machine, certificate: Certificate, forUs = 0): boolean {
   const { fromWallUs, untilWallUs, subject } = certificate;

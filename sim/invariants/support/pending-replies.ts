@@ -7,11 +7,11 @@ interface Debt {
   readonly by: Machine;
   readonly kind: number;
   readonly to: number;
-  /** What it has failed to do if it does not, as `does not answer`: the name of whom it owes it follows. */
+  /** The violation text, e.g. `does not answer`. The receiver's name is appended. */
   readonly fails: string;
 }
 
-/** What nodes are to say in the step that is under way. All that a step says is seen after it, within its event. */
+/** Tracks messages that nodes must send in the current step. A step's messages are observed after it, in the same event. */
 export class Owed {
   private readonly debts: Debt[] = [];
 
@@ -28,7 +28,7 @@ export class Owed {
     }
   }
 
-  /** In words, something that an earlier step was to say and has not; null: there is nothing. */
+  /** Removes and describes one message that an earlier step failed to send, or returns null. */
   takeUnsaid({ events, identities }: World): string | null {
     if (this.debts.length === 0 || this.debts[0].event === events) return null;
     const { by, fails, to } = this.debts.shift()!;

@@ -1,7 +1,7 @@
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 
-/** What a judge has noted of each node since it was last started. */
+/** Per-node state of an invariant that is reset when the node restarts. */
 export class Lives<T> {
   private readonly noted = new Map<number, { readonly life: number; readonly what: T }>();
   private readonly create: () => T;
@@ -17,11 +17,11 @@ export class Lives<T> {
   }
 }
 
-/** For how long something has been so at each tick. */
+/** Measures how long a condition has lasted across ticks. */
 export class Spells {
   private readonly spells = new Map<string, { readonly how: string; readonly sinceUs: number }>();
 
-  /** @param how '' ends it, and another than before begins it anew */
+  /** Returns how long `what` has been in state `how`. A new state restarts the timer, and '' clears it. */
   lastUs({ nowUs }: World, what: string, how: string): number {
     const spell = this.spells.get(what);
     if (spell?.how === how) return nowUs - spell.sinceUs;

@@ -4,10 +4,10 @@ import type { World } from '../../world/world.ts';
 
 const COMMUNITY = 3;
 
-/** By world: the nodes that others speak for, or that speak for others; null: it may be any. */
+/** For each world: the nodes involved in vouches or audits. Null if any node may be. */
 const spokenFor = new WeakMap<World, ReadonlySet<string> | null>();
 
-/** Whether a node is worth what is attested of it, and nothing else: nobody vouches for it or audits it, and it vouches for nobody. */
+/** Returns true if a node's trust level is just its attested one: it neither gives nor receives vouches, and has no audit. */
 export function isPlain(world: World, peer: number): boolean {
   let spoken = spokenFor.get(world);
   if (spoken === undefined) {
@@ -24,20 +24,20 @@ export function isPlain(world: World, peer: number): boolean {
   return spoken !== null && !spoken.has(world.machines[peer].spec.name);
 }
 
-/** R4-4: the lower of what a node claims and what is attested of it. */
+/** Returns the lower of a node's claimed and attested trust levels (R4-4). */
 export function trustOf({ machines }: World, peer: number): number {
   const { claimedTrust, attestedTrust } = machines[peer].spec;
   return Math.max(1, Math.min(claimedTrust, attestedTrust));
 }
 
-/** What a node has to take itself for: what an index node has told it, while that holds, or else what is attested. */
+/** Returns the level that a node must assume for itself: the one from an index node while valid, or else the attested one. */
 export function ownLevelOf(world: World, machine: Machine): number {
   const { toldLevel, toldUntilUs } = machine.node.presence;
   if (world.stepper.clockOf(machine).monoUs >= toldUntilUs) return trustOf(world, machine.peer);
   return Math.min(Math.max(1, machine.spec.claimedTrust), toldLevel);
 }
 
-/** Of each for whom a node vouches or has vouched, what it has to say by now; nothing, if its word does not count. */
+/** Returns the node's latest due vouch for each subject, or none if its level is too low to vouch. */
 export function lastWordsOf(world: World, machine: Machine): readonly Vouch[] {
   const { vouches } = machine.node.config;
   if (vouches.length === 0 || Math.min(trustOf(world, machine.peer), ownLevelOf(world, machine)) < COMMUNITY)

@@ -27,12 +27,15 @@ const COMMUNITY = 3;
 const VERIFIED = 4;
 const ALL_PPM = 1_000_000;
 
-/** R8.1-2, R8.1-3: by the documents that an index node holds, and what it has seen. That it holds those that it has heard is `levels-earned`. */
+/**
+ * Recomputes trust levels from an index node's documents and uptime records (R8.1-2, R8.1-3). `levels-earned` checks
+ * the documents.
+ */
 export class LevelsDue extends Invariant {
   readonly name = 'levels-due';
   readonly tier = 'internal';
   readonly promise =
-    'an index node gives each node the level that it has earned, no lower and no higher, answers by it, and tells it again in time; a node believes that, and says what it vouches for when it is asked';
+    'an index node assigns each node exactly its earned trust level, uses it in lookups and renews it in time; a node adopts that level and reports its vouches on request';
   readonly watches = {
     handled: [FIND, LEVEL, MANIFEST_WANTED],
     sent: [FOUND, REFUSED, LEVEL, TESTIMONY],
@@ -40,9 +43,9 @@ export class LevelsDue extends Invariant {
     ticks: true,
   } as const;
   private readonly owed = new Owed();
-  /** By book and node: when that was last told, or was worth what is attested, by the clock of the index node. */
+  /** When each node was last notified of its level or had just its attested level, on the index node's clock. */
   private readonly toldUs = new WeakMap<Book, Map<number, number>>();
-  /** What the step under way is told of its own level. */
+  /** The level notification that the current step handles. */
   private heard: LevelTold | null = null;
 
   override onHandled(world: World, { kind, from, to, body }: Envelope): void {
@@ -57,8 +60,8 @@ export class LevelsDue extends Invariant {
       const isTest = (body as Find).minTrust < PEER;
       const isWorth =
         isTest || (worthOf(world, index, from, wallUs) >= COMMUNITY && !index.evidence.has(from));
-      if (isWorth) this.owed.add(world, machine, FOUND, from, 'does not say who there is to');
-      else this.owed.add(world, machine, REFUSED, from, 'does not refuse, for want of trust, to answer');
+      if (isWorth) this.owed.add(world, machine, FOUND, from, 'does not answer the lookup of');
+      else this.owed.add(world, machine, REFUSED, from, 'does not reject the lookup of the untrusted node');
     } else if (!world.machines[from].spec.types.includes('index')) return;
     else if (kind === LEVEL) this.heard = body as LevelTold;
     else if (config.audits.length > 0 || lastWordsOf(world, machine).length > 0)
@@ -67,7 +70,7 @@ export class LevelsDue extends Invariant {
         machine,
         TESTIMONY,
         from,
-        'does not say what it vouches for, or who has audited it, to',
+        'does not send its vouches or audits to',
       );
   }
 
@@ -78,9 +81,9 @@ export class LevelsDue extends Invariant {
       this.heard = null;
       const untilUs = monoUs + Math.min(heard.holdsUs, config.parameters.levelUs);
       if (presence.toldLevel !== heard.level || presence.toldUntilUs !== untilUs)
-        this.violate(world, `${machine.spec.name} does not go by what it is told of its level`);
+        this.violate(world, `${machine.spec.name} does not adopt the trust level that it was sent`);
     }
-    // It has just looked at all of them.
+    // The index node has just recomputed all levels.
     if (index !== null && index.book?.countedUs === monoUs && machine.wire === null && isHonest(machine))
       this.judgeLevels(world, machine, index, monoUs);
   }
@@ -101,11 +104,11 @@ export class LevelsDue extends Invariant {
       const earned = index.book.earned.get(to);
       const dueUs = Math.min(machine.node.config.parameters.levelUs, (earned?.untilWallUs ?? 0) - wallUs);
       if (level !== earned?.level || holdsUs !== dueUs)
-        names(to, 'another level than it has found, or for another time');
+        names(to, 'a level or validity period that differs from its records');
     } else
       for (const { peer, trust } of (body as Found).candidates)
         if (trust !== worthOf(world, index, peer, wallUs))
-          names(peer, `trust ${trust}, and has found otherwise`);
+          names(peer, `trust level ${trust}, which differs from its records`);
   }
 
   override onTick(world: World): void {
@@ -135,12 +138,12 @@ export class LevelsDue extends Invariant {
       if (level !== due)
         this.violate(
           world,
-          `${machine.spec.name} holds ${world.machines[peer].spec.name} to be of level ${level}, and it has earned ${due}`,
+          `${machine.spec.name} assigns ${world.machines[peer].spec.name} level ${level}, but it has earned ${due}`,
         );
       else if (due === attestedIn(world, index, peer) || !toldUs.has(peer)) toldUs.set(peer, monoUs);
       else if (monoUs - toldUs.get(peer)! > (machine.node.config.parameters.levelUs * 3) / 4) {
         toldUs.set(peer, monoUs);
-        this.owed.add(world, machine, LEVEL, peer, 'lets what it has said of a level run out at');
+        this.owed.add(world, machine, LEVEL, peer, 'does not renew the trust level of');
       }
     };
     for (const peer of book.conduct.keys()) if (isVouchedFor(book, peer)) judge(peer);
@@ -148,7 +151,7 @@ export class LevelsDue extends Invariant {
   }
 }
 
-/** Whether it lists nobody with the model, and somebody who has not yet said what is installed. */
+/** Returns true if no listed node has the model and some node has not reported its models yet. */
 function mayYetHear({ directory }: Index, { model }: Find): boolean {
   const listed = [...directory.slots()].filter((slot) => !directory.isQuarantinedAt(slot));
   const loads = listed.map((slot) => directory.loadAt(slot));
@@ -161,12 +164,12 @@ function isVouchedFor({ speakers }: Book, peer: number): boolean {
   return false;
 }
 
-/** What is attested of a listed node, as far as that has come with its manifest. */
+/** Returns a listed node's attested level, if the attestation came with its manifest. */
 function attestedIn({ machines }: World, { directory }: Index, peer: number): number {
   return directory.validAt(directory.slotOf(peer)) === 0 ? 1 : machines[peer].spec.attestedTrust;
 }
 
-/** R4-4: the lower of what a node claims and what an index node has last found; 0: it is not listed. */
+/** Returns the lower of a node's claimed level and the index node's last result, or 0 if it is not listed (R4-4). */
 function worthOf(world: World, index: Index, peer: number, wallUs: number): number {
   const slot = index.directory.slotOf(peer);
   if (slot < 0) return 0;
@@ -176,7 +179,7 @@ function worthOf(world: World, index: Index, peer: number, wallUs: number): numb
   return Math.max(1, Math.min(index.directory.at(slot).manifest.claimedTrust, level));
 }
 
-/** R8.1-3, step by step. */
+/** Computes a node's level by the steps of R8.1-3. */
 function levelOf(world: World, { node }: Machine, peer: number, wallUs: number): number {
   const { book, evidence } = node.index!;
   const { speakers, conduct } = book!;

@@ -19,50 +19,50 @@ import { easeUs, isHonest, listensTo, ownPeerOf, rangesOf, worldPeerOf } from '.
 import { Invariant } from '../invariant.ts';
 import { auditsOf } from './trust-history.ts';
 
-/** Between two sweeps an index node goes by what it has worked out; it may be late by so much. */
+/** An index node recomputes levels once per sweep, and may lag by this much more. */
 const LATE_US = 2_000_000;
-/** By then whoever vouches has said what is new. */
+/** Time for a voucher to announce a change. */
 const SAID_US = 4_000_000;
-/** It looks once a sweep, and not when this does. */
+/** Tolerance in seconds, because the index node samples uptime at different moments than this check. */
 const AWAY_SLACK_S = 3;
 const PEER = 2;
 const COMMUNITY = 3;
 const VERIFIED = 4;
 
-/** What an index node has heard of vouches in one of its lives: by voucher, then by subject, the last word. */
+/** The vouches that an index node received in one boot: the latest by voucher and subject. */
 interface TrustLog {
   readonly index: number;
   readonly life: number;
   readonly vouches: Map<number, Map<number, Vouch>>;
-  /** When it last heard something new. */
+  /** When it last received a new vouch. */
   heardUs: number;
-  /** By who is vouched for: for how many seconds it was looked at, and in how many of them it was not there. */
+  /** For each subject: the seconds observed, and how many of them it was absent. */
   readonly seen: Map<number, { seconds: number; away: number; atUs: number }>;
 }
 
-/** R8.1-3. What an index node may believe follows from what it has itself been told, and from nothing that was taken back. */
+/** An index node's levels must follow from the vouches that it received and that were not withdrawn (R8.1-3). */
 export class LevelsEarned extends Invariant {
   readonly name = 'levels-earned';
   readonly tier = 'internal';
   readonly promise =
-    'an index node holds a node to be worth what the documents say that it has heard, and no more once they are withdrawn or have run out, counts for how long it was there, and tells it of each change';
+    'an index node grants no higher trust level than its unexpired, unwithdrawn vouches justify, tracks each vouched node’s uptime, and notifies the node of each change';
   readonly watches = {
     handled: [TESTIMONY],
     sent: [TESTIMONY, FOUND, LEVEL],
     notes: [NOTE_LEVEL, NOTE_REMOVED, NOTE_DEAD, NOTE_LEFT],
     ticks: true,
   } as const;
-  /** By index node, life and subject: the level that was noted last. */
+  /** The last level noted, keyed by index node, boot and subject. */
   private readonly levels = new Map<string, number>();
-  /** Whom an index node is to tell, in this event, that it is worth something else. */
+  /** A node that an index node must notify of a level change in this event. */
   private due: { readonly event: number; readonly by: number; readonly subject: number } | null = null;
   private readonly logs: (TrustLog | undefined)[] = [];
-  /** By index node. */
+  /** Keyed by index node. */
   private readonly conduct = new Map<number, ConductSeen>();
-  /** Signatures under what vouchers have said themselves, and when somebody was first vouched for. */
+  /** Signatures of vouches that their vouchers really sent. `firstUs` has the time of each subject's first vouch. */
   private readonly signed = new Set<string>();
   private readonly firstUs = new Map<number, number>();
-  /** By voucher: when it last knew no index node to tell. */
+  /** When each voucher last knew no index node. */
   private readonly unheardUs: number[] = [];
 
   override onHandled(world: World, { from, to, body }: Envelope): void {
@@ -70,12 +70,12 @@ export class LevelsEarned extends Invariant {
     const { speaker, vouches } = (body as TestimonyHeard).testimony;
     if (machine === undefined || machine.node.index === null) return;
     if (from !== speaker && !world.machines[from].spec.types.includes('index')) return;
-    // What a node owes to vouches gives it no say, for others or against itself.
+    // Only an attested level entitles a node to vouch. A level earned through vouches does not.
     if (world.machines[speaker].spec.attestedTrust < COMMUNITY) return;
     const heard = machine.node.index.book?.speakers;
     const isRoom = heard === undefined || heard.size < machine.node.config.parameters.maxSpeakers;
     const isTaken = isRoom || heard.has(ownPeerOf(world, machine, speaker));
-    // One that is leaving still hears itself.
+    // A leaving node still accepts its own messages.
     if (!isTaken || (from !== to && !listensTo(world, machine, from))) return;
     const log = this.logOf(machine);
     for (const vouch of vouches) {
@@ -96,7 +96,7 @@ export class LevelsEarned extends Invariant {
 
   override onNoted(world: World, { from, body }: Envelope): void {
     const { note, chosen, code } = body as Noted;
-    // It may be without index nodes for less than a tick.
+    // A voucher may be without index nodes for less than a tick.
     if (note === NOTE_DEAD || note === NOTE_LEFT) {
       this.noteUnheard(world, world.machines[from]);
       return;
@@ -138,14 +138,14 @@ export class LevelsEarned extends Invariant {
     if (fault === null) return;
     const [subject, what] = fault;
     const { name } = world.machines[worldPeerOf(world, machine, subject)].spec;
-    this.violate(world, `${machine.spec.name} is to see how ${name} does: it ${what}`);
+    this.violate(world, `${machine.spec.name} miscounts the uptime of ${name}: it ${what}`);
   }
 
-  /** Whoever has vouched, and takes that back or says it anew, says so with its next heartbeat. */
+  /** Checks that a voucher announces a withdrawn or renewed vouch with its next heartbeat. */
   private judgeSilence(world: World, { node, clock, spec }: Machine): void {
     const { vouches } = node.config;
     if (node.affiliation !== null) return;
-    // One that has been told of a level may have fallen, or forgotten that it rose, and vouches for nobody meanwhile.
+    // A node that was assigned a level may have been demoted or forgotten a promotion, and does not vouch meanwhile.
     if (node.presence.toldUntilUs > 0 || spec.attestedTrust < COMMUNITY) return;
     if (!vouches.some(({ signature }) => this.signed.has(signature))) return;
     const wallUs = WALL_EPOCH_US + world.nowUs + clock.wallOffsetUs;
@@ -158,7 +158,7 @@ export class LevelsEarned extends Invariant {
       if (isOld) continue;
       this.checked++;
       this.signed.add(signature);
-      this.violate(world, `${spec.name} does not say what has changed of whom it vouches for`);
+      this.violate(world, `${spec.name} does not announce a change in its vouches`);
     }
   }
 
@@ -167,7 +167,7 @@ export class LevelsEarned extends Invariant {
     if (due === null) return;
     this.due = null;
     const [by, subject] = [due.by, due.subject].map((node) => world.machines[node].spec.name);
-    this.violate(world, `${by} does not tell ${subject} that it is worth something else`);
+    this.violate(world, `${by} does not notify ${subject} that its trust level has changed`);
   }
 
   override onSent(world: World, { kind, from, to, body }: Envelope): void {
@@ -215,7 +215,7 @@ export class LevelsEarned extends Invariant {
     const { name } = world.machines[subject].spec;
     this.violate(
       world,
-      `${machine.spec.name} holds ${name} to be of level ${told}, and by all that it has heard it is of ${most}`,
+      `${machine.spec.name} assigns ${name} level ${told}, but its evidence justifies only ${most}`,
     );
   }
 }
@@ -236,8 +236,8 @@ function countAway(world: World, { index, life, vouches, seen }: TrustLog): void
 }
 
 /**
- * Whether an index node has missed somebody for more of the time than a peer may be away. Only of its first life is that known for sure: later
- * ones go on from what its disk has kept, and what was long ago counts less.
+ * Returns true if the subject's downtime exceeds what `peer` allows. That is certain only in the index node's first
+ * boot, before it restores or decays any history.
  */
 function wasAway(world: World, { life, seen }: TrustLog, subject: number): boolean {
   const one = seen.get(subject);
@@ -247,7 +247,7 @@ function wasAway(world: World, { life, seen }: TrustLog, subject: number): boole
   return one.away - AWAY_SLACK_S > (one.seconds * (1_000_000 - peerUptimePpm)) / 1_000_000;
 }
 
-/** The level that documents give a node which has been observed for so long and was always there. */
+/** Returns the level that the vouches give a node that has been observed for `observedUs`. */
 function levelBy(world: World, log: TrustLog, subject: number, wallUs: number, observedUs: number): number {
   const { machines } = world;
   const { vouches } = log;

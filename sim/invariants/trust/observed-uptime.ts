@@ -2,10 +2,10 @@ import type { Directory } from '../../../core/directory/directory.ts';
 import type { StandingLog } from '../../../core/trust/standing-log.ts';
 import type { Machine } from '../../world/machine.ts';
 
-/** By then a node that was listed, or was not, has been found so at more than one sweep. */
+/** Time for more than one sweep to see that a node is listed or absent. */
 const STEADY_US = 3_000_000;
 
-/** How an index node holds somebody to have done, and since when it has listed it without a break, or has not. */
+/** An index node's uptime counters for a subject, and their values when the subject's listing last changed. */
 interface Seen {
   readonly observedUs: number;
   readonly awayUs: number;
@@ -14,16 +14,13 @@ interface Seen {
   readonly awaySinceUs: number;
 }
 
-/**
- * What an index node counts of those who are vouched for: all time that passes, as time there while it lists them, and as time away while it
- * does not. Of one index node.
- */
+/** Checks one index node's uptime accounting. All elapsed time counts as up while a subject is listed, and as down otherwise. */
 export class ConductSeen {
   private life = -1;
   private countedUs = 0;
   private seen = new Map<number, Seen>();
 
-  /** Whom it has counted wrongly since the last look, by its own numbers, and how; null: nobody. */
+  /** Returns a subject that was miscounted since the last check (in the node's numbering) and how, or null. */
   findFault({ node, lives }: Machine, book: StandingLog, directory: Directory): [number, string] | null {
     const { risePeerUs, riseCommunityUs } = node.config.parameters;
     const passedUs = this.life === lives ? book.countedUs - this.countedUs : 0;
@@ -35,27 +32,27 @@ export class ConductSeen {
       const { observedUs, awayUs } = conduct;
       const isListed = directory.has(subject);
       const before = this.life === lives ? this.seen.get(subject) : undefined;
-      // Of what was long ago half is forgotten.
+      // Old history is halved.
       const mostUs = 2 * Math.max(risePeerUs, riseCommunityUs);
       const isHalved =
         before !== undefined && (before.observedUs + passedUs >= mostUs || observedUs < before.observedUs);
-      // One that was frozen has counted all that time at one sweep, by what it listed then.
+      // A node that was frozen counts the whole gap in one sweep, by what it lists then.
       const isSteady = before?.isListed === isListed && !isHalved && passedUs < STEADY_US / 2;
       const { sinceUs, awaySinceUs } = isSteady ? before : { sinceUs: observedUs, awaySinceUs: awayUs };
       now.set(subject, { observedUs, awayUs, isListed, sinceUs, awaySinceUs });
       const isHalvedOnce =
         isHalved && observedUs < before.observedUs && before.observedUs < mostUs && passedUs < mostUs / 2;
       if (isHalvedOnce && Math.abs(awayUs - before.awayUs / 2) > passedUs)
-        fault = [subject, 'forgets more of the time in which it was there than of the rest, or less'];
+        fault = [subject, 'decays uptime and downtime unequally'];
       if (before === undefined || isHalved) continue;
       const [steadyUs, steadyAwayUs] = [observedUs - sinceUs, awayUs - awaySinceUs];
       if (observedUs - before.observedUs !== passedUs)
         fault = [
           subject,
-          `has observed it for ${passedUs} µs more, and counts ${observedUs - before.observedUs}`,
+          `has observed the node for ${passedUs} µs more but counts ${observedUs - before.observedUs}`,
         ];
       else if (steadyUs >= STEADY_US && steadyAwayUs > steadyUs / 2 === isListed)
-        fault = [subject, `${isListed ? 'lists it' : 'does not list it'}, and counts that otherwise`];
+        fault = [subject, `${isListed ? 'lists the node' : 'does not list the node'} but counts the opposite`];
     }
     this.life = lives;
     this.countedUs = book.countedUs;

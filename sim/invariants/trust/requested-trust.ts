@@ -5,11 +5,11 @@ import type { World } from '../../world/world.ts';
 import { Invariant, labelOf } from '../invariant.ts';
 import { TrueStanding } from './trust-history.ts';
 
-/** R4-4, R8.1-2, §9: what a node is worth is the lower of what it claims and what it has earned. */
+/** A node's trust level is the lower of its claimed and earned levels (R4-4, R8.1-2). */
 export class TrustHonoured extends Invariant {
   readonly name = 'trust-honoured';
   readonly tier = 'guarantee';
-  readonly promise = 'a prompt is brought for computing only to nodes of the trust that its user asked for';
+  readonly promise = 'a prompt is sent for computing only to nodes with the trust level that its user asked for';
   readonly watches = { sent: [TESTIMONY], handled: [RUN] };
   private readonly standing = new TrueStanding();
 
@@ -29,7 +29,7 @@ export class TrustHonoured extends Invariant {
       if (trust < minTrust)
         this.violate(
           world,
-          `${labelOf(request)}: its prompt was to be seen by trust ${minTrust}, and came to ${spec.name} of trust ${trust}`,
+          `${labelOf(request)}: its prompt needs trust level ${minTrust} but reached ${spec.name} of level ${trust}`,
           request,
         );
     }

@@ -14,7 +14,6 @@ import { ownLevelOf } from './attested-trust.ts';
 import { Invariant, labelOf } from '../invariant.ts';
 import { TrueStanding } from './trust-history.ts';
 
-/** R8.1-2: public inference is for peers and above, what is personal and bringing it for the community. */
 const PEER = 2;
 const COMMUNITY = 3;
 const VERIFIED = 4;
@@ -23,7 +22,7 @@ export class TrustEarned extends Invariant {
   readonly name = 'trust-earned';
   readonly tier = 'guarantee';
   readonly promise =
-    'no node works on, or brings, a request that its level does not permit, nor is given or leads a pod';
+    'a node computes or forwards a request, receives a pod replica or acts as a primary only if its trust level permits';
   readonly watches = { sent: [TESTIMONY, INFER, RUN, CROSS, POD_COPY, POD_WRITTEN] } as const;
   private readonly standing = new TrueStanding();
 
@@ -34,7 +33,7 @@ export class TrustEarned extends Invariant {
       return;
     }
     const machine = world.machines[from];
-    // An adversary lets its own core believe what it likes: what such a node does is judged by who trusts it.
+    // An adversary can make its own core believe anything, so only the nodes that trust it are checked.
     if (machine.adversary !== null) return;
     if (kind === POD_COPY || kind === POD_WRITTEN) {
       this.judgePod(world, envelope);
@@ -49,7 +48,7 @@ export class TrustEarned extends Invariant {
     if (request === null) return;
     const { minTrust } = request.want;
     this.judge(world, from, labelOf(request), minTrust >= PEER ? COMMUNITY : 1, minTrust, 'brings');
-    // What it computes itself no index node has a say in.
+    // No index node filters a request that a gateway computes itself, so the gateway must check its own level.
     if (
       kind === RUN &&
       envelope.to === from &&
@@ -58,18 +57,18 @@ export class TrustEarned extends Invariant {
     )
       this.violate(
         world,
-        `${labelOf(request)}: ${machine.spec.name} keeps it, and has been told that it is not worth that`,
+        `${labelOf(request)}: ${machine.spec.name} computes it locally although it knows that its level is too low`,
       );
   }
 
-  /** Whoever is given a copy is worth it (R8.1-2), and so is the primary that says that something is written. */
+  /** Checks the level of a host that receives a replica, or that acknowledges a write as the primary (R8.1-2). */
   private judgePod(world: World, { kind, to, body }: Envelope): void {
     this.checked++;
     const isCopy = kind === POD_COPY;
     const host = world.machines[isCopy ? to : (body as PodWritten).primary];
     const holding = isCopy && (body as PodCopied).policy.terms.policy.encryptionRequired ? PEER : COMMUNITY;
     const level = this.standing.mostOf(world, host);
-    const does = isCopy ? 'is given a copy of a pod' : 'is the primary of a pod';
+    const does = isCopy ? 'receives a pod replica' : 'is the primary of a pod';
     if (level < (isCopy ? holding : VERIFIED))
       this.violate(world, `${host.spec.name} of level ${level} ${does}`);
   }
@@ -88,7 +87,7 @@ export class TrustEarned extends Invariant {
     if (level < needed)
       this.violate(
         world,
-        `${label}: ${machine.spec.name} of level ${level} ${does} what is for trust ${minTrust}`,
+        `${label}: ${machine.spec.name} of level ${level} ${does} a request that needs trust level ${minTrust}`,
       );
   }
 }

@@ -7,7 +7,6 @@ import type { ResolvedNode } from '../../scenario/resolved.ts';
 import type { World } from '../../world/world.ts';
 import { rangesOf } from '../support/node-conditions.ts';
 
-/** What was really said by whom, and since when. */
 interface Said {
   readonly level: number;
   readonly untilWallUs: number;
@@ -15,15 +14,14 @@ interface Said {
 }
 
 /**
- * What every node can be worth at most, by the world's own record: what attestors have attested, and each vouch that its
- * voucher has itself said. It gives credit for all that is doubtful (withdrawals on their way, nodes that were away), so
- * whoever does more than this has not earned it by any reading.
+ * An upper bound on each node's trust level, from attestations and the vouches that were really sent. Every doubt
+ * (withdrawals in flight, downtime) is resolved in the node's favour, so exceeding the bound is always a violation.
  */
 export class TrueStanding {
-  /** By subject, then by voucher: the highest that was ever said. */
+  /** The highest vouch ever sent, by subject and then by voucher. */
   private readonly said = new Map<number, Map<number, Said>>();
 
-  /** A testimony as its own speaker sends it, whoever drives it. */
+  /** Records a testimony sent by its own speaker, whether or not that node is honest. */
   onTestimony(world: World, { from, body }: Envelope): void {
     const { speaker, vouches } = (body as TestimonyHeard).testimony;
     if (from !== speaker) return;
@@ -40,7 +38,7 @@ export class TrueStanding {
     }
   }
 
-  /** 1 experimental … 4 verified. */
+  /** Returns the bound, from 1 (experimental) to 4 (verified). */
   mostOf(world: World, { peer, spec }: Machine): number {
     const level = Math.max(spec.attestedTrust, this.earnedBy(world, peer));
     const isVerified = level === 3 && isAudited(world, spec);
@@ -51,7 +49,7 @@ export class TrueStanding {
     if (!this.said.has(peer)) return 1;
     const [{ risePeerUs, riseCommunityUs, communityVouches, communityControllers }, { levelUs }] =
       rangesOf(world);
-    // What a node was told holds a while longer.
+    // An assigned level stays valid for `levelUs`.
     const wallUs = WALL_EPOCH_US + world.nowUs - levelUs;
     const ever = [...(this.said.get(peer) ?? [])].filter(
       ([voucher, { level }]) => world.machines[voucher].spec.attestedTrust >= 3 && level >= 2,
@@ -59,7 +57,7 @@ export class TrueStanding {
     const counted = ever.filter(([, { untilWallUs }]) => untilWallUs > wallUs);
     const forCommunity = counted.filter(([, { level }]) => level >= 3);
     const organisations = new Set(forCommunity.map(([voucher]) => world.machines[voucher].spec.runBy ?? ''));
-    // How it did under a vouch that has run out counts for the next.
+    // Uptime under an expired vouch counts towards the next one.
     const first = Math.min(...ever.map(([, { sinceUs }]) => sinceUs));
     if (counted.length === 0 || world.nowUs - first < risePeerUs) return 1;
     const isOfCommunity =
@@ -70,7 +68,7 @@ export class TrueStanding {
   }
 }
 
-/** Whether an auditor that counts in its cluster has said all that it takes. What a node was told holds a while longer. */
+/** Returns true if the node has a valid audit, or had one within `levelUs`. */
 function isAudited(world: World, spec: ResolvedNode): boolean {
   const [, { levelUs }] = rangesOf(world);
   return auditsOf(world, spec).some(
@@ -78,7 +76,7 @@ function isAudited(world: World, spec: ResolvedNode): boolean {
   );
 }
 
-/** The audits of a node that count in its cluster, while they are in force. */
+/** Returns the node's audits that its cluster accepts. */
 export function auditsOf(world: World, { name, cluster }: ResolvedNode): readonly ResolvedAudit[] {
   const { scenario } = world;
   if (scenario.audits === undefined) return [];

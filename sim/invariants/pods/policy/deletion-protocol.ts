@@ -15,31 +15,34 @@ import { Invariant } from '../../invariant.ts';
 import { podHostsOf } from '../replication/record-order.ts';
 import { nameOf } from './data-residency.ts';
 
-/** Where a node keeps which pod hosts it has known. */
+/** The disk key of a node's list of known pod hosts. */
 const KNOWN_HOSTS = 'pods';
 
-/** What a pod host has heard in one of its lives. */
+/** What a pod host has received during one boot. */
 interface Heard {
   readonly life: number;
-  /** By other host: its boot, and when that became known here, by the wall clock of this one. */
+  /** Each other host's boot number, and when this host learned it. */
   readonly boots: Map<number, { readonly boot: number; readonly wallUs: number; readonly event: number }>;
-  /** By pod: who has been named for its deletion, and in which event each has last confirmed it. */
+  /** For each pod: the hosts named in its deletion, and the event of each host's last confirmation. */
   readonly deletions: Map<string, { readonly named: Set<number>; readonly confirmedIn: Map<number, number> }>;
 }
 
-/** R6.2-2. That a certificate is false only shows where a disk has something left: here it is held against the words that it rests on. */
+/**
+ * Checks certificates against the confirmations behind them, because a false one is otherwise visible only if data
+ * remains on a disk (R6.2-2).
+ */
 export class DeletionsConfirmed extends Invariant {
   readonly name = 'deletions-confirmed';
   readonly tier = 'internal';
   override readonly subject = 'pods';
   readonly promise =
-    'no node forgets a pod host, gateways name them all with a deletion, and it is certified when each has confirmed it since its last known start: until then the owner is told who has not';
+    'no node forgets a pod host, a deletion names all of them, and it is certified only once each has confirmed since its last known restart; until then the owner sees which are missing';
   readonly watches = {
     handled: [LEASED, POD_DELETE, POD_LAW_KEPT],
     sent: [POD_DELETE, POD_DELETED, STORE],
   } as const;
   private readonly heard = new Map<number, Heard>();
-  /** The event in which a gateway was last asked by an owner: it names whom it knows then, however often it asks hosts later. */
+  /** The last event in which an owner asked a gateway. The gateway fixes its host list then, and reuses it in retries. */
   private askedIn = -1;
 
   override onHandled(world: World, envelope: Envelope): void {
@@ -52,7 +55,7 @@ export class DeletionsConfirmed extends Invariant {
     if (kind === LEASED) {
       const { boot } = body as Leased;
       if (heard.boots.get(from)?.boot === boot) return;
-      // Only the answer to its last question counts.
+      // Only the reply to the latest lease request counts.
       const isAwaited =
         originBoot === bootCount && pods.peerHosts.get(ownPeerOf(world, host, from))?.askedN === n;
       if (isAwaited && listensTo(world, host, from))
@@ -72,7 +75,7 @@ export class DeletionsConfirmed extends Invariant {
     else if (to < world.machines.length) this.judgeCertificate(world, machine, body as PodDeleted);
   }
 
-  /** Of a request that a host takes up: not of one that it has already, or has to refuse. */
+  /** Records the hosts named in a deletion request, unless the request is a duplicate or must be rejected. */
   private noteNamed(world: World, host: Machine, { origin, originBoot, n, body }: Envelope): void {
     const { deletion, circle } = body as PodDelete;
     const { works, entries } = host.node.pods!;
@@ -101,7 +104,7 @@ export class DeletionsConfirmed extends Invariant {
   private judgeNamed(world: World, gateway: Machine, { circle }: PodDelete): void {
     if (this.askedIn !== world.events) return;
     this.checked++;
-    // One that is a pod host, too, takes in others with its next round of leases.
+    // A gateway that is also a pod host learns of other hosts only in its next lease round.
     const there =
       gateway.node.pods === null && gateway.spec.types.includes('gateway')
         ? podHostsOf(world, gateway.cluster).filter(
@@ -114,7 +117,7 @@ export class DeletionsConfirmed extends Invariant {
     if (unnamed !== undefined)
       this.violate(
         world,
-        `${gateway.spec.name} does not name ${world.identities.names[unnamed]} with a deletion`,
+        `${gateway.spec.name} omits ${world.identities.names[unnamed]} from the hosts of a deletion`,
       );
   }
 
@@ -131,16 +134,16 @@ export class DeletionsConfirmed extends Invariant {
     const unheard = [...listOn(host), ...named].find((peer) => {
       if (peer === host.peer || missing.includes(peer)) return false;
       const started = heard.boots.get(peer);
-      // What it has learned while the certificate was being signed is too late for that.
+      // A restart that the host learned of while signing the certificate came too late to affect it.
       const sinceEvent =
         started === undefined || (isCertified && started.wallUs >= atWallUs) ? 0 : started.event;
       return (confirmedIn.get(peer) ?? -1) < sinceEvent;
     });
     if (unheard === undefined) return;
-    const does = isCertified ? 'certifies its deletion without' : 'does not say that its deletion waits for';
+    const does = isCertified ? 'certifies its deletion without' : 'does not report that its deletion waits for';
     this.violate(
       world,
-      `${nameOf(pod)}: ${host.spec.name} ${does} the word of ${world.identities.names[unheard]}`,
+      `${nameOf(pod)}: ${host.spec.name} ${does} a confirmation from ${world.identities.names[unheard]}`,
     );
   }
 }

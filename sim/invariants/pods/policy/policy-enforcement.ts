@@ -29,25 +29,22 @@ import { allows, nameOf } from './data-residency.ts';
 import { endOf } from './retention-period.ts';
 import type { Version } from '../../../../core/schema/pod-version.ts';
 
-/** What a host is worth that may hold what is sealed, have it open or the key to it, and be the first of a pod (R8.1-2). */
 const [PEER, COMMUNITY, VERIFIED] = [2, 3, 4];
-/** That a host has a copy on its disk, on the wire. */
 const KEPT = 0;
-/** R5.3-3: clocks differ by so much at most. */
 const SKEW_US = 30_000_000;
 
-/** R6.1-3, R6.1-5, R5.3-2, R8.1-2: by what a host knew when it was asked, and by what hosts are truly worth. */
+/** Checks against the policy that a host knew at the time, and against true trust levels (R6.1-3, R6.1-5, R5.3-2, R8.1-2). */
 export class PodsGuarded extends Invariant {
   readonly name = 'pods-guarded';
   readonly tier = 'internal';
   override readonly subject = 'pods';
   readonly promise =
-    'nothing of a pod goes to a host that is not worth it; and a host makes no write twice or too late, takes no write, copy or deletion that the policy it knows forbids, and calls nothing sealed that lies open';
+    'pod data goes only to sufficiently trusted hosts, and a host rejects duplicate or expired writes, anything that its known policy forbids, and encryption that would leave plaintext';
   readonly watches = {
     handled: [POD_WRITE, POD_RULE, POD_DELETE, POD_COPY, POD_OFFER],
     sent: [POD_WRITE, POD_COPY, POD_KEY_COPY, POD_KEPT, STORE],
   } as const;
-  /** What the host that is asked in this event has to refuse, and why: it would show in what it stores or answers at once. */
+  /** A request in this event that the host must reject. Acceptance would show in its immediate disk writes or reply. */
   private barred: {
     readonly event: number;
     readonly pod: OwnedPod;
@@ -85,7 +82,7 @@ export class PodsGuarded extends Invariant {
     if (barred?.event !== world.events) return;
     const host = world.machines[from];
     if (isTaken(host, barred.pod, barred.kind, envelope))
-      this.violate(world, `${nameOf(barred.pod)}: ${host.spec.name} takes ${barred.why}`);
+      this.violate(world, `${nameOf(barred.pod)}: ${host.spec.name} accepts ${barred.why}`);
   }
 
   private judgeWorth(world: World, { kind, from, to, body }: Envelope): void {
@@ -97,21 +94,21 @@ export class PodsGuarded extends Invariant {
     const least = kind === POD_WRITE ? VERIFIED : kind === POD_COPY && encryptionRequired ? PEER : COMMUNITY;
     const isOpen =
       kind === POD_COPY && encryptionRequired && copy.versions.some(({ content }) => content.keyId === 0);
-    const what = kind === POD_WRITE ? 'a write' : kind === POD_COPY ? 'a copy' : 'a key';
+    const what = kind === POD_WRITE ? 'a write' : kind === POD_COPY ? 'a replica' : 'a key';
     if (isOpen)
       this.violate(
         world,
-        `${sender.spec.name} brings ${taker.spec.name} open contents of a pod that is to be sealed`,
+        `${sender.spec.name} sends ${taker.spec.name} plaintext of a pod that must be encrypted`,
       );
     if (trustOf(world, to) < least)
       this.violate(
         world,
-        `${sender.spec.name} brings ${what} of a pod to ${taker.spec.name}, which is not trusted enough for it`,
+        `${sender.spec.name} sends ${what} of a pod to ${taker.spec.name}, which is not trusted enough for it`,
       );
   }
 }
 
-/** Whether what a host sends in the step in which it was asked shows that it has taken that. */
+/** Returns true if a message sent in the same step shows that the host accepted the request. */
 function isTaken(host: Machine, pod: OwnedPod, asked: number, { kind, body }: Envelope): boolean {
   if (kind === POD_KEPT) return (body as PodKept).keeping === KEPT;
   const before = copyOn(host, pod.id);
@@ -133,12 +130,12 @@ function findWriteBar(
   const { origin, originBoot, n, body } = envelope;
   const { policy, context, notAfterWallUs } = body as PodWrite;
   const { wallUs } = world.stepper.clockOf(host);
-  if (wallUs >= notAfterWallUs + SKEW_US) return 'a write whose time is over';
+  if (wallUs >= notAfterWallUs + SKEW_US) return 'an expired write';
   if ((known?.terms.version ?? 0) > policy.terms.version)
-    return 'a write under a policy that it knows to be replaced';
-  if (wallUs >= endOf(policy)) return 'a write when the retention is over';
+    return 'a write under a policy that it knows is outdated';
+  if (wallUs >= endOf(policy)) return 'a write after the retention period';
   if (isKnown(world, host) && !mayLead(pod.policies[policy.terms.version - 1], host))
-    return 'a write, and may not be the primary';
+    return 'a write although it may not be the primary';
   const copy = host.platter.hasRotten ? null : copyOn(host, pod.id);
   const isIt = (one: { writer: number; writerBoot: number; n: number }): boolean =>
     one.n === n && one.writer === origin && one.writerBoot === originBoot;
@@ -146,10 +143,10 @@ function findWriteBar(
   const { encryptionRequired, retention } = policy.terms.policy;
   const isLeftOpen =
     encryptionRequired && openOn(host, pod).some(({ dot }) => retention.legalHold || !isSeenBy(context, dot));
-  return isLeftOpen ? 'a write that is to seal it, and leaves open contents beside that' : null;
+  return isLeftOpen ? 'an encrypting write that leaves plaintext versions behind' : null;
 }
 
-/** What lies open of a pod on a disk to which nothing is on its way. */
+/** Returns the pod's plaintext versions on the host's disk, or none while a write is pending. */
 function openOn(host: Machine, { id }: OwnedPod): readonly Version[] {
   if (host.platter.hasRotten || host.node.pods!.entries.get(id)?.storing !== 0) return [];
   return copyOn(host, id)?.versions.filter(({ content }) => content.keyId === 0) ?? [];
@@ -169,12 +166,12 @@ function findBar(
     const { terms } = (body as PodWrite).policy;
     const isSealing = terms.policy.encryptionRequired && terms.version > known.terms.version;
     return isSealing && openOn(host, pod).length > 0
-      ? 'a policy that asks for sealing, and has open contents'
+      ? 'a policy that requires encryption while it stores plaintext'
       : null;
   }
   const brought = kind === POD_COPY ? (body as PodCopied).policy.terms.version : 0;
   const policy = pod.policies[Math.max(known.terms.version, brought) - 1];
-  if (!allows(policy, host.spec.region)) return 'a copy, and knows that it may not lie there';
+  if (!allows(policy, host.spec.region)) return 'a replica that it knows is forbidden in its region';
   const isOver = kind === POD_COPY && world.stepper.clockOf(host).wallUs >= endOf(policy.document);
-  return isOver ? 'a copy when the retention is over' : null;
+  return isOver ? 'a replica after the retention period' : null;
 }

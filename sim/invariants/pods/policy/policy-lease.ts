@@ -30,38 +30,37 @@ import { Invariant, mayRegress, OK } from '../../invariant.ts';
 import { isHarmedLately, OLD_REQUESTS_US, podHostsOf } from '../replication/record-order.ts';
 import { nameOf } from './data-residency.ts';
 
-/** Steady clocks may differ by so much over the longest lease. */
+/** Maximum drift between monotonic clocks over the longest lease. */
 const LATE_US = 10_000;
-/** That another host has a copy on its disk, on the wire. */
 const KEPT = 0;
 
-/** What a pod host has been granted by another, by its own steady clock. */
+/** A lease that one pod host has from another, timed by the holder's monotonic clock. */
 interface Grant {
   readonly life: number;
-  /** The question under way: its number, and when it was sent. */
+  /** The number and send time of the pending lease request. */
   askedN: number;
   askedUs: number;
-  /** When the question was sent that was last answered with all policies; −1: never. */
+  /** Send time of the last request that was answered with all policies, or -1. */
   grantedUs: number;
 }
 
-/** R6.1-3, by when questions were truly sent and answered. */
+/** Checks leases against the times at which requests were really sent and answered (R6.1-3). */
 export class LeasesHeld extends Invariant {
   readonly name = 'leases-held';
   readonly tier = 'internal';
   readonly promise =
-    'a pod host exports what no owner waits for only while most pod hosts have lately told it all policies, and under none that is replaced; one that has lost its disk takes nothing in, and assures nobody of anything, before it was told any';
+    'unless an owner is waiting, a pod host exports data only with a majority lease and under the current policy; after a disk loss it accepts and grants nothing until it relearns the policies';
   readonly watches = {
     sent: [LEASE, LEASED, POD_KEPT, POD_WRITTEN, POD_OFFER, POD_COPY, POD_KEY_COPY, POD_FOUND, POD_RULED],
     handled: [LEASE, LEASED],
   } as const;
-  /** By who asks and who is asked. */
+  /** Keyed by granter and requester. */
   private readonly grants = new Map<number, Grant>();
-  /** By who was asked, who asked, in which boot, and the number: up to where the asker knew the policies. */
+  /** Lease requests, keyed by granter, requester, boot and number. Each says which policies the requester already has. */
   private readonly questions = new Map<string, Lease>();
-  /** By pod: the policy that some owner has been told is in force. */
+  /** The highest policy version confirmed to each pod's owner. */
   private readonly inForce = new Map<string, number>();
-  /** By host, how often it had lost its disk when another last told it what it knows. */
+  /** Each host's disk loss count when it last received another host's policies. */
   private readonly taughtAfter = new Map<number, number>();
 
   override onHandled(world: World, { kind, from, to, originBoot, n, body }: Envelope): void {
@@ -84,10 +83,10 @@ export class LeasesHeld extends Invariant {
       return;
     switch (kind) {
       case POD_WRITTEN:
-        if (to < world.machines.length) this.judgeUntaught(world, machine, 'takes a write');
+        if (to < world.machines.length) this.judgeUntaught(world, machine, 'accepts a write');
         return;
       case POD_KEPT:
-        if ((body as PodKept).keeping === KEPT) this.judgeUntaught(world, machine, 'keeps a copy');
+        if ((body as PodKept).keeping === KEPT) this.judgeUntaught(world, machine, 'accepts a replica');
         return;
       case LEASE:
         if ((body as Lease).wantsLaws) this.noteQuestion(world, machine, envelope);
@@ -103,27 +102,27 @@ export class LeasesHeld extends Invariant {
         return;
       }
       case POD_OFFER:
-        this.judgeExport(world, machine, awaitedUntil(world, body as PodOffer), 'tells others of a copy');
+        this.judgeExport(world, machine, awaitedUntil(world, body as PodOffer), 'offers a replica');
         return;
       case POD_COPY:
       case POD_KEY_COPY: {
         const { policy, byWallUs } = body as PodCopied | PodKeyCopied;
-        this.judgeExport(world, machine, byWallUs, kind === POD_COPY ? 'copies a pod' : 'hands over a key');
-        if (byWallUs === 0) this.judgePolicy(world, machine, policy, 'copies it');
+        this.judgeExport(world, machine, byWallUs, kind === POD_COPY ? 'replicates a pod' : 'hands over a key');
+        if (byWallUs === 0) this.judgePolicy(world, machine, policy, 'replicates it');
         return;
       }
       default: {
         const { policy, leftUs } = body as PodFound;
         if (to >= world.machines.length || isWithinNode(envelope) || envelope.origin === policy.terms.owner)
           return;
-        this.judgeExport(world, machine, 0, 'gives a pod to others');
-        this.judgePolicy(world, machine, policy, 'gives it to others');
+        this.judgeExport(world, machine, 0, 'serves a pod to a non-owner');
+        this.judgePolicy(world, machine, policy, 'serves it to a non-owner');
         this.judgeTime(world, machine, leftUs);
       }
     }
   }
 
-  /** What was on its way when a disk was lost may be older than what the disk knew. */
+  /** After a disk loss, a host must relearn the policies first, because requests in flight may predate a policy that it lost. */
   private judgeUntaught(world: World, machine: Machine, what: string): void {
     const { diskLosses, diskLostUs, index, spec, cluster } = machine;
     if (diskLosses === 0 || mayRegress(world, spec.name) || this.taughtAfter.get(index) === diskLosses)
@@ -131,7 +130,7 @@ export class LeasesHeld extends Invariant {
     const isAlone = podHostsOf(world, cluster).length === 1;
     if (isAlone || world.nowUs >= diskLostUs + OLD_REQUESTS_US) return;
     this.checked++;
-    this.violate(world, `${spec.name} ${what}, has lost its disk, and nobody has told it the policies`);
+    this.violate(world, `${spec.name} ${what} after a disk loss, before it has relearned the policies`);
   }
 
   private noteQuestion(world: World, machine: Machine, { to, n }: Envelope): void {
@@ -140,12 +139,12 @@ export class LeasesHeld extends Invariant {
     const known = this.grants.get(key);
     const heldUs = machine.node.pods?.peerHosts.get(ownPeerOf(world, machine, to))?.grantedUs ?? -1;
     if (known?.life === machine.lives && heldUs > known.grantedUs)
-      this.violate(world, `${machine.spec.name} counts a lease from later than it has asked for it`);
+      this.violate(world, `${machine.spec.name} times a lease from later than its request`);
     if (known?.life === machine.lives) Object.assign(known, { askedN: n, askedUs });
     else this.grants.set(key, { life: machine.lives, askedN: n, askedUs, grantedUs: -1 });
   }
 
-  /** Who says that it has told all policies has none that it has not told. */
+  /** Checks that a grant includes every policy that it claims to include. */
   private judgeGrant(world: World, { node, spec }: Machine, envelope: Envelope): void {
     const { from, to, originBoot, n, body } = envelope;
     const { isComplete, seen, laws } = body as Leased;
@@ -162,12 +161,12 @@ export class LeasesHeld extends Invariant {
         (law.policy !== null || law.deletion !== null) &&
         !laws.some((told) => told.pod === pod),
     );
-    if (untold) this.violate(world, `${spec.name} says to have told policies that it has not`);
+    if (untold) this.violate(world, `${spec.name} claims to have sent policies that it omitted`);
     if (isComplete && seen < (node.pods?.lawSeq ?? 0))
-      this.violate(world, `${spec.name} grants a lease, and has not told all policies that it knows`);
+      this.violate(world, `${spec.name} grants a lease without sending all its policies`);
   }
 
-  /** @param byWallUs until when an owner waits for it; 0: none does */
+  /** Checks that a host has a lease when it exports data, unless an owner is waiting (until `byWallUs`; 0 if not). */
   private judgeExport(world: World, machine: Machine, byWallUs: number, what: string): void {
     this.checked++;
     const { monoUs, wallUs } = world.stepper.clockOf(machine);
@@ -177,11 +176,11 @@ export class LeasesHeld extends Invariant {
     if (!isMajority(world, machine, granters))
       this.violate(
         world,
-        `${machine.spec.name} ${what}, and ${granters.length} of ${known - 1} others have granted a lease`,
+        `${machine.spec.name} ${what} with a lease from only ${granters.length} of ${known - 1} other hosts`,
       );
   }
 
-  /** Who is given a pod for a model may wait with it for as long as no policy can be in force that this host has not heard of. */
+  /** Checks that the validity period of served data ends within the host's lease. */
   private judgeTime(world: World, machine: Machine, leftUs: number): void {
     const { monoUs } = world.stepper.clockOf(machine);
     if (
@@ -190,10 +189,10 @@ export class LeasesHeld extends Invariant {
     )
       return;
     const { name } = machine.spec;
-    this.violate(world, `${name} gives a pod to others for ${leftUs} µs, and its lease ends before`);
+    this.violate(world, `${name} serves a pod as valid for ${leftUs} µs, beyond the end of its lease`);
   }
 
-  /** Who has granted a host a lease that still holds. */
+  /** Returns the hosts whose lease grants to this host are still valid. */
   private grantersOf(world: World, machine: Machine, monoUs: number): Machine[] {
     const { podLeaseUs } = machine.node.config.parameters;
     return podHostsOf(world, machine.cluster).filter(({ index }) => {
@@ -203,7 +202,7 @@ export class LeasesHeld extends Invariant {
     });
   }
 
-  /** An owner is told that a policy is in force: who has not heard of it may export nothing by then. */
+  /** When a policy is confirmed to its owner, no host that lacks the policy may still have a lease. */
   private judgeInForce(world: World, machine: Machine, { pod, version }: PodRuled): void {
     const hosts = podHostsOf(world, machine.cluster);
     if (isHarmedLately(world, hosts)) return;
@@ -219,7 +218,7 @@ export class LeasesHeld extends Invariant {
     if (unaware !== undefined)
       this.violate(
         world,
-        `${machine.spec.name} says that a policy is in force, and ${unaware.spec.name} has a lease without it`,
+        `${machine.spec.name} confirms a policy while ${unaware.spec.name} has a lease without it`,
       );
   }
 
@@ -237,18 +236,18 @@ export class LeasesHeld extends Invariant {
     if (isHarmedLately(world, podHostsOf(world, machine.cluster))) return;
     this.violate(
       world,
-      `${nameOf(pod)}: ${machine.spec.name} ${what} under version ${terms.version} of its policy, and ${inForce} is in force`,
+      `${nameOf(pod)}: ${machine.spec.name} ${what} under policy version ${terms.version}, but ${inForce} is in force`,
     );
   }
 }
 
-/** Until when the owner of a pod waits for a write: a host that may not copy what lies open still asks who has it. */
+/** Returns until when the owner waits for a write. During that time, a host without a lease may still send offers. */
 function awaitedUntil({ podOwners }: World, { pod }: PodOffer): number {
   const write = podOwners.podOf(pod)?.requests.findLast(({ act }) => act === 'write');
   return write === undefined || write.code === OK ? 0 : (write.body as PodWrite).notAfterWallUs;
 }
 
-/** Most pod hosts, the host itself among them; of an even number half, if the first of all by rank is there: else both halves would be most. */
+/** Returns true if the host and its granters are a majority. Exactly half counts if it includes the lowest-ranked host. */
 function isMajority(world: World, machine: Machine, granters: readonly Machine[]): boolean {
   const { pure, pods, self } = machine.node;
   const circle = pods?.circle ?? [];

@@ -152,7 +152,7 @@ function unheard({ machines }: World, { awaited }: Watch): string {
   return `before it has heard from ${awaited.map((peer) => machines[peer].spec.name).join(', ')}`;
 }
 
-/** Whether the host's clock jumped while it ran, and no other pod host has a clock fault that could confirm the wrong time. */
+/** Returns true if the host's clock jumped while it ran, and no other pod host has a clock fault that could confirm it. */
 function hasJumpedAlone(world: World, machine: Machine, { firstUs }: Watch): boolean {
   const others = podHostsOf(world, machine.cluster).filter((host) => host !== machine);
   const faults = world.scenario.faults.flatMap((fault) => (fault.kind === 'clock' ? [fault] : []));

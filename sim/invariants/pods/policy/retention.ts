@@ -13,19 +13,19 @@ import { copyOn, isSeenBy, OLD_REQUESTS_US, policiesOn } from '../replication/re
 import { nameOf } from './data-residency.ts';
 import { endOf } from './retention-period.ts';
 
-/** A host that has nothing else to do erases what is over within so long. */
+/** A healthy host erases expired data within this time. */
 const ERASED_US = 60_000_000;
 
-/** R6.1-5, by the clock of each host. */
+/** Uses each host's own clock (R6.1-5). */
 export class RetentionKept extends Invariant {
   readonly name = 'retention-kept';
   readonly tier = 'guarantee';
   override readonly subject = 'pods';
   readonly promise =
-    'what was entrusted for so many days is given to nobody after them, and erased, and so is what was written over, unless a legal hold keeps it';
+    'expired pod data is never served and is erased, as are overwritten versions, unless a legal hold applies';
   readonly watches = { sent: [POD_FOUND], ticks: true } as const;
 
-  /** By host and pod: since when it has what was written over, and no hold that it knows of keeps it. */
+  /** Since when a host has stored overwritten versions that no known legal hold protects, keyed by host and pod. */
   private readonly oldSinceUs = new Map<string, number>();
   /** When each host was last seen with an expired pod and without a lease. */
   private readonly unleasedUs = new Map<Machine, number>();
@@ -37,13 +37,13 @@ export class RetentionKept extends Invariant {
     const { from, to, body } = envelope;
     const machine = world.machines[from];
     const { policy } = body as PodFound;
-    // Who only passes it on decides nothing, and has another clock.
+    // Skip gateways, which only relay the reply and have a different clock.
     if (to >= world.machines.length || isWithinNode(envelope)) return;
     if (machine === undefined || machine.spec.podStorage === null || machine.adversary !== null) return;
     const endUs = endOf(policy);
     if (endUs === Infinity) return;
     this.checked++;
-    if (overSinceUs(world, machine, endUs) >= 0) this.say(world, machine, policy, 'gives it out');
+    if (overSinceUs(world, machine, endUs) >= 0) this.say(world, machine, policy, 'serves it');
   }
 
   override onTick(world: World): void {
@@ -63,7 +63,7 @@ export class RetentionKept extends Invariant {
         const sinceUs = Math.min(overSinceUs(world, machine, endOf(policy)), this.freeUs(world, machine));
         if (sinceUs >= 0 && mayLackLease(world, machine)) this.unleasedUs.set(machine, world.nowUs);
         if (sinceUs >= ERASED_US && !this.mayWait(world, machine, sinceUs))
-          this.say(world, machine, policy, 'still has it');
+          this.say(world, machine, policy, 'still stores it');
       }
     }
   }
@@ -73,7 +73,7 @@ export class RetentionKept extends Invariant {
     return Math.min(easeUs(world, machine), world.nowUs - (this.waitedUs.get(machine) ?? -Infinity));
   }
 
-  /** A host without a lease waits to hear of a later policy. */
+  /** A host without a lease waits in case a newer policy extends the retention. */
   private mayWait({ nowUs }: World, machine: Machine, overUs: number): boolean {
     const { podMoveUs } = machine.node.config.parameters;
     const isUnleased = nowUs - (this.unleasedUs.get(machine) ?? -Infinity) < ERASED_US;
@@ -96,23 +96,23 @@ export class RetentionKept extends Invariant {
     this.oldSinceUs.set(key, world.nowUs);
     this.violate(
       world,
-      `${nameOf(pod)}: ${machine.spec.name} still has what was written over, and no hold keeps it`,
+      `${nameOf(pod)}: ${machine.spec.name} still stores an overwritten version without a legal hold`,
     );
   }
 
   private say(world: World, { spec }: Machine, { terms }: PodPolicy, what: string): void {
     const pod = world.podOwners.findPod(terms);
     const name = pod === undefined ? 'a pod' : nameOf(pod);
-    this.violate(world, `${name}: ${spec.name} ${what} when the time is over for which it was entrusted`);
+    this.violate(world, `${name}: ${spec.name} ${what} after its retention period`);
   }
 }
 
-/** For how long it has been over by the clock of a host; below 0: it is not. */
+/** Returns the time since expiry on the host's clock. It is negative before expiry. */
 function overSinceUs(world: World, machine: Machine, endUs: number): number {
   return world.stepper.clockOf(machine).wallUs - endUs;
 }
 
-/** Whether no more than half of the pod hosts have lately told this one all policies. */
+/** Returns true if at most half the pod hosts have recently sent this host all their policies. */
 function mayLackLease({ stepper }: World, machine: Machine): boolean {
   const { pods, config } = machine.node;
   if (pods === null) return false;

@@ -49,53 +49,53 @@ import { nameOf, standing } from '../policy/data-residency.ts';
 import { mayBeOver } from '../policy/retention-period.ts';
 
 const KEPT = 0;
-/** What is withdrawn with everything else goes by its time, all other things by their name. */
+/** A withdrawal of everything is identified by its time, and other withdrawals by their target. */
 const EVERYTHING = 'everything';
-/** What was told so long ago nobody answers any more. */
+/** Messages are forgotten after this time, when no reply can come any more. */
 const FORGOTTEN_US = 120_000_000;
 
-/** Steady clocks may differ by so much over a lease. */
+/** Maximum drift between monotonic clocks over a lease. */
 const DRIFT_US = 10_000;
 
-/** What a host was told, and has to have on disk when it says that it keeps it. */
+/** Data that a host received and must have on disk when it acknowledges. */
 interface Told {
   readonly atUs: number;
-  /** When any host was first told the same: who asks again goes on from there. */
+  /** When any host first received the same request. A retry continues from that time. */
   readonly sinceUs: number;
   readonly copy: PodCopy | null;
   readonly policies: PodMetadata | null;
 }
 
-/** R6.1-3, R6.1-6: storage comes before the word for it. */
+/** A host stores data before it acknowledges it (R6.1-3, R6.1-6). */
 export class PodsConfirmed extends Invariant {
   readonly name = 'pods-confirmed';
   readonly tier = 'guarantee';
   override readonly subject = 'pods';
   readonly promise =
-    'what a pod host confirms is on its disk, and what an owner is told to be safe or in force is on those of others, too';
+    'a pod host acknowledges only what is on its disk, and tells an owner that a write is safe or a change is in force only once other hosts have stored it too';
   readonly watches = {
     handled: [POD_COPY, POD_OFFER, POD_KEY_COPY, POD_LAW, POD_CONSENT, POD_RULE],
     sent: [POD_OFFER, POD_COPY, POD_KEPT, POD_LAW_KEPT, POD_WRITTEN, POD_RULED, POD_CONSENTED, STORE],
     ticks: true,
   } as const;
-  /** By the body of an offer, or of a copy of which only a part goes along: what its sender had. */
+  /** The sender's full replica, keyed by the body of an offer or a partial copy. */
   private readonly offered = new WeakMap<object, PodCopy>();
-  /** By who was told it, and under which number, in their order. */
+  /** Keyed by receiver and request, oldest first. */
   private readonly told = new Map<string, Told>();
-  /** By what owners and others say of policies and consent: when a pod host first heard it. */
+  /** When a pod host first received each policy or consent change. */
   private readonly said = new Map<string, number>();
-  /** By the request that wrote them: each host that takes a write makes a version of its own. */
+  /** Versions by write request. Each host that accepts a write creates its own version. */
   private readonly versions = new Map<string, Version[]>();
 
   override onHandled(world: World, envelope: Envelope): void {
     const { kind, to, body } = envelope;
     if (world.machines[to]?.spec.types.includes('pod-host') !== true) return;
     const key = toldKeyOf(to, envelope);
-    // A wiped disk counts its boots anew: what is told under one number may be told again, and the last counts.
+    // Boot numbers restart after a disk wipe, so a key may recur. The latest message counts.
     this.told.delete(key);
     let copy: PodCopy | null = null;
     let policies: PodMetadata | null = null;
-    // Where a disk loses what it had, what went along is all that its host can surely say to have.
+    // If the receiver's disk may lose data, it can vouch only for the part that was sent.
     if (kind === POD_COPY)
       copy =
         (mayRegress(world, world.machines[to].spec.name) ? undefined : this.offered.get(body as object)) ??
@@ -115,20 +115,20 @@ export class PodsConfirmed extends Invariant {
     const { kind, from, to, body } = envelope;
     const machine = world.machines[from];
     if (machine === undefined || !machine.spec.types.includes('pod-host')) return;
-    // What an adversary has taken others may acknowledge.
+    // Record adversaries' writes too, because honest hosts may acknowledge them.
     if (kind === STORE) this.noteWrites(machine, body as Store);
     if (machine.adversary !== null) return;
     switch (kind) {
       case POD_OFFER: {
         const { pod } = body as PodOffer;
         const copy = copyOn(machine, pod);
-        // While a STORE is under way the disk may be ahead of what is told.
+        // During a write, the disk may be ahead of the offer.
         if (copy !== null && machine.node.pods?.entries.get(pod)?.storing === 0)
           this.offered.set(body as object, copy);
         return;
       }
       case POD_COPY: {
-        // Who has all but the records of uses is sent these alone, and confirms the whole.
+        // A host that lacks only receipts is sent just those, and acknowledges the whole replica.
         const { policy, revision } = body as PodCopied;
         const entry = machine.node.pods?.entries.get(world.podOwners.findPod(policy.terms)?.id ?? '');
         const copy = entry?.revision === revision && machine.wire === null ? entry.copy : null;
@@ -163,7 +163,7 @@ export class PodsConfirmed extends Invariant {
         if (version.dot.host !== peer) continue;
         const key = writeKeyOf(version);
         const known = this.versions.get(key);
-        // What a disk has lost is sealed anew when its owner asks again, and may get the same number.
+        // A write that was lost from disk is encrypted anew on retry, and may get the same number.
         const isIt = ({ dot, content }: Version): boolean =>
           isSameDot(dot, version.dot) && content.hash === version.content.hash;
         if (known === undefined) this.versions.set(key, [version]);
@@ -181,14 +181,14 @@ export class PodsConfirmed extends Invariant {
     this.checked++;
     const isDestroying = (machine.node.pods?.entries.get(id)?.destroying ?? 0) !== 0;
     if (!isDestroying && keys.some((keyId) => machine.platter.keys.get(keyId) !== id))
-      this.violate(world, `${nameOf(pod)}: ${name} says that it has a key which is not on its disk`);
+      this.violate(world, `${nameOf(pod)}: ${name} acknowledges a key that is not on its disk`);
     if (keeping !== KEPT || told === undefined || told.copy === null) return;
     const copy = copyOn(machine, id);
-    const lacking = copy === null ? 'anything of it' : findLostFromCopy(told.copy, copy);
+    const lacking = copy === null ? 'all of it' : findLostFromCopy(told.copy, copy);
     if (lacking !== null)
       this.violate(
         world,
-        `${nameOf(pod)}: ${name} says that it keeps a copy, and has not ${lacking} on its disk`,
+        `${nameOf(pod)}: ${name} acknowledges a replica, but its disk lacks ${lacking}`,
       );
   }
 
@@ -202,18 +202,18 @@ export class PodsConfirmed extends Invariant {
     const kept = policiesOn(machine, id);
     const { wallUs } = world.stepper.clockOf(machine);
     const unknown = kept === null || told === null ? null : findLostFromPolicies(told, kept, wallUs);
-    const lacking = kept === null ? 'anything of it' : unknown;
+    const lacking = kept === null ? 'all of it' : unknown;
     if (lacking !== null)
       this.violate(
         world,
-        `${nameOf(pod)}: ${name} confirms what its owner has said, and has not ${lacking} on its disk`,
+        `${nameOf(pod)}: ${name} acknowledges metadata, but its disk lacks ${lacking}`,
       );
     if (!isDeleted && version > (kept?.policy?.terms.version ?? 0))
       this.violate(world, `${nameOf(pod)}: ${name} confirms a policy that is not on its disk`);
     if (isDeleted && (kept === null || kept.deletion === null || hasRemains(machine, id)))
       this.violate(
         world,
-        `${nameOf(pod)}: ${name} confirms its deletion, and something of it is on its disk`,
+        `${nameOf(pod)}: ${name} confirms its deletion while data remains on its disk`,
       );
   }
 
@@ -232,19 +232,18 @@ export class PodsConfirmed extends Invariant {
     }
     const hosts = podHostsOf(world, machine.cluster);
     const holders = hosts.filter((host) => versions.some((version) => holdsWrite(host, pod.id, version)));
-    // Whom another host has told before is told nothing new.
+    // If another host has already acknowledged the write, this acknowledgement adds nothing.
     if (!holders.includes(machine) && request.code !== OK)
       this.violate(world, `${nameOf(pod)}: ${name} acknowledges a write that is not on its disk`);
     const others = hosts.filter((host) => host !== machine);
-    // One that leaves hands its copies on at once, and this host hears of that with its next lease.
+    // A leaving host hands off its replicas at once, and this host learns of that only with its next lease.
     const isGoneUnheard = (host: Machine): boolean =>
       (host.node.affiliation?.leaving ?? null) !== null &&
       isAlive(world, machine, host.peer) &&
       machine.node.pods?.peerHosts.get(ownPeerOf(world, machine, host.peer))?.isLeaving === false;
     const mayHaveHad = (host: Machine): boolean =>
       holders.includes(host) || (host !== machine && (isHarmedLately(world, [host]) || isGoneUnheard(host)));
-    // What its owner has written after it is to be safe, and no more what it has replaced.
-    // That may still be on its way to the disk.
+    // An overwritten version no longer needs to be durable, even if its successor is still being written.
     const own = (machine.node.pods?.entries.get(pod.id)?.wanted ?? copyOn(machine, pod.id))?.versions ?? [];
     const isLast = own.some(({ dot }) => versions.some((version) => isSameDot(version.dot, dot)));
     if (
@@ -256,7 +255,7 @@ export class PodsConfirmed extends Invariant {
     )
       this.violate(
         world,
-        `${nameOf(pod)}: ${name} says that a write is safe, and it is on one disk that counts`,
+        `${nameOf(pod)}: ${name} reports a write as safe with fewer than two durable replicas`,
       );
     const able = isFragile
       ? findAble(world, machine, pod, others).find((host) => isAlive(world, machine, host.peer))
@@ -264,18 +263,18 @@ export class PodsConfirmed extends Invariant {
     if (able !== undefined)
       this.violate(
         world,
-        `${nameOf(pod)}: ${name} says that nobody else can have a write, and ${able.spec.name} is there`,
+        `${nameOf(pod)}: ${name} reports a write as fragile although ${able.spec.name} could store it`,
       );
   }
 
-  /** A policy, or what was said of consent: most pod hosts know it, or nobody is told that it is in force. */
+  /** Checks that a policy or consent change is confirmed only once a majority of pod hosts know it. */
   private judgeInForce(world: World, machine: Machine, envelope: Envelope): void {
     const { pod: id } = envelope.body as PodRuled;
     const pod = world.podOwners.podOf(id);
     const hosts = podHostsOf(world, machine.cluster);
     const asked = this.told.get(toldKeyOf(machine.peer, envelope));
     const told = asked?.policies ?? null;
-    // Whoever only asks how it stands is not told that anything is in force.
+    // A query that changes nothing confirms nothing.
     if (envelope.kind === POD_CONSENTED && (told === null || saysNothing(told))) return;
     if (pod === undefined || isHarmedLately(world, hosts)) return;
     this.checked++;
@@ -303,13 +302,13 @@ export class PodsConfirmed extends Invariant {
       if (untold !== undefined)
         this.violate(
           world,
-          `${nameOf(pod)}: ${machine.spec.name} does not say that ${untold.spec.name} has yet to confirm a policy`,
+          `${nameOf(pod)}: ${machine.spec.name} does not report that ${untold.spec.name} has yet to confirm a policy`,
         );
     }
     if (hosts.filter(knows).length * 2 < circle.length)
       this.violate(
         world,
-        `${nameOf(pod)}: ${machine.spec.name} says that something is in force, and few pod hosts know it`,
+        `${nameOf(pod)}: ${machine.spec.name} confirms a change that too few pod hosts know`,
       );
     const { podLeaseUs } = machine.node.config.parameters;
     const unaware = hosts.find(
@@ -318,12 +317,15 @@ export class PodsConfirmed extends Invariant {
     if (asked !== undefined && unaware !== undefined && world.nowUs - asked.sinceUs < podLeaseUs - DRIFT_US)
       this.violate(
         world,
-        `${nameOf(pod)}: ${machine.spec.name} says that something is in force ${world.nowUs - asked.sinceUs} µs after it was said, and ${unaware.spec.name}, which has not heard of it, may have a lease for longer`,
+        `${nameOf(pod)}: ${machine.spec.name} confirms a change after ${world.nowUs - asked.sinceUs} µs, while ${unaware.spec.name} lacks it and may still have a lease`,
       );
   }
 }
 
-/** R6.1-6: whether a copy there counts for its owner, by one of the policies that may be acted on; where an adversary lies others cannot know. */
+/**
+ * Returns true if a replica on this host counts as durable under an applicable policy (R6.1-6). Adversaries count,
+ * because other hosts cannot verify their region.
+ */
 function isDurableAt(world: World, pod: OwnedPod, { spec, adversary }: Machine): boolean {
   return standing(world, pod).some(({ document }) => {
     const { crossBorderAllowed, requiredRegion } = document.terms.policy;
@@ -336,7 +338,7 @@ function isDurableAt(world: World, pod: OwnedPod, { spec, adversary }: Machine):
   });
 }
 
-/** What somebody says of a pod, whenever and to whomever it is said again. */
+/** Returns a key for a policy or consent change that is the same across retries and hosts. */
 function wordsIn(body: PodRule | PodConsent): string {
   if ('policy' in body) {
     const { owner, number, version } = body.policy.terms;

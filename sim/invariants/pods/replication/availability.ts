@@ -22,44 +22,43 @@ import { isDue, mayWaitForLeases, type Errand } from './expected-service.ts';
 import { nameOf } from '../policy/data-residency.ts';
 import { findSteadyHosts, type SteadyHosts } from './stable-hosts.ts';
 
-/** On the wire. */
 const [OVERLOADED, DEADLINE_EXCEEDED, UNKNOWN_OUTCOME] = [3, 4, 11];
-/** By then what was on its way before has come, or is lost. */
+/** Time for earlier messages to arrive or be lost. */
 const SETTLED_US = 3 * SECOND_US;
-/** Where all are there and nothing is lost nobody waits for so long, with pods of up to so many bytes. */
+/** With all nodes up and no packet loss, a request on a pod of up to `SMALL_BYTES` takes less than `PROMPT_US`. */
 const [PROMPT_US, SMALL_BYTES] = [3 * SECOND_US, 1_000_000];
-/** Who has less time than this may be too late by rights. */
+/** A request with a shorter deadline may legitimately time out. */
 const ENOUGH_US = 9 * SECOND_US;
-/** Where no more requests may be open, that many may be. */
+/** A limit on open requests that is this low may really be reached. */
 const FEW_REQUESTS = 64;
 
 const DOES: Readonly<Record<number, string>> = {
   [POD_WRITE]: 'a write',
   [POD_READ]: 'a read',
-  [POD_DELETE]: 'its deletion',
-  [POD_RULE]: 'a policy',
-  [POD_CONSENT]: 'what is said of consent',
+  [POD_DELETE]: 'a deletion',
+  [POD_RULE]: 'a policy change',
+  [POD_CONSENT]: 'a consent change',
 };
 
-/** R3-1, R6.1-6, R6.2: to refuse everything breaks no other promise about pods. */
+/** Checks availability, because rejecting every request would satisfy all other pod invariants (R3-1, R6.1-6, R6.2). */
 export class PodsServed extends Invariant {
   readonly name = 'pods-served';
   readonly tier = 'guarantee';
   override readonly subject = 'pods';
   readonly promise =
-    'while most pod hosts run and hear one another, what policy, consent and room allow is done with a pod, and at once where all are there';
+    'while a majority of pod hosts are up and connected, every pod request that policy, consent and capacity allow succeeds, and promptly if all nodes are up';
   readonly watches = {
     handled: [POD_WRITE, POD_READ, POD_DELETE, POD_RULE, POD_CONSENT],
     sent: [POD_WRITTEN, POD_FOUND, POD_DELETED, POD_RULED, POD_CONSENTED, REFUSED],
     ticks: true,
   } as const;
-  /** By cluster. */
+  /** Keyed by cluster. */
   private readonly steady = new Map<number, SteadyHosts>();
-  /** By cluster: several groups of owners may have the same. */
+  /** The last tick at which each cluster was examined. Several owner groups may share a cluster. */
   private readonly lookedUs = new Map<number, number>();
-  /** By request. Null: it was said to several gateways, and a host answers only the last. */
+  /** Keyed by request. Null if the request went to several gateways, since a host answers only the last. */
   private readonly errands = new Map<string, Errand | null>();
-  /** What has gone wrong since the last tick counts if nothing else has. */
+  /** Failures since the last tick. They are reported only if the cluster is still stable at the next one. */
   private failed: { readonly errand: Errand; readonly what: string }[] = [];
 
   override onHandled(world: World, envelope: Envelope): void {
@@ -73,7 +72,7 @@ export class PodsServed extends Invariant {
     if (known !== undefined || attempt > 0) {
       if (known?.gateway === gateway) return;
       this.errands.set(key, null);
-      // The first gateway may get no answer now. What has taken too long by then is judged all the same.
+      // The first gateway may never get a reply now, but any delay so far is still checked.
       if (known !== undefined && known !== null) this.judge(world, known, OK);
       return;
     }
@@ -94,7 +93,7 @@ export class PodsServed extends Invariant {
     const key = keyOf(envelope);
     const errand = this.errands.get(key);
     if (errand?.gateway.peer !== from) return;
-    // A double of the request may come later, and is judged by nothing.
+    // A later duplicate of the request is not checked.
     this.errands.set(key, null);
     const isUncertified = kind === POD_DELETED && !(body as PodDeleted).isCertified;
     const code = kind === REFUSED ? (body as Refused).code : isUncertified ? UNKNOWN_OUTCOME : OK;
@@ -106,7 +105,7 @@ export class PodsServed extends Invariant {
     const tookUs = world.nowUs - errand.atUs;
     const steady = this.steady.get(errand.gateway.cluster);
     if ((code === OK && tookUs < PROMPT_US) || steady === undefined) return;
-    // It may have been told to come back before the next tick sees that it leaves.
+    // The gateway may rejoin before the next tick sees that it is leaving.
     if ((errand.gateway.node.affiliation?.leaving ?? null) !== null) return;
     if (isExcused(world, errand, steady, code) || !isDue(world, errand, steady)) return;
     const what =
@@ -131,14 +130,14 @@ export class PodsServed extends Invariant {
       if ((this.steady.get(gateway.cluster)?.sinceUs ?? Infinity) + SETTLED_US <= atUs)
         this.violate(
           world,
-          `${nameOf(pod)}: ${gateway.spec.name} ${what}, asked at ${atUs} µs, and nothing is amiss`,
+          `${nameOf(pod)}: ${gateway.spec.name} ${what}, requested at ${atUs} µs in a healthy cluster`,
         );
     }
     this.failed = [];
   }
 }
 
-/** What the parameters and the network of a run bring about by themselves. */
+/** Returns true if the run's parameters or network explain the failure or delay. */
 function isExcused(world: World, errand: Errand, steady: SteadyHosts, code: number): boolean {
   const { network, pods } = world.scenario;
   const [{ maxPodRequests }, { podLeaseUs, podSilenceUs }] = rangesOf(world);

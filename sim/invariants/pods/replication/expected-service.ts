@@ -1,3 +1,4 @@
+/** Decides which pod requests must succeed in a healthy cluster, from the true policies, consents and disks. */
 import { POD_CONSENT, POD_DELETE, POD_READ, POD_RULE, POD_WRITE } from '../../../../core/schema/kinds.ts';
 import type { PodConsent, PodRead } from '../../../../core/schema/pod-records.ts';
 import type { OwnedPod, OwnedPolicy } from '../../../people/owned-pod.ts';
@@ -13,18 +14,16 @@ import { allows, standing } from '../policy/data-residency.ts';
 import { mayBeOver } from '../policy/retention-period.ts';
 import type { SteadyHosts } from './stable-hosts.ts';
 
-/** What people may count on of a pod where nothing is amiss: by policies, consent and disks, as the world knows them. */
-
 const COMMUNITY = 3;
 const AGENT_USE = 1;
-/** With fewer than these a host has room for one more: concurrent versions, all versions, and receipts. */
+/** Below these counts, a host has room for one more concurrent version, version or receipt. */
 const [MOST_SIBLINGS, MOST_VERSIONS, MOST_RECEIPTS] = [7, 250, 100];
-/** And for what is said of consent: proposals of all, of one proposer, and withdrawals. */
+/** The same for consent records: all proposals, proposals per proposer, and withdrawals. */
 const [MOST_MATTERS, MOST_OF_ONE, MOST_WITHDRAWALS] = [15, 3, 30];
-/** What has run out takes room for so long. */
+/** An expired consent record takes up space for this long. */
 const KEPT_US = 2 * CLOCKS_APART_US + 30_000_000;
 
-/** What a gateway, or a node that runs a model, has taken on. */
+/** A pod request accepted by a gateway or a compute node. */
 export interface Errand {
   readonly gateway: Machine;
   readonly pod: OwnedPod;
@@ -34,14 +33,14 @@ export interface Errand {
   readonly atUs: number;
 }
 
-/** Whether nothing but a fault of the hosts could keep it from being done. */
+/** Returns true if the request must succeed unless the hosts have a bug. */
 export function isDue(world: World, errand: Errand, steady: SteadyHosts): boolean {
   const { pod, kind, atUs } = errand;
   const { policies } = pod;
   if (kind === POD_DELETE) return steady.isWhole && !policies.some(isHold);
   const policy = policies[policies.length - 1];
   if (pod.deletedUs < Infinity || mayBeOver(world, pod)) return false;
-  // What lies open is sealed by its owner, step by step, and until then goes nowhere.
+  // An owner encrypts a plaintext pod in several steps, during which it is not replicated.
   if (policies.some((one) => isSealed(one) !== isSealed(policy))) return false;
   if (!steady.up.every((host) => isKnown(world, host))) return false;
   const able = steady.up.filter((host) => mayCount(world, policy, host));
@@ -52,7 +51,7 @@ export function isDue(world: World, errand: Errand, steady: SteadyHosts): boolea
   const isWritten = pod.requests.some(
     ({ act, code, endedUs }) => act === 'write' && code === OK && endedUs < atUs,
   );
-  // What a lost disk had alone is there again only with the next write.
+  // Data that was only on a lost disk reappears only with the next write.
   const mayBeNew = steady.up.some(({ diskLostUs }) => diskLostUs >= 0) && isWrittenSince(pod, atUs);
   if (!isWritten || mayBeNew || !steady.up.some((host) => canGive(host, pod))) return false;
   if (kind === POD_CONSENT) return isWordDue(world, errand, steady.up);
@@ -71,20 +70,20 @@ function isHold({ document }: OwnedPolicy): boolean {
   return document.terms.policy.retention.legalHold;
 }
 
-/** Whether a copy there counts before a write is acknowledged. */
+/** Returns true if a replica on this host counts towards acknowledging a write. */
 function mayCount(world: World, policy: OwnedPolicy, host: Machine): boolean {
   const isFit = host.spec.podStorage!.encryption || !isSealed(policy);
   return isFit && isDurable(policy, host) && trustOf(world, host.peer) >= COMMUNITY;
 }
 
-/** Whether a host has a copy, the policy to it, and the keys to all of it. */
+/** Returns true if the host has the replica, its policy and all its keys. */
 function canGive(host: Machine, { id }: OwnedPod): boolean {
   const copy = copyOn(host, id);
   if (copy === null || policiesOn(host, id) === null || host.platter.hasRotten) return false;
   return copy.versions.every(({ content: { keyId } }) => keyId === 0 || host.platter.keys.has(keyId));
 }
 
-/** Whether each host can take all that there is of a pod, and one write or receipt more. */
+/** Returns true if every host has room for the whole pod plus one more write or receipt. */
 function hasRoom(world: World, pod: OwnedPod, hosts: readonly Machine[]): boolean {
   const bytes = bytesOf(world, pod) + 2 * world.scenario.pods![pod.group].sizeBytes;
   const isHeld = pod.policies.some(isHold);
@@ -118,7 +117,7 @@ function isReadDue(world: World, errand: Errand, policy: OwnedPolicy, up: readon
   if (!allows(policy, gateway.spec.region)) return false;
   if (origin === pod.owner) return true;
   if (permission === null || (isExposed && isSealed(policy)) || !hasRoom(world, pod, up)) return false;
-  // What a receipt names may have been written over by the time that it is safe.
+  // The version named in a receipt may be overwritten before the receipt is durable.
   if (isWrittenSince(pod, atUs)) return false;
   const { proposal, pattern, decided } = permission;
   const isAfter =
@@ -145,7 +144,10 @@ function isReadDue(world: World, errand: Errand, policy: OwnedPolicy, up: readon
   return proposal.terms.uses === 0 || isFirstUse(world, pod, proposal.terms.proposer, up);
 }
 
-/** Uses that are counted are shared among the hosts that have a pod when all are there: then the first use finds one. */
+/**
+ * Returns true if this is the reader's first use and all hosts are up. Limited uses are divided among the hosts, so
+ * only then is one certain to be available.
+ */
 function isFirstUse(world: World, pod: OwnedPod, reader: number, up: readonly Machine[]): boolean {
   const hosts = world.machines.filter(
     ({ cluster, spec }) => cluster === up[0].cluster && spec.podStorage !== null,
@@ -160,7 +162,7 @@ function isFirstUse(world: World, pod: OwnedPod, reader: number, up: readonly Ma
   return receipts.every((receipt) => receipt.reader !== reader);
 }
 
-/** Who only asks may be a stranger, and who speaks in the place of an owner may be none yet to a host. */
+/** Only owners and proposers are guaranteed service. A host may not yet know another requester as a delegate. */
 function isWordDue(world: World, { pod, origin, body }: Errand, up: readonly Machine[]): boolean {
   const { matters } = (body as PodConsent).told;
   const isProposing =
@@ -176,14 +178,14 @@ function isWordDue(world: World, { pod, origin, body }: Errand, up: readonly Mac
   return isKnownToAll && !isMany && open.length <= MOST_MATTERS && flows.length <= MOST_WITHDRAWALS;
 }
 
-/** Whether what an owner says may have to wait for leases to run out: of hosts that are down, or of models that were given the pod. */
+/** Returns true if a change may have to wait for the leases of hosts that are down, or of models that were served the pod. */
 export function mayWaitForLeases(
   world: World,
   { pod, kind, atUs }: Errand,
   { isWhole, up }: SteadyHosts,
 ): boolean {
   if (kind === POD_WRITE || kind === POD_READ) return false;
-  // A host that has restarted does not know what it gave out before.
+  // A host that has restarted does not know what it served before.
   const [, { podLeaseUs }] = rangesOf(world);
   if (up.some(({ lives, anchorUs }) => lives > 1 && atUs < anchorUs + podLeaseUs)) return true;
   return !isWhole || world.consentFlows.all.some((flow) => flow.pod === pod && flow.wanted.use !== 0);

@@ -13,29 +13,29 @@ import {
 } from './record-order.ts';
 import { nameOf } from '../policy/data-residency.ts';
 
-/** Who lets go of a copy says nothing: others notice when they next ask, which they do at least once a minute. */
+/** A host drops a replica silently. Other hosts notice at their next offer, at least once a minute. */
 const NOTICED_US = 75_000_000;
-/** What a disk did not take at once it is given again within so long. */
+/** A failed disk write is retried within this time. */
 const STORED_US = 30_000_000;
 
-/** What a host goes by, and has not on its disk. */
+/** State that a host uses but has not stored yet. */
 interface Unsaved {
   readonly lawSeq: number;
   readonly wanted: PodEntry['wanted'];
   readonly sinceUs: number;
 }
 
-/** R6.1-6: what a pod host goes by is held against disks, its own and those of others. */
+/** Checks a pod host's in-memory state against its own disk and those of other hosts (R6.1-6). */
 export class PodsKnown extends Invariant {
   readonly name = 'pods-known';
   readonly tier = 'internal';
   override readonly subject = 'pods';
   readonly promise =
-    'what a pod host takes to be on its disk is there, and what it goes by is soon; what it takes another to have that one has, and whom it has heard it lists';
+    'a pod host’s view of its own disk and of other hosts’ replicas is accurate, its state reaches its disk promptly, and it lists every host that it has heard from';
   readonly watches = { ticks: true } as const;
-  /** By host, pod and other host: since when it believes what is not so. */
+  /** Since when a host has wrongly believed that another has a replica, keyed by host, pod and other host. */
   private wrong = new Map<string, number>();
-  /** By host and pod. */
+  /** Keyed by host and pod. */
   private readonly unsaved = new Map<string, Unsaved>();
 
   override onTick(world: World): void {
@@ -43,7 +43,7 @@ export class PodsKnown extends Invariant {
     for (const machine of world.machines) {
       const { pods } = machine.node;
       if (pods === null || !isHonest(machine)) continue;
-      // What it holds names peers by numbers of its own, and its disk by those of the world.
+      // With `isChecking`, the node's state and its disk use different peer numbers.
       if (machine.wire !== null) continue;
       this.judgeList(world, machine, pods);
       for (const entry of pods.entries.values()) {
@@ -51,7 +51,7 @@ export class PodsKnown extends Invariant {
         if (entry.storing !== 0) continue;
         this.checked++;
         this.judgeOwn(world, machine, entry);
-        // Whose disk takes nothing may not have taken either that the pod is deleted.
+        // A host with a failing disk may not have recorded that the pod is deleted.
         if (entry.copy !== null && machine.pauses === 0 && !machine.isHarmed)
           this.judgeOthers(world, machine, entry, wrong);
       }
@@ -59,7 +59,7 @@ export class PodsKnown extends Invariant {
     this.wrong = wrong;
   }
 
-  /** Whoever is to confirm a deletion has to be on the list (R6.2-2). */
+  /** The host list must be complete, because it decides which hosts must confirm a deletion (R6.2-2). */
   private judgeList(
     world: World,
     { spec, platter }: Machine,
@@ -68,9 +68,9 @@ export class PodsKnown extends Invariant {
     const stored = platter.records.get('pods')?.circle?.hosts ?? [];
     for (const [peer, { heardUs }] of peerHosts)
       if (heardUs > 0 && !circle.includes(peer))
-        this.violate(world, `${spec.name} hears ${world.machines[peer].spec.name}, and does not list it`);
+        this.violate(world, `${spec.name} has heard from ${world.machines[peer].spec.name} but does not list it`);
     if (isCircleStored && !mayRegress(world, spec.name) && circle.some((peer) => !stored.includes(peer)))
-      this.violate(world, `${spec.name} takes its list of pod hosts to be on its disk`);
+      this.violate(world, `${spec.name} wrongly believes that its list of pod hosts is on disk`);
   }
 
   private judgeUnsaved(world: World, machine: Machine, entry: PodEntry): void {
@@ -88,7 +88,7 @@ export class PodsKnown extends Invariant {
       this.unsaved.delete(key);
       this.violate(
         world,
-        `${labelOf(world, pod)}: ${machine.spec.name} does not bring to its disk what it goes by`,
+        `${labelOf(world, pod)}: ${machine.spec.name} does not write its state to disk`,
       );
     }
   }
@@ -97,15 +97,15 @@ export class PodsKnown extends Invariant {
     const { pod, law, lawSeq, storedLawSeq, copy } = entry;
     const { platter, spec } = machine;
     const say = (what: string): void =>
-      this.violate(world, `${labelOf(world, pod)}: ${spec.name} takes ${what} to be on its disk`);
+      this.violate(world, `${labelOf(world, pod)}: ${spec.name} wrongly believes that ${what} is on its disk`);
     const kept = policiesOn(machine, pod);
     if (storedLawSeq === lawSeq && kept !== law && !platter.isRotten(`pod-law/${pod}`)) {
       const { wallUs } = world.stepper.clockOf(machine);
-      if (kept === null || findLostFromPolicies(law, kept, wallUs) !== null) say('what its owner has said');
+      if (kept === null || findLostFromPolicies(law, kept, wallUs) !== null) say('the metadata');
     }
     const there = copyOn(machine, pod);
     if (copy === null || there === copy || platter.isRotten(`pod/${pod}`)) return;
-    if (there === null || findLostFromCopy(copy, there) !== null) say('a copy');
+    if (there === null || findLostFromCopy(copy, there) !== null) say('the replica');
   }
 
   private judgeOthers(world: World, machine: Machine, entry: PodEntry, wrong: Map<string, number>): void {
@@ -114,14 +114,15 @@ export class PodsKnown extends Invariant {
       if (other.revision !== revision) continue;
       const holder = world.machines[worldPeerOf(world, machine, peer)];
       const peerHost = machine.node.pods!.peerHosts.get(peer);
-      // Of a boot that it has not heard of nobody can know what was lost.
+      // A host cannot know what another host lost in a restart that it has not heard of.
       if (holder === undefined || peerHost?.boot !== holder.node.bootCount || holder.adversary !== null)
         continue;
       if (!holder.isUp || holder.pauses > 0) continue;
       const there = copyOn(holder, pod);
       if (there !== null && copy!.versions.every(({ dot }) => knowsWrite(there, dot))) continue;
       if (holder.platter.isRotten(`pod/${pod}`) || isInMinority(world, machine)) continue;
-      // Between two ticks it may have taken the copy again, and handed it on.
+      // The key includes the revision, because the holder may have received and handed off the replica between two
+      // ticks.
       const key = `${machine.index} ${pod} ${peer} ${holder.node.pods?.entries.get(pod)?.revision}`;
       const sinceUs = this.wrong.get(key) ?? world.nowUs;
       wrong.set(key, sinceUs);
@@ -129,7 +130,7 @@ export class PodsKnown extends Invariant {
       wrong.set(key, world.nowUs);
       this.violate(
         world,
-        `${labelOf(world, pod)}: ${machine.spec.name} takes ${holder.spec.name} to have a copy, and it has none`,
+        `${labelOf(world, pod)}: ${machine.spec.name} wrongly believes that ${holder.spec.name} has a replica`,
       );
     }
   }

@@ -26,13 +26,12 @@ import { isKnown, mayLead } from './replica-counts.ts';
 import { podHostsOf } from './record-order.ts';
 import { nameOf } from '../policy/data-residency.ts';
 
-/** On the wire. A host that refers to another says the first; the others say why it takes nothing now. */
 const NO_CAPABLE_NODE = 1;
 const OVERLOADED = 3;
 const NOT_READY = 10;
-/** A host is told an earlier deadline than its gateway has, by less than this. */
+/** A host's deadline is earlier than its gateway's by less than this. */
 const WAY_BACK_US = SECOND_US;
-/** Nobody waits for one that is silent for so many ticks while another is there. */
+/** Maximum ticks that a gateway may wait for a timed-out host while another is available. */
 const MOST_IDLE = 3;
 
 const QUESTIONS: readonly number[] = [POD_WRITE, POD_READ, POD_DELETE, POD_RULE, POD_CONSENT, POD_KEY];
@@ -44,36 +43,36 @@ interface Answer {
   readonly atUs: number;
 }
 
-/** What a gateway has asked pod hosts for somebody, and heard. */
+/** A gateway's attempts at pod hosts for one request. */
 interface Asking {
   readonly gateway: Machine;
   readonly life: number;
   readonly request: PodRequest;
-  /** Errors that hosts have given, each with when to ask again. */
+  /** The errors that hosts have returned, each with its retry delay. */
   readonly said: Set<string>;
-  /** Whom it has asked in this round, what they have refused it for, and who could have been asked next when the last did. */
+  /** The hosts asked in this round. `left` is a host that could have been asked after the last rejection. */
   asked: Peer[];
   answers: Answer[];
   left: Machine | undefined;
-  /** Whom it has asked in earlier rounds in which somebody was silent: the present one may have begun among these. */
+  /** Hosts asked in earlier rounds that had a timeout. The current round may have begun among them. */
   readonly before: Peer[];
-  /** Whether it goes by something else than these answers, too. */
+  /** True if the gateway's decision may depend on more than `answers`. */
   isBlurred: boolean;
-  /** Its last question, and in which event that was refused. */
+  /** The last attempt, and the event in which it was rejected. */
   readonly last: { kind: number; to: Peer; attempt: number; atUs: number; isRefused: boolean; event: number };
-  /** For so long it has waited for one that is silent while another was there. */
+  /** Ticks spent waiting for a timed-out host while another was available. */
   idleTicks: number;
 }
 
-/** R5.3-1, R3-4: a host that is down or full is not the end of it. */
+/** One host being down or full must not fail a request. A host redirects with NO_CAPABLE_NODE (R5.3-1, R3-4). */
 export class OwnersAdvised extends Invariant {
   readonly name = 'owners-advised';
   readonly tier = 'internal';
   override readonly subject = 'pods';
   readonly promise =
-    'who is silent is passed over, and whoever is refused about a pod is told why no host takes it now, and not that hosts refer to others: when all were asked, and at once if none will in time';
+    'a gateway skips pod hosts that time out, tries all others, and returns a host’s real error rather than a redirect, at once if no host will have room in time';
   readonly watches = { sent: [...QUESTIONS, ...ANSWERS, REFUSED], handled: [REFUSED], ticks: true } as const;
-  /** By gateway and request. */
+  /** Keyed by gateway and request. */
   private readonly asking = new Map<string, Asking>();
 
   override onSent(world: World, envelope: Envelope): void {
@@ -81,7 +80,7 @@ export class OwnersAdvised extends Invariant {
     const gateway = world.machines[from];
     if (gateway === undefined || gateway.adversary !== null) return;
     const isQuestion = QUESTIONS.includes(kind);
-    // What a host answers its gateway is judged when it comes there.
+    // A host's reply to its gateway is checked on arrival.
     if (isQuestion !== to < world.machines.length) return;
     const request = world.podOwners.requestOf(envelope);
     if (request === null) return;
@@ -118,7 +117,7 @@ export class OwnersAdvised extends Invariant {
     asking.left = findNext(world, asking, [...asking.before, ...asking.asked]);
   }
 
-  /** Who is silent is passed over. */
+  /** Checks that gateways skip hosts that have timed out. */
   override onTick(world: World): void {
     for (const [key, asking] of this.asking) {
       const { gateway, life, request, last } = asking;
@@ -134,27 +133,27 @@ export class OwnersAdvised extends Invariant {
       this.asking.delete(key);
       this.violate(
         world,
-        `${nameOf(request.pod)}: ${gateway.spec.name} waits for a silent host, and could ask ${other!.spec.name}`,
+        `${nameOf(request.pod)}: ${gateway.spec.name} waits for a timed-out host instead of trying ${other!.spec.name}`,
       );
     }
   }
 
   private noteQuestion(world: World, asking: Asking, { kind, to, attempt, body }: Envelope): void {
     const { last, answers, asked, gateway, request } = asking;
-    // Who has given a key is brought what is sealed with it.
+    // After fetching a key from a host, the gateway sends the encrypted write to the same host.
     const isSame = kind === POD_WRITE && last.kind === POD_KEY && last.to === to && !last.isRefused;
     if (!isSame && !last.isRefused) asking.isBlurred = true;
-    // Within a round the next is asked as soon as one has refused it.
+    // Within a round, the next host is asked as soon as one rejects the request.
     const isNewRound = asked.includes(to) || (last.isRefused && last.event !== world.events);
     if (!isSame && isNewRound) {
       const dueUs = world.nowUs + (body as PodWrite).timeLeftUs + WAY_BACK_US;
       const reasons = answers.filter(isReason);
       const isVain = reasons.every((one) => one.atUs + one.retryAfterUs > dueUs);
-      // A host that was not there in the last round may well have room.
+      // A host that was not asked in the last round may have room.
       if (!asking.isBlurred && reasons.length > 0 && isVain && asked.includes(to))
         this.violate(
           world,
-          `${nameOf(request.pod)}: ${gateway.spec.name} asks hosts again of which none has room in time`,
+          `${nameOf(request.pod)}: ${gateway.spec.name} retries hosts of which none will have room in time`,
         );
       if (asking.isBlurred) asking.before.push(...asked);
       Object.assign(asking, { asked: [], answers: [], isBlurred: false });
@@ -174,15 +173,15 @@ export class OwnersAdvised extends Invariant {
     const complain = (what: string): void =>
       this.violate(world, `${nameOf(request.pod)}: ${gateway.spec.name} ${what}`);
     if (code === NO_CAPABLE_NODE && !isBlurred && answers.some(isReason))
-      complain('says that hosts refer to others, and one of them has said why it takes nothing now');
-    // That nobody is ready it may say of itself.
+      complain('returns a redirect error although a host gave a real reason');
+    // The gateway may return NOT_READY even if no host did.
     if (code !== NOT_READY && !said.has(`${code} ${retryAfterUs}`))
-      complain(`refuses with error ${code} for ${retryAfterUs} µs, and no host has said so`);
-    if (left !== undefined) complain(`gives up, and could ask ${left.spec.name}`);
+      complain(`returns error ${code} with a retry delay of ${retryAfterUs} µs, which no host gave`);
+    if (left !== undefined) complain(`fails the request without trying ${left.spec.name}`);
   }
 }
 
-/** Why a host takes nothing now, though it may later. */
+/** Returns true for a temporary error. */
 function isReason({ code }: Pick<Answer, 'code'>): boolean {
   return code === OVERLOADED || code === NOT_READY;
 }
@@ -202,7 +201,7 @@ function createAsking(gateway: Machine, request: PodRequest): Asking {
   return { gateway, life: gateway.lives, request, ...nothing };
 }
 
-/** Another host that a gateway hears, and may ask for the same. */
+/** Returns another live host that the gateway could ask. */
 function findNext(
   world: World,
   { gateway, request: { act, pod, policyVersion } }: Asking,

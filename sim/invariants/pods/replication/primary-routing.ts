@@ -10,25 +10,24 @@ import { isKnown, mayLead } from './replica-counts.ts';
 import { podHostsOf } from './record-order.ts';
 import { nameOf, standing } from '../policy/data-residency.ts';
 
-/** On the wire. */
 const NO_CAPABLE_NODE = 1;
 
-/** The others to which a host may have referred: those that it takes to be there, and that may be the first. */
+/** The hosts that a redirect may point to: those that the host considers alive and that may be the primary. */
 type Referral = readonly Machine[];
 
 /**
- * R3-1: somebody stands in for whoever is down. Hosts have one order for each pod, and each refers to one before it. So of some that refer to
- * nobody but one another, the first has referred to nobody who may come before it.
+ * A live host must stand in for a primary that is down (R3-1). Hosts share one order per pod and redirect only to an
+ * earlier host. So if a set of hosts can only have redirected to each other, the earliest of them redirected wrongly.
  */
 export class PrimariesFound extends Invariant {
   readonly name = 'primaries-found';
   readonly tier = 'internal';
   override readonly subject = 'pods';
   readonly promise =
-    'of the pod hosts that are there one takes what an owner writes: they do not refer to one another in a circle, nor to one that is down';
+    'some live pod host accepts an owner’s write: hosts never redirect in a cycle or to a host that is down';
   readonly watches = { sent: [POD_WRITE, REFUSED] } as const;
   private readonly referrals = new WeakMap<PodRequest, Map<Machine, Referral>>();
-  /** Writes that come sealed: a host may refuse them for want of the key. */
+  /** Writes that arrive encrypted. A host may reject these if it lacks the key. */
   private readonly sealed = new WeakSet<PodRequest>();
 
   override onSent(world: World, envelope: Envelope): void {
@@ -53,7 +52,7 @@ export class PrimariesFound extends Invariant {
         isAlive(world, host, other.peer) &&
         (mayLead(policy, other) || !isKnown(world, other)),
     );
-    // Where two copies are to be in one region, a host that takes itself to be alone there takes nothing.
+    // If a policy requires two replicas in one region, a host that believes it is alone there accepts no writes.
     const isCounted = ({ peer }: Machine): boolean => {
       const heard = host.node.pods?.peerHosts.get(ownPeerOf(world, host, peer));
       return heard !== undefined && heard.region !== '' && !heard.isLeaving && heard.isQuarantined !== true;
@@ -76,6 +75,6 @@ export class PrimariesFound extends Invariant {
     if (circle.size === 0) return;
     referrals.clear();
     const names = [...circle].map(({ spec }) => spec.name).join(', ');
-    this.violate(world, `${nameOf(pod)}: nobody else is there, and none of these takes a write: ${names}`);
+    this.violate(world, `${nameOf(pod)}: every available host redirects the write: ${names}`);
   }
 }

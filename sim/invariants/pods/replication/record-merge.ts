@@ -33,28 +33,28 @@ import { endOf, isErasedEarly } from '../policy/retention-period.ts';
 const COPY = 'pod/';
 const POLICIES = 'pod-law/';
 const PAST = 'pod-past/';
-/** Codes on the wire after which nobody knows whether it was done. */
+/** UNKNOWN_OUTCOME and INTERNAL, after which a write may have taken effect. */
 const INDEFINITE: readonly number[] = [11, 12];
-/** Of more authorisations for a number of uses a host may forget some. */
+/** Beyond this many use counters, a host may forget some. */
 const MOST_SPENT = 60;
-/** A copy names who has asked for so many of its last writes. */
+/** A replica remembers the request ids of this many recent writes. */
 const MOST_RECENT = 16;
 
-/** R6.1-6, R6.2-2: each change of a record of a pod is held against what the disk had, and against what was asked for. */
+/** Checks each change to a pod record against the previous record and the request behind it (R6.1-6, R6.2-2). */
 export class PodsKept extends Invariant {
   readonly name = 'pods-kept';
   readonly tier = 'internal';
   override readonly subject = 'pods';
   readonly promise =
-    'a record of a pod gives way only to one that knows as much, what its host numbers has no gaps, and a copy goes only when another host has it or the pod is over';
+    'a pod record is replaced only by one that includes it, sequence numbers have no gaps, and a replica is dropped only if another host has it or the pod is deleted or expired';
   readonly watches = { sent: [STORE, REFUSED], handled: [POD_WRITE, POD_KEY, POD_COPY] } as const;
-  /** Writes that a host was asked for: whether it has refused them for certain each time, or may have taken them before. */
+  /** The state of each write at each host: always definitely rejected, or possibly accepted earlier. */
   private readonly asked = new Map<string, 'open' | 'refused' | 'doubtful'>();
-  /** Writes that a host had made before its disk lost them, and that others have brought it back. */
+  /** A host's own writes that it lost from disk and received back from other hosts. */
   private readonly brought = new Set<string>();
-  /** Numbers that hosts have given to writes and receipts, and the requests that those are of. */
+  /** Maps each sequence number of a write or receipt to its request. */
   private readonly numbered = new Map<string, string>();
-  /** How many of a sort each host has numbered in an epoch. */
+  /** The highest sequence number in each series, by host and epoch. */
   private readonly counted = new Map<string, number>();
 
   override onHandled(world: World, envelope: Envelope): void {
@@ -66,7 +66,7 @@ export class PodsKept extends Invariant {
       return;
     }
     const key = askedKey(to, envelope);
-    // Who asks again through another gateway may be refused, while what was taken the first time waits for the disk.
+    // A retry through another gateway may be rejected while the first attempt is waiting for the disk.
     if ((this.asked.get(key) ?? 'refused') !== 'refused') this.asked.set(key, 'doubtful');
     else if (envelope.kind === POD_WRITE) this.asked.set(key, 'open');
   }
@@ -100,7 +100,7 @@ export class PodsKept extends Invariant {
     if (lost !== null)
       this.violate(
         world,
-        `${labelOf(world, id)}: ${machine.spec.name} forgets what its owner has said: ${lost}`,
+        `${labelOf(world, id)}: ${machine.spec.name} loses metadata: ${lost}`,
       );
   }
 
@@ -118,7 +118,7 @@ export class PodsKept extends Invariant {
     if (pod === undefined) return;
     const said = writes.find((write) => write.key === `${POLICIES}${id}`)?.record?.podLaw;
     const policies = said ?? policiesOn(machine, id);
-    // What was on its disk it may have told others.
+    // Numbers that reached the disk may have been sent to other hosts.
     if (before !== null)
       for (const { number, request, series, n } of numbersIn(pod, machine.peer, before)) {
         this.numbered.set(number, request);
@@ -130,30 +130,30 @@ export class PodsKept extends Invariant {
     }
     this.checked++;
     if (policies !== null && policies.deletion !== null)
-      this.violate(world, `${nameOf(pod)}: ${machine.spec.name} keeps a copy after its owner has deleted it`);
+      this.violate(world, `${nameOf(pod)}: ${machine.spec.name} stores a replica after the owner has deleted it`);
     const lost = before === null ? null : findLostFromCopy(before, after);
     if (lost !== null) this.violate(world, `${nameOf(pod)}: ${machine.spec.name} loses ${lost}`);
     if (before === null && forgetsUses(machine, id, after))
       this.violate(
         world,
-        `${nameOf(pod)}: ${machine.spec.name} takes it again, and forgets how often it has given it out`,
+        `${nameOf(pod)}: ${machine.spec.name} stores it again but forgets its use counts`,
       );
     this.judgeNumbers(world, machine, pod, after);
     if (before !== null) this.judgeOld(world, machine, pod, before, after);
-    // Whoever has a write may be asked for it again when it has been written over.
+    // A host must remember each write's request, because a retry may arrive after the version is overwritten.
     const isForgotten = ({ writer, writerBoot, n }: Version): boolean =>
       !after.recent.some((one) => one.writer === writer && one.writerBoot === writerBoot && one.n === n);
     if (after.recent.length < MOST_RECENT && after.versions.some(isForgotten))
       this.violate(
         world,
-        `${nameOf(pod)}: ${machine.spec.name} does not remember who has written what it keeps`,
+        `${nameOf(pod)}: ${machine.spec.name} forgets the request id of a stored version`,
       );
     for (const version of after.versions)
       if (version.dot.host === machine.peer && !(before !== null && knowsWrite(before, version.dot)))
         this.judgeWrite(world, machine, pod, version, after.recent);
   }
 
-  /** What is on a disk keeps its number, and under a legal hold its place. */
+  /** Checks that stored versions keep their numbers, and are not erased under a legal hold. */
   private judgeOld(world: World, machine: Machine, pod: OwnedPod, before: PodCopy, after: PodCopy): void {
     const { name } = machine.spec;
     const isHeld = [policiesOn(machine, pod.id), machine.node.pods?.entries.get(pod.id)?.law].every(
@@ -163,13 +163,13 @@ export class PodsKept extends Invariant {
       const now = after.versions.filter((version) => isSameDot(version.dot, dot));
       const isKept = now.some((one) => one.writer === writer && one.writerBoot === writerBoot && one.n === n);
       if (now.length > 0 && !isKept)
-        this.violate(world, `${nameOf(pod)}: ${name} has another write under the number of one`);
+        this.violate(world, `${nameOf(pod)}: ${name} stores a different write under an existing number`);
       if (now.length === 0 && isHeld)
-        this.violate(world, `${nameOf(pod)}: ${name} erases what a legal hold keeps`);
+        this.violate(world, `${nameOf(pod)}: ${name} erases a version under legal hold`);
     }
   }
 
-  /** A host has taken a write: as its owner has said it, and under a number of its own. */
+  /** Checks that a new version matches a write that the owner requested. */
   private judgeWrite(
     world: World,
     machine: Machine,
@@ -182,7 +182,7 @@ export class PodsKept extends Invariant {
     const { name } = machine.spec;
     const asked = request?.act === 'write' && request.pod === pod ? request : null;
     if (asked === null) {
-      this.violate(world, `${nameOf(pod)}: ${name} has a write that its owner has not asked for`);
+      this.violate(world, `${nameOf(pod)}: ${name} stores a write that the owner never requested`);
       return;
     }
     const plain = world.sealedContents.sealed.get(content.hash)?.plain.hash ?? content.hash;
@@ -191,7 +191,7 @@ export class PodsKept extends Invariant {
       plain === asked.content?.hash &&
       seen.length === context.length &&
       seen.every((one) => context.some((other) => isSameDot(one, other)));
-    if (!isAsSaid) this.violate(world, `${nameOf(pod)}: ${name} takes a write otherwise than it was said`);
+    if (!isAsSaid) this.violate(world, `${nameOf(pod)}: ${name} stores a write that differs from the request`);
     const isBrought = this.brought.has(`${machine.peer} ${dot.epoch} ${dot.n} ${content.hash}`);
     const key = askedKey(machine.peer, { origin: writer, originBoot: writerBoot, n });
     if (!isBrought && this.asked.get(key) === 'refused')
@@ -200,10 +200,10 @@ export class PodsKept extends Invariant {
       !isBrought &&
       !recent.some((one) => one.writer === writer && one.writerBoot === writerBoot && one.n === n)
     )
-      this.violate(world, `${nameOf(pod)}: ${name} does not remember who has just written`);
+      this.violate(world, `${nameOf(pod)}: ${name} does not record the request id of a new write`);
   }
 
-  /** Whoever has seen what had a number before would drop the new one unread, and nobody can be told to have seen what comes after a gap. */
+  /** Checks sequence numbers. A reused number would be dropped as already seen, and version vectors cannot represent gaps. */
   private judgeNumbers(world: World, machine: Machine, pod: OwnedPod, after: PodCopy): void {
     const { peer, spec } = machine;
     const numbers = numbersIn(pod, peer, after);
@@ -227,7 +227,10 @@ export class PodsKept extends Invariant {
     return this.counted.get(series) ?? 0;
   }
 
-  /** How far a host has counted outlasts its copy: it may take the pod again, and is to give no number twice, leave none out, and give no use too many. */
+  /**
+   * Checks that a host's counters outlive its replica. If it gets the pod back, it must not reuse or skip numbers or
+   * exceed a grant.
+   */
   private judgePast(
     world: World,
     { peer, spec, node }: Machine,
@@ -246,7 +249,7 @@ export class PodsKept extends Invariant {
         0,
       );
       const say = (what: string): void =>
-        this.violate(world, `${nameOf(pod)}: ${spec.name} lets go of it, and ${what}`);
+        this.violate(world, `${nameOf(pod)}: ${spec.name} drops its replica and ${what}`);
       if (last > upTo) say(`forgets how many ${under} it has numbered`);
       if (upTo > Math.max(last, this.countOf(seriesOf(pod, under, { host: peer, epoch }))))
         say(`counts ${under} that it has not numbered`);
@@ -263,11 +266,11 @@ export class PodsKept extends Invariant {
     if (!isCounted && spent.length < MOST_SPENT)
       this.violate(
         world,
-        `${nameOf(pod)}: ${spec.name} lets go of it, and forgets how often it has given it out`,
+        `${nameOf(pod)}: ${spec.name} drops its replica and forgets its use counts`,
       );
   }
 
-  /** A copy is about to go from a disk. */
+  /** Checks the removal of a replica from a disk. */
   private judgeParting(
     world: World,
     machine: Machine,
@@ -286,24 +289,24 @@ export class PodsKept extends Invariant {
       if (isErasedEarly(world, machine, pod, policy) && !isHarmedLately(world, [machine]))
         this.violate(
           world,
-          `${nameOf(pod)}: ${machine.spec.name} erases it, and a later policy keeps it longer`,
+          `${nameOf(pod)}: ${machine.spec.name} erases it although a later policy extends its retention`,
         );
       return;
     }
-    // It is being deleted, and this host has not heard of that yet.
+    // The pod is being deleted, and this host has not learned of that yet.
     if (others.some((other) => (policiesOn(other, pod.id)?.deletion ?? null) !== null)) return;
     const holders = before.versions.map(
       (version) => others.filter((other) => holdsWrite(other, pod.id, version as Version)).length,
     );
     const fewest = Math.min(...holders, Infinity);
     if (fewest === 0)
-      this.violate(world, `${nameOf(pod)}: ${machine.spec.name} lets go of what no other host has`);
+      this.violate(world, `${nameOf(pod)}: ${machine.spec.name} drops data that no other host has`);
     else if (fewest === 1 && countAble(world, machine, pod, others) > 1)
-      this.violate(world, `${nameOf(pod)}: ${machine.spec.name} lets go of what only one other host has`);
+      this.violate(world, `${nameOf(pod)}: ${machine.spec.name} drops data that only one other host has`);
   }
 }
 
-/** Whether a copy lacks uses that its host had counted when it let go of the last. */
+/** Returns true if a replica lacks uses that its host had counted when it dropped the previous replica. */
 function forgetsUses({ platter }: Machine, id: string, { spent }: PodCopy): boolean {
   const key = `${PAST}${id}`;
   if (platter.isRotten(key) || spent.length >= MOST_SPENT) return false;
@@ -316,7 +319,7 @@ function forgetsUses({ platter }: Machine, id: string, { spent }: PodCopy): bool
   );
 }
 
-/** How many others are there that may have a copy, of as many as are to have one. */
+/** Returns the number of other available hosts that may hold a replica, up to the replication factor. */
 function countAble(world: World, machine: Machine, pod: OwnedPod, others: readonly Machine[]): number {
   return Math.min(machine.node.config.parameters.podCopies, findAble(world, machine, pod, others).length);
 }
@@ -324,13 +327,13 @@ function countAble(world: World, machine: Machine, pod: OwnedPod, others: readon
 interface Numbered {
   readonly what: string;
   readonly n: number;
-  /** All that is numbered with it, its own number, and the request that it is of. */
+  /** Keys for the series, the sequence number within it, and the request. */
   readonly series: string;
   readonly number: string;
   readonly request: string;
 }
 
-/** What a host has numbered in a copy, in that order. */
+/** Returns the writes and receipts that a host has numbered in a replica, in order. */
 function numbersIn(pod: OwnedPod, host: number, { versions, receipts }: PodCopy): Numbered[] {
   const writes = versions.map(({ dot, writer, writerBoot, n }) => ({
     what: 'writes',
@@ -355,7 +358,6 @@ function seriesOf({ index }: OwnedPod, what: string, { host, epoch }: Omit<Versi
   return `${index} ${what} ${host} ${epoch}`;
 }
 
-/** A write, as one host was asked for it. */
 function askedKey(
   host: number,
   { origin, originBoot, n }: Pick<Envelope, 'origin' | 'originBoot' | 'n'>,

@@ -1,10 +1,9 @@
+/** Compares pod records to see whether one includes another, independently of the core's merge. */
 import type { ConsentLog, Word } from '../../../../core/schema/consent-documents.ts';
 import type { PodCopy, PodMetadata } from '../../../../core/schema/pod-records.ts';
 import type { Dot, Vector, Version } from '../../../../core/schema/pod-version.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
-
-/** What a record of a pod knows of another one. Written anew: whoever judges does not ask the judged. */
 
 type Copy = Pick<PodCopy, 'versions' | 'receipts' | 'taken' | 'spent'>;
 
@@ -16,33 +15,33 @@ export function isSeenBy(vector: Vector, { host, epoch, n }: Dot): boolean {
   return vector.some((seen) => seen.host === host && seen.epoch === epoch && seen.n >= n);
 }
 
-/** Whether a copy has a write, or one whose writer had seen it. */
+/** Returns true if a replica has the write or a version that supersedes it. */
 export function knowsWrite({ versions }: Pick<PodCopy, 'versions'>, dot: Dot): boolean {
   return versions.some((version) => isSameDot(version.dot, dot) || isSeenBy(version.context, dot));
 }
 
-/** What one copy has that another does not know of, in words; null: nothing. */
+/** Describes something in `before` that `after` does not include, or returns null. */
 export function findLostFromCopy(before: Copy, after: Copy): string | null {
   const write = before.versions.find(({ dot }) => !knowsWrite(after, dot));
   if (write !== undefined) return `the write ${write.content.hash}`;
   const receipt = before.receipts.find(
     ({ dot }) => !isSeenBy(after.taken, dot) && !after.receipts.some((one) => isSameDot(one.dot, dot)),
   );
-  if (receipt !== undefined) return 'a receipt that its owner has not taken over';
-  if (before.taken.some((dot) => !isSeenBy(after.taken, dot))) return 'up to where receipts are taken over';
+  if (receipt !== undefined) return 'a receipt that the owner has not collected';
+  if (before.taken.some((dot) => !isSeenBy(after.taken, dot))) return 'the record of collected receipts';
   const isCounted = before.spent.every(({ under, host, epoch, uses }) =>
     after.spent.some(
       (one) => one.under === under && one.host === host && one.epoch === epoch && one.uses >= uses,
     ),
   );
-  return isCounted ? null : 'a count of uses';
+  return isCounted ? null : 'a use count';
 }
 
-/** The same of what owners have said of a pod. What has run out by then is no loss. */
+/** Like `findLostFromCopy`, for policies and consent records. Expired records may be dropped. */
 export function findLostFromPolicies(before: PodMetadata, after: PodMetadata, wallUs: number): string | null {
   if (after.deletion !== null) return null;
-  if (before.deletion !== null) return 'that its owner has deleted it';
-  if ((before.policy?.terms.version ?? 0) > (after.policy?.terms.version ?? 0)) return 'its newest policy';
+  if (before.deletion !== null) return 'the deletion';
+  if ((before.policy?.terms.version ?? 0) > (after.policy?.terms.version ?? 0)) return 'the newest policy';
   return findLostConsent(before.book, after.book, after.policy?.terms.owner ?? -1, wallUs);
 }
 
@@ -52,14 +51,14 @@ function findLostConsent(
   owner: number,
   wallUs: number,
 ): string | null {
-  if (before.all !== null && (after.all?.wallUs ?? 0) < before.all.wallUs) return 'a withdrawal of all';
+  if (before.all !== null && (after.all?.wallUs ?? 0) < before.all.wallUs) return 'a withdrawal of all consent';
   if (before.withdrawals.some(({ target }) => !after.withdrawals.some((one) => one.target === target)))
     return 'a withdrawal';
   const isPatternKept = before.patterns.every(
     ({ terms, authorised }) =>
       terms.untilWallUs <= wallUs || after.patterns.some((one) => one.authorised === authorised),
   );
-  if (!isPatternKept) return 'what was allowed beforehand';
+  if (!isPatternKept) return 'a standing authorisation';
   for (const { proposal, understood, decided } of before.matters) {
     const { proposer, number, round, untilWallUs } = proposal.terms;
     if (untilWallUs <= wallUs) continue;
@@ -69,12 +68,12 @@ function findLostConsent(
     if (kept === undefined || kept.proposal.terms.round < round) return 'a proposal';
     if (kept.proposal.signature !== proposal.signature) continue;
     if (isWordLost(owner, understood, kept.understood) || isWordLost(owner, decided, kept.decided))
-      return 'what was said at a lock';
+      return 'a consent decision';
   }
   return null;
 }
 
-/** Nobody speaks after the owner but the owner. */
+/** A newer decision replaces an older one, but only the owner may replace the owner's. */
 function isWordLost(owner: number, before: Word | null, after: Word | null): boolean {
   if (before === null) return false;
   if (after === null) return true;
@@ -89,14 +88,14 @@ export function policiesOn({ platter }: Machine, pod: string): PodMetadata | nul
   return platter.records.under('pod-law', pod)?.podLaw ?? null;
 }
 
-/** The pod hosts of a cluster that have ever run. */
+/** Returns the pod hosts of a cluster that have ever run. */
 export function podHostsOf({ machines }: World, cluster: number): Machine[] {
   return machines.filter(
     (machine) => machine.cluster === cluster && machine.lives > 0 && machine.spec.types.includes('pod-host'),
   );
 }
 
-/** Whether a machine has a write on its disk, or one that came after it, with the key to what it is sealed with. */
+/** Returns true if the disk has the write and its key, or a version that supersedes it. */
 export function holdsWrite(machine: Machine, pod: string, { dot, content }: Version): boolean {
   const copy = copyOn(machine, pod);
   if (copy === null || !knowsWrite(copy, dot)) return false;
@@ -105,10 +104,10 @@ export function holdsWrite(machine: Machine, pod: string, { dot, content }: Vers
 }
 
 const HARM_TO_DISKS: readonly string[] = ['wipe', 'restore', 'bitRot', 'tornWrite', 'lostWrite'];
-/** So long after a disk was harmed others may still count on what it had. */
+/** Other hosts may rely on a damaged disk's data for this long after the fault. */
 const NOTICED_US = 60_000_000;
 
-/** Whether what lay on a disk of these may be gone without anybody's doing: just now, or lately. */
+/** Returns true if one of these machines has a current or recent disk fault that loses data. */
 export function isHarmedLately({ faults, nowUs }: World, machines: readonly Machine[]): boolean {
   return faults.counts.some(({ kind, fault, fired, isActing, endedUs }) => {
     if (fired === 0 || !HARM_TO_DISKS.includes(kind) || !('nodes' in fault)) return false;
@@ -117,12 +116,12 @@ export function isHarmedLately({ faults, nowUs }: World, machines: readonly Mach
   });
 }
 
-/** What was asked for before a disk was lost is refused everywhere after so long. */
+/** After this time, every node rejects requests from before a disk loss as expired. */
 export const OLD_REQUESTS_US = 91_000_000;
 
 /**
- * Whether pod hosts of a cluster may still wait for one that is not there to tell them the policies: who has lost its disk takes nothing in
- * and assures nobody of anything until then.
+ * Returns true if a host that lost its disk may still be waiting for an absent host's policies. Until then it accepts
+ * no data and grants no leases.
  */
 export function mayLackPolicies(world: World, cluster: number, there: readonly Machine[]): boolean {
   const hosts = podHostsOf(world, cluster);
@@ -132,7 +131,7 @@ export function mayLackPolicies(world: World, cluster: number, there: readonly M
   );
 }
 
-/** A host that does not hear most others has no lease, and asks nobody about copies. */
+/** Returns true if the host cannot reach a majority. It then has no lease and does not check other hosts' replicas. */
 export function isInMinority({ stepper }: World, machine: Machine): boolean {
   const { pods, config } = machine.node;
   const sinceUs = stepper.clockOf(machine).monoUs - config.parameters.podLeaseUs;

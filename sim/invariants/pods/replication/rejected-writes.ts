@@ -7,27 +7,27 @@ import { Invariant } from '../../invariant.ts';
 import { hasCopy } from '../policy/stored-data.ts';
 import { nameOf } from '../policy/data-residency.ts';
 
-/** Codes on the wire after which nobody knows whether it was done: all other errors say that it was not. */
+/** After UNKNOWN_OUTCOME and INTERNAL a write may have taken effect. All other errors are definite. */
 const UNKNOWN_OUTCOME = 11;
 const INDEFINITE: readonly number[] = [UNKNOWN_OUTCOME, 12];
-/** What may still come to a host after its owner was refused has come by then. */
+/** Time for delayed messages to reach a host after the owner got the error. */
 const WATCHED_US = 60_000_000;
 
-/** R5.3-1: an error says whether the effect is definite. */
+/** An error code tells the owner whether the outcome is definite (R5.3-1). */
 export class RefusalsDefinite extends Invariant {
   readonly name = 'refusals-definite';
   readonly tier = 'guarantee';
   override readonly subject = 'pods';
-  readonly promise = 'what an owner was refused for certain is written nowhere, and never will be';
+  readonly promise = 'a write that was rejected with a definite error is never stored anywhere';
   readonly watches = { sent: [POD_WRITE, POD_WRITTEN, REFUSED], handled: [REFUSED], ticks: true } as const;
-  /** By gateway and write: the hosts that were asked for it, and have not said that they have not made it. */
+  /** The hosts that were sent a write and have not definitely rejected it, keyed by gateway and write. */
   private readonly doubtful = new Map<string, Set<number>>();
   private next = 0;
   private watched: PodRequest[] = [];
 
   override onHandled(world: World, envelope: Envelope): void {
     const { from, to, body } = envelope;
-    // Of an outcome that it does not know itself a host has said nothing.
+    // UNKNOWN_OUTCOME from a host is not a definite rejection.
     if (to < world.machines.length && (body as Refused).code !== UNKNOWN_OUTCOME)
       this.doubtful.get(keyAt(world, to, envelope))?.delete(from);
   }
@@ -47,7 +47,7 @@ export class RefusalsDefinite extends Invariant {
     const hosts = this.doubtful.get(key);
     if (hosts === undefined) return;
     this.doubtful.delete(key);
-    // A retry may cross the answer, and is a new request to the gateway.
+    // A retry may cross the reply, and the gateway treats it as a new request.
     if (kind === POD_WRITTEN) return;
     const { code } = body as Refused;
     const request = world.podOwners.requestOf(envelope);
@@ -57,7 +57,7 @@ export class RefusalsDefinite extends Invariant {
     if (host !== undefined)
       this.violate(
         world,
-        `${nameOf(request.pod)}: ${machine.spec.name} says that nothing was written, and ${world.machines[host].spec.name} may have done it`,
+        `${nameOf(request.pod)}: ${machine.spec.name} reports that nothing was written, but ${world.machines[host].spec.name} may have stored the write`,
       );
   }
 
@@ -82,12 +82,11 @@ export class RefusalsDefinite extends Invariant {
     if (holder !== undefined)
       this.violate(
         world,
-        `${nameOf(pod)}: a write was refused with error ${code}, and lies on ${holder.spec.name}`,
+        `${nameOf(pod)}: a write was rejected with error ${code} but is stored on ${holder.spec.name}`,
       );
   }
 }
 
-/** A request at a node in one of its lives. */
 function keyAt({ machines }: World, node: number, envelope: Envelope): string {
   return `${node} ${machines[node].lives} ${keyOf(envelope)}`;
 }

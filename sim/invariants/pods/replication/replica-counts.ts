@@ -1,3 +1,7 @@
+/**
+ * Expected and actual replica counts. Holding encrypted data needs trust level `peer`, holding plaintext `community`,
+ * and being the primary `verified` (R8.1-2).
+ */
 import type { Machine } from '../../../world/machine.ts';
 import type { OwnedPod, OwnedPolicy, PodRequest } from '../../../people/owned-pod.ts';
 import type { World } from '../../../world/world.ts';
@@ -9,18 +13,13 @@ import { canRead } from '../policy/stored-data.ts';
 import { allows, standing } from '../policy/data-residency.ts';
 import type { Version } from '../../../../core/schema/pod-version.ts';
 
-/** What is promised of copies of a pod, and how many there are, by the world's own account. */
-
 const OK = 0;
-/** Whoever holds open data of people is worth as much (R8.1-2). */
 const COMMUNITY = 3;
-/** And whoever is the first of a pod as much. */
 const VERIFIED = 4;
-/** And who holds what is sealed as much. */
 const PEER = 2;
 const FEW_VERSIONS = 4;
 
-/** The last write that was acknowledged, if nothing was written after it that may have replaced it. */
+/** Returns the last write if it was acknowledged as safe. Definitely rejected writes are ignored. */
 export function lastSafeWrite({ requests }: OwnedPod): PodRequest | null {
   for (let i = requests.length - 1; i >= 0; i--) {
     if (requests[i].act !== 'write' || isRefused(requests[i])) continue;
@@ -29,15 +28,15 @@ export function lastSafeWrite({ requests }: OwnedPod): PodRequest | null {
   return null;
 }
 
-/** It surely had no effect: an error that is definite. Those of which nobody knows are numbers 11 and 12 on the wire. */
+/** Returns true for a definite error, which is any but UNKNOWN_OUTCOME (11) and INTERNAL (12). */
 export function isRefused({ code }: PodRequest): boolean {
   return code > OK && code !== 11 && code !== 12;
 }
 
-/** What a host has of a pod that takes in all that lies on disks, with what a legal hold keeps, and writes that came at the same time. */
+/** Returns the size of a replica that merges all disks, including concurrent versions and those under legal hold. */
 export function bytesOf({ machines }: World, { id }: OwnedPod): number {
   const all: Version[] = [];
-  // Two hosts that were apart may each have made a version of one write: both take room.
+  // Two partitioned hosts may each have created a version for one write. Both take space.
   for (const host of machines)
     for (const version of copyOn(host, id)?.versions ?? [])
       if (
@@ -50,11 +49,14 @@ export function bytesOf({ machines }: World, { id }: OwnedPod): number {
 interface Copies {
   readonly holders: number;
   readonly least: number;
-  /** Hosts that may be given it, and may have no room for it. */
+  /** Eligible hosts that may have no room for the pod. */
   readonly unfit: number;
 }
 
-/** On how many disks of hosts that run a write lies, and on how many it is to lie if only these are asked; null while its policy changes, or where none of them has it to give. */
+/**
+ * Returns the actual and required replica counts of a write, given the hosts in `asked`. Returns null during a policy
+ * change, or if none of those hosts has the write.
+ */
 export function countCopies(
   world: World,
   asked: readonly Machine[],
@@ -76,13 +78,13 @@ export function countCopies(
       allows(policy, spec.region) &&
       (spec.podStorage.encryption || !encryptionRequired),
   );
-  // Who is not asked for anything may have a copy all the same, and then nobody else is to have it.
+  // A host outside `asked` may still hold a replica, which counts towards the total.
   const holders = allowed.filter((host) => canRead(world, host, content!.hash));
   if (holders.length > 0 && !holders.some((host) => asked.includes(host))) return null;
   const versions = holders.flatMap((host) => copyOn(host, pod.id)?.versions ?? []);
-  // What was written open while its owner was sealing the pod nobody else takes.
+  // No other host accepts plaintext that was written while the owner was encrypting the pod.
   if (encryptionRequired && versions.some(({ content: { keyId } }) => keyId === 0)) return null;
-  // What was sealed under an earlier policy is of no use to who keeps no keys.
+  // Hosts without encryption cannot use versions that were encrypted under an earlier policy.
   const hasSealed = versions.some(({ content: { keyId } }) => keyId !== 0);
   const eligible = allowed.filter(
     (host) =>
@@ -92,7 +94,7 @@ export function countCopies(
       (host.spec.podStorage!.encryption || !hasSealed),
   ).length;
   const [{ podCopies }] = rangesOf(world);
-  // A peer may hold what is sealed, and never the key to it: it has one of the places all the same (R8.1-2).
+  // A `peer` host may hold encrypted data without its key, and still counts as a replica (R8.1-2).
   const keyless = world.machines.filter(
     (host) =>
       encryptionRequired &&
@@ -103,7 +105,7 @@ export function countCopies(
   return { holders: holders.length, least: Math.min(podCopies - keyless, eligible), unfit };
 }
 
-/** Those that are there, as a host has lately heard, and that may have a copy; none, while its policy changes. */
+/** Returns the hosts that this host has recently heard from and that may hold a replica. Returns none during a policy change. */
 export function findAble(
   world: World,
   machine: Machine,
@@ -122,7 +124,7 @@ export function findAble(
     const isFit = isTrusted && allows(policy, spec.region) && encryption && maxPodBytes >= sizeBytes;
     const peerHost = node.pods?.peerHosts.get(ownPeerOf(world, machine, peer));
     const isThere = isUp && pauses === 0 && listensTo(world, machine, peer);
-    // Who lies about its region says that it lies elsewhere, and who is found out that it is worth less.
+    // An adversary may claim another region, and loses trust once it is detected.
     const isKnown =
       peerHost?.isLeaving === false &&
       peerHost.isQuarantined !== true &&
@@ -133,12 +135,12 @@ export function findAble(
   });
 }
 
-/** Whether a host is what others take it for: it does not lie, and nobody speaks for or against it. */
+/** Returns true if a host is honest and its trust level cannot change during the run. */
 export function isKnown(world: World, { peer, adversary }: Machine): boolean {
   return adversary === null && isPlain(world, peer);
 }
 
-/** Whether a copy there counts before a write is acknowledged, by where a host lies (R6.1-1). */
+/** Returns true if a replica in the host's region counts towards acknowledging a write (R6.1-1). */
 export function isDurable(policy: OwnedPolicy, { spec }: Machine): boolean {
   const { crossBorderAllowed, requiredRegion } = policy.document.terms.policy;
   const isRequired =
@@ -146,14 +148,14 @@ export function isDurable(policy: OwnedPolicy, { spec }: Machine): boolean {
   return isRequired && allows(policy, spec.region);
 }
 
-/** Whether a host may be the first of a pod, by where it lies, what it is worth and what it declares (R6.1-6). */
+/** Returns true if the host's region, trust level and encryption support allow it to be the primary (R6.1-6). */
 export function mayLead(policy: OwnedPolicy, host: Machine): boolean {
   const { podStorage, claimedTrust, attestedTrust } = host.spec;
   const isSealing = !policy.document.terms.policy.encryptionRequired || podStorage?.encryption === true;
   return isDurable(policy, host) && isSealing && Math.min(claimedTrust, attestedTrust) >= VERIFIED;
 }
 
-/** Whether a host offers so little that it may be full at any time: less than a few versions of every pod take. */
+/** Returns true if the host may fill up at any time, because it offers less space than a few versions of every pod. */
 export function isTight({ scenario }: World, { spec }: Machine): boolean {
   let bytes = 0;
   for (const { cluster, people, each, sizeBytes } of scenario.pods ?? [])

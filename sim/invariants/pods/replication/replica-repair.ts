@@ -11,40 +11,38 @@ import { copyOn, OLD_REQUESTS_US, podHostsOf, policiesOn } from './record-order.
 import { allows, nameOf, standing } from '../policy/data-residency.ts';
 import { mayBeOver } from '../policy/retention-period.ts';
 
-/** What a host is worth that may hold what is sealed, and what lies open (R8.1-2). */
 const [PEER, COMMUNITY] = [2, 3];
-/** That a host has a copy on its disk, on the wire. */
 const KEPT = 0;
-/** An owner may wait for so long for a write, and meanwhile others are told of that alone. */
+/** An owner may wait this long for a write, during which the host replicates only that write. */
 const WAITING_US = 12_000_000;
-/** Keys are handed over again after so long. */
+/** Interval at which keys are resent. */
 const HANDED_US = 1_000_000;
 
-/** How a host stands with another, as far as it can know itself. */
+/** One host's view of another. */
 interface Heard {
   readonly other: Machine;
-  /** For how long it has heard the other, and not heard it, by turns. */
+  /** How long the other host has been continuously reachable. `silentUs` is the time since its last message. */
   readonly thereUs: number;
   readonly silentUs: number;
 }
 
-/** R6.1-6: whoever has a pod sees to it that it lies on as many disks as it is to, whoever is gone. */
+/** Every holder of a pod maintains its replication factor, whichever hosts fail (R6.1-6). */
 export class CopiesSought extends Invariant {
   readonly name = 'copies-sought';
   readonly tier = 'internal';
   override readonly subject = 'pods';
   readonly promise =
-    'a host that has a pod brings it to as many others as are to have it, of those that it hears, and none that is gone or takes nothing keeps a place';
+    'a host replicates each pod to enough reachable hosts, and replaces hosts that are gone or accept nothing';
   readonly watches = { sent: [POD_OFFER, POD_COPY], handled: [POD_KEPT], ticks: true } as const;
-  /** By host, pod and other host: when that one was last told of it, or has answered. */
+  /** Time of the last offer or reply, keyed by host, pod and other host. */
   private readonly toldUs = new Map<string, number>();
-  /** The same: since when that one has taken nothing of what it was told, and in which of its lives. */
+  /** Since when, and in which boot, the other host has accepted nothing. Same keys as `toldUs`. */
   private readonly untaken = new Map<string, { readonly life: number; readonly sinceUs: number }>();
-  /** By host and other host: since when it hears it without a break. */
+  /** Since when one host has continuously heard from another. */
   private readonly heardSinceUs = new Map<number, number>();
-  /** By host and pod: since when nothing has changed of what is to be done with it. */
+  /** Since when a replica's requirements have been unchanged, keyed by host and pod. */
   private readonly sameSince = new Map<string, { readonly state: string; readonly sinceUs: number }>();
-  /** The event in which a host last heard what another keeps. */
+  /** The last event in which a host received a replica acknowledgement. */
   private answeredIn = -1;
 
   override onSent(world: World, { kind, from, to, body }: Envelope): void {
@@ -57,7 +55,7 @@ export class CopiesSought extends Invariant {
     if (kind === POD_COPY && (body as PodCopied).byWallUs > 0 && world.events !== this.answeredIn)
       this.judgeKeys(world, world.machines[from], id, world.machines[to]);
     const key = `${from} ${id} ${to}`;
-    // It counts anew with a start of either, and with one that was left out of a round: that one was not to hold the pod meanwhile.
+    // Restart the timer if either host restarts, or if the other host was skipped in a round and so was not a target.
     const life = world.machines[from].lives + world.machines[to].lives;
     const { podRepairUs } = world.machines[from].node.config.parameters;
     const isAgain = world.nowUs - (this.toldUs.get(key) ?? -Infinity) < 1.5 * podRepairUs;
@@ -66,7 +64,7 @@ export class CopiesSought extends Invariant {
     this.toldUs.set(key, world.nowUs);
   }
 
-  /** Hosts that were apart may each have made a key: whoever is brought the pod is handed those that it has not said that it has. */
+  /** Checks that a replica is sent with any keys that the receiver lacks. Partitioned hosts may each have created a key. */
   private judgeKeys(world: World, machine: Machine, id: string, holder: Machine): void {
     const { pods } = machine.node;
     const peer = ownPeerOf(world, machine, holder.peer);
@@ -80,11 +78,11 @@ export class CopiesSought extends Invariant {
     if (world.stepper.clockOf(machine).monoUs - other.keyToldUs > HANDED_US)
       this.violate(
         world,
-        `${machine.spec.name} brings ${holder.spec.name} a pod, and not a key that it lacks`,
+        `${machine.spec.name} sends ${holder.spec.name} a replica without a key that it lacks`,
       );
   }
 
-  /** An answer may have taken long, and counts from when it comes. */
+  /** A reply may be slow, so it counts from its arrival. */
   override onHandled({ nowUs, events }: World, { from, to, body }: Envelope): void {
     const { pod, keeping, revision } = body as PodKept;
     const key = `${to} ${pod} ${from}`;
@@ -134,10 +132,10 @@ export class CopiesSought extends Invariant {
   private sinceWhen(world: World, machine: Machine, pod: OwnedPod): number {
     const key = `${machine.index} ${pod.index}`;
     const copy = copyOn(machine, pod.id);
-    // It may have heard of the last policy long after its owner said it.
+    // The host may learn of the latest policy long after the owner set it.
     const version = policiesOn(machine, pod.id)?.policy?.terms.version;
     const isHeld = copy !== null && pod.deletedUs === Infinity && version === pod.policies.length;
-    // More hosts may have it once nothing in it is sealed.
+    // More hosts become eligible once no version is encrypted.
     const state = isHeld ? `${version} ${copy.versions.some(({ content }) => content.keyId !== 0)}` : '';
     const known = this.sameSince.get(key);
     if (isHeld && known?.state === state) return known.sinceUs;
@@ -149,7 +147,7 @@ export class CopiesSought extends Invariant {
     const { podCopies, podRepairAfterUs } = machine.node.config.parameters;
     const [policy, ...doubtful] = standing(world, pod);
     if (doubtful.length > 0 || mayBeOver(world, pod)) return;
-    // A policy that cannot be read any more is not known.
+    // A policy that is corrupt on disk counts as unknown.
     if (
       machine.node.pods!.entries.get(pod.id)?.law.policy === null &&
       machine.platter.isRotten(`pod-law/${pod.id}`)
@@ -161,9 +159,9 @@ export class CopiesSought extends Invariant {
       ({ other }) => mayHold(policy, other) && (!hasSealed || other.spec.podStorage!.encryption),
     );
     const there = able.filter(({ thereUs }) => thereUs >= roundsUs);
-    // Who has been silent for a while only may come back and keeps its place.
+    // A host that has been silent only briefly may return, and keeps its place.
     const isSettled = able.every((one) => there.includes(one) || one.silentUs >= podRepairAfterUs + roundsUs);
-    // Who has lost its disk assures nobody of anything before all others, or enough time, have told it the policies.
+    // A host that lost its disk grants no lease until it has relearned the policies or enough time has passed.
     const sure = peerHosts.filter(
       ({ other, thereUs }) =>
         thereUs >= roundsUs && (other.diskLostUs < 0 || world.nowUs >= other.diskLostUs + OLD_REQUESTS_US),
@@ -172,33 +170,33 @@ export class CopiesSought extends Invariant {
     if (!isSettled || !isSure) return;
     this.checked++;
     const sinceUs = world.nowUs - podRepairAfterUs - roundsUs;
-    // What is to be sealed and lies open nobody can take.
+    // No host accepts plaintext of a pod that must be encrypted.
     const isStuck =
       policy.document.terms.policy.encryptionRequired &&
       copyOn(machine, pod.id)!.versions.some(({ content }) => content.keyId === 0);
     const keyOf = ({ other }: Heard): string => `${machine.peer} ${pod.id} ${other.peer}`;
     const isTold = (one: Heard): boolean => (this.toldUs.get(keyOf(one)) ?? -1) >= sinceUs;
-    // One that takes nothing is asked on, and counts for nothing meanwhile. One that was away is waited for anew, and so is one whose
-    // place that one has taken for a while.
+    // A host that accepts nothing is still asked, but does not count. The wait restarts whenever an absent host
+    // returns.
     const lastCameUs = world.nowUs - Math.min(...there.map(({ thereUs }) => thereUs));
     const idleUs = (one: Heard): number =>
       Math.max(this.untaken.get(keyOf(one))?.sinceUs ?? Infinity, lastCameUs);
     const isIdle = (one: Heard): boolean => !isStuck && isTold(one) && idleUs(one) < sinceUs;
     const taking = there.filter((one) => !isIdle(one));
     const told = taking.filter(isTold);
-    // Adversaries may be found out and count for nothing by now, or have lied themselves into a place.
+    // An adversary may have been detected and excluded, or may have obtained a place by lying.
     const honest = taking.filter(({ other }) => other.adversary === null);
     const liars = peerHosts.filter(({ other }) => other.adversary !== null).length;
     const least = Math.min(podCopies - 1 - liars, honest.length);
     if (told.length < least)
       this.violate(
         world,
-        `${nameOf(pod)}: ${machine.spec.name} has told ${told.length} others of its copy, of ${least} that are there and are to have one`,
+        `${nameOf(pod)}: ${machine.spec.name} has offered its replica to ${told.length} of the ${least} available hosts that need one`,
       );
   }
 }
 
-/** Within so long a host has looked twice whether its pods lie on enough disks, and done what was missing. */
+/** Returns the time for two repair rounds and their work. */
 function roundsOf({ node }: Machine): number {
   return 2 * node.config.parameters.podRepairUs + WAITING_US;
 }

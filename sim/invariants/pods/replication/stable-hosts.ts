@@ -2,7 +2,7 @@ import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { easeUs, isAlive, ownPeerOf, READY } from '../../support/node-conditions.ts';
 
-/** Faults that keep nobody who runs from serving a pod. */
+/** Faults that do not affect pod service. */
 const HARMLESS: readonly string[] = [
   'outOfMemory',
   'slowAccelerator',
@@ -10,18 +10,17 @@ const HARMLESS: readonly string[] = [
   'wrongAccelerator',
 ];
 
-/** The pod hosts of a cluster that run, while nothing else is amiss there. */
+/** The running pod hosts of an otherwise healthy cluster. */
 export interface SteadyHosts {
   readonly up: readonly Machine[];
-  /** Whether no node of the cluster is down, or has left it. */
+  /** True if no node of the cluster is down or has left. */
   readonly isWhole: boolean;
   readonly sinceUs: number;
 }
 
 /**
- * Null unless most pod hosts of a cluster run, unharmed, with leases from one another, and hosts and gateways agree on which these are.
- * To be asked at each tick.
- * @param before what it came to at the last
+ * Returns null unless a majority of pod hosts are healthy, hold each other's leases, and agree with the gateways on
+ * which hosts are up. Call it every tick with the previous result.
  */
 export function findSteadyHosts(
   world: World,
@@ -33,7 +32,7 @@ export function findSteadyHosts(
     if (HARMLESS.includes(kind)) continue;
     const isDown = kind === 'crash' && !('flap' in fault) && !('point' in fault);
     if (isActing && !isDown) return null;
-    // The last write to a slow disk takes its time when the fault is over.
+    // The last write to a stalled disk completes after the fault ends.
     const lagUs = fault.kind === 'stalledDisk' && beganUs >= 0 ? (fault.byUs ?? 0) : 0;
     sinceUs = Math.max(sinceUs, beganUs, endedUs + lagUs);
   }

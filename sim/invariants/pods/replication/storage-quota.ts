@@ -3,13 +3,13 @@ import { Invariant } from '../../invariant.ts';
 import { copyOn } from './record-order.ts';
 import { nameOf } from '../policy/data-residency.ts';
 
-/** What a host takes beyond that the others refuse, and it lies on one disk (R6.1-6). */
+/** Other hosts would reject an oversized pod, which would leave it on one disk (R6.1-6). */
 export class PodsFit extends Invariant {
   readonly name = 'pods-fit';
   readonly tier = 'guarantee';
   override readonly subject = 'pods';
   readonly promise =
-    'a pod takes no more of a disk than its host offers for one, and all together no more than it offers';
+    'a host stores no more than its limit per pod and its total limit for all pods';
   readonly watches = { ticks: true } as const;
 
   override onTick(world: World): void {
@@ -29,13 +29,13 @@ export class PodsFit extends Invariant {
         if (bytes > podStorage.maxPodBytes)
           this.violate(
             world,
-            `${nameOf(pod)}: ${name} keeps ${bytes} bytes of it, and offers ${podStorage.maxPodBytes} for one`,
+            `${nameOf(pod)}: ${name} stores ${bytes} bytes of it, but its limit per pod is ${podStorage.maxPodBytes}`,
           );
       }
       if (allBytes > podStorage.availableBytes)
         this.violate(
           world,
-          `${name} keeps ${allBytes} bytes of pods, and offers ${podStorage.availableBytes}`,
+          `${name} stores ${allBytes} bytes of pods, but its limit is ${podStorage.availableBytes}`,
         );
     }
   }

@@ -9,14 +9,14 @@ import { Invariant } from '../../invariant.ts';
 import { copyOn } from './record-order.ts';
 import { nameOf } from '../policy/data-residency.ts';
 
-/** R6.1-6: what a writer has seen its next write replaces. */
+/** The version vector returned to a writer decides which versions its next write replaces (R6.1-6). */
 export class WritesSeen extends Invariant {
   readonly name = 'writes-seen';
   readonly tier = 'internal';
   override readonly subject = 'pods';
-  readonly promise = 'who has written is told to have seen that write, and nothing else that it had not';
+  readonly promise = 'the version vector returned for a write covers that write and nothing else that the writer had not seen';
   readonly watches = { sent: [POD_WRITTEN, STORE] } as const;
-  /** Writes that a host has numbered after others that their writers had not seen. */
+  /** Writes that a host numbered after concurrent writes that their writers had not seen. */
   private readonly beside = new Set<string>();
 
   override onSent(world: World, envelope: Envelope): void {
@@ -31,19 +31,19 @@ export class WritesSeen extends Invariant {
     const { context } = request.body as { readonly context: Vector };
     const { vector, primary } = envelope.body as PodWritten;
     const added = vector.filter((dot) => dot.n > countIn(context, dot));
-    // A vector has no gaps: the write is named where it is the next of its host.
+    // A version vector has no gaps, so it includes the write only if that is the host's next number.
     const isOwnWrite =
       added.length === 0 || (added.length === 1 && added[0].n === countIn(context, added[0]) + 1);
     if (!isOwnWrite)
       this.violate(
         world,
-        `${nameOf(request.pod)}: ${machine.spec.name} tells a writer to have seen what it has not`,
+        `${nameOf(request.pod)}: ${machine.spec.name} returns a version vector that covers writes the writer has not seen`,
       );
     const isNext = primary === machine.peer && !this.beside.has(keyOf(envelope));
     if (added.length === 0 && isNext && isOnDisk(machine, request.pod.id, envelope))
       this.violate(
         world,
-        `${nameOf(request.pod)}: ${machine.spec.name} does not tell a writer to have seen its own write`,
+        `${nameOf(request.pod)}: ${machine.spec.name} returns a version vector that omits the writer’s own write`,
       );
   }
 
@@ -59,14 +59,14 @@ function requestOf({ writer: origin, writerBoot: originBoot, n }: Version): stri
   return keyOf({ origin, originBoot, n });
 }
 
-/** Whether a host has what a request wrote, and nothing newer is on its way to its disk. */
+/** Returns true if the host has the request's write on disk and no disk write is pending. */
 function isOnDisk(machine: Machine, pod: string, envelope: Envelope): boolean {
   const versions = (copyOn(machine, pod)?.versions ?? []) as readonly Version[];
   const isWritten = versions.some((version) => requestOf(version) === keyOf(envelope));
   return isWritten && machine.node.pods?.entries.get(pod)?.storing === 0;
 }
 
-/** How many writes of a host somebody has seen. */
+/** Returns the vector's counter for a host and epoch. */
 function countIn(vector: Vector, { host, epoch }: Dot): number {
   return vector.find((dot) => dot.host === host && dot.epoch === epoch)?.n ?? 0;
 }

@@ -13,7 +13,7 @@ import { canRead, isReadable } from '../policy/stored-data.ts';
 import { allows, nameOf, standing } from '../policy/data-residency.ts';
 import { mayBeOver } from '../policy/retention-period.ts';
 
-/** Where a write was last seen to lie on more disks than one, or on the one that it was handed over to. */
+/** The hosts on which a write was last seen replicated, or the single host that it was handed to. */
 interface Kept {
   readonly hash: string;
   readonly hosts: readonly Machine[];
@@ -21,24 +21,24 @@ interface Kept {
 }
 
 /**
- * R6.1-6. Fragile writes were said to be so. What lies on two disks survives the loss of one, and is then to lie on as many as before:
- * only where all that had it were lost before others could have it again, nothing was promised.
+ * Checks durability (R6.1-6). A write on two disks survives the loss of one and is then replicated again. It may be
+ * lost only if it was acknowledged as fragile, or if all its disks are lost before repair.
  */
 export class WritesSurvive extends Invariant {
   readonly name = 'writes-survive';
   readonly tier = 'guarantee';
   override readonly subject = 'pods';
   readonly promise =
-    'what was acknowledged as safe is on a disk, and the key to it if it is sealed, until its owner has written after it or deleted it; and what a lost disk had lies on another soon';
+    'a write acknowledged as safe stays on a disk, with its key, until the owner overwrites or deletes it, and replicas on a lost disk are soon replaced';
   readonly watches = { handled: [POD_DELETE], ticks: true } as const;
   private readonly losses = new DiskLosses();
   private readonly kept = new Map<OwnedPod, Kept>();
-  /** The pod hosts that belong to their clusters, and since when. */
+  /** The pod hosts that are cluster members. */
   private hosts: readonly Machine[] = [];
   private hostsSinceUs = 0;
-  /** Pods that are known to be short of copies. */
+  /** Pods already reported as under-replicated. */
   private readonly short = new Set<OwnedPod>();
-  /** Pods that a host was asked to delete while it knew of no legal hold: if it has done so, that beats a hold that others know. */
+  /** Pods that a host was asked to delete while it knew of no legal hold. Such a deletion overrides a hold that others know. */
   private readonly unguarded = new Set<OwnedPod>();
 
   override onHandled({ machines, podOwners }: World, { from, to, body }: Envelope): void {
@@ -54,18 +54,18 @@ export class WritesSurvive extends Invariant {
     this.losses.onTick(world);
     this.noteHosts(world);
     for (const pod of world.podOwners.pods) {
-      // Whether a host was right to erase by an earlier policy is for `pods-kept` to say.
+      // `pods-kept` checks erasure under an outdated policy.
       if (mayBeOver(world, pod)) continue;
       const isDeleted =
         this.unguarded.has(pod) &&
         world.machines.some((host) => (policiesOn(host, pod.id)?.deletion ?? null) !== null);
       for (const { content, askedUs } of isDeleted ? [] : heldWrites(pod)) {
         this.checked++;
-        // What lies on two disks is promised while one of them at most is lost.
+        // Data on two disks is guaranteed only while at most one is lost.
         if (!isReadable(world, content!.hash) && !this.areLost(world, { hosts: [], atUs: askedUs }))
           this.violate(
             world,
-            `${nameOf(pod)}: a legal hold keeps ${content!.hash}, and no disk has it any more`,
+            `${nameOf(pod)}: ${content!.hash} is under legal hold, but no disk has it any more`,
           );
       }
       const last = lastSafeWrite(pod);
@@ -75,7 +75,7 @@ export class WritesSurvive extends Invariant {
     }
   }
 
-  /** Who has just come has no copies yet, and who has gone leaves fewer. */
+  /** Tracks changes in the set of hosts, after which replica counts need time to recover. */
   private noteHosts({ machines, operators, nowUs, scenario }: World): void {
     const hosts = machines.filter(
       (machine) =>
@@ -84,7 +84,7 @@ export class WritesSurvive extends Invariant {
         (machine.node.affiliation?.leaving ?? null) === null,
     );
     const isSame = hosts.length === this.hosts.length && hosts.every((host, i) => host === this.hosts[i]);
-    // Who leaves and comes back at once is not seen outside.
+    // A host may leave and rejoin between two ticks.
     const left = (scenario.orders ?? []).flatMap((order) =>
       order.kind === 'leave' && order.atUs <= nowUs && order.atUs > nowUs - SECOND_US ? order.nodes : [],
     );
@@ -95,7 +95,7 @@ export class WritesSurvive extends Invariant {
 
   private judge(world: World, pod: OwnedPod, last: PodRequest): void {
     const { hash } = last.content!;
-    // Who may not have it any more lets go of it, if need be for the one host that is there and may.
+    // A host that may no longer hold the pod drops it, even if only one eligible host remains.
     const mayHave = ({ spec }: Machine): boolean =>
       standing(world, pod).every((policy) => allows(policy, spec.region));
     let kept = this.kept.get(pod);
@@ -113,22 +113,22 @@ export class WritesSurvive extends Invariant {
           ? { hosts: kept.hosts.filter(mayHave), atUs: kept.atUs }
           : { hosts: [], atUs: last.askedUs };
       if (!this.areLost(world, had) && (kept?.hash === hash || !mayBeMisnumbered(world, pod, last)))
-        this.violate(world, `${nameOf(pod)}: ${hash} was acknowledged, and no disk has it any more`);
+        this.violate(world, `${nameOf(pod)}: ${hash} was acknowledged, but no disk has it any more`);
       return;
     }
     this.judgeCopies(world, pod, last);
   }
 
-  /** Whether the disks that had it, or two where nobody saw any, have all lost something since. */
+  /** Returns true if all known holders have since lost data, or any two disks if no holder was observed. */
   private areLost({ machines }: World, { hosts, atUs }: Pick<Kept, 'hosts' | 'atUs'>): boolean {
     const isGone = (machine: Machine): boolean =>
       machine.diskLostUs >= atUs || (this.losses.leftUs.get(machine) ?? -1) >= atUs;
-    // What an adversary had it may have let go of; who leaves hands over to those who may have it, and that may be one other.
+    // An adversary may drop its replica, and a leaving host may hand over to a single other host.
     if (hosts.length > 0) return hosts.every((host) => host.adversary !== null || isGone(host));
     return machines.filter(isGone).length > 1;
   }
 
-  /** When there was time to make good what was lost, all who are to have it do. */
+  /** Checks the replica count once there has been time for repair. */
   private judgeCopies(world: World, pod: OwnedPod, last: PodRequest): void {
     const changedUs = Math.max(
       last.endedUs,
@@ -139,18 +139,18 @@ export class WritesSurvive extends Invariant {
     const copies = countCopies(world, this.hosts, pod, last);
     if (copies === null) return;
     const { holders, least, unfit } = copies;
-    // Each host that takes nothing is waited for before the next is asked.
+    // Each host that accepts nothing costs one timeout before the next is tried.
     if (world.nowUs - changedUs < MADE_GOOD_US + unfit * rangesOf(world)[1].podRepairAfterUs) return;
     if (holders >= least) this.short.delete(pod);
     else if (!this.short.has(pod)) {
       this.short.add(pod);
-      const what = `lies on ${holders} disks of ${least}, long after another was lost`;
+      const what = `is on ${holders} disks instead of ${least}, long after a disk was lost`;
       this.violate(world, `${nameOf(pod)}: ${last.content!.hash} ${what}`);
     }
   }
 }
 
-/** Whether a host whose disk has lied may have given a write the number of an earlier one, that others know to be written over. */
+/** Returns true if a host that lost synced writes may have reused a number that other hosts know as overwritten. */
 function mayBeMisnumbered(world: World, { id }: OwnedPod, { endedUs }: PodRequest): boolean {
   const seen = world.machines
     .flatMap((host) => copyOn(host, id)?.versions ?? [])
@@ -164,12 +164,12 @@ function mayBeMisnumbered(world: World, { id }: OwnedPod, { endedUs }: PodReques
   );
 }
 
-/** Whether a disk has a write, and what is needed to read it, in a record that is whole. */
+/** Returns true if the disk has the write and its key in an uncorrupted record. */
 function hasSound(world: World, host: Machine, { id }: OwnedPod, hash: string): boolean {
   return canRead(world, host, hash) && !host.platter.isRotten(`pod/${id}`);
 }
 
-/** R6.1-5: what was acknowledged as safe and written over while a legal hold was in force, which holds still. */
+/** Returns the safe writes that were overwritten under a legal hold that is still in force (R6.1-5). */
 export function heldWrites({ policies, requests }: OwnedPod): PodRequest[] {
   const isHold = ({ document }: OwnedPolicy): boolean => document.terms.policy.retention.legalHold;
   const free = policies.findLastIndex((policy) => !isHold(policy));
