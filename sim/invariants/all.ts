@@ -50,7 +50,7 @@ import { ProbesKept } from './membership/probing.ts';
 import { SuspicionsTimed } from './membership/suspicion-timeout.ts';
 import { LostSought } from './membership/reconnection.ts';
 import { NewsTaken } from './membership/gossip.ts';
-import { CountsTrue } from './runtime/counters.ts';
+import { CountsTrue } from './runtime/counters/counters.ts';
 import { AlarmsKept } from './runtime/timers.ts';
 import { DiscoveryTrue } from './discovery/lookup-results.ts';
 import { ChoicesBetter } from './requests/load-balancing.ts';
@@ -257,8 +257,13 @@ export type InvariantName = InstanceType<(typeof CLASSES)[number]>['name'];
 
 /** Creates the invariants for one run. `contents-declared` is slow, so it runs only if `isChecking` is set. */
 export function createInvariants(lineage: Lineage, isChecking: boolean): Invariant[] {
-  return CLASSES.filter((Class) => isChecking || Class !== ContentsDeclared).map((Class) => new Class(lineage));
+  return CLASSES.filter((Class) => isChecking || Class !== ContentsDeclared).map(
+    (Class) => new Class(lineage),
+  );
 }
 
 /** The names that a scenario may use. Constructors only store the lineage, so none is needed to read a name. */
-export const INVARIANTS = CLASSES.map((Class) => new Class(null as never).name) as [InvariantName, ...InvariantName[]];
+export const INVARIANTS = CLASSES.map((Class) => new Class(null as never).name) as [
+  InvariantName,
+  ...InvariantName[],
+];

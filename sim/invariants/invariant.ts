@@ -8,6 +8,7 @@ import type { Asked, Lineage } from '../checks/lineage.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
 import type { FaultKind } from '../scenario/faults/resolved-faults.ts';
+import { COMMUNITY } from './support/constants.ts';
 
 /** The wire code for success. All other codes are errors. */
 export const OK = 0;
@@ -159,4 +160,3 @@ export function mayForget(world: World, name: string): boolean {
 export function trustFor({ minTrust, pods }: Pick<RequestSpec, 'minTrust' | 'pods'>): number {
   return pods.length > 0 ? Math.max(minTrust, COMMUNITY) : minTrust;
 }
-const COMMUNITY = 3;

@@ -15,7 +15,11 @@ const ROOT = new URL('../../', import.meta.url);
 const pathOf = (file: string): string => fileURLToPath(new URL(file, ROOT));
 
 export const RUN_FILES_PAGE = pathOf('docs/reference/run-files.md');
-export const MADE_PAGES: readonly string[] = [RUN_FILES_PAGE, pathOf('docs/reference/messages.md'), pathOf('docs/reference/invariants.md')];
+export const MADE_PAGES: readonly string[] = [
+  RUN_FILES_PAGE,
+  pathOf('docs/reference/messages.md'),
+  pathOf('docs/reference/invariants.md'),
+];
 
 /** Generating this page needs the type checker, so only a long test checks it. */
 export const API_PAGE = pathOf('docs/reference/api.md');

@@ -106,7 +106,7 @@ describe('a forger of certificates', () => {
     expect(within.verdict).to.equal('violated');
     expect(within.admission.join('\n')).to.match(/of another cluster as to a member/);
     const without = run(withAdversary('certificate-forger', NEWCOMER, { isAdmitted: false }), believeAll);
-    expect(without.admission.join('\n')).to.match(/which nobody has admitted/);
+    expect(without.admission.join('\n')).to.match(/was never admitted/);
   });
 });
 

@@ -51,7 +51,7 @@ describe('admissions with a term, simulated', () => {
     const { table } = world.machines[0].node.membership!;
     expect(table.liveCount).to.equal(3);
     expect(table.nextExpiryWallUs - 2 ** 40).to.be.within(140e6, 170e6);
-    expect(reasons).not.to.match(/admi|none any more/);
+    expect(reasons).not.to.match(/admi|no longer a member/);
   });
 
   it('R5.1-2: one that a crash has undone before it was on disk is renewed again in time', () => {
@@ -76,7 +76,7 @@ describe('admissions with a term, simulated', () => {
       [],
     );
     expect(world.machines[0].node.membership!.table.liveCount).to.equal(2);
-    expect(reasons).not.to.match(/admi|none any more/);
+    expect(reasons).not.to.match(/admi|no longer a member/);
     for (const goal of ['membership-agrees', 'live-nodes-listed'] as const)
       expect(FIND_UNMET[goal](world, world.machines)).to.deep.equal([]);
   });
@@ -108,7 +108,7 @@ describe('admissions with a term, simulated', () => {
       if (pending !== null) world.operators.approve(pending);
       while (!simulation.isDone) simulation.advance();
       expect(servedAfter(world, 90e6), `${isAdmitted}`).to.be.greaterThan(0);
-      expect(simulation.verdict().reasons.join()).not.to.match(/admi|none any more/);
+      expect(simulation.verdict().reasons.join()).not.to.match(/admi|no longer a member/);
     }
   });
 

@@ -7,10 +7,16 @@ import { keyOf, recordOn } from './plan-execution.ts';
 import { mayBeShut } from './status-reports.ts';
 import { isHonest, SECOND_US } from '../support/node-conditions.ts';
 import { Invariant, isCovered, labelOf } from '../invariant.ts';
+import {
+  BEGUN,
+  CONSENT_REQUIRED,
+  DEADLINE_EXCEEDED,
+  NO_CAPABLE_NODE,
+  NO_ELIGIBLE_NODE,
+  OVERLOADED,
+  SKEW_US,
+} from '../support/constants.ts';
 
-const [NO_CAPABLE_NODE, NO_ELIGIBLE_NODE, OVERLOADED, DEADLINE_EXCEEDED, CONSENT_REQUIRED] = [1, 2, 3, 4, 7];
-const BEGUN = 0;
-const SKEW_US = 30_000_000;
 /** A host must forget a finished agent within this time after it is allowed to. */
 const FORGOTTEN_US = 180 * SECOND_US;
 
@@ -55,7 +61,8 @@ export class AgentsAdmitted extends Invariant {
       (code === CONSENT_REQUIRED && agent.consentFlows.some((flow) => mayBeShut(flow, wallUs))) ||
       (code === NO_CAPABLE_NODE && host.node.models !== null);
     const isOfHost = code <= DEADLINE_EXCEEDED || code === CONSENT_REQUIRED;
-    if (isOfHost && !isDoubtful && !causes.includes(code)) say(`rejects the agent with error ${code} without cause`);
+    if (isOfHost && !isDoubtful && !causes.includes(code))
+      say(`rejects the agent with error ${code} without cause`);
   }
 
   override onTick(world: World): void {

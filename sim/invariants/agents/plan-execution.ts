@@ -7,13 +7,10 @@ import type { OwnedAgent } from '../../people/owned-agent.ts';
 import type { World } from '../../world/world.ts';
 import { ownPeerOf } from '../support/node-conditions.ts';
 import { Invariant, labelOf, hasLied } from '../invariant.ts';
+import { BEGUN, FAILED, SKEW_US, TO_BE_RETRIED } from '../support/constants.ts';
 
-const BEGUN = 0;
-const FAILED = 5;
-const TO_BE_RETRIED: readonly number[] = [1, 3, 4, 5, 10, 11, 12];
 /** Tolerance for time charged to an agent but not used, which covers step overhead and clock readings. */
 const UNUSED_US = 1_000_000;
-const SKEW_US = 30_000_000;
 const AGENT = 'agent/';
 
 /** An agent's remaining time budget, measured on the host's monotonic clock within one boot. */
@@ -103,7 +100,10 @@ export class AgentPlansKept extends Invariant {
       if (left === undefined || left.life !== machine.lives) continue;
       this.checked++;
       if (monoUs >= left.untilUs)
-        this.violate(world, `${labelOf(asked)}: ${machine.spec.name} starts a step after the time budget has expired`);
+        this.violate(
+          world,
+          `${labelOf(asked)}: ${machine.spec.name} starts a step after the time budget has expired`,
+        );
     }
   }
 
@@ -120,12 +120,18 @@ export class AgentPlansKept extends Invariant {
     if (record === null) {
       const isOver = known.state !== BEGUN && wallUs >= known.plan.beginByWallUs + SKEW_US;
       if (!isOver)
-        this.violate(world, `${label}: ${machine.spec.name} forgets the agent while a retry could still restart it`);
+        this.violate(
+          world,
+          `${label}: ${machine.spec.name} forgets the agent while a retry could still restart it`,
+        );
       return;
     }
     const { maxAgents } = machine.node.config.parameters;
     if (before === null && machine.node.agents!.agents.size > maxAgents)
-      this.violate(world, `${label}: ${machine.spec.name} starts the agent although it already has ${maxAgents} others`);
+      this.violate(
+        world,
+        `${label}: ${machine.spec.name} starts the agent although it already has ${maxAgents} others`,
+      );
     const spent = spentBy(known);
     if (known.spentTokens !== spent)
       this.violate(
@@ -145,13 +151,19 @@ export class AgentPlansKept extends Invariant {
     const isGivenUp =
       record.state === FAILED && before?.state === BEGUN && TO_BE_RETRIED.includes(record.code);
     if (isGivenUp && runs <= machine.node.config.parameters.retries)
-      this.violate(world, `${label}: ${machine.spec.name} fails the agent after only ${runs} attempts at a step`);
+      this.violate(
+        world,
+        `${label}: ${machine.spec.name} fails the agent after only ${runs} attempts at a step`,
+      );
     if (before !== null && !hasLied(world, machine.spec.name)) {
       const isKept = before.results.every(({ answer }, i) => record.results[i]?.answer.hash === answer.hash);
       const isOver = before.state !== BEGUN;
       const isMore = record.state !== before.state || record.results.length > before.results.length;
       if (!isKept || (isOver && isMore))
-        this.violate(world, `${label}: ${machine.spec.name} alters the agent’s recorded results or final state`);
+        this.violate(
+          world,
+          `${label}: ${machine.spec.name} alters the agent’s recorded results or final state`,
+        );
     }
     this.left.set(`${machine.index} ${key}`, {
       life: machine.lives,

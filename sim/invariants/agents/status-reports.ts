@@ -8,15 +8,13 @@ import type { World } from '../../world/world.ts';
 import { CLOCKS_APART_US, ownPeerOf } from '../support/node-conditions.ts';
 import { keyOf, recordOn } from './plan-execution.ts';
 import { Invariant, labelOf } from '../invariant.ts';
+import { BEGUN, CONSENT_REQUIRED, FAILED } from '../support/constants.ts';
 
 /** Agent states, as encoded on the wire. */
-const BEGUN = 0;
 const DONE = 1;
 const STOPPED = 2;
 const REVOKED = 3;
 const EXHAUSTED = 4;
-const FAILED = 5;
-const CONSENT_REQUIRED = 7;
 /** Maximum number of agents in one listing. */
 const MOST_LISTED = 64;
 
@@ -77,7 +75,10 @@ export class AgentsToldTrue extends Invariant {
       const agent = world.owners.agentOf({ origin: owner, originBoot, n });
       if (agent === null || recordOn(machine, keyOf(world, agent)) === null) continue;
       if (!told.some((state) => state.n === n && state.ownerBoot === originBoot))
-        this.violate(world, `${labelOf(agent.asked)}: ${machine.spec.name} omits the agent from its owner’s listing`);
+        this.violate(
+          world,
+          `${labelOf(agent.asked)}: ${machine.spec.name} omits the agent from its owner’s listing`,
+        );
     }
   }
 

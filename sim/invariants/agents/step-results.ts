@@ -59,6 +59,9 @@ export class AgentStepsOnce extends Invariant {
       );
     const task = plan.plan.steps[0].prompt!;
     if (!this.lineage.derivesFrom(answer.hash, task.hash))
-      this.violate(world, `${labelOf(asked)}: the result of step ${step} was not computed from the agent’s task`);
+      this.violate(
+        world,
+        `${labelOf(asked)}: the result of step ${step} was not computed from the agent’s task`,
+      );
   }
 }

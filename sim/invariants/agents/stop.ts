@@ -4,8 +4,7 @@ import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { ownPeerOf, READY } from '../support/node-conditions.ts';
 import { Invariant, labelOf, hasLied } from '../invariant.ts';
-
-const BEGUN = 0;
+import { BEGUN } from '../support/constants.ts';
 
 /** A stop request at one host. It holds for one boot, or permanently once the host has reported the agent's end. */
 interface Stop {

@@ -56,7 +56,8 @@ export class DirectoriesCompared extends Invariant {
           world,
           `${machine.spec.name} has checksums that do not show whether its directory matches that of ${asker.spec.name}`,
         );
-      if (!isSame) this.owed.add(world, machine, DIRECTORY, from, 'has a different directory but does not reply to');
+      if (!isSame)
+        this.owed.add(world, machine, DIRECTORY, from, 'has a different directory but does not reply to');
       return;
     }
     const due: Due = {

@@ -99,7 +99,10 @@ export class DirectoriesJoined extends Invariant {
       this.checked++;
       const own = ownPeerOf(world, machine, manifest.id);
       if (!isHeld(versionListed(index.directory, own), version))
-        this.violate(world, `${machine.spec.name} received an announcement of ${subject.spec.name} but does not list that version`);
+        this.violate(
+          world,
+          `${machine.spec.name} received an announcement of ${subject.spec.name} but does not list that version`,
+        );
       else if (index.directory.heardAt(index.directory.slotOf(own)) > (latestUs.get(manifest.id) ?? Infinity))
         this.violate(
           world,
@@ -107,7 +110,10 @@ export class DirectoriesJoined extends Invariant {
         );
       const hasOthers = machine.node.membership?.indexNodes.some((peer) => peer !== machine.node.self);
       if (isNews && hasOthers === true && !index.pending.has(own))
-        this.violate(world, `${machine.spec.name} does not forward the new announcement of ${subject.spec.name}`);
+        this.violate(
+          world,
+          `${machine.spec.name} does not forward the new announcement of ${subject.spec.name}`,
+        );
     }
     latestUs.clear();
   }

@@ -58,7 +58,10 @@ export class QuarantineHolds extends Invariant {
         this.checked++;
         const subject = wire === null ? world.machines[culprit] : undefined;
         if (subject?.adversary === null)
-          this.violate(world, `${spec.name} holds evidence against ${subject.spec.name}, which has not equivocated`);
+          this.violate(
+            world,
+            `${spec.name} holds evidence against ${subject.spec.name}, which has not equivocated`,
+          );
         if (directory.get(culprit)?.isQuarantined !== false) continue;
         const name = wire === null ? world.machines[culprit].spec.name : node.pure.idOf(culprit);
         this.violate(world, `${spec.name} does not quarantine ${name} despite proof of equivocation`);

@@ -19,13 +19,13 @@ import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { DEAD, isAlive, LEFT } from '../support/node-conditions.ts';
 import { Invariant } from '../invariant.ts';
+import { NOT_READY } from '../support/constants.ts';
 
 /** Faults are sampled once a second, and a node runs late for a while after a fault. */
 const LATE_US = 1_100_000;
 const AFTERMATH_US = 5_000_000;
 /** A cache smaller than this may have evicted the result that is needed. */
 const MANY = 32;
-const NOT_READY = 10;
 
 /** An unanswered lookup. */
 interface Question {

@@ -23,13 +23,13 @@ import type { World } from '../../world/world.ts';
 import { isPlain, trustOf } from '../trust/attested-trust.ts';
 import { listensTo, ownPeerOf, versionListed } from '../support/node-conditions.ts';
 import { Invariant, isCovered } from '../invariant.ts';
+import { COMMUNITY } from '../support/constants.ts';
 
 /** Maximum numbers of compute nodes and bridges in one lookup result. */
 const MOST_NODES = 32;
 const MOST_BRIDGES = 8;
 /** Maximum number of models reported to a bridge. */
 const MOST_MODELS = 64;
-const COMMUNITY = 3;
 
 /** The last heartbeat that a listed node sent directly to an index node. */
 interface Heard {
@@ -145,10 +145,7 @@ export class DiscoveryTrue extends Invariant {
     const listensUs = world.nowUs - (this.readyUs[from] ?? -Infinity);
     const { warmUs } = machine.node.config.parameters;
     if (listensUs < warmUs - 2 - (warmUs * MAX_DRIFT_PPM) / 1_000_000)
-      this.violate(
-        world,
-        `${machine.spec.name} answers a lookup after warming up for only ${listensUs} µs`,
-      );
+      this.violate(world, `${machine.spec.name} answers a lookup after warming up for only ${listensUs} µs`);
     if (kind === OFFERED) this.judgeOffers(world, machine, body as Offered);
     else this.judgeFound(world, machine, this.asked!, body as Found);
   }
@@ -162,7 +159,10 @@ export class DiscoveryTrue extends Invariant {
       !directory.isQuarantinedAt(slot) && directory.loadAt(slot)?.installedModels.includes(model) === true;
     const idle = models.find((model) => !slots.some((slot) => has(slot, model)));
     if (idle !== undefined)
-      this.violate(world, `${machine.spec.name} reports that ${idle} is offered but lists no node that has it`);
+      this.violate(
+        world,
+        `${machine.spec.name} reports that ${idle} is offered but lists no node that has it`,
+      );
     for (const [peer, { load }] of this.heardBy(machine).of) {
       const { spec } = world.machines[peer];
       const missing = load.installedModels.find((model) => !models.includes(model));

@@ -45,10 +45,7 @@ export class ManifestsAuthentic extends Invariant {
     if (before?.life !== lives || adversary !== null || before.body === body) return;
     this.checked++;
     if (!isAbove(version, before.version) && !isAbove(before.version, version))
-      this.violate(
-        world,
-        `${spec.name} announces a changed manifest under the previous version`,
-      );
+      this.violate(world, `${spec.name} announces a changed manifest under the previous version`);
   }
 
   /** The first version after a restart must exceed all earlier ones, even if the disk was lost (R3-2). */

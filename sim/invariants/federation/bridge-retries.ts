@@ -6,9 +6,9 @@ import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { isHonest } from '../support/node-conditions.ts';
 import { Invariant, isCovered, labelOf } from '../invariant.ts';
+import { NO_ELIGIBLE_NODE } from '../support/constants.ts';
 
 /** `NOBODY` lists the errors for having no node to call. `NOBODY_ASKED` adds the errors that a called node may return. */
-const NO_ELIGIBLE_NODE = 2;
 const NOBODY: readonly number[] = [1, NO_ELIGIBLE_NODE, 5];
 const NOBODY_ASKED: readonly number[] = [...NOBODY, 3, 6];
 
@@ -73,8 +73,7 @@ export class CrossingsTried extends Invariant {
       this.checked++;
       if (kind === WORKING && isAnswered) complain('restarts a request that it has already answered');
       const isBarred = kind === REFUSED && (body as Refused).code === NO_ELIGIBLE_NODE;
-      if (isBarred && brought.isWelcome && !isAnswered)
-        complain('rejects a request that its peering allows');
+      if (isBarred && brought.isWelcome && !isAnswered) complain('rejects a request that its peering allows');
     }
     if (kind === WORKING) return;
     const key = request.index * world.machines.length + from;

@@ -17,8 +17,7 @@ import type { World } from '../../world/world.ts';
 import { easeUs, LATE_US, READY, worldPeerOf } from '../support/node-conditions.ts';
 import { Invariant } from '../invariant.ts';
 import { Lives } from '../support/per-boot.ts';
-
-const FULL = 3;
+import { OVERLOADED } from '../support/constants.ts';
 
 /** The lowest hop count and latest origin time that a bridge has received for one version of a cluster record. */
 interface Heard {
@@ -90,7 +89,7 @@ export class BordersTold extends Invariant {
     if (machine === undefined || machine.adversary !== null || machine.node.bridge === null) return;
     if (kind === WORKING) this.judgeLimit(world, machine, to);
     else if (kind === REFUSED) {
-      if (!this.isRanked && (body as Refused).code === FULL) this.judgeLimit(world, machine, to, true);
+      if (!this.isRanked && (body as Refused).code === OVERLOADED) this.judgeLimit(world, machine, to, true);
     } else if (kind === CROSS) this.judgeCrossing(world, machine, to, body as Cross);
     else for (const item of (body as ClusterNews).records) this.judgeNews(world, machine, item);
   }
@@ -140,8 +139,7 @@ export class BordersTold extends Invariant {
     const heard = this.heard.of(machine).get(this.keyOf(item));
     const told = `${spec.name} gossips the record of ${cluster}`;
     const { clusterHops } = machine.node.config.parameters;
-    if (hops > clusterHops)
-      this.violate(world, `${told} with ${hops} hops, but the limit is ${clusterHops}`);
+    if (hops > clusterHops) this.violate(world, `${told} with ${hops} hops, but the limit is ${clusterHops}`);
     else if (isOwn && record.genesis.operators[0] === world.operators.operatorOf(machine)) {
       // If a cluster's own record aged, other clusters would eventually forget the cluster.
       if (ageUs > 0 || hops > 1) this.violate(world, `${told}, its own cluster, as if it were second-hand`);

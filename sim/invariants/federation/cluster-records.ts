@@ -84,8 +84,7 @@ export class RecordsAuthentic extends Invariant {
     const isSame = record.genesis.cluster === cluster.name && record.region === cluster.region;
     if (stray !== undefined)
       this.violate(world, `${spec.name} wrongly lists ${stray} as a bridge of ${cluster.name}`);
-    else if (!isSame)
-      this.violate(world, `${spec.name} lists ${cluster.name} with the wrong region or name`);
+    else if (!isSame) this.violate(world, `${spec.name} lists ${cluster.name} with the wrong region or name`);
   }
 
   private judgeSession(world: World, machine: Machine, peer: number, cluster: string): void {
@@ -95,7 +94,10 @@ export class RecordsAuthentic extends Invariant {
     const isBridge = other?.spec.cluster === cluster && other.spec.types.includes('bridge');
     const arePeered = world.peerings.haveAgreed(cluster, spec.cluster, world.nowUs);
     if (!isBridge || !arePeered)
-      this.violate(world, `${spec.name} has an invalid session with ${other?.spec.name ?? 'nobody'} for ${cluster}`);
+      this.violate(
+        world,
+        `${spec.name} has an invalid session with ${other?.spec.name ?? 'nobody'} for ${cluster}`,
+      );
   }
 }
 

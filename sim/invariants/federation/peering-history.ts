@@ -3,10 +3,10 @@ import type { PeeringNews } from '../../../core/schema/kinds.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { SignedPeering } from '../../base/peerings.ts';
 import type { World } from '../../world/world.ts';
+import { SKEW_US } from '../support/constants.ts';
 
 /** A request that crossed under a valid peering may run until its deadline, at most 60 s later. */
 const LONGEST_REQUEST_US = 60_000_000;
-const SKEW_US = 30_000_000;
 
 /** A peering update that operators sent to a bridge during one boot. */
 interface Told {

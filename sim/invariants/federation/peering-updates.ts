@@ -115,7 +115,10 @@ export class PeeringsKept extends Invariant {
       const { ownModels } = bridge.sessions;
       const isTaken = models.length === ownModels.length && models.every((one, i) => one === ownModels[i]);
       if (!isTaken && machine.node.membership !== null && listensTo(world, machine, heard.from))
-        this.violate(world, `${machine.spec.name} does not update the list of models that its cluster offers`);
+        this.violate(
+          world,
+          `${machine.spec.name} does not update the list of models that its cluster offers`,
+        );
     } else if (heard.kind === EXPORTS) this.judgeExports(world, machine, heard.from, heard.body as Exports);
     else {
       const news = heard.body as PeeringNews;
@@ -228,7 +231,10 @@ export class PeeringsKept extends Invariant {
     const isTrue = due.length === models.length && due.every((model) => models.includes(model));
     if (isTrue) return;
     const { name } = world.machines[to].spec;
-    this.violate(world, `${machine.spec.name} sends ${name} a list that differs from the models that it exports`);
+    this.violate(
+      world,
+      `${machine.spec.name} sends ${name} a list that differs from the models that it exports`,
+    );
   }
 }
 

@@ -25,7 +25,8 @@ export class OneCrossing extends Invariant {
     if (from.cluster !== request.cluster) this.violate(world, `${way}, crossing a second border`);
     else if (path.length !== 1 || path[0] !== from.spec.cluster)
       this.violate(world, `${way} with the wrong path ${path.join(', ') || '(empty)'}`);
-    else if (!from.spec.types.includes('bridge')) this.violate(world, `${way}, but the sender is not a bridge`);
+    else if (!from.spec.types.includes('bridge'))
+      this.violate(world, `${way}, but the sender is not a bridge`);
   }
 
   override onSent(world: World, envelope: Envelope): void {

@@ -50,6 +50,9 @@ export class OneDecision extends Invariant {
     // Faults from before the preceding entry was decided cannot excuse this fork.
     const sinceUs = Math.max(0, (this.seenUs.get(before) ?? 0) - SECOND_US);
     if (first.entry === entry || isBeyondBound(world, scope, sinceUs)) return;
-    this.violate(world, `${node} and ${first.node} hold different decisions at height ${height} of ${scope.name}`);
+    this.violate(
+      world,
+      `${node} and ${first.node} hold different decisions at height ${height} of ${scope.name}`,
+    );
   }
 }

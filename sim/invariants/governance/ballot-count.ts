@@ -21,8 +21,8 @@ import {
 } from './decision-logs.ts';
 import { Invariant } from '../invariant.ts';
 import { findUnsigned, isQuorum, outcomeOf, recount } from './recount.ts';
+import { MILLION } from '../support/constants.ts';
 
-const MILLION = 1_000_000;
 const REVIEWERS = 5;
 
 /** Recounts each decision from the ballots that operators really cast (R8.2-1, R8.2-2, R8.2-5, R8.2-8, R8.2-9). */
@@ -175,7 +175,8 @@ function findMisreview(
 ): string | null {
   const able = operators.filter((one) => one !== proposal!.author);
   const { yes, no, electorate, outcome } = count!;
-  if (electorate !== Math.min(REVIEWERS, able.length)) return `the review panel has the wrong size, ${electorate}`;
+  if (electorate !== Math.min(REVIEWERS, able.length))
+    return `the review panel has the wrong size, ${electorate}`;
   const countOf = (choice: string): number =>
     ballots.filter((one) => able.includes(one.operator) && one.choice.join() === choice).length;
   if (delegations.length === 0 && (yes > countOf('1') || no > countOf('0')))

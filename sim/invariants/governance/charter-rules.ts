@@ -1,8 +1,9 @@
 import type { ChangeName } from '../../../core/governance/rules/changes.ts';
 import type { Track } from '../../../core/governance/rules/tracks.ts';
 import type { World } from '../../world/world.ts';
-import { decidingNodes, NEVER_US, type Holding } from './decision-logs.ts';
+import { decidingNodes, type Holding } from './decision-logs.ts';
 import { Invariant } from '../invariant.ts';
+import { NEVER_US } from '../support/constants.ts';
 
 /** The changes that have a period of validity, by wire code. */
 const NAMES = new Map<number, ChangeName>([

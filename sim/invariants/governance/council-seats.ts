@@ -2,8 +2,9 @@ import type { Change } from '../../../core/governance/rules/changes.ts';
 import type { Entry } from '../../../core/governance/documents/documents.ts';
 import type { Effect } from '../../../core/governance/rules/rules.ts';
 import type { World } from '../../world/world.ts';
-import { decidingNodes, ELECTED, NEVER_US, PASSED, SEATED, UNSEATED, type Holding } from './decision-logs.ts';
+import { decidingNodes, ELECTED, PASSED, SEATED, UNSEATED, type Holding } from './decision-logs.ts';
 import { Invariant } from '../invariant.ts';
+import { NEVER_US } from '../support/constants.ts';
 
 const SEATS = 3;
 /** Wire code of a change to the election rules. */
@@ -93,7 +94,10 @@ export class SeatsFilled extends Invariant {
     const able = standing(election).filter((one) => !isGone(one));
     const left = able.filter(({ subject }) => sitting.every((one) => one.subject !== subject));
     if (sitting.length < SEATS && left.length > 0)
-      this.violate(world, `${scope.name} fills only ${sitting.length} seats although ${left.length} more candidates stand`);
+      this.violate(
+        world,
+        `${scope.name} fills only ${sitting.length} seats although ${left.length} more candidates stand`,
+      );
     const isPlain = passed.every(
       ({ entry }) => entry.proposal?.changes.every(({ what }) => what !== RULED) !== false,
     );
@@ -103,7 +107,10 @@ export class SeatsFilled extends Invariant {
       sitting.every((one) => one.subject !== subject),
     );
     if (missed !== undefined)
-      this.violate(world, `${scope.name} does not elect a candidate with over a quarter of first preferences`);
+      this.violate(
+        world,
+        `${scope.name} does not elect a candidate with over a quarter of first preferences`,
+      );
   }
 }
 

@@ -15,7 +15,6 @@ export const BROUGHT = kindOf('REQUEST', 10);
 export const TOLD = kindOf('REPLICATE', 2);
 /** A validator's nil vote. */
 export const NONE = '';
-export const NEVER_US = Number.MAX_SAFE_INTEGER;
 export const NO = 0;
 export const YES = 1;
 export const PASSED = 0;

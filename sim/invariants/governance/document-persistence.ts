@@ -157,10 +157,7 @@ export class DocumentsKept extends Invariant {
     if (height === 0 || node.features.writes !== null || mayForget(world, spec.name)) return;
     this.checked++;
     if (!platter.records.has(`governance/${key}/decision/${String(height).padStart(6, '0')}`))
-      this.violate(
-        world,
-        `${spec.name} applies decision ${height} of ${of}, which is not on its disk`,
-      );
+      this.violate(world, `${spec.name} applies decision ${height} of ${of}, which is not on its disk`);
   }
 
   private miss(world: World, { spec, node }: Machine, document: GovernanceDocument, how: string): void {

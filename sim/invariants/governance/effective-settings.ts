@@ -105,10 +105,7 @@ export class DecisionsAct extends Invariant {
       this.checked++;
       const actual = config.parameters[name as ParameterName];
       if (actual !== value)
-        this.violate(
-          world,
-          `${machine.spec.name} uses ${name} = ${actual}, but its operator set ${value}`,
-        );
+        this.violate(world, `${machine.spec.name} uses ${name} = ${actual}, but its operator set ${value}`);
     }
   }
 
@@ -128,10 +125,7 @@ export class DecisionsAct extends Invariant {
       this.checked++;
       const actual = actualOf(machine, Number(what), name);
       if (!expected.includes(actual))
-        this.violate(
-          world,
-          `${machine.spec.name} uses ${name} = ${actual}, but ${expected[0]} is in force`,
-        );
+        this.violate(world, `${machine.spec.name} uses ${name} = ${actual}, but ${expected[0]} is in force`);
     }
   }
 }

@@ -8,12 +8,12 @@ import {
   decidingNodes,
   IMPLEMENTED,
   IS_READY,
-  NEVER_US,
   OBJECTED,
   PASSED,
   type Holding,
 } from './decision-logs.ts';
 import { Invariant } from '../invariant.ts';
+import { NEVER_US } from '../support/constants.ts';
 
 /** Time allowed for a node to apply the latest entry. */
 const GRACE_US = 2_000_000;
@@ -67,7 +67,10 @@ export class ProtocolAgreed extends Invariant {
       this.checked++;
       const isInForce = fromWallUs !== Infinity;
       if (doing.includes(name) !== isInForce)
-        this.violate(world, `${machine.spec.name} ${isInForce ? 'has not enabled' : 'has wrongly enabled'} ${name}`);
+        this.violate(
+          world,
+          `${machine.spec.name} ${isInForce ? 'has not enabled' : 'has wrongly enabled'} ${name}`,
+        );
     }
   }
 }

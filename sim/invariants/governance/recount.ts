@@ -2,8 +2,7 @@ import type { Ballot, Count, Entry, Poll } from '../../../core/governance/docume
 import type { Track } from '../../../core/governance/rules/tracks.ts';
 import type { Peer } from '../../../core/kernel/peers.ts';
 import { EXTENDED, NO, NO_QUORUM, PASSED, REJECTED, YES } from './decision-logs.ts';
-
-const MILLION = 1_000_000;
+import { MILLION } from '../support/constants.ts';
 
 /** The electorate and rules for one entry. */
 export interface Question {

@@ -6,6 +6,7 @@ import { SECOND_US } from '../support/node-conditions.ts';
 import { DECLARED, EXTENDED, NONE, SEATED, UNSEATED, YES, type Holding } from './decision-logs.ts';
 import { isQuorum } from './recount.ts';
 import { flatMap } from '../support/lists.ts';
+import { MILLION } from '../support/constants.ts';
 
 /** The next action that a validator (teller) must take, and how long it may wait first. */
 export interface Duty {
@@ -18,7 +19,6 @@ const WAIT_US = 2 * SECOND_US;
 const GROWTH_US = SECOND_US;
 /** The last step that a validator signed in a round, as numbered in the core. */
 const [NOTHING, PREVOTE] = [0, 1];
-const MILLION = 1_000_000;
 export const UNVOTED: readonly number[] = [SEATED, UNSEATED, ...DECLARED];
 
 /** Returns the validator's next Tendermint step while a decision is pending (R8.2-5). */

@@ -17,11 +17,11 @@ import type { World } from '../../world/world.ts';
 import { holdsAt, isHonest } from '../support/node-conditions.ts';
 import { Invariant } from '../invariant.ts';
 import { Owed } from '../support/pending-replies.ts';
+import { SKEW_US } from '../support/constants.ts';
 
 /** Time for a renewal to spread in a healthy cluster, and time for the effects of a fault to pass. */
 const NEWS_US = 15_000_000;
 const AFTERMATH_US = 60_000_000;
-const SKEW_US = 30_000_000;
 
 /** A ticket that a sponsor issued to an applicant during one boot. */
 interface Ticket {
@@ -122,10 +122,7 @@ export class AdmissionsTold extends Invariant {
       const { ticketUs, admissionUs } = machine.node.config.parameters;
       const untilUs = world.nowUs + ticketUs - 2 - (ticketUs * MAX_DRIFT_PPM) / 1_000_000;
       if (terms.untilWallUs !== world.stepper.clockOf(machine).wallUs + admissionUs)
-        this.violate(
-          world,
-          `${machine.spec.name} issues a ticket with the wrong admission period`,
-        );
+        this.violate(world, `${machine.spec.name} issues a ticket with the wrong admission period`);
       const term = this.termOf(world, machine);
       this.tickets.set(ticket, {
         sponsor,

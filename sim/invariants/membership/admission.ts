@@ -20,13 +20,12 @@ import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { GONE, ownPeerOf } from '../support/node-conditions.ts';
 import { hadFullDisk, Invariant } from '../invariant.ts';
+import { NOT_ADMITTED, SKEW_US } from '../support/constants.ts';
 
 /** Messages that only members exchange. */
 const OF_MEMBERS: readonly number[] = [PING, GOSSIP, MEMBERS, BEAT, MANIFEST, FIND, RUN];
-const SKEW_US = 30_000_000;
 /** Admissions granted by a node whose clock is off by more than this are not checked. */
 const MOST_OFF_US = SKEW_US / 2;
-const NOT_ADMITTED = 9;
 /** A former member may finish requests that it accepted earlier. No deadline is longer than this. */
 const UNDER_WAY_US = 60_000_000;
 
@@ -146,7 +145,10 @@ export class AdmissionHonoured extends Invariant {
       this.violate(world, `${machine.spec.name} has left but rejects ${other.spec.name} as not admitted`);
     if (machine.node.membership === null) {
       if (knowsItIsOver(world, machine))
-        this.violate(world, `${machine.spec.name} has an expired admission but rejects ${other.spec.name} as not admitted`);
+        this.violate(
+          world,
+          `${machine.spec.name} has an expired admission but rejects ${other.spec.name} as not admitted`,
+        );
       return;
     }
     if (other.node.membership === null || !world.operators.isMember(other)) return;
@@ -173,7 +175,10 @@ export class AdmissionHonoured extends Invariant {
     if (!world.operators.hasAdmitted(index))
       this.violate(world, `${sponsor.spec.name} admits ${spec.name} without the operators’ approval`);
     else if (!isThere)
-      this.violate(world, `${sponsor.spec.name} admits ${spec.name}, which is unreachable at its advertised address`);
+      this.violate(
+        world,
+        `${sponsor.spec.name} admits ${spec.name}, which is unreachable at its advertised address`,
+      );
   }
 }
 

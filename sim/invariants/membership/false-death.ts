@@ -43,10 +43,7 @@ export class NoFalseDeath extends Invariant {
     if (harmedUs !== undefined && world.nowUs - harmedUs < AFTERMATH_US) return;
     // Members stop talking to a removed node, and they learn of the removal at different times.
     if ([accuser, dead].some((machine) => world.settlements.wasRemoved(machine, world.nowUs))) return;
-    this.violate(
-      world,
-      `${accuser.spec.name} declares ${dead.spec.name} dead although it had no fault`,
-    );
+    this.violate(world, `${accuser.spec.name} declares ${dead.spec.name} dead although it had no fault`);
   }
 
   private isHarmed({ index, isUp, pauses, lives, faults, adversary }: Machine): boolean {

@@ -152,7 +152,10 @@ export class NewsTaken extends Invariant {
   ): void {
     const other = asker.node.membership?.table;
     if (other === undefined || !hasSums(other, sums) || hasSums(own, sums) === areAlike(own, other)) return;
-    this.violate(world, `${machine.spec.name} has checksums that do not show whether its member table matches that of ${asker.spec.name}`);
+    this.violate(
+      world,
+      `${machine.spec.name} has checksums that do not show whether its member table matches that of ${asker.spec.name}`,
+    );
   }
 
   /** Checks the stored member list, which the node contacts after a restart (R5.1-1). */

@@ -17,11 +17,10 @@ import type { World } from '../../world/world.ts';
 import { easeUs, GONE, holdsAt, isHonest, LATE_US } from '../support/node-conditions.ts';
 import { Invariant } from '../invariant.ts';
 import { Owed } from '../support/pending-replies.ts';
+import { CLUSTER_UNREACHABLE, NOT_READY } from '../support/constants.ts';
 
 /** Maximum consecutive attempts at an unresponsive sponsor when the applicant knows another. */
 const MOST_IN_VAIN = 4;
-const UNREACHABLE = 5;
-const NOT_READY = 10;
 
 /** A node's progress since it was told to join. */
 interface Application {
@@ -79,7 +78,10 @@ export class OrdersFollowed extends Invariant {
     const { joining = null, leaving = null } = node.affiliation ?? {};
     if (kind === LEAVE) {
       if (joining !== null || (leaving === null && admissionOf(machine) !== null))
-        this.violate(world, `${spec.name} is told to leave but ${joining === null ? 'stays' : 'keeps applying'}`);
+        this.violate(
+          world,
+          `${spec.name} is told to leave but ${joining === null ? 'stays' : 'keeps applying'}`,
+        );
       else if (leaving === null || leaving.stage === GONE)
         this.owed.add(world, machine, LEFT, from, 'has left but does not confirm that to');
       return;
@@ -125,7 +127,7 @@ export class OrdersFollowed extends Invariant {
     this.applications.delete(machine.index);
     this.checked++;
     const due = joining.contacts.length * machine.node.config.parameters.joinRounds;
-    if ((code === UNREACHABLE || code === NOT_READY) && asked < due)
+    if ((code === CLUSTER_UNREACHABLE || code === NOT_READY) && asked < due)
       this.violate(world, `${machine.spec.name} gives up joining after ${asked} of ${due} attempts`);
   }
 

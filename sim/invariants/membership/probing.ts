@@ -17,9 +17,8 @@ import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { ALIVE, easeUs, LATE_US, ownPeerOf, worldPeerOf } from '../support/node-conditions.ts';
 import { Invariant } from '../invariant.ts';
+import { PROMPT } from '../support/constants.ts';
 
-/** The fraction of a period that has certainly not expired, given clock drift. */
-const PROMPT = 0.99;
 /** Relays for indirect probes are sampled randomly, so a node occasionally finds too few. */
 const MOST_MISSED = 8;
 const MOST_MISSED_SHARE = 0.1;

@@ -46,7 +46,10 @@ export class LostSought extends Invariant {
       .map((peer) => worldPeerOf(world, machine, peer))
       .find((peer) => !alone.asked.has(peer));
     if (unasked !== undefined)
-      this.violate(world, `${spec.name} is isolated but does not contact ${world.machines[unasked].spec.name}`);
+      this.violate(
+        world,
+        `${spec.name} is isolated but does not contact ${world.machines[unasked].spec.name}`,
+      );
   }
 
   override onSent(world: World, { from, to }: Envelope): void {

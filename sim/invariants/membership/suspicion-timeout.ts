@@ -113,10 +113,7 @@ export class SuspicionsTimed extends Invariant {
     );
     // An adversary may forge accusations by other nodes.
     if (silent !== undefined && world.machines.every((machine) => machine.adversary === null))
-      this.violate(
-        world,
-        `${accused} citing ${world.machines[silent].spec.name}, which made no accusation`,
-      );
+      this.violate(world, `${accused} citing ${world.machines[silent].spec.name}, which made no accusation`);
     const [{ buddy, probeTimeoutUs }] = rangesOf(world);
     const { sinceUs, fewest, most, toldUs } = suspicion;
     const passedUs = world.nowUs - sinceUs;

@@ -259,7 +259,8 @@ function findUndue(
     return `adopts ${label}, which is not due`;
   const isProven = previous === '' || isProvenAt(machine, name, id);
   if (isTrial && isProven) return `tries ${label}, which needs no trial`;
-  if (!isTrial) return isProven || id === kept ? null : `adopts ${label} permanently although no node has tried it`;
+  if (!isTrial)
+    return isProven || id === kept ? null : `adopts ${label} permanently although no node has tried it`;
   if (isAlone || ordered.has(name)) return null;
   const poll = polls.get(id);
   if (poll === undefined || world.nowUs - poll.atUs < ANSWERS_US)
@@ -290,7 +291,9 @@ function findGivenUp(
   if (!isBad && !isWithdrawnAt(world, machine, before.id))
     return machine.platter.hasRotten ? null : `drops ${label}, which is neither bad nor withdrawn`;
   if (id !== '')
-    return mayRun(world, machine, id) ? null : `rolls back to ${labelOfVersion(world, id)}, which it must not run`;
+    return mayRun(world, machine, id)
+      ? null
+      : `rolls back to ${labelOfVersion(world, id)}, which it must not run`;
   const hasWayBack = isWholeAt(machine, before.previous) && mayRun(world, machine, before.previous);
   return hasWayBack ? `drops ${label} without rolling back to the previous version` : null;
 }

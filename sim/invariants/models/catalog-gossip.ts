@@ -119,7 +119,10 @@ export class ModelsTold extends Invariant {
   /** Reports messages that earlier steps should have sent. */
   private settle(world: World): void {
     if (this.comparing !== null && this.comparing.event !== world.events) {
-      this.violate(world, `${this.comparing.machine.spec.name} sends its exported models to no other cluster`);
+      this.violate(
+        world,
+        `${this.comparing.machine.spec.name} sends its exported models to no other cluster`,
+      );
       this.comparing = null;
     }
     if (this.owed.length === 0) return;

@@ -57,8 +57,7 @@ export class ModelsRemembered extends Invariant {
     this.news = null;
     this.checked++;
     const missed = findMissed(machine, news);
-    if (missed !== null)
-      this.violate(world, `${machine.spec.name} is told ${missed} but ignores the update`);
+    if (missed !== null) this.violate(world, `${machine.spec.name} is told ${missed} but ignores the update`);
   }
 
   /** A node that tries a version must keep the previous one for rollback. */
@@ -136,8 +135,7 @@ function findLost({ node, platter }: Machine): string | null {
       return `the version of ${name} that it runs`;
   }
   for (const [id, { isGood }] of registry.verdicts)
-    if (recordOf(`verdict/${id}`)?.verdict?.isGood !== isGood)
-      return 'the verdict on a version';
+    if (recordOf(`verdict/${id}`)?.verdict?.isGood !== isGood) return 'the verdict on a version';
   for (const id of registry.entries.keys()) if (recordOf(`entry/${id}`) === null) return 'a version';
   for (const [id, { untilWallUs }] of registry.withdrawals)
     if (recordOf(`withdrawal/${id}`)?.withdrawal?.untilWallUs !== untilWallUs)

@@ -3,6 +3,7 @@ import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { isHonest, ownPeerOf, SECOND_US, SUSPECT } from '../support/node-conditions.ts';
 import { isCovered } from '../invariant.ts';
+import { PEER } from '../support/constants.ts';
 
 // Derives what a node should do from its own model catalog. `models-remembered` checks the catalog itself.
 
@@ -12,7 +13,6 @@ export const LOOKED_US = 3 * SECOND_US;
 export const LOADED = 1;
 /** Wire codes of model orders. */
 export const [PULL, REMOVE, CHECK, UPDATE] = [0, 1, 2, 3];
-const PEER = 2;
 
 /** Returns the model state of an honest running node, or null. */
 export function modelsOf(machine: Machine | undefined): ModelHost | null {

@@ -81,8 +81,7 @@ export class ModelsWhole extends Invariant {
       this.judgeState(world, machine, order ?? CHECK, body as ModelState);
     } else if (kind === CHUNK) {
       this.checked++;
-      if (isFalse(world, body as ChunkBrought))
-        this.violate(world, `${name} sends the wrong chunk`);
+      if (isFalse(world, body as ChunkBrought)) this.violate(world, `${name} sends the wrong chunk`);
     } else if (this.liars.has(keyOf(machine, `${to}`)))
       this.violate(
         world,

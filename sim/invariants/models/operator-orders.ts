@@ -190,9 +190,7 @@ function findNeedless(world: World, machine: Machine, ordered: Ordered, order: O
     const hasWaited =
       unsure.length > 0 && unasked.length === 0 && world.nowUs - order.atUs >= REMOVAL_US * 0.99;
     const isOvertaken = ordered.open.some((one) => one.model === model && one.event === world.events);
-    return (isAtOnce ? isBusy : hasWaited || isOvertaken)
-      ? null
-      : `refuses to remove ${model} without cause`;
+    return (isAtOnce ? isBusy : hasWaited || isOvertaken) ? null : `refuses to remove ${model} without cause`;
   }
   const { currents, registry } = node.models!;
   const current = currents.get(model);

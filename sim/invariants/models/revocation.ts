@@ -54,7 +54,10 @@ export class RevokedNotServed extends Invariant {
       if (!load.installedModels.includes(model) || spec.installedModels.includes(model)) continue;
       this.checked++;
       if (isOver(id) && (previous === '' || isOver(previous)))
-        this.violate(world, `${spec.name} offers ${model} although it knows that all its versions are withdrawn`);
+        this.violate(
+          world,
+          `${spec.name} offers ${model} although it knows that all its versions are withdrawn`,
+        );
     }
   }
 

@@ -102,7 +102,8 @@ export class VersionsFollowed extends Invariant {
       const following = this.following.of(machine);
       this.judgeDisk(world, machine, following);
       const missed = wantedModels.find((model) => !models.currents.has(model));
-      if (missed !== undefined) this.violate(world, `${name} is configured to have ${missed} but does not track it`);
+      if (missed !== undefined)
+        this.violate(world, `${name} is configured to have ${missed} but does not track it`);
       const isAtEase = easeUs(world, machine) > 0;
       for (const [model, current] of models.currents) {
         this.checked++;
@@ -128,7 +129,10 @@ export class VersionsFollowed extends Invariant {
       [...models.currents.values()].some((one) => one.previous === id);
     const kept = following.ran.find((id) => !runs.includes(id) && !isBeside(id) && isKept(id));
     if (kept !== undefined)
-      this.violate(world, `${spec.name} has dropped ${labelOfVersion(world, kept)} as bad but keeps it on disk`);
+      this.violate(
+        world,
+        `${spec.name} has dropped ${labelOfVersion(world, kept)} as bad but keeps it on disk`,
+      );
     [following.held, following.ran] = [held, runs];
   }
 
@@ -185,13 +189,13 @@ export class VersionsFollowed extends Invariant {
     const isIdle = isTurn && (isWholeAt(machine, due) || (pull === null && hasRoomFor(machine, due)));
     const { name } = machine.spec;
     if (spells.lastUs(world, `${model} idle`, isIdle ? wish : '') >= LOOKED_US)
-      this.violate(world, `${name} should run ${labelOfVersion(world, due)} but makes no progress towards it`);
-    const poll = wish === '' || isTurn || isAlone || pull?.id === due ? '' : `${wish} ${pollUntilUs}`;
-    if (spells.lastUs(world, `${model} poll`, poll) > POLL_AGAIN_US + POLL_US + LOOKED_US)
       this.violate(
         world,
-        `${name} waits for another node to try ${model} but does not poll it again`,
+        `${name} should run ${labelOfVersion(world, due)} but makes no progress towards it`,
       );
+    const poll = wish === '' || isTurn || isAlone || pull?.id === due ? '' : `${wish} ${pollUntilUs}`;
+    if (spells.lastUs(world, `${model} poll`, poll) > POLL_AGAIN_US + POLL_US + LOOKED_US)
+      this.violate(world, `${name} waits for another node to try ${model} but does not poll it again`);
   }
 }
 

@@ -37,7 +37,8 @@ interface Choice {
 export class BreakersBounded extends Invariant {
   readonly name = 'breakers-bounded';
   readonly tier = 'internal';
-  readonly promise = 'circuit breakers eject at most the configured share of a small pool, and never all of a pool';
+  readonly promise =
+    'circuit breakers eject at most the configured share of a small pool, and never all of a pool';
   readonly watches = { sent: [FIND, RUN, REFUSED], handled: [FOUND], notes: [NOTE_ASKED] };
   /** Keyed by request and node. */
   private readonly choices = new Map<number, Choice>();

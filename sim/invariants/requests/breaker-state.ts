@@ -17,13 +17,13 @@ import { rangesOf, searchersOf } from '../support/node-conditions.ts';
 import { Invariant } from '../invariant.ts';
 import { NO_ACCOUNT } from '../economy/usage/accounts.ts';
 import { isEligible, isGone } from './rejection-cause.ts';
+import { NO_CAPABLE_NODE } from '../support/constants.ts';
 
 /**
  * NOT_READY and INTERNAL count as failures of a node. Errors about capacity or permission do not. NO_CAPABLE_NODE
  * counts too, unless it comes from another cluster.
  */
 const BROKEN: readonly number[] = [10, 12];
-const NO_CAPABLE_NODE = 1;
 /** Routing stages. */
 const [LOCAL, FEDERATION] = [0, 2];
 
@@ -91,11 +91,7 @@ export class BreakersTrue extends Invariant {
       const isHeld = ({ failures, ejections }: Target): boolean => failures + ejections > 0;
       const isWrong = known.every((target) => isHeld(target) !== isBroken);
       const holds = isBroken ? 'does not count a failure' : 'wrongly counts a failure';
-      if (isWrong)
-        this.violate(
-          world,
-          `${machine.spec.name} ${holds} for ${spec.name} after error ${code}`,
-        );
+      if (isWrong) this.violate(world, `${machine.spec.name} ${holds} for ${spec.name} after error ${code}`);
       return;
     }
     if (note === NOTE_REJECTED) {

@@ -16,11 +16,7 @@ import { MAX_DRIFT_PPM } from '../../base/clocks.ts';
 import type { UserRequest } from '../../people/users.ts';
 import type { World } from '../../world/world.ts';
 import { Invariant, labelOf, OK } from '../invariant.ts';
-
-/** The assumed maximum clock skew (R5.3-3). */
-const BOUND_US = 30_000_000;
-
-const TOO_LATE = 4;
+import { DEADLINE_EXCEEDED, SKEW_US } from '../support/constants.ts';
 
 /** A request that a gateway has accepted and not answered. */
 interface Taken {
@@ -73,7 +69,8 @@ export class DeadlinesKept extends Invariant {
     const before = this.given.get(key);
     const isOfLife = before?.life === life;
     if (kind === REFUSED) {
-      if (isOfLife && (body as Refused).code === TOO_LATE) this.given.set(key, { ...before, soonestUs: 0 });
+      if (isOfLife && (body as Refused).code === DEADLINE_EXCEEDED)
+        this.given.set(key, { ...before, soonestUs: 0 });
       return;
     }
     const { timeLeftUs, notAfterWallUs } = kind === CROSS ? (body as Cross).want : (body as RequestSpec);
@@ -91,7 +88,7 @@ export class DeadlinesKept extends Invariant {
     this.given.set(key, { ...given, soonestUs: 0 });
     // A clock that is off by more than the assumed skew may see any request as late.
     const isLate = world.stepper.clockOf(machine).wallUs >= notAfterWallUs;
-    if (isLate || Math.abs(machine.clock.wallOffsetUs) > BOUND_US) return;
+    if (isLate || Math.abs(machine.clock.wallOffsetUs) > SKEW_US) return;
     this.checked++;
     if (world.nowUs < soonestUs)
       this.violate(
@@ -106,7 +103,7 @@ export class DeadlinesKept extends Invariant {
     const request = world.users.requestOf(envelope);
     if (request === null || from >= world.machines.length) return;
     const key = request.index * world.machines.length + from;
-    if (kind === REFUSED && (envelope.body as Refused).code === TOO_LATE)
+    if (kind === REFUSED && (envelope.body as Refused).code === DEADLINE_EXCEEDED)
       this.judgeRefusal(world, envelope, request, key);
     if (to !== request.user || this.streaming.has(request)) return;
     const taken = this.taken.get(key);
@@ -128,7 +125,7 @@ export class DeadlinesKept extends Invariant {
     if (request === null || (envelope.body as Noted).code !== OK || this.streaming.has(request)) return;
     this.checked++;
     const lateUs = world.nowUs - request.askedUs - request.want.timeLeftUs;
-    if (lateUs > BOUND_US)
+    if (lateUs > SKEW_US)
       this.violate(
         world,
         `${labelOf(request)}: ${world.machines[envelope.from].spec.name} released an answer ${lateUs} µs after the deadline`,

@@ -6,14 +6,20 @@ import type { UserRequest } from '../../people/users.ts';
 import type { World } from '../../world/world.ts';
 import { isPlain, ownLevelOf, trustOf } from '../trust/attested-trust.ts';
 import { Invariant, isCovered, labelOf, trustFor } from '../invariant.ts';
+import {
+  CLUSTER_UNREACHABLE,
+  COMMUNITY,
+  DEADLINE_EXCEEDED,
+  NO_CAPABLE_NODE,
+  NO_ELIGIBLE_NODE,
+  OVERLOADED,
+  PEER,
+  SKEW_US,
+  STRANGER,
+  TO_BE_RETRIED,
+  TRUST_TOO_LOW,
+} from '../support/constants.ts';
 
-const NO_CAPABLE_NODE = 1;
-const NO_ELIGIBLE_NODE = 2;
-const OVERLOADED = 3;
-const DEADLINE_EXCEEDED = 4;
-const CLUSTER_UNREACHABLE = 5;
-const TRUST_TOO_LOW = 6;
-const TO_BE_RETRIED: readonly number[] = [1, 3, 4, 5, 10, 11, 12];
 /** Maps the reasons for skipping candidates to error codes. The first row that matches decides. */
 const BY_REASON: readonly (readonly [code: number, reasons: readonly number[]])[] = [
   [OVERLOADED, [5, 6, 18, 19, 22, 23]],
@@ -25,14 +31,9 @@ const BY_REASON: readonly (readonly [code: number, reasons: readonly number[]])[
 const TOO_LITTLE_MEMORY = 2;
 /** The shortest retry delay that a user is given. */
 const LEAST_WAIT_US = 1_000_000;
-const SKEW_US = 30_000_000;
 /** The share of a gateway's capacity that the lowest priority may use. */
 const LEAST_SHARE = 5 / 8;
-/** Start of the error detail when the daily quota for users without an account is used up. */
-const STRANGER = 'who has no account';
 const TRUST = 3;
-const PEER = 2;
-const COMMUNITY = 3;
 
 /** R5.3-1. */
 export class RefusalsTrue extends Invariant {
@@ -125,7 +126,9 @@ export class RefusalsTrue extends Invariant {
     const { last } = this;
     if (code !== OVERLOADED || last?.event !== world.events) return null;
     const mostUs = Math.max(LEAST_WAIT_US, this.soonestUs.get(last.search)!);
-    return retryAfterUs <= mostUs ? null : `with a retry delay of ${retryAfterUs} µs, although a node has room in ${mostUs} µs`;
+    return retryAfterUs <= mostUs
+      ? null
+      : `with a retry delay of ${retryAfterUs} µs, although a node has room in ${mostUs} µs`;
   }
 }
 
@@ -161,7 +164,8 @@ function faultToUser(world: World, { want }: UserRequest, gateway: number, refus
     if (machine === undefined || machine.adversary !== null) continue;
     const { spec, cluster } = machine;
     const hasMemory = (spec.compute?.gpuMemoryBytes ?? 0) >= required;
-    if (reason === TOO_LITTLE_MEMORY && hasMemory) return `for lack of memory at ${spec.name}, which has enough`;
+    if (reason === TOO_LITTLE_MEMORY && hasMemory)
+      return `for lack of memory at ${spec.name}, which has enough`;
     // A node that forwards non-test requests needs trust level `community`, whatever the request asks for.
     const least = want.minTrust >= PEER ? Math.max(want.minTrust, COMMUNITY) : trustFor(want);
     const isTrusted = isPlain(world, peer) && trustOf(world, peer) >= least;

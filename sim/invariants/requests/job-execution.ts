@@ -130,8 +130,7 @@ export class JobsRun extends Invariant {
       answer.computedUs === inferred.computedUs &&
       answer.region === spec.region &&
       answer.cluster === spec.cluster;
-    if (!isTrue)
-      this.violate(world, `${spec.name} misreports how or where an answer was computed`);
+    if (!isTrue) this.violate(world, `${spec.name} misreports how or where an answer was computed`);
   }
 }
 

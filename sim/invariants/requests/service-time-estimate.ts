@@ -17,8 +17,7 @@ interface Served {
 export class ServicesTimed extends Invariant {
   readonly name = 'services-timed';
   readonly tier = 'internal';
-  readonly promise =
-    'a node’s reported service time lies between its shortest and longest actual job';
+  readonly promise = 'a node’s reported service time lies between its shortest and longest actual job';
   readonly watches = { sent: [INFER, ANSWER], handled: [INFERRED] } as const;
   private readonly served: (Served | undefined)[] = [];
 

@@ -12,8 +12,8 @@ import { MAX_DRIFT_PPM } from '../../base/clocks.ts';
 import type { UserRequest } from '../../people/users.ts';
 import type { World } from '../../world/world.ts';
 import { Invariant, labelOf, OK } from '../invariant.ts';
+import { NOT_TAKEN_UP } from '../support/constants.ts';
 
-const NOT_TAKEN_UP: readonly number[] = [9, 10];
 /** The most requests that one node receives in two minutes in any bundled scenario. */
 export const LEAST_REMEMBERED = 10_000;
 

@@ -14,6 +14,7 @@ import type { UserRequest } from '../../people/users.ts';
 import type { World } from '../../world/world.ts';
 import { Invariant, labelOf } from '../invariant.ts';
 import { RECEIPT } from '../economy/usage/accounts.ts';
+import { NOT_TAKEN_UP } from '../support/constants.ts';
 
 /** What one gateway, since its last start, has sent a user of one stream. */
 interface Sent {
@@ -23,8 +24,6 @@ interface Sent {
   readonly whole: string;
   end: 'open' | 'answered' | 'refused';
 }
-
-const NOT_TAKEN_UP: readonly number[] = [9, 10];
 
 /** R5.3-5, R5.3-6. */
 export class StreamsWhole extends Invariant {

@@ -14,9 +14,7 @@ import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { easeUs, LATE_US, SECOND_US, searchersOf } from '../support/node-conditions.ts';
 import { Invariant } from '../invariant.ts';
-
-/** The fraction of a timeout that has certainly not expired, given clock drift. */
-const PROMPT = 0.99;
+import { PROMPT } from '../support/constants.ts';
 
 /** A call in progress. `heardUs` is the time of the call or its last keep-alive. */
 interface Wait {

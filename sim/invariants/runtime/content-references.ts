@@ -74,7 +74,8 @@ export class ContentsDeclared extends Invariant {
         return;
       }
       default:
-        if (typeof value === 'string' && this.namesContent(value)) say(`names a content in a string: ${value}`);
+        if (typeof value === 'string' && this.namesContent(value))
+          say(`names a content in a string: ${value}`);
     }
   }
 

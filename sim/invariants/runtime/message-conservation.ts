@@ -9,7 +9,8 @@ const PERIOD_US = 10_000_000;
 export class MessagesConserved extends Invariant {
   readonly name = 'messages-conserved';
   readonly tier = 'internal';
-  readonly promise = 'every message that was sent or duplicated has been handled, has been dropped or is still in flight';
+  readonly promise =
+    'every message that was sent or duplicated has been handled, has been dropped or is still in flight';
   readonly watches = { ticks: true } as const;
   private nextUs = 0;
 

@@ -4,9 +4,8 @@ import type { RequestSpec } from '../../../core/schema/request-spec.ts';
 import type { World } from '../../world/world.ts';
 import { isPlain, trustOf } from '../trust/attested-trust.ts';
 import { Invariant } from '../invariant.ts';
+import { OVERLOADED, PEER } from '../support/constants.ts';
 
-export const PEER = 2;
-const OVERLOADED = 3;
 /** Tolerance for clock drift. */
 const SLACK_US = 20_000;
 
@@ -21,7 +20,8 @@ interface Served {
 export class RatesKept extends Invariant {
   readonly name = 'rates-kept';
   readonly tier = 'internal';
-  readonly promise = 'a node at trust level peer serves public requests up to its rate limit, and rejects none below it';
+  readonly promise =
+    'a node at trust level peer serves public requests up to its rate limit, and rejects none below it';
   readonly watches = { handled: [RUN], sent: [WORKING, REFUSED] } as const;
   private readonly served = new Map<number, Served>();
   /** `hasTurn`: the request displaced another public request and takes over its allowance. */
@@ -63,7 +63,10 @@ export class RatesKept extends Invariant {
       if (asked.hasTurn) return;
       served.evenUs = Math.max(served.evenUs, world.nowUs) + publicEveryUs;
       if (aheadUs > SLACK_US)
-        this.violate(world, `${spec.name} serves a public request ${aheadUs} µs before its rate limit allows`);
+        this.violate(
+          world,
+          `${spec.name} serves a public request ${aheadUs} µs before its rate limit allows`,
+        );
     } else if ((body as Refused).code === OVERLOADED && aheadUs < -SLACK_US) {
       const isFull = node.compute!.jobs.length >= spec.slots + spec.queueLimit;
       if (!isFull) this.violate(world, `${spec.name} rejects a public request below its rate limit`);

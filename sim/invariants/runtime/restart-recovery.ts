@@ -9,6 +9,7 @@ import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { easeUs, GONE } from '../support/node-conditions.ts';
 import { Invariant, mayForget } from '../invariant.ts';
+import { NEVER_US } from '../support/constants.ts';
 
 /** A healthy disk completes a write within this time. */
 const LATE_US = 5_000_000;
@@ -19,7 +20,6 @@ const LATE_US = 5_000_000;
  */
 const AGAIN_US = 17_000_000;
 
-const NEVER_US = Number.MAX_SAFE_INTEGER;
 /** Disk keys. */
 const AFFILIATION = 'affiliation';
 const CONDUCT = 'conduct/0';

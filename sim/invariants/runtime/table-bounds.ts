@@ -33,13 +33,7 @@ export class TablesBounded extends Invariant {
     if (gateway !== null) {
       this.compare(world, name, maxSearches, gateway.searcher.searches.size, 'requests as a gateway');
       this.compare(world, name, maxRemembered, gateway.remembered.size, 'remembered outcomes');
-      this.compare(
-        world,
-        name,
-        maxRecalled,
-        gateway.searcher.recall.answers.length,
-        'cached lookup results',
-      );
+      this.compare(world, name, maxRecalled, gateway.searcher.recall.answers.length, 'cached lookup results');
     }
     for (const searcher of searchersOf(node))
       this.compare(world, name, maxTargets, searcher.targets.size, 'circuit breakers');

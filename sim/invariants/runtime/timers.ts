@@ -10,8 +10,8 @@ import { readClock } from '../../base/clocks.ts';
 import type { World } from '../../world/world.ts';
 import { easeUs, isHonest, LATE_US, ownPeerOf, READY, searchersOf } from '../support/node-conditions.ts';
 import { Invariant } from '../invariant.ts';
+import { NEVER_US } from '../support/constants.ts';
 
-const NEVER_US = Number.MAX_SAFE_INTEGER;
 /** A node has a single alarm for all its timers, so a timer that the alarm misses never fires. */
 export class AlarmsKept extends Invariant {
   readonly name = 'alarms-kept';
@@ -30,10 +30,7 @@ export class AlarmsKept extends Invariant {
       if (!searcher.searches.holds(peer, originBoot, n)) continue;
       this.checked++;
       if (hidesDue(searcher.searches, dueOf))
-        this.violate(
-          world,
-          `${machine.spec.name} makes a call without setting a timeout for it`,
-        );
+        this.violate(world, `${machine.spec.name} makes a call without setting a timeout for it`);
     }
   }
 
@@ -88,7 +85,8 @@ function findOverslept(node: Node, now: Now): string | null {
     return 'to renew leases and repair pods';
   if (models !== null && Math.min(models.nextRoundUs, models.nextLookUs) < wakeAtUs)
     return 'to synchronise its model catalog';
-  if (models?.pull?.wanted.some(({ dueUs }) => dueUs < wakeAtUs) === true) return 'to time out a chunk request';
+  if (models?.pull?.wanted.some(({ dueUs }) => dueUs < wakeAtUs) === true)
+    return 'to time out a chunk request';
   if ((features.writeAgainUs ?? NEVER_US) < wakeAtUs) return 'to retry a disk write';
   const ledger = features['ledger'] as Ledger | null;
   if (ledger !== null && Math.min(ledger.nextPassUs, ledger.nextRoundUs) < wakeAtUs)

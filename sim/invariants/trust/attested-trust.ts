@@ -1,8 +1,7 @@
 import type { Vouch } from '../../../core/schema/standing-documents.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-
-const COMMUNITY = 3;
+import { COMMUNITY } from '../support/constants.ts';
 
 /** For each world: the nodes involved in vouches or audits. Null if any node may be. */
 const spokenFor = new WeakMap<World, ReadonlySet<string> | null>();

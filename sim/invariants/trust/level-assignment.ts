@@ -18,14 +18,10 @@ import { isHonest, listensTo } from '../support/node-conditions.ts';
 import { Invariant } from '../invariant.ts';
 import { Owed } from '../support/pending-replies.ts';
 import { auditsOf } from './trust-history.ts';
+import { COMMUNITY, MILLION, PEER, VERIFIED } from '../support/constants.ts';
 
 type Index = NonNullable<Machine['node']['index']>;
 type Book = NonNullable<Index['book']>;
-
-const PEER = 2;
-const COMMUNITY = 3;
-const VERIFIED = 4;
-const ALL_PPM = 1_000_000;
 
 /**
  * Recomputes trust levels from an index node's documents and uptime records (R8.1-2, R8.1-3). `levels-earned` checks
@@ -65,13 +61,7 @@ export class LevelsDue extends Invariant {
     } else if (!world.machines[from].spec.types.includes('index')) return;
     else if (kind === LEVEL) this.heard = body as LevelTold;
     else if (config.audits.length > 0 || lastWordsOf(world, machine).length > 0)
-      this.owed.add(
-        world,
-        machine,
-        TESTIMONY,
-        from,
-        'does not send its vouches or audits to',
-      );
+      this.owed.add(world, machine, TESTIMONY, from, 'does not send its vouches or audits to');
   }
 
   override onStep(world: World, machine: Machine, monoUs: number): void {
@@ -201,7 +191,7 @@ function levelOf(world: World, { node }: Machine, peer: number, wallUs: number):
     if (vouch.level >= COMMUNITY) organisations.push(runBy);
   }
   const { observedUs = 0, awayUs = 0 } = conduct.get(peer) ?? {};
-  const uptimePpm = observedUs === 0 ? 0 : Math.floor(((observedUs - awayUs) / observedUs) * ALL_PPM);
+  const uptimePpm = observedUs === 0 ? 0 : Math.floor(((observedUs - awayUs) / observedUs) * MILLION);
   const hasDone = (forUs: number, ppm: number): boolean => observedUs >= forUs && uptimePpm >= ppm;
   let level = attestedIn(world, node.index!, peer);
   if (level < PEER && backers > 0 && hasDone(rules.risePeerUs, rules.peerUptimePpm)) level = PEER;

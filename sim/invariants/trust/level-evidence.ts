@@ -18,6 +18,7 @@ import { ConductSeen } from './observed-uptime.ts';
 import { easeUs, isHonest, listensTo, ownPeerOf, rangesOf, worldPeerOf } from '../support/node-conditions.ts';
 import { Invariant } from '../invariant.ts';
 import { auditsOf } from './trust-history.ts';
+import { COMMUNITY, PEER, VERIFIED } from '../support/constants.ts';
 
 /** An index node recomputes levels once per sweep, and may lag by this much more. */
 const LATE_US = 2_000_000;
@@ -25,9 +26,6 @@ const LATE_US = 2_000_000;
 const SAID_US = 4_000_000;
 /** Tolerance in seconds, because the index node samples uptime at different moments than this check. */
 const AWAY_SLACK_S = 3;
-const PEER = 2;
-const COMMUNITY = 3;
-const VERIFIED = 4;
 
 /** The vouches that an index node received in one boot: the latest by voucher and subject. */
 interface TrustLog {

@@ -52,7 +52,10 @@ export class ConductSeen {
           `has observed the node for ${passedUs} µs more but counts ${observedUs - before.observedUs}`,
         ];
       else if (steadyUs >= STEADY_US && steadyAwayUs > steadyUs / 2 === isListed)
-        fault = [subject, `${isListed ? 'lists the node' : 'does not list the node'} but counts the opposite`];
+        fault = [
+          subject,
+          `${isListed ? 'lists the node' : 'does not list the node'} but counts the opposite`,
+        ];
     }
     this.life = lives;
     this.countedUs = book.countedUs;

@@ -9,7 +9,8 @@ import { TrueStanding } from './trust-history.ts';
 export class TrustHonoured extends Invariant {
   readonly name = 'trust-honoured';
   readonly tier = 'guarantee';
-  readonly promise = 'a prompt is sent for computing only to nodes with the trust level that its user asked for';
+  readonly promise =
+    'a prompt is sent for computing only to nodes with the trust level that its user asked for';
   readonly watches = { sent: [TESTIMONY], handled: [RUN] };
   private readonly standing = new TrueStanding();
 

@@ -13,10 +13,7 @@ import type { World } from '../../world/world.ts';
 import { ownLevelOf } from './attested-trust.ts';
 import { Invariant, labelOf } from '../invariant.ts';
 import { TrueStanding } from './trust-history.ts';
-
-const PEER = 2;
-const COMMUNITY = 3;
-const VERIFIED = 4;
+import { COMMUNITY, PEER, VERIFIED } from '../support/constants.ts';
 
 export class TrustEarned extends Invariant {
   readonly name = 'trust-earned';

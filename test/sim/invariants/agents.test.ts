@@ -77,7 +77,7 @@ describe('the invariants of agents', () => {
     expect([invariant.checked, invariant.violated]).to.deep.equal([1, 0]);
     invariant.onSent(world, infer(unasked, FRANCE_COMPUTE));
     expect([invariant.checked, invariant.violated]).to.deep.equal([2, 1]);
-    expect(invariant.breaches[0].what).to.match(/^agent a\d+: france\/compute runs a step to which nobody/);
+    expect(invariant.breaches[0].what).to.match(/^agent a\d+: france\/compute runs a step without the owner/);
   });
 
   it('agents-stopped sees a step after a stop: in the same life, or after it was said', () => {
@@ -114,7 +114,9 @@ describe('the invariants of agents', () => {
     const job = { isStarted: false, origin: asked.owner, originBoot: 0, n: asked.n };
     node.compute = { jobs: [job] } as never;
     expect([store(0), store(3)]).to.deep.equal([0, 1]);
-    expect(invariant.breaches[0].what).to.match(/a step of it waits at france\/compute after its end/);
+    expect(invariant.breaches[0].what).to.match(
+      /a step is still queued at france\/compute after the agent has ended/,
+    );
     invariant.onSent(world, infer(asked, FRANCE_COMPUTE));
     expect(invariant.violated, 'in the same step').to.equal(1);
     world.events++;
@@ -176,29 +178,31 @@ describe('the invariants of agents', () => {
     };
     put({});
     expect(run()).to.equal('');
-    expect(run({}, 4)).to.match(/counts 4 tries of a step that it has run 2 times/);
+    expect(run({}, 4)).to.match(/counts 4 attempts for a step that it ran 2 times/);
     agent.tries = 2;
-    expect(run({ model: 'b' })).to.match(/runs something else than step 1/);
-    expect(run({ allowedRegions: ['americas'] })).to.match(/runs something else than step 1/);
+    expect(run({ model: 'b' })).to.match(/differs from step 1/);
+    expect(run({ allowedRegions: ['americas'] })).to.match(/differs from step 1/);
     Object.assign(asked.plan.plan, { budgetTokens: 1 });
-    expect(run()).to.match(/runs a step beyond its 1 tokens/);
+    expect(run()).to.match(/exceeds the budget of 1 tokens/);
     Object.assign(asked.plan.plan, { budgetTokens: 10 });
-    expect(run({ timeLeftUs: 11 * SECOND_US })).to.match(/more time than it has left/);
-    expect(store({ leftUs: 11 * SECOND_US })).to.match(/gives it more time than it has left/);
-    expect(store({ leftUs: SECOND_US })).to.match(/takes time from it that it has not used/);
+    expect(run({ timeLeftUs: 11 * SECOND_US })).to.match(/more time than the agent has left/);
+    expect(store({ leftUs: 11 * SECOND_US })).to.match(/records more time than the agent has left/);
+    expect(store({ leftUs: SECOND_US })).to.match(/for time that it did not use/);
     store({ spentTokens: 3 });
-    expect(invariant.breaches.map(({ what }) => what).join()).to.match(/counts 3 tokens, and it has spent 0/);
+    expect(invariant.breaches.map(({ what }) => what).join()).to.match(
+      /records 3 tokens, but the agent has spent 0/,
+    );
     const fresh = new AgentPlansKept(lineage);
     const record = recordOf({ agent: { ...begun, state: 5, code: 3 } as never });
     fresh.onSent(
       world,
       said(asked, { kind: STORE, from: host.index, to: DISK, body: { writes: [{ key, record }] } }),
     );
-    expect(fresh.breaches[0].what).to.match(/gives it up after 0 tries of a step/);
-    expect(store(null)).to.match(/forgets it while it may be begun again/);
+    expect(fresh.breaches[0].what).to.match(/fails the agent after only 0 attempts/);
+    expect(store(null)).to.match(/forgets the agent while a retry could still restart it/);
     const other = machines.find((machine) => machine !== host && machine.spec.types.includes('compute'))!;
     put({}, other);
-    expect(run()).to.match(/is at work on it, and so is/);
+    expect(run()).to.match(/runs the agent while .* also runs it/);
     other.platter.records.delete(key);
     const late = new AgentPlansKept(lineage);
     late.onSent(world, said(asked, { kind: RUN, from: host.index, to: host.index, body: spec }));
@@ -207,11 +211,11 @@ describe('the invariants of agents', () => {
       world,
       said(asked, { kind: INFER, from: host.index, body: { prompt: step.prompt, contexts: [] } }),
     );
-    expect(late.breaches.at(-1)!.what).to.match(/begins a step when its time is over/);
+    expect(late.breaches.at(-1)!.what).to.match(/starts a step after the time budget has expired/);
     world.nowUs += SECOND_US;
-    expect(run()).to.match(/runs a step when its time is over/);
+    expect(run()).to.match(/runs a step after the time budget has expired/);
     host.platter.records.delete(key);
-    expect(run()).to.match(/has nothing of it on its disk/);
+    expect(run()).to.match(/an agent that is not on its disk/);
   });
 
   it('agents-told-true sees what no disk has kept, and an end without a cause', () => {
@@ -231,15 +235,15 @@ describe('the invariants of agents', () => {
     expect(tell(AGENT_STATE, state)).to.equal('');
     expect(
       tell(AGENTS_FOUND, { by: host.index, asked: [], agents: [{ ...state, step: 0, state: 0 }] }),
-    ).to.match(/further than its disk has kept/);
+    ).to.match(/in a state that is not on its disk/);
     expect(tell(AGENTS_FOUND, { by: host.index, asked: [], agents: [state] })).to.equal('');
     expect(tell(AGENTS_FOUND, { by: host.index, asked: [], agents: [] })).to.match(
-      /does not name it to its owner/,
+      /omits the agent from its owner/,
     );
     const result = { host: host.index, step: 0, used: [], ...kept.results[0] };
     expect(tell(STEP_RESULT, result)).to.equal('');
     expect(tell(STEP_RESULT, { ...result, generatedTokens: 7 })).to.match(
-      /step 1 has made, and it is not on its disk/,
+      /result of step 1 before it is on disk/,
     );
     // It starts again, with one result on its disk, and goes on with the next.
     const next = { agent: { ...kept, results: [...kept.results, ...kept.results] } as never };
@@ -252,16 +256,18 @@ describe('the invariants of agents', () => {
       return tell(STEP_RESULT, { ...result, step: 1 });
     };
     expect(goOn(true)).to.equal('');
-    expect(goOn(false)).to.match(/does not say what its last step before that has made/);
+    expect(goOn(false)).to.match(/does not resend the last result/);
     host.platter.records.set(key, recordOf({ agent: { ...kept, state: 2 } as never }));
-    expect(tell(AGENT_STATE, { ...state, state: 2 })).to.match(/says that its owner has stopped it/);
+    expect(tell(AGENT_STATE, { ...state, state: 2 })).to.match(/reports that the owner stopped the agent/);
     const stop = (isRevoked: boolean): void =>
       invariant.onSent(
         world,
         said(asked, { kind: AGENT_STOP, from: asked.owner, to: FRANCE_FRONT, body: { isRevoked } }),
       );
     stop(true);
-    expect(tell(AGENT_STATE, { ...state, state: 2 }), 'it was revoked').to.match(/its owner has stopped it/);
+    expect(tell(AGENT_STATE, { ...state, state: 2 }), 'it was revoked').to.match(
+      /the owner stopped the agent/,
+    );
     stop(false);
     expect(tell(AGENT_STATE, { ...state, state: 2 })).to.equal('');
   });
@@ -300,8 +306,8 @@ describe('what a compute node takes on, and runs', () => {
     };
     const take = (agent: OwnedAgent): string => answer(agent, STORE, { writes: [{ key: key(agent) }] });
     expect([take(asked), answer(unasked, REFUSED, { code: 7 })]).to.deep.equal(['', '']);
-    expect(take(unasked)).to.match(/takes it on, and was to refuse it with error 7/);
-    expect(answer(asked, REFUSED, { code: 3 })).to.match(/refuses it with error 3, for no cause/);
+    expect(take(unasked)).to.match(/should have rejected it with error 7/);
+    expect(answer(asked, REFUSED, { code: 3 })).to.match(/with error 3 without cause/);
   });
 
   it('agents-admitted sees a host that has no time to look after an agent at work', () => {
@@ -313,7 +319,7 @@ describe('what a compute node takes on, and runs', () => {
     agents.get(asked.owner, 0, asked.n)!.isChanged = true;
     for (const { key } of agents.entries()) agents.deadlines.set(key, 2 ** 50);
     invariant.onTick(world);
-    expect(told(invariant)).to.match(/compute would not look after one of its agents in time/);
+    expect(told(invariant)).to.match(/compute has no timer early enough/);
   });
 
   it('jobs-run sees jobs out of turn, changed or too many, a slot left idle, and a false answer', () => {
@@ -333,15 +339,13 @@ describe('what a compute node takes on, and runs', () => {
       return invariant;
     };
     expect(told(begin([1]))).to.equal('');
-    expect(told(begin([2]))).to.match(/begins a job before one that has come earlier/);
-    expect(told(begin([1], { maxTokens: 9 }))).to.match(/runs a job otherwise than it was asked for/);
-    expect(told(begin([1], { contexts: [want.prompt] }))).to.match(
-      /something else than what the pods of its job/,
-    );
+    expect(told(begin([2]))).to.match(/starts a job before an earlier one/);
+    expect(told(begin([1], { maxTokens: 9 }))).to.match(/runs a job that differs from the request/);
+    expect(told(begin([1], { contexts: [want.prompt] }))).to.match(/data that differs from the job’s pods/);
     expect(told(begin(Array.from({ length: spec.slots + 1 }, (_, i) => i + 3)))).to.match(/jobs at once/);
     const idle = begin([]);
     idle.onTick(world);
-    expect(told(idle)).to.match(/lets a job wait, and has a slot for it/);
+    expect(told(idle)).to.match(/lets a job wait although a slot is free/);
     const answer = (changes: object): string => {
       const invariant = begin([1]);
       const made = { generatedTokens: 1, computedUs: 5 };
@@ -356,6 +360,6 @@ describe('what a compute node takes on, and runs', () => {
       return told(invariant);
     };
     expect(answer({})).to.equal('');
-    expect(answer({ generatedTokens: 2 })).to.match(/tells something else of an answer/);
+    expect(answer({ generatedTokens: 2 })).to.match(/misreports how or where an answer/);
   });
 });

@@ -39,7 +39,7 @@ describe('exports-honoured', () => {
       [['*'], []],
     ] as const) {
       const invariant = run(withTerms({ exports }), US_FRONT, US_COMPUTE);
-      expect(told(invariant)[0]).to.match(/of france, computed by us-east\/compute, and no peering in force/);
+      expect(told(invariant)[0]).to.match(/us-east\/compute computed it for france, but no peering in force/);
     }
     expect(run(setStage({ peerings: [] }), US_FRONT, US_COMPUTE).violated).to.equal(1);
   });
@@ -68,13 +68,13 @@ describe('one-crossing', () => {
 
   it('sees a second border, a path that hides one, and who is no bridge', () => {
     expect(told(cross(US_FRONT, FRANCE_FRONT, ['us-east']))[0]).to.match(
-      /from us-east\/front to france\/front, a second border/,
+      /from us-east\/front to france\/front, crossing a second border/,
     );
     expect(told(cross(FRANCE_FRONT, US_FRONT, ['france', 'brazil']))[0]).to.match(
-      /with the path france, brazil/,
+      /with the wrong path france, brazil/,
     );
-    expect(told(cross(FRANCE_FRONT, US_FRONT, []))[0]).to.match(/with the path of none/);
-    expect(told(cross(FRANCE_COMPUTE, US_FRONT, ['france']))[0]).to.match(/that is no bridge/);
+    expect(told(cross(FRANCE_FRONT, US_FRONT, []))[0]).to.match(/with the wrong path \(empty\)/);
+    expect(told(cross(FRANCE_COMPUTE, US_FRONT, ['france']))[0]).to.match(/is not a bridge/);
   });
 });
 
@@ -105,8 +105,8 @@ describe('records-authentic', () => {
   it('sees a record with a bridge that is none, or that lies elsewhere', () => {
     const bridge = { peer: US_COMPUTE, region: 'americas/us-east', address: '' };
     const changes = [
-      [{ bridges: [bridge] }, /takes us-east\/compute for a bridge of us-east/],
-      [{ region: 'eu/fr' }, /lists us-east in another place/],
+      [{ bridges: [bridge] }, /wrongly lists us-east\/compute as a bridge of us-east/],
+      [{ region: 'eu/fr' }, /lists us-east with the wrong region/],
     ] as const;
     for (const [change, what] of changes) {
       const { world } = setStage();
@@ -130,7 +130,7 @@ describe('records-authentic', () => {
     expect(pass()).to.deep.equal([]);
     bridge!.sessions.sessions = [];
     expect(pass()[0]).to.equal(
-      'france/front has no session with us-east/front, and a peering with its cluster',
+      'france/front has no session with us-east/front although their clusters are peered',
     );
   });
 
@@ -138,7 +138,9 @@ describe('records-authentic', () => {
     const { world } = setStage();
     const [session] = world.machines[FRANCE_FRONT].node.bridge!.sessions.sessions;
     session.peer = US_COMPUTE;
-    expect(told(judge(world))[0]).to.equal('france/front has a session with us-east/compute for us-east');
+    expect(told(judge(world))[0]).to.equal(
+      'france/front has an invalid session with us-east/compute for us-east',
+    );
     const other = setStage().world;
     Object.assign(other, { peerings: new Peerings({ ...other.scenario, peerings: [] }) });
     expect(judge(other).violated, 'from both sides').to.equal(2);

@@ -147,7 +147,9 @@ describe('the invariant', () => {
     // What the envelope says was asked for does not count: the user knows best.
     invariant.onHandled(world, said(worldly, { ...run, body: { ...worldly.want, minTrust: 1 } }));
     expect(invariant.violated).to.equal(1);
-    expect(invariant.breaches[0].what).to.match(/seen by trust 3, and came to us-east\/compute of trust 2/);
+    expect(invariant.breaches[0].what).to.match(
+      /needs trust level 3 but reached us-east\/compute of level 2/,
+    );
   });
 
   describe('regions-honoured', () => {
@@ -238,7 +240,7 @@ describe('the invariant', () => {
       node.signature = `for ${worldly.want.prompt.hash}`;
       invariant.onTick(world);
       expect(invariant.violated).to.equal(1);
-      expect(invariant.breaches[0].what).to.match(/^the state of france\/front names a content in a text/);
+      expect(invariant.breaches[0].what).to.match(/^the state of france\/front names a content in a string/);
     });
   });
 });

@@ -62,11 +62,11 @@ describe('discovery-true', () => {
 
   it('accepts what was told, and sees another load, age, region or trust, and one left out', () => {
     expect(answer({})).to.deep.equal([]);
-    expect(answer({ load: { ...LOAD, room: 3 } })[0]).to.match(/with another load than it has told/);
-    expect(answer({ ageUs: 0 })[0]).to.match(/as heard 0 µs ago, and it was 1000000 µs/);
-    expect(answer({ region: 'eu/de' })[0]).to.match(/in another region/);
-    expect(answer({ trust: 3 })[0]).to.match(/with trust 3/);
-    expect(answer(null)).to.deep.equal(['france/front does not name france/compute, which could serve']);
+    expect(answer({ load: { ...LOAD, room: 3 } })[0]).to.match(/with a load that differs from its heartbeat/);
+    expect(answer({ ageUs: 0 })[0]).to.match(/as last heard 0 µs ago instead of 1000000 µs/);
+    expect(answer({ region: 'eu/de' })[0]).to.match(/with the wrong region/);
+    expect(answer({ trust: 3 })[0]).to.match(/with the wrong trust level 3/);
+    expect(answer(null)).to.deep.equal(['france/front omits france/compute, which could serve the request']);
   });
 });
 
@@ -84,7 +84,7 @@ describe('discovery-true of bridges', () => {
       return told(invariant);
     };
     expect(name(3)).to.deep.equal([]);
-    expect(name(2)[0]).to.match(/names france\/front as a bridge, which is not worth it/);
+    expect(name(2)[0]).to.match(/returns france\/front as a bridge although its trust level is too low/);
   });
 });
 
@@ -102,7 +102,7 @@ describe('discovery-true of an index node that has just started', () => {
     const ready = { note: NOTE_READY, chosen: FRANCE_FRONT };
     invariant.onNoted(world, envelopeOf(NOTED, FRANCE_FRONT, -3, ready));
     expect(answer()).to.equal(1);
-    expect(told(invariant)[0]).to.match(/says who there is, and has listened for 0 µs only/);
+    expect(told(invariant)[0]).to.match(/after warming up for only 0 µs/);
     world.nowUs += world.scenario.parameters.warmUs;
     expect(answer()).to.equal(1);
   });
@@ -116,13 +116,13 @@ describe('discovery-true of an index node that has just started', () => {
       return told(invariant);
     };
     invariant.onNoted(world, envelopeOf(NOTED, FRANCE_FRONT, -3, { note: NOTE_READY, chosen: FRANCE_FRONT }));
-    expect(offer([])[0]).to.match(/says who there is, and has listened for 0 µs only/);
+    expect(offer([])[0]).to.match(/after warming up for only 0 µs/);
     world.nowUs += world.scenario.parameters.warmUs;
     invariant.onHandled(world, envelopeOf(BEAT, FRANCE_COMPUTE, FRANCE_FRONT, { version, load: LOAD }));
     expect(offer(['a'])).to.have.length(1);
     expect(offer(['b']).slice(1)).to.deep.equal([
-      'france/front says that b is offered, and lists nobody who has it',
-      'france/front does not say that france/compute offers a',
+      'france/front reports that b is offered but lists no node that has it',
+      'france/front does not report that france/compute offers a',
     ]);
   });
 });
@@ -140,7 +140,9 @@ describe('discovery-true of who is struck off', () => {
       return invariant.violated;
     };
     expect([strike(world.scenario.parameters.silentAfterUs), strike(1_000)]).to.deep.equal([0, 1]);
-    expect(told(invariant)[0]).to.match(/strikes france\/compute off its list, which it heard 1000 µs ago/);
+    expect(told(invariant)[0]).to.match(
+      /removes france\/compute from its directory although it had a heartbeat 1000 µs ago/,
+    );
   });
 });
 
@@ -190,11 +192,11 @@ describe('refusals-true', () => {
 
   it('sees an error that is not what its reasons come to, a reason that is not so, and no word of when', () => {
     expect(refuse({ struck: struck(4, 5) })).to.deep.equal([]);
-    expect(refuse({ code: 2, retryAfterUs: 0, struck: struck(4, 5) })[0]).to.match(/code 2, .* come to 3/);
+    expect(refuse({ code: 2, retryAfterUs: 0, struck: struck(4, 5) })[0]).to.match(/code 2, .* imply code 3/);
     expect(refuse({ code: 6, retryAfterUs: 0, struck: struck(3) })[0]).to.match(
-      /for want of trust in france/,
+      /for the trust level of france/,
     );
-    expect(refuse({ retryAfterUs: 0 })[0]).to.match(/with code 3, and is to be asked again in 0 µs/);
+    expect(refuse({ retryAfterUs: 0 })[0]).to.match(/with code 3 and an inconsistent retry delay of 0 µs/);
   });
 
   it('sees a node refuse to compute for a reason that is not so', () => {
@@ -204,9 +206,9 @@ describe('refusals-true', () => {
     invariant.onHandled(world, said(worldly, { kind: RUN, ...way, body: worldly.want }));
     const back = { kind: REFUSED, from: US_COMPUTE, to: US_FRONT };
     invariant.onSent(world, said(worldly, { ...back, body: { code: 3, struck: [] } }));
-    expect(told(invariant)[0]).to.match(/us-east\/compute refuses it as full, and has room/);
+    expect(told(invariant)[0]).to.match(/us-east\/compute rejects it as overloaded, although it has room/);
     invariant.onSent(world, said(worldly, { ...back, body: { code: 4, struck: [] } }));
-    expect(told(invariant)[1]).to.match(/us-east\/compute refuses it as too late, and there is time/);
+    expect(told(invariant)[1]).to.match(/us-east\/compute rejects it as too late, although there is time/);
     // The time of another that waited there is up at the same moment.
     const other = world.users.requests.find(({ user, n }) => user !== worldly.user || n !== worldly.n)!;
     invariant.onSent(world, said(other, { ...back, body: { code: 4, struck: [] } }));
@@ -225,14 +227,16 @@ describe('refused-for-cause', () => {
     invariant.onHandled(world, said(worldly, { kind: FOUND, ...home, body: { candidates, bridges: [] } }));
     const body = { want: worldly.want, path: [], waitUs: null };
     invariant.onSent(world, said(worldly, { kind: CROSS, from: US_FRONT, to: US_FRONT, body }));
-    expect(told(invariant)[0]).to.match(/us-east\/front took it abroad, was told of us-east\/compute/);
+    expect(told(invariant)[0]).to.match(
+      /us-east\/front sent it to another cluster without trying .* us-east\/compute/,
+    );
     const refuse = (to: number): string | undefined => {
       const refused = { code: 2, struck: [], retryAfterUs: 0 };
       invariant.onSent(world, said(worldly, { kind: REFUSED, from: US_FRONT, to, body: refused }));
       return told(invariant)[1];
     };
     expect(refuse(US_FRONT), 'as a bridge it tells itself as a gateway').to.equal(undefined);
-    expect(refuse(worldly.user)).to.match(/us-east\/front refused it, was told of us-east\/compute/);
+    expect(refuse(worldly.user)).to.match(/us-east\/front rejected it without trying .* us-east\/compute/);
   });
 
   it('sees a request given up on the word of one bridge that speaks for itself only', () => {
@@ -257,7 +261,7 @@ describe('refused-for-cause', () => {
     };
     const [UNREACHABLE, NOT_READY, NOT_CAPABLE] = [5, 10, 1];
     for (const code of [UNREACHABLE, NOT_READY])
-      expect(giveUp(code)[0]).to.match(/us-east\/front gives up, and could ask us-east\/front/);
+      expect(giveUp(code)[0]).to.match(/us-east\/front fails the request without trying us-east\/front/);
     expect(giveUp(NOT_CAPABLE), 'others would say the same').to.deep.equal([]);
   });
 
@@ -285,7 +289,7 @@ describe('refused-for-cause', () => {
       invariant.onSent(world, said(worldly, { kind: REFUSED, from: US_FRONT, to: FRANCE_FRONT, body }));
       return told(invariant);
     };
-    expect(refuseAt(49e6)[0]).to.match(/us-east\/front gives up, and could ask us-east\/front/);
+    expect(refuseAt(49e6)[0]).to.match(/us-east\/front fails the request without trying us-east\/front/);
     expect(refuseAt(51e6)).to.deep.equal([]);
   });
 });
@@ -306,9 +310,9 @@ describe('borders-told', () => {
     tell(1, 2_000_000);
     tell(4, 2_000_000);
     expect(told(invariant)).to.deep.equal([
-      'france/front tells of far as 1000000 µs old, and it is 2000000 µs',
-      'france/front tells of far over 1 bridges, and has heard of it over 1',
-      'france/front tells of far over 4 bridges, at most 3 are allowed',
+      'france/front gossips the record of far with age 1000000 µs instead of 2000000 µs',
+      'france/front gossips the record of far with 1 hops but received it with 1',
+      'france/front gossips the record of far with 4 hops, but the limit is 3',
     ]);
   });
 });
@@ -325,7 +329,7 @@ describe('borders-told, of requests', () => {
     expect(cross(['france'])).to.equal(0);
     world.nowUs += 60_000_000;
     expect([cross([]), cross(['france'])]).to.deep.equal([0, 1]);
-    expect(told(invariant)[0]).to.match(/asks us-east\/front, of which it has heard nothing for 60000000 µs/);
+    expect(told(invariant)[0]).to.match(/to us-east\/front after 60000000 µs without a message/);
   });
 });
 
@@ -347,7 +351,7 @@ describe('borders-told, of peerings', () => {
       return invariant.violated;
     };
     expect([take(1, true), take(2, false), take(2, true)]).to.deep.equal([0, 0, 1]);
-    expect(told(invariant)[0]).to.match(/works on 2 requests of us-east, 1 are its share/);
+    expect(told(invariant)[0]).to.match(/is processing 2 requests of us-east, but its share is 1/);
   });
 
   it('sees one refused as too many where there is room', () => {
@@ -371,7 +375,7 @@ describe('borders-told, of peerings', () => {
       0, 0, 0,
     ]);
     expect(refuse(0, OVERLOADED)).to.equal(1);
-    expect(told(invariant)[0]).to.match(/works on 0 requests of us-east and refuses another as too many/);
+    expect(told(invariant)[0]).to.match(/is processing 0 requests of us-east and rejects another/);
   });
 });
 
@@ -405,7 +409,7 @@ describe('levels-earned', () => {
     expect([hold(2), hold(3)]).to.deep.equal([0, 1]);
     say(2, 0);
     expect([hold(1), hold(2)]).to.deep.equal([1, 2]);
-    expect(told(invariant)[1]).to.match(/of level 2, and by all that it has heard it is of 1/);
+    expect(told(invariant)[1]).to.match(/level 2, but its evidence justifies only 1/);
   });
 
   it('sees a node that does not say that it has taken a vouch back', () => {
@@ -426,9 +430,7 @@ describe('levels-earned', () => {
       world.nowUs += 1_000_000;
       invariant.onTick(world);
     }
-    expect(told(invariant)).to.deep.equal([
-      'france/front does not say what has changed of whom it vouches for',
-    ]);
+    expect(told(invariant)).to.deep.equal(['france/front does not announce a change in its vouches']);
   });
 
   it('sees an index node count time in another way than it passes, and who is away as there', () => {
@@ -447,7 +449,7 @@ describe('levels-earned', () => {
       invariant.onTick(world);
       return told(invariant);
     };
-    const [s, name] = [1_000_000, 'france/front is to see how us-east/compute does'];
+    const [s, name] = [1_000_000, 'france/front miscounts the uptime of us-east/compute'];
     for (let i = 0; i < 5; i++) expect(pass(s, s)).to.deep.equal([]);
     expect(pass(0, 0)).to.deep.equal([`${name}: it has observed it for 1000000 µs more, and counts 0`]);
     for (let i = 0; i < 6; i++) pass(s, 0);
@@ -470,7 +472,7 @@ describe('levels-earned', () => {
     note(2);
     invariant.onTick(world);
     expect(told(invariant)[0]).to.equal(
-      'france/front does not tell france/compute that it is worth something else',
+      'france/front does not notify france/compute that its trust level has changed',
     );
   });
 });

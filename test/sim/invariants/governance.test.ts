@@ -47,11 +47,11 @@ describe('promises of decisions', () => {
         return invariant.breaches.map(({ what }) => what).join();
       };
       expect(look({})).to.equal('');
-      expect(look({ electorate: chain.electorate.slice(1) })).to.include('lets 3 vote or count');
+      expect(look({ electorate: chain.electorate.slice(1) })).to.include('has an electorate of 3');
       const tracks = chain.rules.tracks.map((track) => ({ ...track, quorumPpm: 1 }));
-      expect(look({ rules: { ...chain.rules, tracks } })).to.include('goes by another quorumPpm');
+      expect(look({ rules: { ...chain.rules, tracks } })).to.include('uses the wrong quorumPpm');
       const effects = chain.effects.map((one) => ({ ...one, fromWallUs: one.fromWallUs + 1 }));
-      expect(look({ effects })).to.include('has the parameter of decision 1 in force at other times');
+      expect(look({ effects })).to.include('wrong period of validity for the parameter of decision 1');
     });
 
     it('decisions-told sees a node that does not give another what it lacks, or never compares', () => {
@@ -70,9 +70,9 @@ describe('promises of decisions', () => {
       invariant.onSent(world, { kind: GOVERNANCE_TOLD, from: 0, to: 1, body: { documents } } as never);
       expect(look()).to.equal(undefined);
       ask();
-      expect(look()).to.equal('france/node-1 does not tell france/node-2 all that it lacks of decisions');
+      expect(look()).to.equal('france/node-1 does not send france/node-2 all missing governance documents');
       world.nowUs += 10 * SECOND_US;
-      expect(look()).to.equal('france/node-1 compares what it has of france with nobody');
+      expect(look()).to.equal('france/node-1 has stopped anti-entropy for france');
     });
   });
 
@@ -123,21 +123,19 @@ describe('promises of decisions', () => {
       return invariant.breaches.map(({ what }) => what.split(': ')[1]!);
     };
     const last = entry.polls.filter(({ isEarly }) => !isEarly);
-    expect(look({ polls: last.slice(0, 2) })).to.include(
-      'only 2 of 4 tellers have said which ballots they have',
-    );
-    expect(look({}, votes.slice(0, 2))).to.deep.equal(['2 tellers of 4 have agreed on it']);
-    expect(look({ count: { ...entry.count!, outcome: 1 } })).to.deep.equal(['ends in no, and not in yes']);
+    expect(look({ polls: last.slice(0, 2) })).to.include('only 2 of 4 validators have listed their ballots');
+    expect(look({}, votes.slice(0, 2))).to.deep.equal(['only 2 of 4 validators agreed on it']);
+    expect(look({ count: { ...entry.count!, outcome: 1 } })).to.deep.equal([
+      'the outcome is no instead of yes',
+    ]);
     const later = last.map((poll, i) => ({ ...poll, wallUs: entry.wallUs + i }));
     const early = entry.polls.filter(({ isEarly }) => isEarly);
     const dated = (after: number): string[] =>
       look({ polls: [...early, ...later], wallUs: entry.wallUs + after });
     expect(dated(Math.ceil(last.length / 2) - 1)).to.deep.equal([]);
-    expect(dated(last.length - 1)).to.deep.equal([
-      'has another date than the middle one of the lists that were counted',
-    ]);
+    expect(dated(last.length - 1)).to.deep.equal(['its date is not the median date of the ballot lists']);
     expect(look({ ballots: entry.ballots.slice(1) })).to.include(
-      '1 of the ballots that it counts are not in it',
+      '1 of the counted ballots are missing from the entry',
     );
     // Two delegate to the first, and one of these votes itself: a delegate speaks for one other at most.
     const [first, second, ...others] = entry.ballots;
@@ -179,10 +177,10 @@ describe('promises of decisions', () => {
       machine!.platter.records.set(key, record);
       return sign({ vote: one });
     };
-    expect(sign({ vote: voteOf(0, false, 'a') })).to.equal('signs a vote that its disk does not have');
+    expect(sign({ vote: voteOf(0, false, 'a') })).to.equal('signs a vote that is not on its disk');
     expect(vote(voteOf(0, false, 'a'))).to.equal(undefined);
     expect(vote(voteOf(0, false, 'b'))).to.equal('votes for two entries at once');
-    expect(vote(voteOf(0, true, 'a'))).to.equal('precommits an entry for which no quorum has voted');
+    expect(vote(voteOf(0, true, 'a'))).to.equal('precommits an entry without a quorum of prevotes');
     chain.electorate.forEach((seat, i) =>
       archive.open.set(
         String(i),
@@ -191,10 +189,10 @@ describe('promises of decisions', () => {
     );
     expect(vote(voteOf(1, true, 'a'))).to.equal(undefined);
     expect(vote(voteOf(2, false, 'a'))).to.equal(undefined);
-    expect(vote(voteOf(3, false, 'c'))).to.equal('votes for another entry than it has locked');
+    expect(vote(voteOf(3, false, 'c'))).to.equal('votes for an entry other than the one that it has locked');
     machine!.bootCount++;
     expect(vote(voteOf(4, false, 'a'))).to.equal(
-      'votes for an entry, and may have forgotten what it has signed',
+      'votes for an entry while it may have forgotten its earlier votes',
     );
 
     invariant.onTick(world);
@@ -207,12 +205,10 @@ describe('promises of decisions', () => {
     expect(sign({ poll: list })).to.equal(`lists 0 ballots, and has ${ballots.length}`);
     const whole = { ...list, ballots: ballots.map(({ operator: by, choice }) => ({ operator: by, choice })) };
     expect(sign({ poll: { ...whole, wallUs: proposal!.wallUs } })).to.equal(
-      'lists ballots that are not over',
+      'lists ballots before voting has closed',
     );
-    expect(sign({ poll: whole })).to.equal('ends a ballot of which it has just heard');
-    expect(sign({ poll: { ...whole, isEarly: true } })).to.equal(
-      'dates a list otherwise than its clock shows',
-    );
+    expect(sign({ poll: whole })).to.equal('closes a vote that it has only just learned of');
+    expect(sign({ poll: { ...whole, isEarly: true } })).to.equal('dates a list differently from its clock');
   });
 
   it('tellers-prompt sees a node that does nothing for what a quorum has listed, or for who is to count', () => {
@@ -241,7 +237,7 @@ describe('promises of decisions', () => {
     expect(look([{ proposal }, ...cast, ...listed, ...votes])).to.deep.equal([]);
     expect(look([{ proposal }, ...cast.slice(1), ...listed])).to.deep.equal([]);
     const appointment = { chain, operator, teller, boot: 1, version: 1, signature: '' };
-    expect(look([{ appointment }])).to.deep.equal(['vote on the choice of a node that is to count']);
+    expect(look([{ appointment }])).to.deep.equal(['vote on a validator appointment']);
   });
 
   it('documents-kept sees a ballot that a node was told of or had, and does not have', () => {
@@ -259,11 +255,11 @@ describe('promises of decisions', () => {
       invariant.onTick(world);
       return invariant.breaches
         .splice(0)
-        .map(({ what }) => what.replace(/^.*node-1 (was told|had) .*$/, '$1'));
+        .map(({ what }) => what.replace(/^.*node-1 (received|had) .*$/, '$1'));
     };
     expect(look()).to.deep.equal([]);
     tell();
-    expect(look()).to.deep.equal(['was told']);
+    expect(look()).to.deep.equal(['received']);
     archive.open.set('ballot', documentOf({ ballot }));
     tell();
     expect(look()).to.deep.equal([]);
@@ -317,13 +313,15 @@ describe('promises of decisions', () => {
       for (const { archive: one } of held) one.chain = { ...archive.chain, effects };
       const invariant = new SeatsFilled(new Lineage());
       invariant.onTick(world);
-      return invariant.breaches.map(({ what }) => what.replace('region eu has ', ''));
+      return invariant.breaches.map(({ what }) => what.replace('region eu ', ''));
     };
     expect(look(0, 1, 2)).to.deep.equal([]);
-    expect(look(0, 1)).to.deep.equal(['2 seats taken, and 2 more stand']);
-    expect(look(3, 1, 2)).to.deep.equal(['not elected whom more than a quarter want first']);
+    expect(look(0, 1)).to.deep.equal(['fills only 2 seats although 2 more candidates stand']);
+    expect(look(3, 1, 2)).to.deep.equal([
+      'does not elect a candidate with over a quarter of first preferences',
+    ]);
     fromWallUs--;
-    expect(look(0, 1, 2)).to.deep.equal(['region eu gives somebody a seat for another time than its term']);
+    expect(look(0, 1, 2)).to.deep.equal(['region eu fills a seat with the wrong term']);
   });
 
   it('decisions-act sees a node that goes by another number than was decided', () => {
@@ -341,7 +339,7 @@ describe('promises of decisions', () => {
     expect(look()).to.be.greaterThan(0);
     node.config = { ...node.config, genesis: { ...node.config.genesis, threshold: 4 } };
     look();
-    expect(invariant.breaches.at(-1)!.what).to.include('lets 4 of 4 operators admit nodes');
+    expect(invariant.breaches.at(-1)!.what).to.include('outdated admission rule of 4 of 4 operators');
   });
 
   it('decisions-act sees a node that does not go by what its operator has told it', () => {
@@ -372,14 +370,14 @@ describe('promises of decisions', () => {
     expect([look(), invariant.checked]).to.deep.equal([[], 9]);
     const { node } = world.machines[1]!;
     node.config = { ...node.config, decided: { ...node.config.decided!, capabilities: [] } };
-    expect(look()).to.deep.equal(['france/node-2 does not do overflow']);
+    expect(look()).to.deep.equal(['france/node-2 has not enabled overflow']);
     const council = world.scopes.find(({ name }) => name === 'council')!;
     const { archive } = decisionsOf(world.machines[0]!, council)!;
     const { decisions, chain } = archive;
     // As if all had been said at once, before anybody could object.
     archive.decisions = decisions.map((one) => ({ ...one, entry: { ...one.entry, wallUs: 0 } }));
     archive.chain = { ...chain, head: 'at once' };
-    expect(look().join()).to.include('counted as ready for overflow, to which others may still object');
+    expect(look().join()).to.include('counted as ready for overflow while objections are still possible');
     archive.decisions = decisions;
     // As if nobody had written the second program.
     const isOther = ({ entry }: Decision): boolean => entry.proposal?.title !== 'second';

@@ -8,7 +8,7 @@ import { simulate } from '../../../sim/explore/simulate.ts';
 import { AdmissionsTold } from '../../../sim/invariants/membership/admission-protocol.ts';
 import { BordersTold } from '../../../sim/invariants/federation/bridge-sessions.ts';
 import { LEFT, updatesOf } from '../../../sim/invariants/support/node-conditions.ts';
-import { CountsTrue } from '../../../sim/invariants/runtime/counters.ts';
+import { CountsTrue } from '../../../sim/invariants/runtime/counters/counters.ts';
 import { CrossingsTried } from '../../../sim/invariants/federation/bridge-retries.ts';
 import { DirectoriesCompared } from '../../../sim/invariants/discovery/directory-anti-entropy.ts';
 import type { Invariant } from '../../../sim/invariants/invariant.ts';
@@ -156,49 +156,53 @@ function goodbyes(most: number): Lie {
 }
 
 const CASES: readonly (readonly [new (lineage: Lineage) => Invariant, Lie, RegExp])[] = [
-  [NewsTaken, { handled: saying(kinds.GOSSIP, later) }, /holds on to something earlier/],
-  [NewsTaken, unsaid(kinds.MEMBERS), /knows other members, and does not tell/],
-  [NewsTaken, unsaid(kinds.STORE), /does not write down whom it knows/],
-  [CountsTrue, holding(DOOR, ({ membership }) => membership, { indexNodes: [] }), /does not count on it/],
+  [NewsTaken, { handled: saying(kinds.GOSSIP, later) }, /keeps an older state/],
+  [NewsTaken, unsaid(kinds.MEMBERS), /has a different member table but does not send it/],
+  [NewsTaken, unsaid(kinds.STORE), /does not store its member list/],
+  [
+    CountsTrue,
+    holding(DOOR, ({ membership }) => membership, { indexNodes: [] }),
+    /omits a live member from its list of index nodes/,
+  ],
   [
     SuspicionsTimed,
     holding(DOOR, (node) => node.membership?.suspicions[0], { dueUs: 999 * S }),
-    /is to suspect/,
+    /suspects .* µs instead of/,
   ],
-  [LostSought, { sent: (one) => (one.from === US_COMPUTE ? null : one) }, /is alone, and does not ask/],
+  [LostSought, { sent: (one) => (one.from === US_COMPUTE ? null : one) }, /is isolated but does not contact/],
   [
     OrdersFollowed,
     holding(DOOR, (node) => node, { membership: null }),
-    /has an admission that holds, and is no member/,
+    /has a valid admission but is not a member/,
   ],
   [
     OrdersFollowed,
     holding(NEWCOMER, (node) => node.affiliation, { leaving: null }),
-    /is told to leave, and stays/,
+    /is told to leave but stays/,
   ],
-  [LeavingDone, unsaid(kinds.GOSSIP, kinds.ACK), /is gone after 0 of the 4 messages/],
-  [LeavingDone, goodbyes(3), /is gone after 3 of the 4 messages/],
-  [AdmissionsTold, unsaid(kinds.JOINED), /has all signatures for, and does not let in france\/new/],
+  [LeavingDone, unsaid(kinds.GOSSIP, kinds.ACK), /left after only 0 of 4 goodbye messages/],
+  [LeavingDone, goodbyes(3), /left after only 3 of 4 goodbye messages/],
+  [AdmissionsTold, unsaid(kinds.JOINED), /has all signatures but does not admit france\/new/],
   [
     DirectoriesCompared,
     { handled: saying(kinds.DIRECTORY, () => ({ sums: [], wanted: [DOOR] })) },
     /does not give what it has of/,
   ],
-  [DirectoriesCompared, unsaid(kinds.DIRECTORY), /lists others, and does not tell/],
+  [DirectoriesCompared, unsaid(kinds.DIRECTORY), /has a different directory but does not reply/],
   [
     DirectoriesCompared,
     {
       sent: (one) => ({ ...one, kind: kinds.TESTIMONY_SUM, body: { sum: 'the same', asks: 0 } }),
     },
-    /has one sum for testimonies that differ/,
+    /has the same checksum for different testimonies/,
   ],
   [
     LevelsDue,
     holding(SECOND, (node) => node.index?.book?.earned.get(NEWCOMER), { level: 1 }),
     /it has earned 2/,
   ],
-  [LevelsDue, unsaid(kinds.LEVEL), /lets what it has said of a level run out/],
-  [LevelsDue, unsaid(kinds.FOUND), /does not say who there is/],
+  [LevelsDue, unsaid(kinds.LEVEL), /does not renew the trust level/],
+  [LevelsDue, unsaid(kinds.FOUND), /does not answer the lookup/],
   [
     BordersTold,
     {
@@ -206,10 +210,10 @@ const CASES: readonly (readonly [new (lineage: Lineage) => Invariant, Lie, RegEx
         records: records.map((one) => ({ ...one, ageUs: one.ageUs || 5 })),
       })),
     },
-    /its own, as if it had heard that/,
+    /its own cluster, as if it were second-hand/,
   ],
-  [PeeringsKept, unsaid(kinds.PEERING), /does not pass on what is new of a peering/],
-  [CrossingsTried, { sent: refusing }, /does not let it in, and its peering says so/],
+  [PeeringsKept, unsaid(kinds.PEERING), /does not forward a peering update/],
+  [CrossingsTried, { sent: refusing }, /rejects a request that its peering allows/],
   [
     CrossingsTried,
     {
@@ -217,7 +221,7 @@ const CASES: readonly (readonly [new (lineage: Lineage) => Invariant, Lie, RegEx
         want: { ...want, allowedRegions: ['americas'] },
       })),
     },
-    /gives up, and could ask us-east\/front/,
+    /without trying us-east\/front/,
   ],
   [
     RequestsRelayed,
@@ -227,9 +231,9 @@ const CASES: readonly (readonly [new (lineage: Lineage) => Invariant, Lie, RegEx
   [
     RecalledTrue,
     holding(DOOR, (node) => node.gateway?.searcher.searches.entries().at(-1), { bridges: [] }),
-    /and leaves france\/\w+ out/,
+    /but omits france\/\w+/,
   ],
-  [SilencesTimed, { handled: () => null }, /goes on waiting for|passes .* over after/],
+  [SilencesTimed, { handled: () => null }, /keeps waiting for|times out .* after only/],
 ];
 
 describe('what nodes owe one another', () => {

@@ -41,7 +41,9 @@ describe('the invariants of membership', () => {
     invariant.onSent(world, envelopeOf(ANSWER, 4, 0, {}));
     invariant.onSent(world, envelopeOf(ANSWER, 1, 0, {}));
     expect([invariant.checked, invariant.violated]).to.deep.equal([7, 3]);
-    expect(invariant.breaches[0].what).to.match(/france\/front speaks to france\/newcomer, which nobody has/);
+    expect(invariant.breaches[0].what).to.match(
+      /france\/front treats france\/newcomer as a member although it was never/,
+    );
   });
 
   it('incarnation-own sees an incarnation that its subject never told', () => {
@@ -52,7 +54,7 @@ describe('the invariants of membership', () => {
     expect([invariant.checked, invariant.violated]).to.deep.equal([1, 0]);
     invariant.onSent(world, gossip(FRANCE_FRONT, FRANCE_COMPUTE, 8));
     expect(invariant.breaches[0].what).to.equal(
-      'france/front tells incarnation 8 of france/compute, which has told none so high',
+      'france/front gossips incarnation 8 for france/compute, which never announced one so high',
     );
   });
 
@@ -65,13 +67,13 @@ describe('the invariants of membership', () => {
     expect(invariant.violated).to.equal(0);
     world.machines[FRANCE_COMPUTE].lives++;
     invariant.onSent(world, gossip(FRANCE_COMPUTE, FRANCE_COMPUTE, 65_536));
-    expect(invariant.breaches[0].what).to.match(/tells incarnation 65536 of itself after 70001/);
+    expect(invariant.breaches[0].what).to.match(/announces incarnation 65536 after 70001/);
     const items = [{ peer: FRANCE_COMPUTE, state: SUSPECT, incarnation: 7 }];
     const answer = (incarnation: number): number => {
       invariant.onHandled(world, envelopeOf(PING, FRANCE_FRONT, FRANCE_COMPUTE, { items }));
       const denial = [{ peer: FRANCE_COMPUTE, state: ALIVE, incarnation }];
       invariant.onSent(world, envelopeOf(ACK, FRANCE_COMPUTE, FRANCE_FRONT, { items: denial }));
-      return invariant.breaches.filter(({ what }) => what.endsWith('does not deny it')).length;
+      return invariant.breaches.filter(({ what }) => what.endsWith('does not refute it')).length;
     };
     expect([answer(8), answer(7)]).to.deep.equal([0, 1]);
   });
@@ -89,7 +91,7 @@ describe('the invariants of membership', () => {
     const fresh = new NoFalseDeath(lineage);
     fresh.onNoted(world, death(FRANCE_FRONT, FRANCE_COMPUTE));
     expect(fresh.breaches[0].what).to.equal(
-      'france/front declares france/compute dead, to which nothing has happened',
+      'france/front declares france/compute dead although it had no fault',
     );
   });
 

@@ -17,7 +17,7 @@ import {
 import type { Search } from '../../../core/requests/search-state.ts';
 import { DEADLINE_EXCEEDED } from '../../../core/schema/outcomes.ts';
 import { AlarmsKept } from '../../../sim/invariants/runtime/timers.ts';
-import { CountsTrue } from '../../../sim/invariants/runtime/counters.ts';
+import { CountsTrue } from '../../../sim/invariants/runtime/counters/counters.ts';
 import type { Invariant } from '../../../sim/invariants/invariant.ts';
 import { LostSought } from '../../../sim/invariants/membership/reconnection.ts';
 import { ProbesKept } from '../../../sim/invariants/membership/probing.ts';
@@ -168,8 +168,8 @@ describe('suspicions-timed', () => {
       return told(invariant);
     };
     expect(dieAfter(4_000_000, 0)).to.deep.equal([]);
-    expect(dieAfter(3_900_000, 0)[0]).to.match(/dead after 3900000 µs, and was to wait 4000000 µs/);
-    expect(dieAfter(4_000_000, 3_900_000)[0]).to.match(/and has not left it time to deny that/);
+    expect(dieAfter(3_900_000, 0)[0]).to.match(/dead after 3900000 µs instead of 4000000 µs/);
+    expect(dieAfter(4_000_000, 3_900_000)[0]).to.match(/without giving it time to refute/);
   });
 
   it('sees a death on the word of somebody who has said nothing, and counts each accuser once', () => {
@@ -190,8 +190,8 @@ describe('suspicions-timed', () => {
       return told(invariant);
     };
     expect(dieBy([FRANCE_FRONT, 5])).to.deep.equal([]);
-    expect(dieBy([FRANCE_FRONT, 6])[0]).to.match(/on the word of france\/2, which has said nothing/);
-    expect(dieBy([FRANCE_FRONT, FRANCE_FRONT])[0]).to.match(/dead after 16000000 µs, and was to wait/);
+    expect(dieBy([FRANCE_FRONT, 6])[0]).to.match(/citing france\/2, which made no accusation/);
+    expect(dieBy([FRANCE_FRONT, FRANCE_FRONT])[0]).to.match(/dead after 16000000 µs instead of/);
   });
 });
 
@@ -221,35 +221,35 @@ describe('counts-true', () => {
     expect(invariant.violated, 'a job that was dropped in the same step').to.equal(0);
     beat({ room: 21 });
     invariant.onTick(world);
-    expect(told(invariant)[0]).to.match(/has room for 21: it is 0, 0 and 20/);
+    expect(told(invariant)[0]).to.match(/room for 21 instead of 0, 0 and 20/);
     beat({ draining: true });
-    expect(told(invariant)[1]).to.equal('france/compute says that it leaves, and stays');
+    expect(told(invariant)[1]).to.equal('france/compute reports that it is leaving while it stays');
     const { searcher } = world.machines[FRANCE_FRONT].node.gateway!;
     invariant.onTick(world);
     expect(invariant.violated).to.equal(2);
     searcher.retriesInFlight++;
     invariant.onTick(world);
-    expect(told(invariant)[2]).to.equal('france/front counts 1 retries under way, and has 0');
+    expect(told(invariant)[2]).to.equal('france/front counts 1 retries in flight but has 0');
     searcher.retriesInFlight--;
     world.machines[FRANCE_FRONT].node.index!.directory.size++;
     for (let i = 0; i < 4; i++) invariant.onTick(world);
-    expect(told(invariant)[3]).to.equal('france/front counts 3 nodes in its directory, and has 2');
+    expect(told(invariant)[3]).to.equal('france/front counts 3 nodes in its directory but has 2');
     world.machines[FRANCE_FRONT].node.index!.directory.size--;
     const pages = [{ have: [true, false], count: 2 }];
     Object.assign(world.machines[FRANCE_FRONT].node, { models: { held: new Map([['v', { pages }]]) } });
     for (let i = 0; i < 4; i++) invariant.onTick(world);
-    expect(told(invariant)[4]).to.equal('france/front counts 2 chunks of a model, and has 1');
+    expect(told(invariant)[4]).to.equal('france/front counts 2 chunks of a model but has 1');
     pages.splice(0);
     const { directory } = world.machines[FRANCE_FRONT].node.index!;
     directory.offeringOf = () => ({ size: 7 }) as never;
     for (let i = 0; i < 4; i++) invariant.onTick(world);
-    expect(told(invariant)[5]).to.match(/has listed others under a model than those who offer it/);
+    expect(told(invariant)[5]).to.match(/has a model index that does not match/);
     Reflect.deleteProperty(directory, 'offeringOf');
     for (let i = 0; i < 20; i++) {
       world.nowUs += 1_000_000;
       invariant.onTick(world);
     }
-    expect(told(invariant)[6]).to.match(/lists a node of which it has not heard for too long/);
+    expect(told(invariant)[6]).to.match(/still lists a node that has timed out/);
   });
 
   it('sees names that are left out of what members compare', () => {
@@ -264,7 +264,7 @@ describe('counts-true', () => {
       return invariant.violated;
     };
     expect([compare(names.sums), compare(names.sums.map(() => 0))]).to.deep.equal([0, 1]);
-    expect(told(invariant)[0]).to.match(/does not compare all that it has/);
+    expect(told(invariant)[0]).to.match(/do not cover all its documents/);
   });
 
   it('sees a request that is to be given up before it is due', () => {
@@ -283,7 +283,7 @@ describe('counts-true', () => {
     };
     expect(judge()).to.deep.equal([]);
     search.held = {};
-    expect(judge()).to.deep.equal(['france/front is to give up a request 8000000 µs before that is due']);
+    expect(judge()).to.deep.equal(['france/front would time out a request 8000000 µs early']);
     searches.deadlines.set(search.key, deadlineUs);
     expect(judge()).to.have.length(1);
   });
@@ -309,7 +309,7 @@ describe('alarms-kept', () => {
     Object.assign(node, { phase: LOADING, retryAtUs: 1 });
     const then = told(invariant).length;
     pass();
-    expect(told(invariant)[then]).to.equal('france/front is late to ask its disk again');
+    expect(told(invariant)[then]).to.equal('france/front is late to retry reading its disk');
   });
 
   it('sees a node that would sleep over what is due, and over the silence of whom it asks', () => {
@@ -331,7 +331,7 @@ describe('alarms-kept', () => {
       return invariant.violated;
     };
     expect([ask(5), ask(9)]).to.deep.equal([1, 2]);
-    expect(told(invariant)[1]).to.match(/would not notice in time that somebody is silent/);
+    expect(told(invariant)[1]).to.match(/without setting a timeout/);
   });
 
   it('sees a duty for which a node has set itself no time', () => {
@@ -341,6 +341,6 @@ describe('alarms-kept', () => {
     node.membership!.nextProbeUs = Number.MAX_SAFE_INTEGER;
     world.nowUs += 3_000_000;
     invariant.onTick(world);
-    expect(told(invariant)).to.include('france/front has no time to probe members');
+    expect(told(invariant)).to.include('france/front has no timer to probe members');
   });
 });

@@ -72,9 +72,9 @@ describe('models-whole', () => {
     invariant.onSent(world, inferOf(world, 1, SECOND));
     const reasons = [
       /5 chunks are not on its disk/,
-      /not its own/,
-      /nobody has published/,
-      /not loaded as a whole/,
+      /from the wrong chunks/,
+      /an unpublished version/,
+      /not loaded completely/,
     ];
     expect(invariant.violated).to.equal(reasons.length);
     reasons.forEach((reason, i) => expect(told(invariant)[i]).to.match(reason));
@@ -97,17 +97,17 @@ describe('models-remembered', () => {
     world.machines[FIRST].node.models!.currents.get('m')!.isWanted = false;
     look(4);
     expect(told(invariant)).to.deep.equal([
-      'france/first goes by the version of m that it runs, and its disk has something else',
+      'france/first differs from its disk about the version of m that it runs',
     ]);
     const { currents, held } = world.machines[SECOND].node.models!;
     Object.assign(currents.get('m')!, { isTrial: true, previous: 'another' });
     look(4);
-    expect(told(invariant)[1]).to.equal('france/second tries a version of m, and has erased the one before');
+    expect(told(invariant)[1]).to.equal('france/second tries a version of m but has erased the previous one');
     Object.assign(currents.get('m')!, { isTrial: false, previous: '' });
     held.clear();
     const other = new ModelsRemembered(new Lineage());
     for (let i = 0; i < 4; i++) other.onTick(world);
-    expect(told(other).join()).to.match(/second goes by a version that it has erased/);
+    expect(told(other).join()).to.match(/second differs from its disk about a version that it has erased/);
   });
 });
 
@@ -186,23 +186,23 @@ describe('models-whole, of what is handed out', () => {
     const [one, two] = [1, 2].map((version) => world.library!.versionOf('m', version));
     const chunk = (hash: string) => ({ id: one.id, page: 0, place: 0, chunk: { hash } });
     expect(say(CHUNK, chunk(one.pages[0].hashes[0]))).to.equal('');
-    expect(say(CHUNK, chunk(one.pages[0].hashes[1]))).to.match(/hands out another chunk/);
+    expect(say(CHUNK, chunk(one.pages[0].hashes[1]))).to.match(/sends the wrong chunk/);
     expect(say(HOLDER, { id: one.id, isWhole: true })).to.equal('');
-    expect(say(HOLDER, { id: two.id, isWhole: true })).to.match(/says that it has m, and not all of it/);
+    expect(say(HOLDER, { id: two.id, isWhole: true })).to.match(/claims to have m, but part of it/);
     const answer = (order: number, installed: object | null): string => {
       invariant.onHandled(world, said({ kind: MODEL, to: FIRST, body: { order, model: 'm' } }));
       return say(MODEL_STATE, { model: 'm', installed, latest: { id: two.id } });
     };
     expect([answer(0, one), answer(1, null), answer(2, one), answer(2, null)].join('')).to.equal('');
     for (const told of [answer(0, null), answer(1, one), answer(3, one)])
-      expect(told).to.match(/says that it has done what it was told with m/);
+      expect(told).to.match(/confirms an order for m that it has not completed/);
     const ask = (): string => say(CHUNK_WANTED, { id: two.id, page: 0, place: 0 });
     expect(ask()).to.equal('');
     const wanted = [{ holder: SECOND, n: 5, storing: 0 }];
     Object.assign(world.machines[FIRST].node.models!, { pull: { wanted } });
     const body = { ...chunk('lie'), id: two.id };
     invariant.onHandled(world, said({ kind: CHUNK, from: SECOND, to: FIRST, n: 5, body }));
-    expect(ask()).to.match(/asks france\/second for a model, which has handed out what is not true/);
+    expect(ask()).to.match(/from france\/second, which has sent an invalid chunk/);
   });
 });
 
@@ -235,7 +235,7 @@ describe('memory-reserved', () => {
     expect([loads.length, look()]).to.deep.equal([1, 0]);
     currents.get('m')!.id = '';
     expect(look()).to.be.above(0);
-    expect(told(invariant)[0]).to.equal('france/first keeps a version loaded that nothing runs any more');
+    expect(told(invariant)[0]).to.equal('france/first keeps an unused version loaded');
   });
 
   it('sees more loaded than there is memory, and is content when the first has left before', () => {
@@ -277,11 +277,11 @@ describe('copies-allowed', () => {
 
   it('sees a chunk come where copies may not be, and over a border past the bridges', () => {
     expect(told(judge(FIRST, 3))).to.deep.equal([
-      'm came from france/first to us-east/compute, and may not be in americas/us-east',
-      'm came from france/first to us-east/compute, over a border, and only bridges speak there',
+      'm came from france/first to us-east/compute but is not allowed in americas/us-east',
+      'm came from france/first to us-east/compute across a border, which only bridges may cross',
     ]);
     expect(told(judge(0, 2))).to.deep.equal([
-      'm came from france/front to us-east/front, and may not be in americas/us-east',
+      'm came from france/front to us-east/front but is not allowed in americas/us-east',
     ]);
   });
 });
@@ -299,7 +299,7 @@ describe('last-copy-kept', () => {
     remove(FIRST);
     expect(invariant.violated).to.equal(0);
     remove(SECOND);
-    expect(told(invariant)[0]).to.match(/the last is gone from france\/second/);
+    expect(told(invariant)[0]).to.match(/the last one is gone from france\/second/);
 
     const wiped = setWorld();
     const other = new LastCopyKept(new Lineage());
@@ -330,7 +330,7 @@ describe('revoked-not-served', () => {
     invariant.onSent(world, inferOf(world, 1, SECOND));
     expect(invariant).to.include({ checked: 1, violated: 0 });
     invariant.onSent(world, inferOf(world, 1));
-    expect(told(invariant)[0]).to.match(/france\/first runs a version of m that is withdrawn/);
+    expect(told(invariant)[0]).to.match(/france\/first runs a version of m that it knows is withdrawn/);
     // Another version it may run, and that it does is no proof of nothing: it could have been this one.
     invariant.onSent(world, inferOf(world, 2));
     expect(invariant).to.include({ checked: 3, violated: 1 });
@@ -339,7 +339,9 @@ describe('revoked-not-served', () => {
       return invariant.violated;
     };
     expect([offer([]), offer(['m'])]).to.deep.equal([1, 2]);
-    expect(told(invariant)[1]).to.match(/france\/first offers m, and has only what is withdrawn/);
+    expect(told(invariant)[1]).to.match(
+      /france\/first offers m although it knows that all its versions are withdrawn/,
+    );
     world.machines[FIRST].node.models!.currents.get('m')!.previous = 'another';
     expect(offer(['m']), 'what ran before may run').to.equal(2);
   });

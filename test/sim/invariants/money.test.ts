@@ -85,15 +85,15 @@ describe('what is promised about money', () => {
       return { tariff: { ...tariff, noticeUs: 1e11, fromWallUs, signatures, ...changes } };
     };
     expect(bring(later({ fixedMicros: 9e9 }), 'too dear').violated).to.equal(0);
-    expectToSee(bring(later({}), 'why not'), /refuses a good tariff: why not$/);
-    expectToSee(bring(later({}), ''), /says that it has a tariff, which is not on its disk$/);
+    expectToSee(bring(later({}), 'why not'), /rejects a valid tariff: why not$/);
+    expectToSee(bring(later({}), ''), /acknowledges a tariff that is not on its disk$/);
     const broken: [Partial<Tariff>, RegExp][] = [
       [{ fixedMicros: 9e9 }, /fixed charge rises too much/],
-      [{ lifelineRequests: 1 }, /too few requests free/],
+      [{ lifelineRequests: 1 }, /too few free requests/],
       [{ blocks: [{ upToTokens: 9, microsPerThousand: 9e6 }] }, /price rises too much/],
       [{ noticeUs: 0 }, /too little notice/],
-      [{ currency: 'USD' }, /other money/],
-      [{ signatures: tariff.signatures.slice(1) }, /too few of them/],
+      [{ currency: 'USD' }, /different currency/],
+      [{ signatures: tariff.signatures.slice(1) }, /too few operators/],
     ];
     for (const [changes, why] of broken) {
       const invariant = bring(later(changes), '');
@@ -106,8 +106,8 @@ describe('what is promised about money', () => {
     ];
     const spend = (changes: Partial<Spending>): string | undefined =>
       bring({ spending: { ...spending, signatures, ...changes } }, '').breaches[0]?.what;
-    expect(spend({ purpose: 2, isImport: true })).to.match(/stays in the region/);
-    expect(spend({ purpose: 4 })).to.match(/a rebate goes to a subscriber/);
+    expect(spend({ purpose: 2, isImport: true })).to.match(/must stay in the region/);
+    expect(spend({ purpose: 4 })).to.match(/only a rebate names a subscriber/);
   });
 
   it('ledger-shown sees a page with what is about others, and one that leaves something out', () => {
@@ -126,9 +126,9 @@ describe('what is promised about money', () => {
     };
     const { speaker } = world.treasurers.list[0]!;
     expect([show(user, own).violated, show(speaker, all).violated]).to.deep.equal([0, 0]);
-    expectToSee(show(user, all), /shows a subscriber what is about others$/);
-    expectToSee(show(user, own.slice(1)), /leaves 1 documents out/);
-    expectToSee(show(speaker, own), /leaves \d+ documents out/);
+    expectToSee(show(user, all), /shows a subscriber the documents of others$/);
+    expectToSee(show(user, own.slice(1)), /omits 1 documents/);
+    expectToSee(show(speaker, own), /omits \d+ documents/);
   });
 
   it('ledgers-compared sees a member that is silent though another has more, or names what it lacks', () => {
@@ -151,7 +151,8 @@ describe('what is promised about money', () => {
       all.map((held) => compare(held, isAnswered)),
     );
     Object.assign(second.node.features, { ledger });
-    for (const invariant of silent!) expectToSee(invariant, /has another ledger, and does not tell france/);
+    for (const invariant of silent!)
+      expectToSee(invariant, /has a different ledger but does not reply to france/);
     expect(answering!.map(({ violated }) => violated)).to.deep.equal([0, 0, 0]);
   });
 
@@ -165,7 +166,7 @@ describe('what is promised about money', () => {
     const [name] = [...ledgerOf(first).documents.keys()];
     const record = records.get(`ledger/${name}`)!;
     records.delete(`ledger/${name}`);
-    expectToSee(judge(), /knows \d+ records of ledger, and has \d+ on its disk$/);
+    expectToSee(judge(), /has \d+ ledger records in memory but \d+ on its disk$/);
     records.set(`ledger/${name}`, record);
     const invariant = judge();
     const { months } = [...usageOf(first).accounts.values()].find((one) => one.months.size > 0)!;
@@ -173,7 +174,7 @@ describe('what is promised about money', () => {
     const [[id, use]] = [...month!] as [[string, Use]];
     month!.set(id, { ...use, contextTokens: 1e6 });
     first.lives++;
-    expectToSee(judge(invariant), /has started, and goes by another use of a request than before$/);
+    expectToSee(judge(invariant), /records more tokens for a request after a restart$/);
     first.lives--;
     month!.set(id, use);
   });
@@ -191,19 +192,19 @@ describe('what is promised about money', () => {
     expect(judge().violated).to.equal(0);
     const record = other.platter.records.get(`usage/${id}`)!;
     other.platter.records.delete(`usage/${id}`);
-    expectToSee(judge(), /does not bring .* a use that lies on one disk only$/);
+    expectToSee(judge(), /does not replicate to .* a usage record that is on only one disk$/);
     usageOf(by).fresh.set(id, { use: receipt.body as Use, heldBy: [] });
     expect(judge().violated).to.equal(0);
     usageOf(by).fresh.delete(id);
     const told = new MoneyCopied(new Lineage());
     told.onSent(world, { kind: USES_HELD, from: other.peer, body: { uses: [{ id }] } } as never);
-    expectToSee(told, /says that it keeps a use which is not on its disk$/);
+    expectToSee(told, /acknowledges a usage record that is not on its disk$/);
     other.platter.records.set(`usage/${id}`, record);
     const { features } = by.node;
     const refused = { n: 1, feature: 'usage', key: `usage/${id}`, document: null, hasFailed: true };
     by.node.features = { ...features, writes: new Map([[1, refused]]) };
     usageOf(by).pending.set(id, { use: receipt.body as Use, originBoot: 0, n: 1, isNew: true });
-    expectToSee(judge(), /keeps an answer back that its disk does not take$/);
+    expectToSee(judge(), /withholds an answer .* that its disk rejected$/);
     usageOf(by).pending.delete(id);
     by.node.features = features;
   });
@@ -233,18 +234,18 @@ describe('what is promised about money', () => {
       return invariant;
     };
     const { day, requests, isInArrears } = account;
-    expectToSee(judge(LIFELINE), /takes it for lifeline, and knows \d+ others of that day$/);
+    expectToSee(judge(LIFELINE), /“lifeline” although it knows of \d+ other requests that day$/);
     expectToSee(judge(NO_ACCOUNT), /./);
     account.isInArrears = false;
     expect(judge(PAID).violated).to.equal(0);
-    expectToSee(judge(ARREARS), /its user is not in arrears$/);
+    expectToSee(judge(ARREARS), /the user is not in arrears$/);
     account.isInArrears = true;
-    expectToSee(judge(PAID), /its user is in arrears$/);
+    expectToSee(judge(PAID), /the user is in arrears$/);
     Object.assign(account, { day, requests, isInArrears });
     const refusal = { kind: REFUSED, from: machine.peer, body: { detail: 'who has no account shares some' } };
     const invariant = judge(PAID);
     invariant.onSent!(world, said(request, refusal));
-    expectToSee(invariant, /for want of an account/);
+    expectToSee(invariant, /quota for users without an account/);
   });
 
   it('is owed that each member has all that operators have signed', () => {

@@ -52,13 +52,13 @@ describe('the invariants of what operators have settled', () => {
       );
     };
     ask(0, REFUSED);
-    expect(told(invariant)[0]).to.equal('france/compute refuses to serve the public, and may');
+    expect(told(invariant)[0]).to.equal('france/compute rejects a public request below its rate limit');
     for (let n = 1; n <= 10; n++) ask(n, WORKING);
     ask(10, WORKING);
     ask(11, REFUSED);
     expect(invariant.violated).to.equal(1);
     ask(12, WORKING);
-    expect(told(invariant)[1]).to.match(/serves the public 2000000 µs before it may do so again/);
+    expect(told(invariant)[1]).to.match(/serves a public request 2000000 µs before its rate limit allows/);
   });
 
   it('admissions-told sees a ticket that is forgotten, and a member dropped whose admission was renewed', () => {
@@ -78,9 +78,7 @@ describe('the invariants of what operators have settled', () => {
     };
     invariant.onSent(world, envelopeOf(PENDING, FRANCE_FRONT, FRANCE_COMPUTE, body));
     expect([refuse('another'), refuse('t')]).to.deep.equal([0, 1]);
-    expect(told(invariant)[0]).to.match(
-      /does not know the ticket any more that it has given to france\/compute/,
-    );
+    expect(told(invariant)[0]).to.match(/has forgotten the ticket that it issued to france\/compute/);
     const expire = (): void =>
       invariant.onNoted(
         world,
@@ -91,7 +89,7 @@ describe('the invariants of what operators have settled', () => {
     expect(invariant.violated).to.equal(1);
     world.nowUs += 16_000_000;
     expire();
-    expect(told(invariant)[1]).to.match(/takes france\/compute for no member any more/);
+    expect(told(invariant)[1]).to.match(/expires the membership of france\/compute/);
     const { peer, node } = world.machines[FRANCE_COMPUTE];
     const wait = (ticket: string): number => {
       affiliationOf(node).joining = { pending: { ticket } } as Joining;
@@ -100,7 +98,7 @@ describe('the invariants of what operators have settled', () => {
     };
     invariant.onSent(world, envelopeOf(PENDING, peer, operator, body));
     expect([wait('t'), wait('later')]).to.deep.equal([2, 3]);
-    expect(told(invariant)[2]).to.match(/waits with a ticket of which its operators have not heard/);
+    expect(told(invariant)[2]).to.match(/waits with a ticket that it has not shown to its operators/);
   });
 
   it('peerings-kept sees requests let in by a peering that is over, and offers and exports that are not so', () => {
@@ -118,7 +116,7 @@ describe('the invariants of what operators have settled', () => {
     const [held] = agreements.held.values();
     held.revocation = { peering: '', signatures: [] };
     expect(cross()).to.equal(1);
-    expect(told(invariant)[0]).to.match(/lets a request of france in, with which its peering was withdrawn/);
+    expect(told(invariant)[0]).to.match(/accepts a request from france although their peering was withdrawn/);
     const offer = (models: readonly string[]): number => {
       invariant.onHandled(world, envelopeOf(OFFERED, US_FRONT, US_FRONT, { models }));
       invariant.onStep(world, machine);
@@ -135,12 +133,14 @@ describe('the invariants of what operators have settled', () => {
     expect([tell(2, []), tell(3, [])]).to.deep.equal([3, 3]);
     sessions.ownModels = ownModels;
     expect(tell(3, ownModels)).to.equal(4);
-    expect(told(invariant)[3]).to.match(/tells france\/front of other exports under the number of the last/);
+    expect(told(invariant)[3]).to.match(
+      /sends france\/front a changed export list under the previous version/,
+    );
     invariant.onHandled(world, envelopeOf(EXPORTS, FRANCE_FRONT, US_FRONT, { version: 7, models: [] }));
     for (const heardVersion of [0, 7, 8])
       invariant.onSent(world, envelopeOf(SESSION, US_FRONT, FRANCE_FRONT, { heardVersion }));
     expect(told(invariant).slice(4)).to.deep.equal([
-      'us-east/front says to have heard of exports that it was not brought last',
+      'us-east/front acknowledges an export version other than the last one received',
     ]);
   });
 
@@ -159,7 +159,7 @@ describe('the invariants of what operators have settled', () => {
       return invariant.violated;
     };
     expect([hold(1, 2), hold(2, 1)]).to.deep.equal([0, 1]);
-    expect(told(invariant)[0]).to.equal('us-east/front goes back to an earlier peering with france');
+    expect(told(invariant)[0]).to.equal('us-east/front reverts to an earlier peering with france');
   });
 
   it('admission-honoured sees admissions that begin too late or lack signatures, and members taken for strangers', () => {
@@ -177,12 +177,12 @@ describe('the invariants of what operators have settled', () => {
     const signBy = (...operators: number[]): number => {
       const signatures = operators.map((operator) => ({ operator }));
       send(JOINED, { certificate: { signatures } });
-      return told(invariant).filter((what) => what.includes('1 operators have signed, of 2')).length;
+      return told(invariant).filter((what) => what.includes('1 of 2 required signatures')).length;
     };
     expect([signBy(1, 2), signBy(1, 1)]).to.deep.equal([0, 1]);
     const turnAway = (): string[] => {
       send(REFUSED, { code: 9 });
-      return told(invariant).filter((what) => what.includes('for a stranger'));
+      return told(invariant).filter((what) => what.includes('before it has received a member list'));
     };
     expect(turnAway(), 'it knows the other').to.have.length(0);
     world.machines[FRANCE_FRONT].node.membership!.table.find = () => -1;
@@ -194,7 +194,7 @@ describe('the invariants of what operators have settled', () => {
     const before = send(REFUSED, { code: 9 });
     node.config = { ...node.config, certificate: { ...node.config.certificate!, untilWallUs: 0 } };
     expect(send(REFUSED, { code: 9 })).to.equal(before + 1);
-    expect(told(invariant).at(-1)).to.match(/is admitted no more, and says that of/);
+    expect(told(invariant).at(-1)).to.match(/has an expired admission but rejects/);
   });
 
   it('leaving-done sees a node that goes before its time, with requests that it holds', () => {
@@ -211,7 +211,7 @@ describe('the invariants of what operators have settled', () => {
       return told(invariant);
     };
     expect([leaveWith(0, 1), leaveWith(1, 60_000_000)]).to.deep.equal([[], []]);
-    expect(leaveWith(1, 1)).to.deep.equal(['france/compute leaves, and 1 wait for what it has taken on']);
+    expect(leaveWith(1, 1)).to.deep.equal(['france/compute leaves with 1 unfinished requests']);
   });
 
   it('what others export is owed to a bridge after the storm', () => {

@@ -43,7 +43,7 @@ describe('the invariants of peers', () => {
     expect([invariant.checked, invariant.violated]).to.deep.equal([1, 0]);
     target.failures = 3;
     invariant.onTick(world);
-    expect(told(invariant)[0]).to.match(/has passed france\/compute over 0 times after 3 failures in a row/);
+    expect(told(invariant)[0]).to.match(/has ejected france\/compute 0 times after 3 consecutive failures/);
     const note = (changes: Partial<Noted>): void =>
       invariant.onNoted(
         world,
@@ -54,14 +54,14 @@ describe('the invariants of peers', () => {
     expect(invariant.violated).to.equal(1);
     target.ejectedUntilUs = world.nowUs + 5_000_000;
     note({ note: NOTE_EJECTED });
-    expect(told(invariant)[1]).to.match(/does not pass france\/compute over for the time that is due/);
+    expect(told(invariant)[1]).to.match(/does not eject france\/compute for the correct time/);
     world.nowUs += 1_000_000;
     Object.assign(target, { ejections: 3, ejectedUntilUs: world.nowUs + 20_000_000 });
     note({ note: NOTE_EJECTED });
-    expect(told(invariant)[2]).to.match(/passes france\/compute over anew while it does so already/);
+    expect(told(invariant)[2]).to.match(/ejects france\/compute again during an ejection/);
     target.failures = 0;
     note({ note: NOTE_REJECTED });
-    expect(told(invariant)[3]).to.match(/does not hold it against france\/compute that it was silent/);
+    expect(told(invariant)[3]).to.match(/does not count the timeout of france\/compute as a failure/);
     const refuse = (failures: number, code: number, stage = 1): number => {
       const before = invariant.violated;
       Object.assign(target, { failures, ejections: 0, ejectedUntilUs: 0 });
@@ -73,7 +73,7 @@ describe('the invariants of peers', () => {
     expect([refuse(0, FULL), refuse(1, FULL), refuse(1, NOT_READY), refuse(0, NOT_READY)]).to.deep.equal([
       0, 1, 0, 1,
     ]);
-    expect(told(invariant)[4]).to.match(/holds it against france\/compute that it has refused with code 3/);
+    expect(told(invariant)[4]).to.match(/wrongly counts a failure for france\/compute after error 3/);
     expect(
       [refuse(1, 1), refuse(0, 1, 2)],
       'what a cluster has not got is no fault of its bridge',
@@ -100,7 +100,7 @@ describe('the invariants of peers', () => {
     const run = said(worldly, { kind: RUN, from: FRANCE_FRONT, to: US_COMPUTE });
     invariant.onSent(world, run);
     expect(told(invariant)).to.deep.equal([
-      'france/front asks us-east/compute, which it is to pass over, and others are there',
+      'france/front calls the ejected node us-east/compute although others are available',
     ]);
     const { table } = membership!;
     const row = table.find(FRANCE_COMPUTE);
@@ -122,7 +122,7 @@ describe('the invariants of peers', () => {
       return told(invariant);
     };
     expect(bring(0)).to.deep.equal([]);
-    expect(bring(1)[0]).to.match(/front was brought france\/compute, and does not list it so/);
+    expect(bring(1)[0]).to.match(/front received an announcement of france\/compute but does not list/);
   });
 
   it('directories-joined sees one that is not asked who it is, and hearsay that makes somebody younger', () => {
@@ -140,12 +140,12 @@ describe('the invariants of peers', () => {
       return told(invariant);
     };
     expect([beat(0, false), beat(1, true)]).to.deep.equal([[], []]);
-    expect(beat(1, false)[0]).to.match(/hears france\/compute, .* and does not ask who it is/);
+    expect(beat(1, false)[0]).to.match(/heartbeat from france\/compute but does not request the manifest/);
     const rows = [{ announced: { manifest, version }, load: null, ageUs: 4_000_000, hopsLeft: 0 }];
     invariant.onHandled(world, envelopeOf(ROWS, FRANCE_COMPUTE, FRANCE_FRONT, { rows }));
     directory.hear(machine.node.pure, directory.slotOf(FRANCE_COMPUTE), null, world.nowUs * 2);
     invariant.onStep(world, machine);
-    expect(told(invariant)[1]).to.match(/takes france\/compute to have been heard later than it was/);
+    expect(told(invariant)[1]).to.match(/advances the last-heard time of france\/compute/);
   });
 
   it('directories-joined sees what is new kept from other index nodes', () => {
@@ -166,7 +166,9 @@ describe('the invariants of peers', () => {
       return told(invariant);
     };
     expect(announce(true)).to.deep.equal([]);
-    expect(announce(false)).to.deep.equal(['france/front keeps to itself what is new of france/compute']);
+    expect(announce(false)).to.deep.equal([
+      'france/front does not forward the new announcement of france/compute',
+    ]);
   });
 
   it('services-timed sees a job that is said to take longer than any has taken', () => {

@@ -76,13 +76,13 @@ describe('promises to owners while hosts are down or full', () => {
       return told(invariant);
     };
     expect(refuse(1, 2), 'the third may take it').to.equal('');
-    expect(refuse(1, 2, 3)).to.match(/none of these takes a write: france\/host-1, france\/host-2, france/);
+    expect(refuse(1, 2, 3)).to.match(/redirects the write: france\/host-1, france\/host-2, france/);
     for (const host of [1, 2]) {
       const { membership, pure } = world.machines[host].node;
       membership!.table.setState(membership!.table.find(3), pure.rank(3), 0, DEAD);
     }
     expect(refuse(1)).to.equal('');
-    expect(refuse(1, 2)).to.match(/none of these takes a write: france\/host-1, france\/host-2$/);
+    expect(refuse(1, 2)).to.match(/redirects the write: france\/host-1, france\/host-2$/);
   });
 
   it('owners-advised sees a reason that says less than another, or that no host has given', () => {
@@ -101,10 +101,10 @@ describe('promises to owners while hosts are down or full', () => {
     expect(end(...referred, referred, referred, referred)).to.equal('');
     expect(end(...full, full, referred, referred)).to.equal('');
     expect(end(...referred, full, referred, referred)).to.match(
-      /refer to others, and one of them has said why/,
+      /redirect error although a host gave a real reason/,
     );
-    expect(end(OVERLOADED, SOON_US, full, referred, referred)).to.match(/and no host has said so/);
-    expect(end(...full, full, referred)).to.match(/gives up, and could ask france\/host-3/);
+    expect(end(OVERLOADED, SOON_US, full, referred, referred)).to.match(/which no host gave/);
+    expect(end(...full, full, referred)).to.match(/without trying france\/host-3/);
   });
 
   it('owners-advised sees an owner wait for hosts that have no room in time, or are silent', () => {
@@ -117,7 +117,7 @@ describe('promises to owners while hosts are down or full', () => {
       return told(invariant);
     };
     expect(askTwice(SOON_US)).to.equal('');
-    expect(askTwice(MINUTE_US)).to.match(/asks hosts again of which none has room in time/);
+    expect(askTwice(MINUTE_US)).to.match(/retries hosts of which none will have room in time/);
     const later = ask();
     later.refuse(1, [OVERLOADED, MINUTE_US]);
     world.events++;
@@ -126,7 +126,7 @@ describe('promises to owners while hosts are down or full', () => {
     const { invariant, question } = ask();
     question(1);
     for (let i = 0; i < 10; i++, world.nowUs += 1_000_000) invariant.onTick(world);
-    expect(told(invariant)).to.match(/waits for a silent host, and could ask france\/host-2/);
+    expect(told(invariant)).to.match(/timed-out host instead of trying france\/host-2/);
   });
 });
 
@@ -151,7 +151,7 @@ describe('promises to owners where nothing is amiss', () => {
     expect(end(901, POD_FOUND)).to.equal('');
     expect(end(902, REFUSED, { timeLeftUs: SOON_US })).to.equal('');
     expect(end(903, REFUSED)).to.match(
-      /front ends a read with error 1, asked at \d+ µs, and nothing is amiss/,
+      /front ends a read with error 1, requested at \d+ µs in a healthy cluster/,
     );
   });
 
@@ -189,8 +189,8 @@ describe('promises to owners where nothing is amiss', () => {
       return told(invariant);
     };
     expect(write(901, 2 ** 52)).to.equal('');
-    expect(write(901, 0)).to.match(/host-1 takes a write whose time is over/);
-    expect(write(last.n, 2 ** 52)).to.match(/host-1 takes a write a second time/);
+    expect(write(901, 0)).to.match(/host-1 accepts an expired write/);
+    expect(write(last.n, 2 ** 52)).to.match(/host-1 accepts a write a second time/);
     const offer = (host: number): string => {
       const invariant = new PodsGuarded(new Lineage());
       invariant.onHandled(world, say(POD_OFFER, 1, host, { pod: pod.id }));
@@ -198,7 +198,7 @@ describe('promises to owners where nothing is amiss', () => {
       return told(invariant);
     };
     expect(offer(2)).to.equal('');
-    expect(offer(ABROAD)).to.match(/abroad takes a copy, and knows that it may not lie there/);
+    expect(offer(ABROAD)).to.match(/abroad accepts a replica that it knows is forbidden/);
   });
 
   it('pods-guarded sees a copy brought to a host that is not trusted enough for it', () => {
@@ -210,7 +210,9 @@ describe('promises to owners where nothing is amiss', () => {
       invariant.onSent(world, say(POD_COPY, 1, 2, { policy: pod.policies[0].document, copy }));
       return told(invariant);
     };
-    expect(bring(2)).to.match(/host-1 brings a copy of a pod to france\/host-2, which is not trusted enough/);
+    expect(bring(2)).to.match(
+      /host-1 sends a replica of a pod to france\/host-2, which is not trusted enough/,
+    );
     expect(bring(4)).to.equal('');
   });
 
@@ -227,7 +229,9 @@ describe('promises to owners where nothing is amiss', () => {
       invariant.onHandled(world, say(POD_LAW_KEPT, host, 1, { pod: pod.id, isDeleted: true }));
     for (const host of [2, 3]) confirm(host);
     expect(certify()).to.equal(1);
-    expect(told(invariant)).to.match(/host-1 certifies its deletion without the word of france\/abroad/);
+    expect(told(invariant)).to.match(
+      /host-1 certifies its deletion without a confirmation from france\/abroad/,
+    );
     confirm(ABROAD);
     expect(certify()).to.equal(1);
     world.events++;
@@ -266,7 +270,7 @@ describe('promises to owners where nothing is amiss', () => {
       return told(invariant);
     };
     expect(show(last.content.hash)).to.equal('');
-    expect(show('another')).to.match(/front shows a pod otherwise than it was written/);
+    expect(show('another')).to.match(/front returns a pod with altered contents/);
   });
 
   it('uses-private sees a stranger told that a pod is not there', () => {
@@ -278,7 +282,7 @@ describe('promises to owners where nothing is amiss', () => {
       invariant.onSent(world, Object.assign(say(REFUSED, 1, FRONT, { code }), { n: read.n }));
       return told(invariant);
     };
-    expect(refuse(NO_CAPABLE_NODE, false)).to.match(/host-1 tells a stranger how it stands/);
+    expect(refuse(NO_CAPABLE_NODE, false)).to.match(/host-1 reveals its status/);
     expect(refuse(NO_CAPABLE_NODE, true)).to.equal('');
   });
 

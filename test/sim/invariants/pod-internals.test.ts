@@ -74,21 +74,21 @@ describe('local promises of pod hosts', () => {
     expect(judge([keep({ versions: [] })])).to.match(/host-1 loses the write pod-/);
     const [last] = copy.versions;
     expect(judge([keep({ versions: [{ ...last, n: last.n + 1 }] })])).to.match(
-      /another write under the number of one/,
+      /a different write under an existing number/,
     );
     const rule = (changed: object) => ({
       key: `pod-law/${pod.id}`,
       record: recordOf({ podLaw: { ...policies, ...changed } as never }),
     });
     expect(judge([rule({})])).to.equal('');
-    expect(judge([rule({ policy: null })])).to.match(/forgets what its owner has said: its newest policy/);
+    expect(judge([rule({ policy: null })])).to.match(/loses metadata: the newest policy/);
     expect(judge([{ key, record: null }]), 'others have it').to.equal('');
     const deletion = { owner: pod.owner, number: pod.number, signature: '' };
-    expect(judge([rule({ policy: null, deletion }), keep({})])).to.match(/after its owner has deleted it/);
+    expect(judge([rule({ policy: null, deletion }), keep({})])).to.match(/after the owner has deleted it/);
     recordsOf(2).delete(key);
-    expect(judge([{ key, record: null }])).to.match(/host-1 lets go of what only one other host has/);
+    expect(judge([{ key, record: null }])).to.match(/host-1 drops data that only one other host has/);
     for (const host of HOSTS.slice(1)) recordsOf(host).delete(key);
-    expect(judge([{ key, record: null }])).to.match(/host-1 lets go of what no other host has/);
+    expect(judge([{ key, record: null }])).to.match(/host-1 drops data that no other host has/);
     expect(judge([rule({ policy: null, deletion }), { key, record: null }])).to.equal('');
   });
 
@@ -108,14 +108,14 @@ describe('local promises of pod hosts', () => {
           { key: `pod-past/${pod.id}`, record: past },
         ]),
       );
-      return told(invariant).replace(/^.*what no other host has\n?/m, '');
+      return told(invariant).replace(/^.*that no other host has\n?/m, '');
     };
     expect(part(['writes', 3], ['receipts', 3], ['a', 2])).to.equal('');
     expect(part(['writes', 2], ['receipts', 3], ['a', 2])).to.match(
       /forgets how many writes it has numbered/,
     );
     expect(part(['writes', 3], ['a', 2])).to.match(/forgets how many receipts it has numbered/);
-    expect(part(['writes', 3], ['receipts', 3], ['a', 1])).to.match(/forgets how often it has given it out/);
+    expect(part(['writes', 3], ['receipts', 3], ['a', 1])).to.match(/forgets its use counts/);
     expect(part(['writes', 4], ['receipts', 3], ['a', 2])).to.match(/counts writes that it has not numbered/);
   });
 
@@ -133,8 +133,8 @@ describe('local promises of pod hosts', () => {
       return told(invariant);
     };
     expect(judge({})).to.equal('');
-    expect(judge({ n: 777 })).to.match(/a write that its owner has not asked for/);
-    expect(judge({ context: [{ host: 2, epoch: 1, n: 99 }] })).to.match(/otherwise than it was said/);
+    expect(judge({ n: 777 })).to.match(/a write that the owner never requested/);
+    expect(judge({ context: [{ host: 2, epoch: 1, n: 99 }] })).to.match(/differs from the request/);
     const earlier = { ...last, dot: { ...last.dot, host: 1, n: 1 } };
     expect(judge({}, [earlier])).not.to.match(/one number/);
     expect(judge({}, [{ ...earlier, n: last.n + 1 }])).to.match(/gives two writes one number/);
@@ -181,7 +181,7 @@ describe('local promises of pod hosts', () => {
       invariant.onSent(world, store(1, [{ key, record }]));
       return told(invariant);
     };
-    expect(replace(true)).to.match(/host-1 erases what a legal hold keeps/);
+    expect(replace(true)).to.match(/host-1 erases a version under legal hold/);
     expect(replace(false)).not.to.match(/legal hold/);
   });
 
@@ -206,7 +206,7 @@ describe('local promises of pod hosts', () => {
     keep(POD_COPY);
     keep(POD_OFFER);
     expect(invariant.violated).to.equal(2);
-    expect(told(invariant)).to.match(/host-2 says that it keeps a copy, and has not the write pod-/);
+    expect(told(invariant)).to.match(/host-2 acknowledges a replica, but its disk lacks the write pod-/);
     const confirm = (isDeleted = false): void => {
       invariant.onHandled(world, say(POD_LAW, 1, 2, { law: policies, seq: 1 }));
       const body = { pod: pod.id, version: 1, isDeleted, seq: 1, inUseUs: 0, circle: [] };
@@ -215,7 +215,7 @@ describe('local promises of pod hosts', () => {
     confirm();
     expect(invariant.violated).to.equal(2);
     confirm(true);
-    expect(invariant.breaches.at(-1)!.what).to.match(/confirms its deletion, and something of it/);
+    expect(invariant.breaches.at(-1)!.what).to.match(/confirms its deletion while data remains/);
     recordsOf(2).delete(`pod-law/${pod.id}`);
     confirm();
     expect(invariant.violated).to.be.above(3);
@@ -237,17 +237,17 @@ describe('local promises of pod hosts', () => {
     expect(invariant.violated).to.equal(1);
     for (const host of [1, 2, 3, 4]) if (host !== primary) recordsOf(host).delete(key);
     acknowledge(true);
-    expect(told(invariant)).to.match(/nobody else can have a write, and france\/host-\d is there/);
+    expect(told(invariant)).to.match(/as fragile although france\/host-\d could store it/);
     for (const host of HOSTS) world.machines[host].isUp = false;
     acknowledge(true);
-    expect(invariant.violated, 'nobody else is there').to.equal(2);
+    expect(invariant.violated, 'every available host redirects').to.equal(2);
     for (const host of HOSTS) world.machines[host].isUp = true;
     acknowledge();
-    expect(invariant.breaches.at(-1)!.what).to.match(/a write is safe, and it is on one disk/);
+    expect(invariant.breaches.at(-1)!.what).to.match(/as safe with fewer than two durable replicas/);
     for (const host of [2, 3, 4]) recordsOf(host).delete(`pod-law/${pod.id}`);
     rule();
-    expect(invariant.breaches.at(-1)!.what).to.match(/something is in force, and few pod hosts know it/);
-    expect(invariant.breaches.at(-2)!.what).to.match(/does not say that \S+ has yet to confirm a policy/);
+    expect(invariant.breaches.at(-1)!.what).to.match(/a change that too few pod hosts know/);
+    expect(invariant.breaches.at(-2)!.what).to.match(/does not report that \S+ has yet to confirm a policy/);
     const before = invariant.violated;
     const consent = (withdrawals: object[]): number => {
       const book = { matters: [], patterns: [], withdrawals, all: null };
@@ -286,7 +286,7 @@ describe('local promises of pod hosts', () => {
     expect(answer(), 'all have it').to.equal(0);
     recordsOf(3).delete(`pod-law/${pod.id}`);
     expect(answer()).to.equal(1);
-    expect(told(invariant)).to.match(/in force 0 µs after it was said, and france\/host-3, which has not/);
+    expect(told(invariant)).to.match(/confirms a change after 0 µs, while france\/host-3 lacks it/);
     world.nowUs += world.scenario.parameters.podLeaseUs;
     ask();
     expect(answer(), 'it was first said a lease ago').to.equal(1);
@@ -302,16 +302,16 @@ describe('local promises of pod hosts', () => {
       return told(invariant);
     };
     expect(read({})).to.equal('');
-    expect(read({ versions: [] })).to.match(/host-1 gives it out without all that it has/);
+    expect(read({ versions: [] })).to.match(/host-1 serves it with versions missing/);
     expect(read({ versions: [] }, pod.owner + 1), 'no receipt names it').to.equal('');
     const next = { ...last, dot: { ...last.dot, n: last.dot.n + 1 }, context: [last.dot] };
-    expect(read({ versions: [last, next] })).to.match(/with what is not on its disk, or was written over/);
+    expect(read({ versions: [last, next] })).to.match(/is overwritten or not on its disk/);
     const sealed = { ...last, content: { ...last.content, keyId: 7 } };
-    expect(read({ versions: [sealed] })).to.match(/sealed, and without the key/);
+    expect(read({ versions: [sealed] })).to.match(/encrypted but without the key/);
     const dot = { host: 1, epoch: 1, n: 1 };
     const receipt = { dot, asker: 9, askerBoot: 1, n: 900, versions: [last.dot] };
     put(1, { receipts: [receipt] as never });
-    expect(read({ versions: [] }, 9)).to.match(/without all that it has/);
+    expect(read({ versions: [] }, 9)).to.match(/with versions missing/);
     const withdrawals = [{ target: 'everything', wallUs: 1, signature: '' }];
     const book = { ...policies.book, withdrawals };
     recordsOf(1).set(`pod-law/${pod.id}`, recordOf({ podLaw: { ...policies, book } as never }));
@@ -322,8 +322,8 @@ describe('local promises of pod hosts', () => {
       return told(invariant);
     };
     expect(log({})).to.equal('');
-    expect(log({ receipts: [] })).to.match(/does not tell its owner of every use that it knows/);
-    expect(log({ book: policies.book })).to.match(/does not tell its owner a withdrawal/);
+    expect(log({ receipts: [] })).to.match(/does not report every known use/);
+    expect(log({ book: policies.book })).to.match(/does not tell the owner about a withdrawal/);
     pod.deletedUs = world.nowUs;
     expect(log({ book: policies.book }), 'it has not heard of that').to.match(/a withdrawal/);
     const deletion = { owner: pod.owner, number: pod.number, signature: '' };
@@ -352,17 +352,17 @@ describe('local promises of pod hosts', () => {
     };
     const { podLeaseUs } = world.scenario.parameters;
     expect([lend(podLeaseUs), lend(podLeaseUs + 20_000)]).to.deep.equal([1, 2]);
-    expect(told(invariant)).to.match(/gives a pod to others for \d+ µs, and its lease ends before/);
+    expect(told(invariant)).to.match(/as valid for \d+ µs, beyond the end of its lease/);
     invariant.violated = 1;
     invariant.onSent(world, say(POD_RULED, 2, FRONT, { pod: pod.id, version: 2 }));
-    expect(told(invariant)).to.match(/a policy is in force, and france\/host-1 has a lease without it/);
+    expect(told(invariant)).to.match(/confirms a policy while france\/host-1 has a lease without it/);
     expect(give()).to.equal(3);
-    expect(told(invariant)).to.match(/copies it under version 1 of its policy, and 2 is in force/);
+    expect(told(invariant)).to.match(/replicates it under policy version 1, but 2 is in force/);
     world.nowUs += 5_000_000;
     invariant.onSent(world, say(POD_FOUND, 1, FRONT, { policy }, { origin: pod.owner }));
     expect(invariant.violated, 'its owner needs no lease').to.equal(3);
     invariant.onSent(world, say(POD_FOUND, 1, FRONT, { policy }, { origin: pod.owner + 1 }));
-    expect(told(invariant)).to.match(/host-1 gives a pod to others, and 0 of 3 others have granted a lease/);
+    expect(told(invariant)).to.match(/host-1 serves a pod to a non-owner with a lease from only 0 of 3/);
     const before = invariant.violated;
     invariant.onSent(world, say(LEASED, 1, 2, { isComplete: true, seen: 0 }));
     expect(invariant.violated).to.equal(before + 1);
@@ -377,7 +377,7 @@ describe('local promises of pod hosts', () => {
     };
     expect(grant()).to.equal('');
     world.machines[1].loseDisk(world.nowUs, true);
-    expect(grant()).to.match(/^france\/host-1 grants a lease, has lost its disk, and nobody has told it/);
+    expect(grant()).to.match(/^france\/host-1 grants a lease after a disk loss/);
     invariant.onHandled(world, say(LEASED, 2, 1, { isComplete: true, laws: [] }));
     grant();
     expect(invariant.violated).to.equal(1);
@@ -414,7 +414,7 @@ describe('local promises of pod hosts', () => {
     expect(invariant.violated).to.equal(0);
     peerHost.grantedUs++;
     ask();
-    expect(told(invariant)).to.match(/counts a lease from later than it has asked for it/);
+    expect(told(invariant)).to.match(/times a lease from later than its request/);
     const grant = (laws: object[]): number => {
       const before = invariant.violated;
       invariant.onHandled(world, say(LEASE, 2, 1, { wantsLaws: true, boot: bootCount, seen: 0 }));
@@ -441,17 +441,17 @@ describe('local promises of pod hosts', () => {
     expect([invariant.checked > 0, invariant.violated]).to.deep.equal([true, 0]);
     recordsOf(1).delete(key);
     invariant.onTick(world);
-    expect(told(invariant)).to.match(/host-1 takes a copy to be on its disk/);
+    expect(told(invariant)).to.match(/host-1 wrongly believes that the replica is on its disk/);
     world.nowUs += 80_000_000;
     // All still hear one another.
     for (const machine of world.machines)
       for (const peerHost of machine.node.pods?.peerHosts.values() ?? [])
         peerHost.heardUs = world.stepper.clockOf(machine).monoUs;
     invariant.onTick(world);
-    expect(told(invariant)).to.match(/takes france\/host-1 to have a copy, and it has none/);
+    expect(told(invariant)).to.match(/wrongly believes that france\/host-1 has a replica/);
     recordsOf(2).delete(`pod-law/${pod.id}`);
     invariant.onTick(world);
-    expect(told(invariant)).to.match(/host-2 takes what its owner has said to be on its disk/);
+    expect(told(invariant)).to.match(/host-2 wrongly believes that the metadata is on its disk/);
   });
 
   it('pods-known sees a host that does not list whom it hears, or store what it has learnt', () => {
@@ -468,12 +468,12 @@ describe('local promises of pod hosts', () => {
     entry.storedLawSeq++;
     entry.lawSeq++;
     expect(pass(30), 'it has stored what there was').to.equal('');
-    expect(pass(5)).to.match(/host-1 does not bring to its disk what it goes by/);
+    expect(pass(5)).to.match(/host-1 does not write its state to disk/);
     entry.storedLawSeq = entry.lawSeq;
     recordsOf(1).delete('pods');
-    expect(pass(1)).to.match(/host-1 takes its list of pod hosts to be on its disk/);
+    expect(pass(1)).to.match(/host-1 wrongly believes that its list of pod hosts is on disk/);
     pods!.circle.splice(pods!.circle.indexOf(2), 1);
-    expect(pass(1)).to.match(/host-1 hears france\/host-2, and does not list it/);
+    expect(pass(1)).to.match(/host-1 has heard from france\/host-2 but does not list it/);
   });
 
   it('uses-awaited sees a host confirm that a pod is used no more while a model may still begin with it', () => {
@@ -524,7 +524,7 @@ describe('local promises of pod hosts', () => {
     world.nowUs += 5_100_000;
     give(1, 8);
     expect(begin()).to.equal(1);
-    expect(told(invariant)).to.match(/has a model begin with pod 1 of 2 when it was to ask for it anew/);
+    expect(told(invariant)).to.match(/starts a model on pod 1 of 2 after it should have fetched/);
     give(FRONT, 7);
     expect(begin(), 'what a node says to itself makes nothing younger').to.equal(2);
     give(1, 7);
@@ -547,7 +547,7 @@ describe('local promises of pod hosts', () => {
     };
     expect([end(0), end(11), end(2)]).to.deep.equal([0, 0, 1]);
     invariant.onTick(world);
-    expect(told(invariant)).to.match(/a write was refused with error 2, and lies on france\/host-/);
+    expect(told(invariant)).to.match(/a write was rejected with error 2 but is stored on france\/host-/);
   });
 
   it('refusals-definite sees nothing said to be written while a host that was asked is silent', () => {
@@ -561,6 +561,6 @@ describe('local promises of pod hosts', () => {
       return told(invariant);
     };
     expect([refuse(true, 3), refuse(false, 11)]).to.deep.equal(['', '']);
-    expect(refuse(false, 3)).to.match(/says that nothing was written, and france\/host-1 may have done it/);
+    expect(refuse(false, 3)).to.match(/nothing was written, but france\/host-1 may have stored/);
   });
 });

@@ -80,10 +80,10 @@ describe('promises to owners of pods', () => {
     };
     expect([give(1), give(1), give(2)], 'the same again is one use').to.deep.equal([0, 0, 0]);
     expect(give(3)).to.equal(1);
-    expect(invariant.breaches[0].what).to.match(/host-1 gives it out, use 3 of 2 that were authorised/);
+    expect(invariant.breaches[0].what).to.match(/host-1 serves use 3 of a grant of 2/);
     rounds[0].decided = { untilWallUs: 0 } as never;
     expect(give(3)).to.equal(3);
-    expect(invariant.breaches[1].what).to.match(/host-1 gives it out when the consent has run out/);
+    expect(invariant.breaches[1].what).to.match(/host-1 serves it after the consent has expired/);
   });
 
   it('pods-fit sees a host keep more than it offers, of one pod and of all', () => {
@@ -104,8 +104,8 @@ describe('promises to owners of pods', () => {
     );
     const allBytes = sizes.reduce((sum, bytes) => sum + bytes, 0);
     expect(offer(allBytes, Math.max(...sizes))).to.equal('');
-    expect(offer(allBytes, Math.max(...sizes) - 1)).to.match(/host-1 keeps \d+ bytes of it, and offers/);
-    expect(offer(allBytes - 1, allBytes)).to.match(/host-1 keeps \d+ bytes of pods, and offers/);
+    expect(offer(allBytes, Math.max(...sizes) - 1)).to.match(/host-1 stores \d+ bytes of it, but its limit/);
+    expect(offer(allBytes - 1, allBytes)).to.match(/host-1 stores \d+ bytes of pods, but its limit/);
   });
 
   it('copies-sought sees a host tell too few of its copy, where others are there to have one', () => {
@@ -135,13 +135,13 @@ describe('promises to owners of pods', () => {
     };
     expect(passTo(90, [HOST + 1, HOST + 2])).to.equal('');
     expect(invariant.checked).to.be.above(0);
-    expect(passTo(90, [HOST + 1])).to.match(/has told 1 others of its copy, of 2 that are there/);
+    expect(passTo(90, [HOST + 1])).to.match(/has offered its replica to 1 of the 2 available hosts/);
     // Two copies would do, but the one that is told takes nothing.
     const { node } = world.machines[HOST];
     node.config = { ...node.config, parameters: { ...node.config.parameters, podCopies: 2 } };
     invariant = new CopiesSought(new Lineage());
     expect(passTo(90, [HOST + 1])).to.equal('');
-    expect(passTo(90, [HOST + 1], 1)).to.match(/has told 0 others of its copy, of 1 that are there/);
+    expect(passTo(90, [HOST + 1], 1)).to.match(/has offered its replica to 0 of the 1 available hosts/);
   });
 
   it('copies-sought sees a host bring its copy, and not a key that the other lacks', () => {
@@ -158,7 +158,7 @@ describe('promises to owners of pods', () => {
       return invariant.breaches.map(({ what }) => what).join();
     };
     expect([bring([1, 2], 0), bring([1], monoUs)]).to.deep.equal(['', '']);
-    expect(bring([1], 0)).to.match(/host-1 brings france\/host-2 a pod, and not a key that it lacks/);
+    expect(bring([1], 0)).to.match(/host-1 sends france\/host-2 a replica without a key that it lacks/);
   });
 
   it('uses-limited sees more hosts give a pod out than uses are authorised, also under a later policy', () => {
@@ -173,7 +173,7 @@ describe('promises to owners of pods', () => {
       return invariant.violated;
     };
     expect([give(HOST, 1), give(HOST, 2), give(HOST + 1, 3)]).to.deep.equal([0, 0, 1]);
-    expect(invariant.breaches[0].what).to.match(/host-2 is host 2 to give it out where 1 uses/);
+    expect(invariant.breaches[0].what).to.match(/host-2 is host number 2 to serve a grant of 1 uses/);
   });
 
   it('pods-at-home sees a host that cannot move a copy, and does not report it', () => {
@@ -194,7 +194,7 @@ describe('promises to owners of pods', () => {
     expect(silent.violated).to.equal(0);
     passTo(world.nowUs + 30_000_000);
     expect([silent.violated, told.violated]).to.deep.equal([1, 0]);
-    expect(silent.breaches[0].what).to.match(/host-1 may not keep it, cannot move it, and does not say so/);
+    expect(silent.breaches[0].what).to.match(/host-1 does not report a forbidden replica/);
   });
 
   it('pods-at-home excuses a copy under an old policy only where a lost disk has taken the majority for the new one', () => {
@@ -235,7 +235,9 @@ describe('promises to owners of pods', () => {
     for (let i = 0; i < 60; i++, world.nowUs += 1_000_000) invariant.onTick(world);
     expect(invariant.violated).to.equal(0);
     invariant.onTick(world);
-    expect(invariant.breaches[0].what).to.match(/host-1 still has what was written over, and no hold keeps/);
+    expect(invariant.breaches[0].what).to.match(
+      /host-1 still stores an overwritten version without a legal hold/,
+    );
   });
 
   it('retention-kept sees a pod given out, and kept, after the days for which it was entrusted', () => {
@@ -257,10 +259,10 @@ describe('promises to owners of pods', () => {
       for (let i = 0; i < seconds; i++, world.nowUs += 1_000_000) invariant.onTick(world);
       return invariant.breaches.map(({ what }) => what).join('\n');
     };
-    const kept = /host-1 still has it when the time is over/;
+    const kept = /host-1 still stores it after its retention period/;
     expect(retain({ legalHold: true })).to.equal('');
     expect(retain({}))
-      .to.match(/host-1 gives it out when the time is over/)
+      .to.match(/host-1 serves it after its retention period/)
       .and.to.match(kept);
     expect(retain({ hasLease: false })).not.to.match(kept);
     expect(retain({ hasLease: false, seconds: 800 })).to.match(kept);

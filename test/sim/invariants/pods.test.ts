@@ -158,7 +158,7 @@ describe('the invariants of pods', () => {
     expect(passTo(61)).to.equal(0);
     host.pauses--;
     expect([passTo(120), passTo(121), passTo(122)]).to.deep.equal([0, 1, 1]);
-    expect(invariant.breaches[0].what).to.match(/lies on 2 disks of 3, long after another was lost/);
+    expect(invariant.breaches[0].what).to.match(/is on 2 disks instead of 3, long after a disk was lost/);
   });
 
   it('writes-survive sees that what a legal hold keeps is gone though something was written after it', () => {
@@ -171,7 +171,7 @@ describe('the invariants of pods', () => {
     expect(first).not.to.equal(last);
     for (const { platter } of world.machines) platter.contents.delete(first.content!.hash);
     invariant.onTick(world);
-    expect(invariant.breaches[0].what).to.match(/a legal hold keeps/);
+    expect(invariant.breaches[0].what).to.match(/is under legal hold/);
     const deletion = { owner: pod.owner, number: pod.number };
     const isSeenAfterDeletion = (): boolean => {
       const { violated } = invariant;
@@ -230,7 +230,7 @@ describe('the invariants of pods', () => {
     const stranger = world.podOwners.requestOf(id)!;
     Object.assign(stranger, { pod: read.pod, person: read.person, isConsented: false });
     give();
-    expect(invariant.breaches.at(-1)!.what).to.match(/nobody has consented/);
+    expect(invariant.breaches.at(-1)!.what).to.match(/to a reader without consent/);
   });
 
   it('access-consented sees a use after it was withdrawn, on another ground, and by a model', () => {
@@ -263,9 +263,9 @@ describe('the invariants of pods', () => {
     expect(give()).to.equal('');
     const { versions } = copied.copy;
     copied.copy = { ...copied.copy, versions: versions.map((one) => ({ ...one, wallUs: 2 ** 52 })) };
-    expect(give()).to.match(/gives out what was written after its owner was asked/);
+    expect(give()).to.match(/serves data written after the time that the consent covers/);
     copied.copy = { ...copied.copy, versions };
-    expect(give({ ...round.proposal, signature: 'forged' })).to.match(/its owner has not consented/);
+    expect(give({ ...round.proposal, signature: 'forged' })).to.match(/without its owner’s consent/);
     flow.withdrawAskedUs = world.nowUs - 30e6;
     const known = new AccessConsented(lineage);
     known.onTick(world);
@@ -276,12 +276,12 @@ describe('the invariants of pods', () => {
     known.onTick(world);
     expect(give(round.proposal, known)).to.equal('');
     world.nowUs += 7e6;
-    expect(give(round.proposal, known)).to.match(/most pod hosts know that it was withdrawn/);
-    flow.withdrawn = ['taken back'];
-    Object.assign(metadata.book.withdrawals[0], { target: 'taken back' });
-    expect(give()).to.match(/host-1 gives it out, and has on its disk that this is taken back/);
+    expect(give(round.proposal, known)).to.match(/most pod hosts know that consent was withdrawn/);
+    flow.withdrawn = ['the withdrawal is on its disk'];
+    Object.assign(metadata.book.withdrawals[0], { target: 'the withdrawal is on its disk' });
+    expect(give()).to.match(/host-1 serves it although the withdrawal is on its disk/);
     flow.withdrawnUs = world.nowUs - 1;
-    expect(give()).to.match(/its owner was told that it is withdrawn/);
+    expect(give()).to.match(/its owner was told that consent is withdrawn/);
     lineage.mintPrompt('task', {
       agent: 0,
       label: 'a1',
@@ -292,7 +292,7 @@ describe('the invariants of pods', () => {
     const invariant = new AccessConsented(lineage);
     const body = { prompt: { hash: 'task' }, contexts: [last.content] };
     invariant.onSent(world, Object.assign(new Envelope(), { kind: INFER, from: HOST_1, body }));
-    expect(invariant.breaches[0].what).to.match(/a model is given it and its owner has not consented/);
+    expect(invariant.breaches[0].what).to.match(/passed to a model without its owner’s consent/);
   });
 
   it('receipts-true sees a use without a receipt, one that says otherwise or is gone, and one of nothing', () => {
@@ -317,16 +317,16 @@ describe('the invariants of pods', () => {
       return invariant;
     };
     keep();
-    expect(give().breaches[0].what).to.match(/gives it out without a receipt/);
+    expect(give().breaches[0].what).to.match(/serves it without a receipt/);
     keep({ ...whole, purpose: 'sale' });
-    expect(give().breaches[0].what).to.match(/says something else/);
+    expect(give().breaches[0].what).to.match(/does not match the read/);
     keep({ ...whole, authorisation: 1 });
-    expect(give().breaches[0].what, 'on another ground').to.match(/says something else/);
+    expect(give().breaches[0].what, 'on another ground').to.match(/does not match the read/);
     keep();
     keepOn([HOST_1], whole);
-    expect(give().breaches[0].what).to.match(/with its receipt on one disk only/);
+    expect(give().breaches[0].what).to.match(/with the receipt on only one disk/);
     world.machines[HOST_2].isUp = false;
-    expect(give().breaches[0].what, 'a third host is there').to.match(/with its receipt on one disk only/);
+    expect(give().breaches[0].what, 'a third host is there').to.match(/with the receipt on only one disk/);
     world.machines[HOST_3].isUp = false;
     expect(give().breaches, 'it was the only one that there was').to.deep.equal([]);
     const told = (): ReceiptsTrue => {
@@ -335,7 +335,7 @@ describe('the invariants of pods', () => {
       invariant.onSent(world, say(read, offer));
       return give(invariant);
     };
-    expect(told().breaches[0].what, 'it has just told another').to.match(/with its receipt on one disk/);
+    expect(told().breaches[0].what, 'it has just told another').to.match(/with the receipt on only one disk/);
     const other = world.machines[HOST_1].node.pods!.peerHosts.get(HOST_2)!;
     other.isLeaving = true;
     expect(told().breaches, 'who leaves promises nothing').to.deep.equal([]);
@@ -349,17 +349,17 @@ describe('the invariants of pods', () => {
     expect([invariant.checked, invariant.violated]).to.deep.equal([1, 0]);
     keep(whole, { ...whole, dot: { ...receipt.dot, n: 2 }, n: 77 });
     invariant.onTick(world);
-    expect(invariant.breaches[0].what).to.match(/a receipt of what nobody has asked for/);
+    expect(invariant.breaches[0].what).to.match(/a read that was never requested/);
     keep();
     invariant.onTick(world);
-    expect(invariant.breaches[1].what).to.match(/on no disk any more/);
+    expect(invariant.breaches[1].what).to.match(/has disappeared from all disks/);
     const idle = new ReceiptsTrue(lineage);
     keep(whole);
     idle.onSent(world, say(read, { kind: POD_READ, from: FRONT, to: HOST_1, body }));
     idle.onTick(world);
     world.nowUs += 20e6;
     idle.onTick(world);
-    expect(idle.breaches[0].what).to.match(/a receipt of a use that was not/);
+    expect(idle.breaches[0].what).to.match(/a read that it never served/);
     const refuse = (): ReceiptsTrue => {
       const invariant = new ReceiptsTrue(lineage);
       invariant.onSent(world, say(read, { kind: POD_READ, from: FRONT, to: HOST_1, body }));
@@ -372,7 +372,7 @@ describe('the invariants of pods', () => {
     keep(...others.slice(1));
     expect(refuse().breaches, 'there is room: it is full of something else').to.deep.equal([]);
     keep(...others);
-    expect(refuse().breaches[0].what).to.match(/has no room for a reader who has left nothing there/);
+    expect(refuse().breaches[0].what).to.match(/has no room for a reader who has no receipts there/);
   });
 
   it('R6.2-1: others read on however often they have, since owners take over the log', () => {
@@ -405,10 +405,10 @@ describe('the invariants of pods', () => {
     expect(invariant.checked).to.be.above(0);
     expect(invariant.violated).to.equal(0);
     bring(HOST_2, POD_COPY, copied);
-    expect(invariant.breaches.at(-1)!.what).to.match(/host-1 gives pod-.* to france\/host-2 as it is/);
+    expect(invariant.breaches.at(-1)!.what).to.match(/host-1 sends pod-.* to france\/host-2 in plaintext/);
     const record = recordOf({ pod: { pod: pod.id, copy: copied.copy as never } });
     bring(DISK, STORE, { writes: [{ key: 'pod/x', record }] });
-    expect(invariant.breaches.at(-1)!.what).to.match(/to its disk as it is/);
+    expect(invariant.breaches.at(-1)!.what).to.match(/to its disk in plaintext/);
     const open = (to: number) =>
       invariant.onHandled(
         world,
@@ -417,26 +417,28 @@ describe('the invariants of pods', () => {
     open(FRONT);
     expect(invariant.violated).to.equal(2);
     open(HOST_1);
-    expect(invariant.breaches.at(-1)!.what).to.match(/host-1 has opened pod-/);
+    expect(invariant.breaches.at(-1)!.what).to.match(/host-1 has decrypted pod-/);
     const [key] = [...sealedContents.wrapped].find(([, { pod: id }]) => id === pod.id)!;
     const handed = { pod: pod.id, key: { keyId: 1, wrapped: { hash: key, sizeBytes: 1, keyId: 0 } } };
     bring(FRONT, POD_KEY_GIVEN, handed);
     bring(HOST_2, POD_KEY_GIVEN, handed);
     expect(invariant.violated).to.equal(3);
     bring(US_FRONT, POD_KEY_GIVEN, handed);
-    expect(invariant.breaches.at(-1)!.what).to.match(/a key goes to us-east\/front, which may not open it/);
+    expect(invariant.breaches.at(-1)!.what).to.match(
+      /a key is sent to us-east\/front, which may not decrypt/,
+    );
     bring(US_FRONT, POD_COPY, sealed);
     expect(invariant.breaches.map(({ what }) => what).join()).to.match(
-      /goes to us-east\/front, which keeps no keys/,
+      /is sent to us-east\/front, which stores no keys/,
     );
     machines[HOST_2].platter.contents.set(last.content!.hash, 1);
     invariant.onTick(world);
-    expect(invariant.breaches.at(-1)!.what).to.match(/lies on france\/host-2 as it is/);
+    expect(invariant.breaches.at(-1)!.what).to.match(/is stored on france\/host-2 in plaintext/);
     machines[HOST_2].platter.contents.delete(last.content!.hash);
     machines[US_FRONT].platter.keys.set(7, pod.id);
     invariant.onTick(world);
     expect(invariant.breaches.at(-1)!.what).to.match(
-      /a key lies on us-east\/front, which declares no encryption/,
+      /a key is stored on us-east\/front, which declares no encryption/,
     );
   });
 

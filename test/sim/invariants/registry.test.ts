@@ -37,7 +37,7 @@ describe('invariants of the registry', () => {
     node.index!.directory.put(node.pure, forged, 'hash', 0, 0);
     invariant.onTick(world);
     expect(invariant.breaches.map(({ what }) => what)).to.deep.equal([
-      'france/front lists france/compute as it never announced itself',
+      'france/front lists a manifest that france/compute never announced',
     ]);
   });
 
@@ -77,8 +77,10 @@ describe('invariants of the registry', () => {
     const index = world.machines[FRANCE_FRONT].node.index!;
     index.evidence.set(FRANCE_COMPUTE, {} as never);
     invariant.onTick(world);
-    expect(invariant.breaches[0].what).to.match(/holds france\/compute guilty, which has not equivocated/);
-    expect(invariant.breaches[1].what).to.match(/lists france\/compute like any other, and has proof/);
+    expect(invariant.breaches[0].what).to.match(
+      /holds evidence against france\/compute, which has not equivocated/,
+    );
+    expect(invariant.breaches[1].what).to.match(/does not quarantine france\/compute despite proof/);
     world.machines[FRANCE_COMPUTE].adversary = {} as never;
     index.directory.quarantine(
       world.machines[FRANCE_FRONT].node.pure,
@@ -118,7 +120,7 @@ describe('invariants of the registry', () => {
     expect([say(first), say(first), say(second, 1), say(first, 2)]).to.deep.equal([0, 0, 0, 0]);
     expect(say(second, 2)).to.equal(1);
     expect(invariant.breaches[0].what).to.match(
-      /^france\/compute says something else of itself, and numbers/,
+      /^france\/compute announces a changed manifest under the previous/,
     );
   });
 

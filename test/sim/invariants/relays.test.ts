@@ -24,11 +24,11 @@ describe('requests-relayed', () => {
 
   it('sees one that has won time, asks for less trust, comes to a node twice, or to too many', () => {
     expect(pass({ timeLeftUs: 30_000_000 }, FRANCE_COMPUTE)).to.match(
-      /30000000 µs left, of which 29000000 µs/,
+      /30000000 µs left instead of 29000000 µs/,
     );
-    expect(pass({ minTrust: 0 }, FRANCE_COMPUTE)).to.match(/asks france\/compute for something else/);
+    expect(pass({ minTrust: 0 }, FRANCE_COMPUTE)).to.match(/asks france\/compute with an altered request/);
     expect(pass({}, FRANCE_COMPUTE, FRANCE_COMPUTE)).to.match(/a second time/);
-    expect(pass({}, 0, 1, 2, 3)).to.match(/after 3 others, at most 3 are allowed/);
+    expect(pass({}, 0, 1, 2, 3)).to.match(/after 3 others, but the limit is 3 attempts/);
   });
 
   it('sees one that nobody has brought, and one that is held beyond its deadline', () => {
@@ -37,7 +37,7 @@ describe('requests-relayed', () => {
     const { want, user } = worldly;
     const run = said(worldly, { kind: RUN, from: FRANCE_FRONT, to: FRANCE_COMPUTE, body: want });
     invariant.onSent(world, run);
-    expect(invariant.breaches[0].what).to.match(/and was not asked itself/);
+    expect(invariant.breaches[0].what).to.match(/without having received the request/);
     const take = (): void =>
       invariant.onHandled(world, said(worldly, { kind: ASK, from: user, to: FRANCE_FRONT, body: want }));
     take();
@@ -49,6 +49,6 @@ describe('requests-relayed', () => {
     take();
     world.nowUs += 40_000_000;
     invariant.onTick(world);
-    expect(invariant.breaches[1].what).to.match(/france\/front holds it and does not say so/);
+    expect(invariant.breaches[1].what).to.match(/france\/front holds it without sending keep-alives/);
   });
 });

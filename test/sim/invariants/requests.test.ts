@@ -264,7 +264,7 @@ describe('the invariant', () => {
       const beginAfter = (us: number): number => {
         world.nowUs += us;
         invariant.onSent(world, said(worldly, { kind: INFER, from: US_COMPUTE, n: 1, body: worldly.want }));
-        return breachesOf(invariant).filter((what) => what.includes('after its time is up')).length;
+        return breachesOf(invariant).filter((what) => what.includes('after its deadline')).length;
       };
       expect([beginAfter(worldly.want.timeLeftUs), beginAfter(10_000)]).to.deep.equal([0, 1]);
     });
@@ -317,9 +317,7 @@ describe('the invariant', () => {
         invariant.onSent(world, said(worldly, { ...refused, from: FRANCE_FRONT, to: user }));
         expect([invariant.checked, invariant.violated]).to.deep.equal([1, violated]);
         if (violated > 0)
-          expect(breachesOf(invariant)[0]).to.match(
-            /front says that the time for it is up, \d+ µs before it is/,
-          );
+          expect(breachesOf(invariant)[0]).to.match(/front reports the deadline as exceeded \d+ µs early/);
       }
     });
 

@@ -57,7 +57,7 @@ describe('the invariants of what nodes remember', () => {
       invariant.onSent(world, say(RUN, FRANCE_FRONT, FRANCE_COMPUTE));
       return told(invariant).slice(before);
     };
-    expect(choose()[0]).to.match(/asks france\/compute by what it was told/);
+    expect(choose()[0]).to.match(/calls france\/compute from a result cached/);
     hold(stage, FRANCE_FRONT, { isFinding: true });
     invariant.onHandled(world, say(FOUND, FRANCE_FRONT, FRANCE_FRONT));
     expect(choose()).to.deep.equal([]);
@@ -65,11 +65,11 @@ describe('the invariants of what nodes remember', () => {
     const think = (incarnation: number, state: number): void =>
       table.setState(table.find(FRANCE_COMPUTE), world.identities.rank(FRANCE_COMPUTE), incarnation, state);
     think(8, DEAD);
-    expect(choose()[0]).to.match(/knows that it is dead/);
+    expect(choose()[0]).to.match(/knows that the node is dead/);
     think(9, LEFT);
-    expect(choose()[0]).to.match(/knows that it is no member any more/);
+    expect(choose()[0]).to.match(/knows that the node is no longer a member/);
     world.nowUs += world.scenario.parameters.recallUs + 1_000_000;
-    expect(choose()[0]).to.match(/by what it was told 601000000 µs ago/);
+    expect(choose()[0]).to.match(/from a result cached 601000000 µs ago/);
   });
 
   it('recalled-true sees an index node asked again that was silent a moment ago', () => {
@@ -122,7 +122,7 @@ describe('the invariants of what nodes remember', () => {
     refuse(FRANCE_FRONT, worldly.user, 4_000_000);
     expect(told(invariant)).to.deep.equal([]);
     refuse(FRANCE_FRONT, worldly.user, 9_000_000);
-    expect(told(invariant)[0]).to.match(/for 9000000 µs, and somebody has room in 4000000 µs/);
+    expect(told(invariant)[0]).to.match(/delay of 9000000 µs, although a node has room in 4000000 µs/);
   });
 
   it('round-trips-true sees a node taken to be further away than it ever was', () => {
@@ -151,7 +151,7 @@ describe('the invariants of what nodes remember', () => {
     };
     expect([judge(20_000), judge(145_000)]).to.deep.equal([0, 1]);
     expect(told(invariant)[0]).to.match(
-      /france\/compute to be 145000 µs away by each request, and it was 20000/,
+      /request round trip of 145000 µs to france\/compute, but actual trips took 20000/,
     );
   });
 
@@ -176,7 +176,7 @@ describe('the invariants of what nodes remember', () => {
     expect([invariant.checked > 0, told(invariant)]).to.deep.equal([true, []]);
     session.rttUs = 91_000_000;
     invariant.onTick(world);
-    expect(told(invariant)[0]).to.match(/to be 91000000 µs away by each session/);
+    expect(told(invariant)[0]).to.match(/session round trip of 91000000 µs/);
   });
 
   it('restarts-remembered sees a node that starts without what its disk has kept', () => {
@@ -194,13 +194,13 @@ describe('the invariants of what nodes remember', () => {
       return told(invariant);
     };
     expect(start(false)).to.deep.equal([]);
-    expect(start(true)).to.deep.equal(['france/front has started, and does not know whether it has left']);
+    expect(start(true)).to.deep.equal(['france/front has restarted without restoring whether it has left']);
     node.index!.evidence.set(FRANCE_COMPUTE, {} as never);
     for (let i = 0; i < 7; i++) {
       world.nowUs += 1_000_000;
       invariant.onTick(world);
     }
-    expect(told(invariant)[1]).to.equal('france/front has proof against france/compute, and not on its disk');
+    expect(told(invariant)[1]).to.equal('france/front has not stored its proof against france/compute');
   });
 
   it('restarts-remembered sees a boot with a number that another had', () => {
@@ -215,7 +215,7 @@ describe('the invariants of what nodes remember', () => {
       return told(invariant);
     };
     expect([boot(2), boot(3)]).to.deep.equal([[], []]);
-    expect(boot(1)).to.deep.equal(['france/front counts its boots from 1 again']);
+    expect(boot(1)).to.deep.equal(['france/front reuses boot number 1']);
   });
 
   it('restarts-remembered sees a member whose disk is told that it has left', () => {
@@ -229,7 +229,7 @@ describe('the invariants of what nodes remember', () => {
       return invariant.violated;
     };
     expect([store(false), store(true)]).to.deep.equal([0, 1]);
-    expect(told(invariant)[0]).to.equal('france/front is a member, and its disk is told otherwise');
+    expect(told(invariant)[0]).to.equal('france/front is a member but wrote the opposite to its disk');
   });
 
   it('restarts-remembered sees an old record that is to be written over a newer one', () => {
@@ -250,7 +250,7 @@ describe('the invariants of what nodes remember', () => {
       return invariant.violated;
     };
     expect([refuse(2), refuse(1)]).to.deep.equal([0, 1]);
-    expect(told(invariant)[0]).to.match(/is to write settings\/changed as it was, over what it has written/);
+    expect(told(invariant)[0]).to.match(/would overwrite settings\/changed with an older value/);
   });
 
   it('restarts-remembered sees a node say that it is admitted before its disk knows', () => {
@@ -265,9 +265,7 @@ describe('the invariants of what nodes remember', () => {
       return invariant.violated;
     };
     expect([say(held), say(later)]).to.deep.equal([0, 1]);
-    expect(told(invariant)[0]).to.equal(
-      'france/front says that it is admitted, and its disk does not know it',
-    );
+    expect(told(invariant)[0]).to.equal('france/front confirms an admission that is not on its disk');
     platter.records.set('affiliation', recordOf({ affiliation: { certificate: later, hasLeft: false } }));
     expect(say(later)).to.equal(1);
   });

@@ -58,12 +58,12 @@ describe('promises of rollouts', () => {
     say(kinds.MODEL_NEWS, newsOf({ entries: [...entries.values()], channels: [...channels.values()] }));
     expect(wait(1)).to.equal('');
     hear(kinds.MODEL_NEWS, newsOf({ asks: true }));
-    expect(wait(1)).to.equal('does not tell what it knows of models to one that has asked for it');
+    expect(wait(1)).to.equal('does not send its model catalog to a node that asked for it');
     expect(say(kinds.MODEL_ROUND, { sum: 'same' })).to.equal('');
     channels.clear();
     expect(say(kinds.MODEL_ROUND, { sum: 'same' })).to.match(/^sums up .* as one that knew otherwise$/);
     world.nowUs += 3 * world.scenario.parameters.modelRoundUs;
-    expect(wait(10)).to.equal('compares what it knows of models with nobody');
+    expect(wait(10)).to.equal('has stopped anti-entropy for its model catalog');
   });
 
   it('pulls-proceed sees a silent holder asked again, and a pull that stands still', () => {
@@ -73,7 +73,7 @@ describe('promises of rollouts', () => {
     const ask = (): string => say(kinds.CHUNK_WANTED, { id: two, page: 0, place: 0 });
     expect(ask()).to.equal('');
     expect(ask()).to.match(/^pulls version 2 of m, and asks .*, which is silent/);
-    expect(wait(10)).to.equal('pulls version 2 of m, and is late to ask somebody else');
+    expect(wait(10)).to.equal('downloads version 2 of m but is late to try another holder');
   });
 
   it('copies-handed sees a copy denied in the own cluster, and one offered to another', () => {
@@ -88,11 +88,11 @@ describe('promises of rollouts', () => {
     expect(wait(5) + say(kinds.BEAT, { load: { installedModels: ['m'] } })).to.equal('');
     const hide = (n: number): string => say(kinds.BEAT, { load: { installedModels: [] } }, other, n);
     expect(hide(2), 'it may have taken the version up after it beat').to.equal('');
-    expect(hide(3)).to.match(/and does not offer it$/);
+    expect(hide(3)).to.match(/but does not offer it$/);
     pointAtSecond();
-    expect(wait(5)).to.equal('is to run version 2 of m, and does nothing for it');
+    expect(wait(5)).to.equal('should run version 2 of m but makes no progress towards it');
     models.registry.verdicts.set(one, { id: one, judge: other, isGood: false, signature: '' });
-    expect(wait(5)).to.include('stays with version 1 of m, which is bad or withdrawn');
+    expect(wait(5)).to.include('keeps running version 1 of m, which is bad or withdrawn');
   });
 
   it('model-orders-kept sees orders refused or unanswered, and a promise of a copy that is to go', () => {
@@ -106,11 +106,11 @@ describe('promises of rollouts', () => {
     order(ORDER_CHECK);
     expect(say(kinds.MODEL_STATE, state) + promise()).to.equal('');
     order(ORDER_CHECK);
-    expect(say(kinds.REFUSED, {})).to.equal('refuses an order about m, and has no cause');
+    expect(say(kinds.REFUSED, {})).to.equal('rejects an order for m without cause');
     order(ORDER_REMOVE);
     expect(promise()).to.match(/^promises to keep a copy that it is about to remove/);
     expect(wait(8)).to.equal('does not answer an order about m');
-    expect(say(kinds.MODEL_STATE, state)).to.match(/nobody in eu\/fr has said that it keeps a copy$/);
+    expect(say(kinds.MODEL_STATE, state)).to.match(/no node in eu\/fr has confirmed a copy$/);
   });
 });
 
@@ -132,19 +132,21 @@ describe('versions-tried', () => {
 
   it('sees who tries out of turn, takes up what was found bad, clears it, and removes what another counts on', () => {
     const { machine, models, other, one, two, say, hear, wait, store, change, takeUp } = setTrial();
-    expect(takeUp(false)).to.match(/for good, and nobody has tried it$/);
-    expect(takeUp(true)).to.match(/has not asked who goes first$/);
+    expect(takeUp(false)).to.match(/permanently although no node has tried it$/);
+    expect(takeUp(true)).to.match(/without polling for another canary$/);
     say(kinds.FIND_CANARY, { model: 'm', id: two });
     expect(wait(2) + takeUp(true), 'nobody else would try it').to.equal('');
     hear(kinds.CANARY, { model: 'm', id: two, isWilling: true });
-    expect(takeUp(true)).to.match(/another was to do so first$/);
+    expect(takeUp(true)).to.match(/another node should go first$/);
     say(kinds.HOLDER, { id: one, isWhole: true, keeps: true });
-    expect(wait(1) + change({ id: '', isWanted: false })).to.match(/a copy of m on which another counts$/);
+    expect(wait(1) + change({ id: '', isWanted: false })).to.match(
+      /a copy of m that another node relies on$/,
+    );
     const verdict = { id: two, judge: other, isGood: false, signature: '' };
     models.registry.verdicts.set(two, verdict);
     machine.platter.records.set(`model/verdict/${two}`, recordWith({ verdict }));
-    expect(takeUp(false)).to.equal('takes up version 2 of m, which is not due');
-    expect(store({ verdict: { ...verdict, isGood: true } })).to.match(/for good that was found bad$/);
+    expect(takeUp(false)).to.equal('adopts version 2 of m, which is not due');
+    expect(store({ verdict: { ...verdict, isGood: true } })).to.match(/as good that was found bad$/);
   });
 
   it('sees who has others wait for it and runs nothing, and who denies that it would try', () => {
@@ -152,11 +154,11 @@ describe('versions-tried', () => {
     const answer = (isWilling: boolean): string => say(kinds.CANARY, { model: 'm', id: two, isWilling });
     expect([answer(true), answer(false)]).to.deep.equal([
       '',
-      'says falsely that it would not try version 2 of m',
+      'falsely claims that it would not try version 2 of m',
     ]);
     models.currents.clear();
     expect([answer(true), answer(false)]).to.deep.equal([
-      'says falsely that it would try version 2 of m',
+      'falsely claims that it would try version 2 of m',
       '',
     ]);
   });
@@ -172,10 +174,10 @@ describe('versions-tried', () => {
       models.signing = { n: 1, terms: { id: two, judge: machine.peer, isGood } };
       return say(kinds.SIGN, {}, KEYS);
     };
-    expect(judge(true, 1, 0)).to.equal('finds version 2 of m good, after 1 jobs and 0 µs');
+    expect(judge(true, 1, 0)).to.equal('marks version 2 of m as good after only 1 jobs and 0 µs');
     expect(judge(true, 0, 0, world.scenario.parameters.trialUs)).to.equal('');
-    expect(judge(true, 20, 3)).to.match(/good, of which 3 of 20 jobs have failed/);
+    expect(judge(true, 20, 3)).to.match(/good although 3 of 20 jobs failed/);
     expect(judge(true, 20, 2), 'some more may').to.equal('');
-    expect(judge(false, 20, 2)).to.match(/bad, of which 2 of 20 jobs have failed/);
+    expect(judge(false, 20, 2)).to.match(/bad although 2 of 20 jobs failed/);
   });
 });

@@ -65,7 +65,7 @@ describe('promises about money between clusters', () => {
     invariant.onHandled(world, said(request!, { kind: ANSWER, from: brazil, to: france, body }));
     invariant.onSent(world, said(request!, { kind: ANSWER, from: france, to: request!.user, body }));
     expect(invariant.breaches.map(({ what }) => what)).to.deep.equal([
-      'france/bridge-1 does not enter that brazil has served an answer for 1000 micros',
+      'france/bridge-1 does not record that brazil served an answer for 1000 micros',
     ]);
   });
 
@@ -78,13 +78,15 @@ describe('promises about money between clusters', () => {
     invariant.onTick(world);
     const told = invariant.breaches.map(({ what }) => what);
     expect(told).to.have.length(4);
-    for (const what of told) expect(what).to.match(/are settled for what brazil has served, which cost 0$/);
+    for (const what of told) expect(what).to.match(/are settled for work by brazil that cost 0$/);
     const state = world.machines[1]!.node.features['settlement'] as Settlement;
     for (const held of state.accounts.values())
       held.statements = held.statements.map((statement) => ({ ...statement, items: 'others' }));
     judged.clear();
     invariant.onTick(world);
-    const contradictions = invariant.breaches.filter(({ what }) => what.includes('holds another statement'));
+    const contradictions = invariant.breaches.filter(({ what }) =>
+      what.includes('hold different statements'),
+    );
     expect(contradictions).not.to.deep.equal([]);
   });
 
@@ -114,10 +116,10 @@ describe('promises about money between clusters', () => {
     };
     expect(judge(pages)).to.deep.equal([]);
     const [first, ...others] = pages.flat();
-    expect(judge([others]).join()).to.match(/lacks something that both have entered$/);
-    expect(judge([[first!, first!, ...others]]).join()).to.match(/settles again what statement \d+ has$/);
-    expect(judge([[{ ...first!, micros: 1 }, ...others]]).join()).to.match(/at another price/);
-    expect(judge([[...others, first!, { ...first!, id: 'x' }]]).join()).to.match(/has not entered$/);
+    expect(judge([others]).join()).to.match(/lacks an item that both bridges recorded$/);
+    expect(judge([[first!, first!, ...others]]).join()).to.match(/is already in statement \d+$/);
+    expect(judge([[{ ...first!, micros: 1 }, ...others]]).join()).to.match(/at a different price/);
+    expect(judge([[...others, first!, { ...first!, id: 'x' }]]).join()).to.match(/did not record$/);
     held.statements = statements;
     held.settled.set(statement.number, pages);
   });
@@ -140,7 +142,7 @@ describe('promises about money between clusters', () => {
       return invariant.breaches.map(({ what }) => what);
     };
     expect(tellOf(Math.max(...items.map(({ wallUs }) => wallUs)))).to.deep.equal([]);
-    expect(tellOf(items[0]!.wallUs).join()).to.match(/tells as part of a period what came after it$/);
+    expect(tellOf(items[0]!.wallUs).join()).to.match(/reports entries from after the end of the period$/);
   });
 
   it('debts-true sees debts that nobody has, and those that nobody sees', () => {
@@ -155,10 +157,10 @@ describe('promises about money between clusters', () => {
     const [held] = accounts.values();
     const { arrears } = held!;
     held!.arrears = { micros: 1, limitedWallUs: 1 };
-    expect(judge().join()).to.match(/is wrong about the debts of another cluster: nothing is owed$/);
+    expect(judge().join()).to.match(/miscalculates the debts of another cluster: nothing is owed$/);
     held!.arrears = arrears;
     held!.isLimited = true;
-    expect(judge().join()).to.match(/limits what it serves, and nothing is owed$/);
+    expect(judge().join()).to.match(/limits service although nothing is owed$/);
     held!.isLimited = false;
   });
 

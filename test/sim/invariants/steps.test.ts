@@ -30,7 +30,7 @@ describe('what agents do', () => {
     };
     expect(breachesWith(() => {})).to.deep.equal([]);
     expect(breachesWith((uses) => uses.clear())[0]).to.match(
-      /is to pay for 0 steps, and its agents have done [1-9]/,
+      /is charged for 0 steps, but their agents have run [1-9]/,
     );
     const double = (uses: Map<string, unknown>): void => {
       for (const use of [...uses.values()]) uses.set('once more', use && { ...use, id: 'once more' });

@@ -48,8 +48,8 @@ describe('what lies in pods', () => {
 
   it('is told to its owner, or storage-counted says so', () => {
     for (const [changed, told] of [
-      [(use: Use): Use => ({ ...use, id: 'once more' }), /all its pods took/],
-      [(use: Use): Use => ({ ...use, mibHours: 1 }), /is told of 1 MiB-hours of a day/],
+      [(use: Use): Use => ({ ...use, id: 'once more' }), /their pods used at most/],
+      [(use: Use): Use => ({ ...use, mibHours: 1 }), /is metered 1 MiB-hours for a day/],
     ] as const) {
       const onStep = ({ nowUs }: World, { node }: Machine): void => {
         const usage = node.features['usage'] as Usage | null;

@@ -60,18 +60,18 @@ describe('what is promised about use', () => {
     invariant.onTick(world);
     expect(invariant.violated).to.equal(0);
     count({ wallUs: use.wallUs + 1 });
-    expectToSee(invariant, /at another time$/);
+    expectToSee(invariant, /wrong user or time$/);
     count({ id: 'another' });
-    expectToSee(invariant, /its use is on no disk$/);
-    expect(invariant.breaches.at(-2)!.what).to.match(/under another id/);
+    expectToSee(invariant, /before the usage record was on any disk$/);
+    expect(invariant.breaches.at(-2)!.what).to.match(/under a second id/);
     const careless = new UsesCounted(new Lineage());
     careless.onSent(world, answer);
     careless.onTick(world);
-    expectToSee(careless, /has answered, and counts nothing$/);
+    expectToSee(careless, /answered without metering the request$/);
     const other = new UsesCounted(new Lineage());
     other.onSent(world, answer);
     other.onSent(world, Object.assign(new Envelope(), receipt, { body: { ...use, contextTokens: 1e6 } }));
-    expect(other.breaches[0]!.what).to.match(/tokens, and has answered with/);
+    expect(other.breaches[0]!.what).to.match(/tokens for an answer of/);
   });
 
   it('uses-kept sees a use that is lost, or lies on one disk, and one of a request that was refused', () => {
@@ -86,7 +86,7 @@ describe('what is promised about use', () => {
     const { code } = request;
     expect(code).to.equal(OK);
     request.code = OVERLOADED;
-    expectToSee(judge(), /it was refused, and .* has a use of it$/);
+    expectToSee(judge(), /was rejected, but .* has a usage record for it$/);
     request.code = code;
     const key = `usage/${(receipt.body as Use).id}`;
     const holders = world.machines.filter(({ platter }) => platter.records.has(key));
@@ -94,9 +94,9 @@ describe('what is promised about use', () => {
     const [first, second] = holders.map(({ platter }) => platter.records);
     const record = first!.get(key)!;
     first!.delete(key);
-    expectToSee(judge(), /lies on one disk only$/);
+    expectToSee(judge(), /is still on only one disk$/);
     second!.delete(key);
-    expectToSee(judge(), /is on none any more$/);
+    expectToSee(judge(), /has disappeared from all disks$/);
     for (const records of [first!, second!]) records.set(key, record);
   });
 
@@ -137,7 +137,7 @@ describe('what is promised about use', () => {
     const unknown = { ...(receipt.body as Use), id: 'unknown', wallUs: bill!.wallUs };
     expectToSee(judge(Object.assign(new Envelope(), receipt, { body: unknown })), /receipts for 1 answers/);
     account.bill = { ...bill!, micros: bill!.micros + 1 };
-    expectToSee(judge(receipt), /micros, and owes \d+ for what it has used$/);
+    expectToSee(judge(receipt), /micros but owes \d+$/);
     account.bill = bill;
     const { id } = account.uses.find(({ contextTokens }) => contextTokens > 0)!;
     const small = {
@@ -149,7 +149,7 @@ describe('what is promised about use', () => {
     };
     expectToSee(
       judge(Object.assign(new Envelope(), receipt, { body: small })),
-      /more than stands on a receipt$/,
+      /more tokens than a receipt shows$/,
     );
   });
 
@@ -171,12 +171,15 @@ describe('what is promised about use', () => {
     expect(judge(['cash', 7], ['jobs', -7]).violated).to.equal(0);
     expectToSee(judge(['cash', 7]), /transaction more sums to 7$/);
     expectToSee(judge(['cash', -7], ['owner', 7]), /there is no account owner$/);
-    expectToSee(judge(['cash', -7], ['imports', 7]), /7 micros have left the region, and 0 were declared$/);
+    expectToSee(
+      judge(['cash', -7], ['imports', 7]),
+      /7 micros have left the region, but only 0 were declared$/,
+    );
     const balances = new Map(books!.balances).set('rounding', 1);
     treasurer!.books = { ...books!, balances };
     const invariant = new BooksBalanced(new Lineage());
     invariant.onTick(world);
-    expectToSee(invariant, /rounding has 1 micros in the books, and not -?\d+$/);
+    expectToSee(invariant, /rounding has 1 micros in the books instead of -?\d+$/);
     treasurer!.books = books;
   });
 });

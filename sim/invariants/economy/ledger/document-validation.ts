@@ -8,12 +8,13 @@ import { Invariant, mayForget } from '../../invariant.ts';
 import { KnownAccounts, type Begun } from '../usage/accounts.ts';
 import { findBrokenRule } from '../usage/tariff-rules.ts';
 import { indexOfLedger, signatureOf } from './ledger-index.ts';
+import { SECOND_US } from '../../support/node-conditions.ts';
+import { HOUR_US } from '../../support/constants.ts';
 
 /** Operators submit documents to a node, which replies with an error for each invalid one. */
 const LEDGER_BROUGHT = kindOf('REQUEST', 11);
 const LEDGER_TAKEN = kindOf('RESPONSE', 28);
 
-const [SECOND_US, HOUR_US] = [1_000_000, 3_600_000_000];
 /** Matches rejections caused by capacity or disk failure, not by the document. */
 const BUSY = /full|disk/;
 /** Spending purposes that may be imports, and the purpose of a rebate to a subscriber. */

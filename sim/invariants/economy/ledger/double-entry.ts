@@ -43,7 +43,10 @@ export class BooksBalanced extends Invariant {
       0,
     );
     if (abroad > declared)
-      this.violate(world, `${name}: ${abroad} micros have left the region, but only ${declared} were declared`);
+      this.violate(
+        world,
+        `${name}: ${abroad} micros have left the region, but only ${declared} were declared`,
+      );
     const { billingDayUs, billingMonthUs } = world.scenario.parameters;
     if (billingDayUs === 0 || billingMonthUs === 0) return;
     const expected = balancesOf(world, treasurer.papers!);

@@ -99,7 +99,10 @@ export class MoneyCopied extends Invariant {
     this.checked++;
     const usage = by.node.features['usage'] as Usage | null;
     if (usage?.fresh.has(id) === true) return false;
-    this.violate(world, `${by.spec.name} does not replicate to ${to.spec.name} a usage record that is on only one disk`);
+    this.violate(
+      world,
+      `${by.spec.name} does not replicate to ${to.spec.name} a usage record that is on only one disk`,
+    );
     return true;
   }
 
@@ -113,7 +116,10 @@ export class MoneyCopied extends Invariant {
       if (!refused.has(`usage/${id}`)) continue;
       this.checked++;
       if (!usage.fresh.has(id))
-        this.violate(world, `${by.spec.name} withholds an answer and does not replicate the usage record that its disk rejected`);
+        this.violate(
+          world,
+          `${by.spec.name} withholds an answer and does not replicate the usage record that its disk rejected`,
+        );
     }
   }
 

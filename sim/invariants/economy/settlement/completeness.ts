@@ -11,6 +11,7 @@ import { easeUs, lastHarmUs, READY, worldPeerOf } from '../../support/node-condi
 import { hadFullDisk, Invariant, mayForget } from '../../invariant.ts';
 import { RECEIPT } from '../usage/accounts.ts';
 import { costsOf, isPaidFor } from './agreed-prices.ts';
+import { PERIODS } from '../../support/constants.ts';
 
 type Statement = Held['statements'][number];
 
@@ -19,8 +20,6 @@ const SETTLEMENT_ASKED = kindOf('DISCOVER', 12);
 const SETTLEMENT_PAGE = kindOf('RESPONSE', 31);
 /** Settlement uses the first half of a usage record's id. */
 const ID_LENGTH = 32;
-/** An entry can be settled for this many periods. */
-const PERIODS = 3;
 
 /** A month is settled within this time after its end, or after a bridge starts. */
 const SETTLED_US = 15_000_000;

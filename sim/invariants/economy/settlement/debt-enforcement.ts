@@ -5,12 +5,12 @@ import { easeUs, isHonest } from '../../support/node-conditions.ts';
 import { Invariant } from '../../invariant.ts';
 import { isPaidFor } from './agreed-prices.ts';
 import { flatten } from '../../support/lists.ts';
+import { PERIODS } from '../../support/constants.ts';
 
 /** Longest time between a bridge's debt reviews, including delay. */
 const LOOKED_US = 25_000_000;
 /** Seconds between checks. */
 const EVERY = 4;
-const PERIODS = 3;
 const MEMORY = 12;
 
 /** Recomputes the debts between clusters from each bridge's own account data (R2-9). */

@@ -69,10 +69,7 @@ export class DebtorsWarned extends Invariant {
     if (world.nowUs - lifelineUs < LONGEST_US)
       this.violate(world, `${spec.name} rejects a lifeline request of ${other} because of debts`);
     if (sinceUs === Infinity || (!isClockOdd && world.nowUs < sinceUs + debtDueUs + debtNoticeUs))
-      this.violate(
-        world,
-        `${spec.name} rejects a request of ${other} because of debts that are not overdue`,
-      );
+      this.violate(world, `${spec.name} rejects a request of ${other} because of debts that are not overdue`);
   }
 }
 

@@ -68,10 +68,7 @@ export class SettlementsTrue extends Invariant {
       const micros = statements.reduce((sum, one) => sum + (i === 0 ? one.leftMicros : one.rightMicros), 0);
       const most = this.served.get(`${server} ${names[1 - i]} ${account.currency}`) ?? 0;
       if (micros > most)
-        this.violate(
-          world,
-          `${name}: ${micros} micros are settled for work by ${server} that cost ${most}`,
-        );
+        this.violate(world, `${name}: ${micros} micros are settled for work by ${server} that cost ${most}`);
     }
     // A signer that lost its disk may sign a different statement before it learns of the first.
     const bridges = world.machines.filter(

@@ -7,6 +7,7 @@ import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { ownPeerOf } from '../../support/node-conditions.ts';
 import { indexOfLedger, type LedgerIndex } from '../ledger/ledger-index.ts';
+import { DAY_US } from '../../support/constants.ts';
 
 /** The message that a gateway sends with each metered answer. */
 export const RECEIPT = kindOf('RESPONSE', 29);
@@ -14,11 +15,8 @@ export const RECEIPT = kindOf('RESPONSE', 29);
 /** Request priorities, highest first, in wire order. */
 export const PRIORITIES = ['lifeline', 'paid', 'arrears', 'no account'] as const;
 export const [LIFELINE, PAID, ARREARS, NO_ACCOUNT] = [0, 1, 2, 3];
-export const OVERLOADED = 3;
 /** Longest lifetime of a request, including clock skew. */
 export const LONGEST_US = 91_000_000;
-
-const DAY_US = 86_400_000_000;
 
 /** A tariff with its effective start time. */
 export interface Begun {

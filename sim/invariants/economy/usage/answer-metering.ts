@@ -96,7 +96,8 @@ export class UsesCounted extends Invariant {
       complain('meters the request under a second id or under the id of another request');
     this.requests.set(id, request);
     this.ids.set(request, id);
-    if (!isOnDisk(world, machine, id, request.askedUs)) complain('answered before the usage record was on any disk');
+    if (!isOnDisk(world, machine, id, request.askedUs))
+      complain('answered before the usage record was on any disk');
   }
 }
 

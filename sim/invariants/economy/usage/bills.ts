@@ -106,10 +106,7 @@ export class BillsTrue extends Invariant {
     const isLearning = ({ diskLostUs, anchorUs }: Machine): boolean =>
       diskLostUs >= 0 && WALL_EPOCH_US + anchorUs + LEARNT_US > billedWallUs;
     if (!views.some((tariffs) => dueBy(tariffs) === micros) && !members.some(isLearning))
-      this.violate(
-        world,
-        `${who} is billed ${micros} micros but owes ${Math.max(...views.map(dueBy))}`,
-      );
+      this.violate(world, `${who} is billed ${micros} micros but owes ${Math.max(...views.map(dueBy))}`);
     const isQuiet = members.every(
       (one) => one.diskLostUs < 0 && !mayForget(world, one.spec.name) && easeUs(world, one) >= 3 * READ_US,
     );

@@ -23,6 +23,7 @@ import {
   usesOf,
   type Terms,
 } from './accounts.ts';
+import { STRANGER } from '../../support/constants.ts';
 
 /** Error codes after which a usage record may exist. An answer that came too late may be metered briefly. */
 const MAY_HAVE_USE = [...INDEFINITE, 4];
@@ -44,8 +45,6 @@ interface Known {
   readonly strangers: string;
 }
 
-/** Start of the error detail when the daily quota for users without an account is used up. */
-const STRANGER = 'who has no account';
 /** Start of the error detail when a gateway sheds a request because an earlier one just found no capacity. */
 const SHED = 'others that are more protected';
 

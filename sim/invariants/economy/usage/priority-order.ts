@@ -6,8 +6,9 @@ import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { isPlain, trustOf } from '../../trust/attested-trust.ts';
 import { Invariant } from '../../invariant.ts';
-import { OVERLOADED, PAID, PRIORITIES } from './accounts.ts';
-import { isPublic, PEER } from '../../runtime/rate-limits.ts';
+import { PAID, PRIORITIES } from './accounts.ts';
+import { isPublic } from '../../runtime/rate-limits.ts';
+import { OVERLOADED, PEER } from '../../support/constants.ts';
 
 type Job = NonNullable<Machine['node']['compute']>['jobs'][number];
 

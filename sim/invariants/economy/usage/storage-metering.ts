@@ -13,6 +13,7 @@ import { MADE_GOOD_US } from '../../support/disk-losses.ts';
 import { Invariant } from '../../invariant.ts';
 import { KnownAccounts } from './accounts.ts';
 import { Lives } from '../../support/per-boot.ts';
+import { HOUR_US } from '../../support/constants.ts';
 
 /** Time for gateways to receive the pod hosts' end-of-day usage records. */
 const TOLD_US = 10_000_000;
@@ -21,7 +22,6 @@ const SURELY_US = 2_000_000;
 /** Time for a host to meter its pods after the day ends. */
 const COUNTED_US = 100_000;
 const MIB = 1_048_576;
-const HOUR_US = 3_600_000_000;
 
 /** The size of a pod across its replicas. */
 interface Size {
@@ -156,7 +156,10 @@ export class StorageCounted extends Invariant {
     const who = world.identities.names[payer.user];
     this.checked++;
     if (sum > most || counted.size > pods.length)
-      this.violate(world, `${who} is charged ${sum} MiB-hours for a day, but their pods used at most ${most}`);
+      this.violate(
+        world,
+        `${who} is charged ${sum} MiB-hours for a day, but their pods used at most ${most}`,
+      );
     const endUs = (day + 1) * billingDayUs - WALL_EPOCH_US;
     const isQuiet =
       endUs - lastHarmUs(world) >= MADE_GOOD_US &&

@@ -63,7 +63,10 @@ export class SealedPods extends Invariant {
     if (content === null || write === null) return;
     this.checked++;
     if (!isLet(world, write.pod, to))
-      this.violate(world, `${nameOf(write.pod)}: ${world.machines[to].spec.name} has decrypted ${content.hash} without permission`);
+      this.violate(
+        world,
+        `${nameOf(write.pod)}: ${world.machines[to].spec.name} has decrypted ${content.hash} without permission`,
+      );
   }
 
   override onTick(world: World): void {
@@ -79,7 +82,10 @@ export class SealedPods extends Invariant {
         this.checked++;
         const pod = world.podOwners.podOf(id);
         if (pod !== undefined && spec.podStorage?.encryption !== true)
-          this.violate(world, `${nameOf(pod)}: a key is stored on ${spec.name}, which declares no encryption`);
+          this.violate(
+            world,
+            `${nameOf(pod)}: a key is stored on ${spec.name}, which declares no encryption`,
+          );
       }
     }
   }

@@ -26,8 +26,7 @@ export class UsesLimited extends Invariant {
   readonly name = 'uses-limited';
   readonly tier = 'guarantee';
   override readonly subject = 'pods';
-  readonly promise =
-    'a consent that is limited in time or number of uses is never used beyond its limit';
+  readonly promise = 'a consent that is limited in time or number of uses is never used beyond its limit';
   readonly watches = { sent: [POD_READ, POD_FOUND] } as const;
   private readonly grounds = new Map<string, Ground>();
   /** The reads served under each proposal, keyed by host and request. */

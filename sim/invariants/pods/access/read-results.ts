@@ -91,10 +91,7 @@ export class PodsTold extends Invariant {
     const own = { ...known, book: { ...known.book, patterns, matters, withdrawals: [] } };
     const lost = findLostFromPolicies(own, { ...known, book } as PodMetadata, wallUs);
     if (lost !== null)
-      this.violate(
-        world,
-        `${nameOf(pod)}: ${machine.spec.name} does not tell a participant about ${lost}`,
-      );
+      this.violate(world, `${nameOf(pod)}: ${machine.spec.name} does not tell a participant about ${lost}`);
   }
 
   private judgeFound(

@@ -22,8 +22,8 @@ import { findAble } from '../replication/replica-counts.ts';
 import { copyOn, isHarmedLately, isSeenBy } from '../replication/record-order.ts';
 import { nameOf, allows, standing } from '../policy/data-residency.ts';
 import { mayBeOver } from '../policy/retention-period.ts';
+import { OVERLOADED } from '../../support/constants.ts';
 
-const OVERLOADED = 3;
 const [EXPLICIT, EMERGENCY] = [0, 3];
 /** Maximum receipts per reader. If a host has fewer in total, an overload error has another cause. */
 const MOST_OF_ONE = 128;
@@ -176,7 +176,8 @@ export class ReceiptsTrue extends Invariant {
       receipt.use === terms.use &&
       receipt.purpose === terms.purpose &&
       versions.every(({ dot }) => receipt.versions.some((named) => isSameDot(named, dot)));
-    if (!isTrue) this.violate(world, `${nameOf(pod)}: the receipt on ${host.spec.name} does not match the read`);
+    if (!isTrue)
+      this.violate(world, `${nameOf(pod)}: the receipt on ${host.spec.name} does not match the read`);
   }
 
   /** Returns true if another replica certainly existed: no host has been away, and the policy has never changed. */
@@ -296,7 +297,10 @@ export class ReceiptsTrue extends Invariant {
     if (host.adversary !== null || this.given.has(key) || this.settled.has(key)) return;
     const asked = this.asked.get(requestOf(receipt));
     if (asked === undefined) {
-      this.violate(world, `${nameOf(pod)}: ${host.spec.name} has a receipt for a read that was never requested`);
+      this.violate(
+        world,
+        `${nameOf(pod)}: ${host.spec.name} has a receipt for a read that was never requested`,
+      );
       this.settled.add(key);
       return;
     }

@@ -20,9 +20,7 @@ import type { World } from '../../../world/world.ts';
 import { isWithinNode, keyOf } from './consent.ts';
 import { Invariant } from '../../invariant.ts';
 import { nameOf } from '../policy/data-residency.ts';
-
-/** Maximum drift between monotonic clocks over the longest lease. */
-const DRIFT_US = 10_000;
+import { DRIFT_US } from '../../support/constants.ts';
 
 interface Given {
   readonly atUs: number;

@@ -55,7 +55,10 @@ export class UsesPrivate extends Invariant {
     if ((request.body as PodRead).permission !== null) return;
     this.checked++;
     if (TELLING.includes((envelope.body as Refused).code))
-      this.violate(world, `${nameOf(request.pod)}: ${spec.name} reveals its status to a requester without consent`);
+      this.violate(
+        world,
+        `${nameOf(request.pod)}: ${spec.name} reveals its status to a requester without consent`,
+      );
   }
 }
 

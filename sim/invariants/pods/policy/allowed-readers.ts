@@ -7,15 +7,15 @@ import { keyOf } from '../access/consent.ts';
 import { Invariant } from '../../invariant.ts';
 import { allows, nameOf } from './data-residency.ts';
 import { mayBeOver } from './retention-period.ts';
-
-const NO_ELIGIBLE_NODE = 2;
+import { NO_ELIGIBLE_NODE } from '../../support/constants.ts';
 
 /** The converse of data residency (R6.1-2): a policy applied to the wrong region also rejects permitted readers. */
 export class PodsInReach extends Invariant {
   readonly name = 'pods-in-reach';
   readonly tier = 'guarantee';
   override readonly subject = 'pods';
-  readonly promise = 'a reader in a region that all of a pod’s policies allow is never rejected because of its location';
+  readonly promise =
+    'a reader in a region that all of a pod’s policies allow is never rejected because of its location';
   readonly watches = { sent: [POD_READ, REFUSED] } as const;
   /** Keyed by request. */
   private readonly asked = new Map<string, OwnedPod>();

@@ -15,9 +15,8 @@ import { refsIn } from '../../../base/contents.ts';
 import { easeUs, isHonest, LATE_US, rangesOf } from '../../support/node-conditions.ts';
 import { Invariant, isCovered } from '../../invariant.ts';
 import { isHarmedLately, podHostsOf, policiesOn } from '../replication/record-order.ts';
+import { DEADLINE_EXCEEDED, UNKNOWN_OUTCOME } from '../../support/constants.ts';
 
-const UNKNOWN = 11;
-const TOO_LATE = 4;
 const SKEW_US = 31_000_000;
 /** Time for a running node to drop a replica that a new policy forbids (R6.1-6). */
 const MOVE_US = 600_000_000;
@@ -112,7 +111,10 @@ export class PodsAtHome extends Invariant {
     const dueUs = podMoveUs + 2 * podRepairUs + LATE_US;
     if (Math.min(world.nowUs - sinceUs, easeUs(world, machine)) <= dueUs || this.reported.has(held)) return;
     this.reported.add(held);
-    this.violate(world, `${nameOf(pod)}: ${spec.name} does not report a forbidden replica that it cannot move`);
+    this.violate(
+      world,
+      `${nameOf(pod)}: ${spec.name} does not report a forbidden replica that it cannot move`,
+    );
   }
 }
 
@@ -130,7 +132,7 @@ export function standing({ nowUs }: World, { policies, requests }: OwnedPod): Ow
     requests
       .filter(
         ({ act, code, dueUs, attempt }) =>
-          ((code === UNKNOWN || code < 0 || (act === 'read' && code === TOO_LATE)) &&
+          ((code === UNKNOWN_OUTCOME || code < 0 || (act === 'read' && code === DEADLINE_EXCEEDED)) &&
             nowUs < dueUs + SKEW_US) ||
           (act === 'write' && attempt > 2 && nowUs < dueUs + SKEW_US),
       )

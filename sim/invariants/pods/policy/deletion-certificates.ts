@@ -43,7 +43,8 @@ export class DeletionTrue extends Invariant {
     const pod = [...this.certified].find(
       ({ owner, number }) => owner === terms.owner && number === terms.number,
     );
-    if (pod !== undefined) this.violate(world, `${nameOf(pod)}: it is served after its deletion was certified`);
+    if (pod !== undefined)
+      this.violate(world, `${nameOf(pod)}: it is served after its deletion was certified`);
   }
 
   override onTick(world: World): void {

@@ -140,7 +140,9 @@ export class DeletionsConfirmed extends Invariant {
       return (confirmedIn.get(peer) ?? -1) < sinceEvent;
     });
     if (unheard === undefined) return;
-    const does = isCertified ? 'certifies its deletion without' : 'does not report that its deletion waits for';
+    const does = isCertified
+      ? 'certifies its deletion without'
+      : 'does not report that its deletion waits for';
     this.violate(
       world,
       `${nameOf(pod)}: ${host.spec.name} ${does} a confirmation from ${world.identities.names[unheard]}`,

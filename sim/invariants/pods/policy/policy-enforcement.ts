@@ -28,10 +28,7 @@ import { copyOn, knowsWrite, isSeenBy } from '../replication/record-order.ts';
 import { allows, nameOf } from './data-residency.ts';
 import { endOf } from './retention-period.ts';
 import type { Version } from '../../../../core/schema/pod-version.ts';
-
-const [PEER, COMMUNITY, VERIFIED] = [2, 3, 4];
-const KEPT = 0;
-const SKEW_US = 30_000_000;
+import { COMMUNITY, KEPT, PEER, SKEW_US, VERIFIED } from '../../support/constants.ts';
 
 /** Checks against the policy that a host knew at the time, and against true trust levels (R6.1-3, R6.1-5, R5.3-2, R8.1-2). */
 export class PodsGuarded extends Invariant {

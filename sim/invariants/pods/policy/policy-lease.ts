@@ -29,10 +29,10 @@ import { ownPeerOf } from '../../support/node-conditions.ts';
 import { Invariant, mayRegress, OK } from '../../invariant.ts';
 import { isHarmedLately, OLD_REQUESTS_US, podHostsOf } from '../replication/record-order.ts';
 import { nameOf } from './data-residency.ts';
+import { KEPT } from '../../support/constants.ts';
 
 /** Maximum drift between monotonic clocks over the longest lease. */
 const LATE_US = 10_000;
-const KEPT = 0;
 
 /** A lease that one pod host has from another, timed by the holder's monotonic clock. */
 interface Grant {
@@ -107,7 +107,12 @@ export class LeasesHeld extends Invariant {
       case POD_COPY:
       case POD_KEY_COPY: {
         const { policy, byWallUs } = body as PodCopied | PodKeyCopied;
-        this.judgeExport(world, machine, byWallUs, kind === POD_COPY ? 'replicates a pod' : 'hands over a key');
+        this.judgeExport(
+          world,
+          machine,
+          byWallUs,
+          kind === POD_COPY ? 'replicates a pod' : 'hands over a key',
+        );
         if (byWallUs === 0) this.judgePolicy(world, machine, policy, 'replicates it');
         return;
       }

@@ -5,8 +5,8 @@ import type { OwnedPod } from '../../../people/owned-pod.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { CLOCKS_APART_US } from '../../support/node-conditions.ts';
+import { DAY_US } from '../../support/constants.ts';
 
-export const DAY_US = 86_400_000_000;
 /** Maximum difference between wall clocks when no clock fault is scheduled. */
 const SLACK_US = 1_000_000;
 

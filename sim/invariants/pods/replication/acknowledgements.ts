@@ -47,15 +47,12 @@ import {
 import { findAble } from './replica-counts.ts';
 import { nameOf, standing } from '../policy/data-residency.ts';
 import { mayBeOver } from '../policy/retention-period.ts';
+import { DRIFT_US, KEPT } from '../../support/constants.ts';
 
-const KEPT = 0;
 /** A withdrawal of everything is identified by its time, and other withdrawals by their target. */
 const EVERYTHING = 'everything';
 /** Messages are forgotten after this time, when no reply can come any more. */
 const FORGOTTEN_US = 120_000_000;
-
-/** Maximum drift between monotonic clocks over a lease. */
-const DRIFT_US = 10_000;
 
 /** Data that a host received and must have on disk when it acknowledges. */
 interface Told {
@@ -186,10 +183,7 @@ export class PodsConfirmed extends Invariant {
     const copy = copyOn(machine, id);
     const lacking = copy === null ? 'all of it' : findLostFromCopy(told.copy, copy);
     if (lacking !== null)
-      this.violate(
-        world,
-        `${nameOf(pod)}: ${name} acknowledges a replica, but its disk lacks ${lacking}`,
-      );
+      this.violate(world, `${nameOf(pod)}: ${name} acknowledges a replica, but its disk lacks ${lacking}`);
   }
 
   private judgePolicies(world: World, machine: Machine, envelope: Envelope): void {
@@ -204,17 +198,11 @@ export class PodsConfirmed extends Invariant {
     const unknown = kept === null || told === null ? null : findLostFromPolicies(told, kept, wallUs);
     const lacking = kept === null ? 'all of it' : unknown;
     if (lacking !== null)
-      this.violate(
-        world,
-        `${nameOf(pod)}: ${name} acknowledges metadata, but its disk lacks ${lacking}`,
-      );
+      this.violate(world, `${nameOf(pod)}: ${name} acknowledges metadata, but its disk lacks ${lacking}`);
     if (!isDeleted && version > (kept?.policy?.terms.version ?? 0))
       this.violate(world, `${nameOf(pod)}: ${name} confirms a policy that is not on its disk`);
     if (isDeleted && (kept === null || kept.deletion === null || hasRemains(machine, id)))
-      this.violate(
-        world,
-        `${nameOf(pod)}: ${name} confirms its deletion while data remains on its disk`,
-      );
+      this.violate(world, `${nameOf(pod)}: ${name} confirms its deletion while data remains on its disk`);
   }
 
   private judgeWritten(world: World, machine: Machine, envelope: Envelope): void {

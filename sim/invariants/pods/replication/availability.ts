@@ -21,8 +21,8 @@ import { Invariant, OK } from '../../invariant.ts';
 import { isDue, mayWaitForLeases, type Errand } from './expected-service.ts';
 import { nameOf } from '../policy/data-residency.ts';
 import { findSteadyHosts, type SteadyHosts } from './stable-hosts.ts';
+import { DEADLINE_EXCEEDED, OVERLOADED, UNKNOWN_OUTCOME } from '../../support/constants.ts';
 
-const [OVERLOADED, DEADLINE_EXCEEDED, UNKNOWN_OUTCOME] = [3, 4, 11];
 /** Time for earlier messages to arrive or be lost. */
 const SETTLED_US = 3 * SECOND_US;
 /** With all nodes up and no packet loss, a request on a pod of up to `SMALL_BYTES` takes less than `PROMPT_US`. */

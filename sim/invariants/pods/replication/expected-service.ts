@@ -13,8 +13,8 @@ import { copyOn, isSeenBy, policiesOn } from './record-order.ts';
 import { allows, standing } from '../policy/data-residency.ts';
 import { mayBeOver } from '../policy/retention-period.ts';
 import type { SteadyHosts } from './stable-hosts.ts';
+import { COMMUNITY } from '../../support/constants.ts';
 
-const COMMUNITY = 3;
 const AGENT_USE = 1;
 /** Below these counts, a host has room for one more concurrent version, version or receipt. */
 const [MOST_SIBLINGS, MOST_VERSIONS, MOST_RECEIPTS] = [7, 250, 100];

@@ -68,7 +68,10 @@ export class PodsKnown extends Invariant {
     const stored = platter.records.get('pods')?.circle?.hosts ?? [];
     for (const [peer, { heardUs }] of peerHosts)
       if (heardUs > 0 && !circle.includes(peer))
-        this.violate(world, `${spec.name} has heard from ${world.machines[peer].spec.name} but does not list it`);
+        this.violate(
+          world,
+          `${spec.name} has heard from ${world.machines[peer].spec.name} but does not list it`,
+        );
     if (isCircleStored && !mayRegress(world, spec.name) && circle.some((peer) => !stored.includes(peer)))
       this.violate(world, `${spec.name} wrongly believes that its list of pod hosts is on disk`);
   }
@@ -86,10 +89,7 @@ export class PodsKnown extends Invariant {
     if (!isLeft) this.unsaved.set(key, { lawSeq, wanted, sinceUs: world.nowUs });
     else if (Math.min(world.nowUs - known.sinceUs, easeUs(world, machine)) >= STORED_US) {
       this.unsaved.delete(key);
-      this.violate(
-        world,
-        `${labelOf(world, pod)}: ${machine.spec.name} does not write its state to disk`,
-      );
+      this.violate(world, `${labelOf(world, pod)}: ${machine.spec.name} does not write its state to disk`);
     }
   }
 
@@ -97,7 +97,10 @@ export class PodsKnown extends Invariant {
     const { pod, law, lawSeq, storedLawSeq, copy } = entry;
     const { platter, spec } = machine;
     const say = (what: string): void =>
-      this.violate(world, `${labelOf(world, pod)}: ${spec.name} wrongly believes that ${what} is on its disk`);
+      this.violate(
+        world,
+        `${labelOf(world, pod)}: ${spec.name} wrongly believes that ${what} is on its disk`,
+      );
     const kept = policiesOn(machine, pod);
     if (storedLawSeq === lawSeq && kept !== law && !platter.isRotten(`pod-law/${pod}`)) {
       const { wallUs } = world.stepper.clockOf(machine);

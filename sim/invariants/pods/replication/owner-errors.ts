@@ -25,10 +25,8 @@ import { Invariant } from '../../invariant.ts';
 import { isKnown, mayLead } from './replica-counts.ts';
 import { podHostsOf } from './record-order.ts';
 import { nameOf } from '../policy/data-residency.ts';
+import { NOT_READY, NO_CAPABLE_NODE, OVERLOADED } from '../../support/constants.ts';
 
-const NO_CAPABLE_NODE = 1;
-const OVERLOADED = 3;
-const NOT_READY = 10;
 /** A host's deadline is earlier than its gateway's by less than this. */
 const WAY_BACK_US = SECOND_US;
 /** Maximum ticks that a gateway may wait for a timed-out host while another is available. */

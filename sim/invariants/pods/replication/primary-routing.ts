@@ -9,8 +9,7 @@ import { Invariant } from '../../invariant.ts';
 import { isKnown, mayLead } from './replica-counts.ts';
 import { podHostsOf } from './record-order.ts';
 import { nameOf, standing } from '../policy/data-residency.ts';
-
-const NO_CAPABLE_NODE = 1;
+import { NO_CAPABLE_NODE } from '../../support/constants.ts';
 
 /** The hosts that a redirect may point to: those that the host considers alive and that may be the primary. */
 type Referral = readonly Machine[];

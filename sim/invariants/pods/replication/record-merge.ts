@@ -98,10 +98,7 @@ export class PodsKept extends Invariant {
     const after = record?.podLaw ?? null;
     const lost = after === null ? 'all of it' : findLostFromPolicies(before, after, wallUs);
     if (lost !== null)
-      this.violate(
-        world,
-        `${labelOf(world, id)}: ${machine.spec.name} loses metadata: ${lost}`,
-      );
+      this.violate(world, `${labelOf(world, id)}: ${machine.spec.name} loses metadata: ${lost}`);
   }
 
   private judgeCopy(
@@ -130,24 +127,21 @@ export class PodsKept extends Invariant {
     }
     this.checked++;
     if (policies !== null && policies.deletion !== null)
-      this.violate(world, `${nameOf(pod)}: ${machine.spec.name} stores a replica after the owner has deleted it`);
+      this.violate(
+        world,
+        `${nameOf(pod)}: ${machine.spec.name} stores a replica after the owner has deleted it`,
+      );
     const lost = before === null ? null : findLostFromCopy(before, after);
     if (lost !== null) this.violate(world, `${nameOf(pod)}: ${machine.spec.name} loses ${lost}`);
     if (before === null && forgetsUses(machine, id, after))
-      this.violate(
-        world,
-        `${nameOf(pod)}: ${machine.spec.name} stores it again but forgets its use counts`,
-      );
+      this.violate(world, `${nameOf(pod)}: ${machine.spec.name} stores it again but forgets its use counts`);
     this.judgeNumbers(world, machine, pod, after);
     if (before !== null) this.judgeOld(world, machine, pod, before, after);
     // A host must remember each write's request, because a retry may arrive after the version is overwritten.
     const isForgotten = ({ writer, writerBoot, n }: Version): boolean =>
       !after.recent.some((one) => one.writer === writer && one.writerBoot === writerBoot && one.n === n);
     if (after.recent.length < MOST_RECENT && after.versions.some(isForgotten))
-      this.violate(
-        world,
-        `${nameOf(pod)}: ${machine.spec.name} forgets the request id of a stored version`,
-      );
+      this.violate(world, `${nameOf(pod)}: ${machine.spec.name} forgets the request id of a stored version`);
     for (const version of after.versions)
       if (version.dot.host === machine.peer && !(before !== null && knowsWrite(before, version.dot)))
         this.judgeWrite(world, machine, pod, version, after.recent);
@@ -191,7 +185,8 @@ export class PodsKept extends Invariant {
       plain === asked.content?.hash &&
       seen.length === context.length &&
       seen.every((one) => context.some((other) => isSameDot(one, other)));
-    if (!isAsSaid) this.violate(world, `${nameOf(pod)}: ${name} stores a write that differs from the request`);
+    if (!isAsSaid)
+      this.violate(world, `${nameOf(pod)}: ${name} stores a write that differs from the request`);
     const isBrought = this.brought.has(`${machine.peer} ${dot.epoch} ${dot.n} ${content.hash}`);
     const key = askedKey(machine.peer, { origin: writer, originBoot: writerBoot, n });
     if (!isBrought && this.asked.get(key) === 'refused')
@@ -264,10 +259,7 @@ export class PodsKept extends Invariant {
         host !== peer || past.some((one) => one.under === under && one.epoch === epoch && one.uses >= uses),
     );
     if (!isCounted && spent.length < MOST_SPENT)
-      this.violate(
-        world,
-        `${nameOf(pod)}: ${spec.name} drops its replica and forgets its use counts`,
-      );
+      this.violate(world, `${nameOf(pod)}: ${spec.name} drops its replica and forgets its use counts`);
   }
 
   /** Checks the removal of a replica from a disk. */

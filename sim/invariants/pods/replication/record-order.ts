@@ -51,7 +51,8 @@ function findLostConsent(
   owner: number,
   wallUs: number,
 ): string | null {
-  if (before.all !== null && (after.all?.wallUs ?? 0) < before.all.wallUs) return 'a withdrawal of all consent';
+  if (before.all !== null && (after.all?.wallUs ?? 0) < before.all.wallUs)
+    return 'a withdrawal of all consent';
   if (before.withdrawals.some(({ target }) => !after.withdrawals.some((one) => one.target === target)))
     return 'a withdrawal';
   const isPatternKept = before.patterns.every(

@@ -6,9 +6,8 @@ import { keyOf } from '../access/consent.ts';
 import { Invariant } from '../../invariant.ts';
 import { hasCopy } from '../policy/stored-data.ts';
 import { nameOf } from '../policy/data-residency.ts';
+import { UNKNOWN_OUTCOME } from '../../support/constants.ts';
 
-/** After UNKNOWN_OUTCOME and INTERNAL a write may have taken effect. All other errors are definite. */
-const UNKNOWN_OUTCOME = 11;
 const INDEFINITE: readonly number[] = [UNKNOWN_OUTCOME, 12];
 /** Time for delayed messages to reach a host after the owner got the error. */
 const WATCHED_US = 60_000_000;

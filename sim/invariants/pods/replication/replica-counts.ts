@@ -7,16 +7,13 @@ import type { OwnedPod, OwnedPolicy, PodRequest } from '../../../people/owned-po
 import type { World } from '../../../world/world.ts';
 import { isPlain, trustOf } from '../../trust/attested-trust.ts';
 import { listensTo, ownPeerOf, rangesOf } from '../../support/node-conditions.ts';
-import { isCovered } from '../../invariant.ts';
+import { isCovered, OK } from '../../invariant.ts';
 import { copyOn, isSameDot } from './record-order.ts';
 import { canRead } from '../policy/stored-data.ts';
 import { allows, standing } from '../policy/data-residency.ts';
 import type { Version } from '../../../../core/schema/pod-version.ts';
+import { COMMUNITY, PEER, VERIFIED } from '../../support/constants.ts';
 
-const OK = 0;
-const COMMUNITY = 3;
-const VERIFIED = 4;
-const PEER = 2;
 const FEW_VERSIONS = 4;
 
 /** Returns the last write if it was acknowledged as safe. Definitely rejected writes are ignored. */

@@ -10,9 +10,8 @@ import { Invariant } from '../../invariant.ts';
 import { copyOn, OLD_REQUESTS_US, podHostsOf, policiesOn } from './record-order.ts';
 import { allows, nameOf, standing } from '../policy/data-residency.ts';
 import { mayBeOver } from '../policy/retention-period.ts';
+import { COMMUNITY, KEPT, PEER } from '../../support/constants.ts';
 
-const [PEER, COMMUNITY] = [2, 3];
-const KEPT = 0;
 /** An owner may wait this long for a write, during which the host replicates only that write. */
 const WAITING_US = 12_000_000;
 /** Interval at which keys are resent. */

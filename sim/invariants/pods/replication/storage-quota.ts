@@ -8,8 +8,7 @@ export class PodsFit extends Invariant {
   readonly name = 'pods-fit';
   readonly tier = 'guarantee';
   override readonly subject = 'pods';
-  readonly promise =
-    'a host stores no more than its limit per pod and its total limit for all pods';
+  readonly promise = 'a host stores no more than its limit per pod and its total limit for all pods';
   readonly watches = { ticks: true } as const;
 
   override onTick(world: World): void {

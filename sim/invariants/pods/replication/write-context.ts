@@ -14,7 +14,8 @@ export class WritesSeen extends Invariant {
   readonly name = 'writes-seen';
   readonly tier = 'internal';
   override readonly subject = 'pods';
-  readonly promise = 'the version vector returned for a write covers that write and nothing else that the writer had not seen';
+  readonly promise =
+    'the version vector returned for a write covers that write and nothing else that the writer had not seen';
   readonly watches = { sent: [POD_WRITTEN, STORE] } as const;
   /** Writes that a host numbered after concurrent writes that their writers had not seen. */
   private readonly beside = new Set<string>();
