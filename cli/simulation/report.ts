@@ -51,6 +51,7 @@ export function printSummary(
     `verdict  ${summary.verdict}${isUnasked ? '   (no expectations for requests are set; see `expect`)' : ''}`,
   );
   say(`checks   ${describeInvariants(summary)}`);
+  for (const line of listViolated(summary)) say(`         ${line}`);
   for (const reason of summary.reasons.slice(0, MOST_REASONS)) {
     wrap(reason, 69).forEach((line, i) => say(`       ${i === 0 ? '· ' : '  '}${clip(line, 71)}`));
   }
@@ -82,12 +83,22 @@ function describeInvariants({ invariants }: Summary): string {
   const all = Object.entries(invariants);
   const tested = all.filter(([, { checked }]) => checked > 0);
   const checks = tested.reduce((sum, [, { checked }]) => sum + checked, 0);
-  const broken = all.filter(([, { violated }]) => violated > 0).map(([name]) => name);
-  const kept = broken.length === 0 ? 'no violations' : `violated: ${broken.join(', ')}`;
+  const broken = all.filter(([, { violated }]) => violated > 0);
+  const kept = broken.length === 0 ? 'no violations' : `${broken.length} violated`;
   return clip(
     `${tested.length} of ${all.length} invariants, checked ${formatNumber(checks)} times; ${kept}`,
     70,
   );
+}
+
+/** Lists the violated invariants by tier. */
+function listViolated({ invariants }: Summary): string[] {
+  return Object.entries({ guarantee: 'guarantees', internal: 'internal checks' }).flatMap(([tier, label]) => {
+    const names = Object.keys(invariants).filter(
+      (name) => invariants[name].tier === tier && invariants[name].violated > 0,
+    );
+    return names.length === 0 ? [] : wrap(`${label} violated: ${names.join(', ')}`, 70);
+  });
 }
 
 type Say = (line?: string) => void;

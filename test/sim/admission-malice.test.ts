@@ -104,7 +104,7 @@ describe('a forger of certificates', () => {
   it('R5.1-2: admission-honoured sees a core that believes it, from within and from without', () => {
     const within = run(withAdversary('certificate-forger', 'france/helper'), believeAll);
     expect(within.verdict).to.equal('violated');
-    expect(within.admission.join('\n')).to.match(/of another cluster as to a member/);
+    expect(within.admission.join('\n')).to.match(/of another cluster as a member/);
     const without = run(withAdversary('certificate-forger', NEWCOMER, { isAdmitted: false }), believeAll);
     expect(without.admission.join('\n')).to.match(/was never admitted/);
   });
@@ -133,6 +133,6 @@ describe('a borrower of addresses', () => {
   it('R5.1-2: admission-honoured sees one that was let in and is not where it says', () => {
     const { admission, verdict } = run(withAdversary('address-borrower', NEWCOMER), reachAnybody);
     expect(verdict).to.equal('violated');
-    expect(admission.join()).to.match(/lets france\/newcomer in, which is not where it says that it is/);
+    expect(admission.join()).to.match(/admits france\/newcomer, which is unreachable/);
   });
 });

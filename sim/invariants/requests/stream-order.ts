@@ -16,7 +16,7 @@ import { Invariant, labelOf } from '../invariant.ts';
 import { RECEIPT } from '../economy/usage/accounts.ts';
 import { NOT_TAKEN_UP } from '../support/constants.ts';
 
-/** What one gateway, since its last start, has sent a user of one stream. */
+/** The part of a stream that one gateway has sent during its current boot. */
 interface Sent {
   pieces: number;
   sizeBytes: number;

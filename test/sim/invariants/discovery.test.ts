@@ -451,9 +451,9 @@ describe('levels-earned', () => {
     };
     const [s, name] = [1_000_000, 'france/front miscounts the uptime of us-east/compute'];
     for (let i = 0; i < 5; i++) expect(pass(s, s)).to.deep.equal([]);
-    expect(pass(0, 0)).to.deep.equal([`${name}: it has observed it for 1000000 µs more, and counts 0`]);
+    expect(pass(0, 0)).to.deep.equal([`${name}: it has observed the node for 1000000 µs more but counts 0`]);
     for (let i = 0; i < 6; i++) pass(s, 0);
-    expect(told(invariant)[1]).to.equal(`${name}: it does not list it, and counts that otherwise`);
+    expect(told(invariant)[1]).to.equal(`${name}: it does not list the node but counts the opposite`);
   });
 
   it('sees an index node keep to itself that a node is worth something else', () => {

@@ -108,7 +108,7 @@ describe('promises of decisions', () => {
     expect(look({ count: { ...entry.count!, yes: 0 } }, true)).to.deep.equal(['counts']);
     expect(look({ ballots: [], count: { ...entry.count!, yes: 0, no: 2 } }, true)).to.include('counts');
     const later = { ...entry.proposal!, wallUs: entry.proposal!.wallUs + 600_000_000 };
-    expect(look({ proposal: later }, true)).to.deep.equal(['is']);
+    expect(look({ proposal: later }, true)).to.deep.equal(['it']);
   });
 
   it('ballots-counted sees lists that are too few, and an outcome that the rules do not give', () => {
@@ -202,7 +202,7 @@ describe('promises of decisions', () => {
     archive.open.set(poll!.proposal, documentOf({ proposal }));
     ballots.forEach((ballot, i) => archive.open.set(`ballot ${i}`, documentOf({ ballot })));
     const list = { ...poll!, isEarly: false, ballots: [], delegations: [] };
-    expect(sign({ poll: list })).to.equal(`lists 0 ballots, and has ${ballots.length}`);
+    expect(sign({ poll: list })).to.equal(`lists 0 ballots but has ${ballots.length}`);
     const whole = { ...list, ballots: ballots.map(({ operator: by, choice }) => ({ operator: by, choice })) };
     expect(sign({ poll: { ...whole, wallUs: proposal!.wallUs } })).to.equal(
       'lists ballots before voting has closed',
@@ -321,7 +321,7 @@ describe('promises of decisions', () => {
       'does not elect a candidate with over a quarter of first preferences',
     ]);
     fromWallUs--;
-    expect(look(0, 1, 2)).to.deep.equal(['region eu fills a seat with the wrong term']);
+    expect(look(0, 1, 2)).to.deep.equal(['fills a seat with the wrong term']);
   });
 
   it('decisions-act sees a node that goes by another number than was decided', () => {
@@ -355,7 +355,7 @@ describe('promises of decisions', () => {
     };
     const { gossipNodes } = node.config.parameters;
     expect(look(gossipNodes)).to.deep.equal([]);
-    expect(look(9)[0]).to.include(`goes by gossipNodes ${gossipNodes}, and its operator has told it 9`);
+    expect(look(9)[0]).to.include(`uses gossipNodes = ${gossipNodes}, but its operator set 9`);
   });
 
   it('protocol-agreed sees nodes that do something new too early, or not at all', () => {
@@ -383,6 +383,6 @@ describe('promises of decisions', () => {
     const isOther = ({ entry }: Decision): boolean => entry.proposal?.title !== 'second';
     archive.decisions = archive.decisions.filter(isOther);
     archive.chain = { ...archive.chain, head: 'other' };
-    expect(look()).to.include('france/node-1 does overflow');
+    expect(look()).to.include('france/node-1 has wrongly enabled overflow');
   });
 });

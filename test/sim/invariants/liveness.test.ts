@@ -186,7 +186,7 @@ const CASES: readonly (readonly [new (lineage: Lineage) => Invariant, Lie, RegEx
   [
     DirectoriesCompared,
     { handled: saying(kinds.DIRECTORY, () => ({ sums: [], wanted: [DOOR] })) },
-    /does not give what it has of/,
+    /does not send its entry for/,
   ],
   [DirectoriesCompared, unsaid(kinds.DIRECTORY), /has a different directory but does not reply/],
   [

@@ -107,7 +107,7 @@ describe('what is promised about money', () => {
     const spend = (changes: Partial<Spending>): string | undefined =>
       bring({ spending: { ...spending, signatures, ...changes } }, '').breaches[0]?.what;
     expect(spend({ purpose: 2, isImport: true })).to.match(/must stay in the region/);
-    expect(spend({ purpose: 4 })).to.match(/only a rebate names a subscriber/);
+    expect(spend({ purpose: 4 })).to.match(/only rebates, must name a subscriber/);
   });
 
   it('ledger-shown sees a page with what is about others, and one that leaves something out', () => {

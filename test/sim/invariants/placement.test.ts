@@ -256,7 +256,7 @@ describe('promises to owners where nothing is amiss', () => {
     };
     expect(judge([...HOSTS, ABROAD])).to.equal('');
     expect(judge(HOSTS)).to.match(
-      /host-1 forgets that france\/abroad was a pod host\n.*front does not name france\/abroad/,
+      /host-1 forgets that france\/abroad was a pod host\n.*front omits france\/abroad/,
     );
   });
 

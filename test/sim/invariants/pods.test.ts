@@ -456,7 +456,9 @@ describe('the invariants of pods', () => {
         say(last, { kind: POD_DELETED, from: HOST_1, to: FRONT, body: { isCertified: true, pod: pod.id } }),
       );
     certify(early);
-    expect(early.breaches.map(({ what }) => what).join()).to.match(/a key of it lies on.*pod-.* lies on/s);
+    expect(early.breaches.map(({ what }) => what).join()).to.match(
+      /one of its keys is stored on.*pod-.* is stored on/s,
+    );
     pod.deletedUs = Infinity;
     for (const { platter } of world.machines) platter.keys.clear();
     survive.onTick(world);

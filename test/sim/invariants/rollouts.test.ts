@@ -61,7 +61,7 @@ describe('promises of rollouts', () => {
     expect(wait(1)).to.equal('does not send its model catalog to a node that asked for it');
     expect(say(kinds.MODEL_ROUND, { sum: 'same' })).to.equal('');
     channels.clear();
-    expect(say(kinds.MODEL_ROUND, { sum: 'same' })).to.match(/^sums up .* as one that knew otherwise$/);
+    expect(say(kinds.MODEL_ROUND, { sum: 'same' })).to.match(/^has the same checksum for different/);
     world.nowUs += 3 * world.scenario.parameters.modelRoundUs;
     expect(wait(10)).to.equal('has stopped anti-entropy for its model catalog');
   });
@@ -72,15 +72,15 @@ describe('promises of rollouts', () => {
     hear(kinds.HOLDER, { id: two, isWhole: true, region: 'eu/fr' });
     const ask = (): string => say(kinds.CHUNK_WANTED, { id: two, page: 0, place: 0 });
     expect(ask()).to.equal('');
-    expect(ask()).to.match(/^pulls version 2 of m, and asks .*, which is silent/);
+    expect(ask()).to.match(/^downloads version 2 of m but asks .*, which has not replied/);
     expect(wait(10)).to.equal('downloads version 2 of m but is late to try another holder');
   });
 
   it('copies-handed sees a copy denied in the own cluster, and one offered to another', () => {
     const { one, say } = setScene(new CopiesHanded(new Lineage()));
     expect(say(kinds.HOLDER, { id: one, isWhole: true })).to.equal('');
-    expect(say(kinds.HOLDER, { id: one, isWhole: false })).to.match(/^has, and denies version 1 of m/);
-    expect(say(kinds.HOLDER, { id: one, isWhole: true }, US_COMPUTE)).to.match(/^may not, and offers/);
+    expect(say(kinds.HOLDER, { id: one, isWhole: false })).to.match(/^wrongly denies having version 1 of m/);
+    expect(say(kinds.HOLDER, { id: one, isWhole: true }, US_COMPUTE)).to.match(/^wrongly offers/);
   });
 
   it('versions-followed sees a node that hides what it runs, stays behind, or stays with what is bad', () => {
@@ -108,7 +108,7 @@ describe('promises of rollouts', () => {
     order(ORDER_CHECK);
     expect(say(kinds.REFUSED, {})).to.equal('rejects an order for m without cause');
     order(ORDER_REMOVE);
-    expect(promise()).to.match(/^promises to keep a copy that it is about to remove/);
+    expect(promise()).to.match(/^promises to keep a copy that it lacks or is about to remove/);
     expect(wait(8)).to.equal('does not answer an order about m');
     expect(say(kinds.MODEL_STATE, state)).to.match(/no node in eu\/fr has confirmed a copy$/);
   });

@@ -123,6 +123,6 @@ function judge(
 
 function judgeSpending({ purpose, subscriber, isImport }: Spending): string {
   if ((purpose === REBATE) !== (subscriber !== null))
-    return 'only a rebate names a subscriber, and a rebate must';
+    return 'rebates, and only rebates, must name a subscriber';
   return isImport && !MAY_LEAVE.includes(purpose) ? 'spending for that purpose must stay in the region' : '';
 }

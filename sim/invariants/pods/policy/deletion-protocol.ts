@@ -18,7 +18,7 @@ import { nameOf } from './data-residency.ts';
 /** The disk key of a node's list of known pod hosts. */
 const KNOWN_HOSTS = 'pods';
 
-/** What a pod host has received during one boot. */
+/** The restarts and confirmations that a pod host has learned of in one boot. */
 interface Heard {
   readonly life: number;
   /** Each other host's boot number, and when this host learned it. */

@@ -19,7 +19,7 @@ import { Invariant, mayForget, mayRegress } from '../../invariant.ts';
 import { copyOn, podHostsOf, policiesOn } from '../replication/record-order.ts';
 import { endOf } from './retention-period.ts';
 
-/** A host that hears from all others leaves its quarantine within this time. */
+/** A host that can reach all others leaves its quarantine within this time. */
 const RECONCILED_US = 20 * SECOND_US;
 
 interface Watch {

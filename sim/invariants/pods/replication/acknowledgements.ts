@@ -160,7 +160,7 @@ export class PodsConfirmed extends Invariant {
         if (version.dot.host !== peer) continue;
         const key = writeKeyOf(version);
         const known = this.versions.get(key);
-        // A write that was lost from disk is encrypted anew on retry, and may get the same number.
+        // A write that was lost from disk is encrypted again on retry, and may get the same number.
         const isIt = ({ dot, content }: Version): boolean =>
           isSameDot(dot, version.dot) && content.hash === version.content.hash;
         if (known === undefined) this.versions.set(key, [version]);
