@@ -31,7 +31,7 @@ export function addFederationCommands(program: CliCommand): void {
     )
     .examples(
       'live scenarios/pilot-three-clusters.yaml',
-      'live scenarios/pods-at-home.yaml --federation my-data --restart',
+      'live scenarios/pods-at-home.yaml --restart',
     )
     .action(async (file: string, options: object) => {
       const { runLive } = await import('./live.ts');

@@ -71,7 +71,7 @@ describe('watershed conform', function () {
       'absent.yaml: no such file; an address needs a port, e.g. 127.0.0.1:9000\n',
     ]);
     expect(unwrapped(conform(SCENARIO, '--node', 'france/frnt-1').err)).to.include(
-      'has no node france/frnt-1; france/front-1?',
+      'has no node france/frnt-1; did you mean france/front-1?',
     );
     const nobody = `127.0.0.1:${await freePort()}`;
     expect(conform(nobody).err).to.include(`cannot connect to ${nobody}`);

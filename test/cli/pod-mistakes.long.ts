@@ -81,7 +81,7 @@ describe('watershed pod, with slips', function () {
       expect(run(`import held held.pod.zip --home ${home} ${at}`)).to.match(/^0/);
       expect(run(`policy held ${at}`))
         .to.contain(`only in ${home}`)
-        .and.to.match(/sealed[^]*legal hold/);
+        .and.to.match(/encrypted[^]*legal hold/);
     }
   });
 

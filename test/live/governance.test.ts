@@ -186,7 +186,7 @@ describe('operators of a live cluster', function () {
         .to.match(/passed .*2 yes, 0 no/)
         .and.to.match(/conflicting votes, not counted: operator 1/);
       expect(await faultOf('ballot', ballot(operators[0]!, [YES]), operators[0]!)).to.contain(
-        'has already been decided',
+        'has been decided',
       );
     } finally {
       caller.close();

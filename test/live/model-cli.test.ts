@@ -127,7 +127,7 @@ describe('watershed model', function () {
     expect(await publish(town.path('lfs.onnx'), {})).to.equal(64);
     expect(said.join(' ')).to.contain('git lfs pull');
     expect(await publish(town.path('own.onnx'), { regions: ['americas'], keptIn: [] })).to.equal(1);
-    expect(said.join(' ')).to.contain('may not be in eu/fr, where france/one is');
+    expect(said.join(' ')).to.contain('is not allowed in eu/fr, the region of france/one');
     expect(findEmptyRegions(['eu', 'nowhere/x', 'e'], ['eu/fr', 'us'])).to.deep.equal(['nowhere/x', 'e']);
     await type('versions', 'one', PUBLISHER_FOLDER, MODEL);
     expect(said.join(' ')).not.to.match(/^9/);
