@@ -37,6 +37,16 @@ import { askedIn, endedOf, missesOf, nameOf, percent, shareOk } from './service-
 import type { WorldEvent } from '../base/world-events.ts';
 import type { Watcher, World } from '../world/world.ts';
 
+/**
+ * The result of a run:
+ *
+ * - `pass`: every check succeeded.
+ * - `violated`: an invariant or expectation failed.
+ * - `stalled`: a request, goal or recovery did not finish in time.
+ * - `unknown`: the run stopped before the scenario's end.
+ * - `vacuous`: something that the scenario must exercise never happened.
+ * - `nondeterministic`: two runs with the same seed differed.
+ */
 export type Verdict = 'pass' | 'violated' | 'stalled' | 'unknown' | 'vacuous' | 'nondeterministic';
 
 /** The process exit code for each verdict. */

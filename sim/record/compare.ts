@@ -6,6 +6,7 @@ import type { Checkpoint } from '../world/checkpoint.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 import { WINDOW_US, World, type Watcher } from '../world/world.ts';
 
+/** The result of `compareRuns`. */
 export interface Comparison {
   readonly isEqual: boolean;
   /** The two digests at the end of the run, or at the end of the window in which the runs diverged. */

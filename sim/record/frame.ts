@@ -52,6 +52,7 @@ export interface PlannedFault {
   readonly isAnchored?: true;
 }
 
+/** The static description of a node. */
 export interface FrameNode {
   /** Node name, e.g. `france/compute-1`. */
   readonly name: string;
@@ -124,6 +125,7 @@ export interface Frame {
   readonly podsEnded?: Readonly<Record<string, number>>;
 }
 
+/** The trace of an inference request. */
 export interface RequestStory {
   /** Request id, unique within the run. */
   readonly id: string;

@@ -181,6 +181,7 @@ export class Recorder implements Watcher {
   }
 }
 
+/** Returns the recording header for a scenario, as `RunFolder` needs it. */
 export function headerOf(scenario: ResolvedScenario): FrameHeader {
   return {
     format: 1,

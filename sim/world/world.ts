@@ -81,6 +81,7 @@ export class World extends DeprecatedWorldMembers {
   readonly scenario: ResolvedScenario;
   readonly roots: Roots;
   readonly identities: Identities;
+  /** One machine per node, in scenario order. */
   readonly machines: readonly Machine[];
   /** The machines that this world runs: all of them, unless it is a part of a `PartitionedWorld`. */
   readonly own: readonly Machine[];
@@ -95,6 +96,7 @@ export class World extends DeprecatedWorldMembers {
   readonly client: Client;
   /** All groups of peers that are not nodes, in order of peer number. */
   readonly populations: readonly Population[];
+  /** The inference workload. `users.requests` lists every request and its outcome. */
   readonly users: Users;
   readonly owners: Owners;
   readonly podOwners: PodOwners;
@@ -113,6 +115,7 @@ export class World extends DeprecatedWorldMembers {
   readonly peerings: Peerings;
   readonly faults: Faults;
   readonly adversaries: readonly Adversary[];
+  /** Counts of the envelopes sent, handled and dropped. */
   readonly tally: Tally;
   /** The digest at the end of each 10-second window. Compare these to find where two runs diverge. */
   readonly windows: string[] = [];
@@ -121,6 +124,7 @@ export class World extends DeprecatedWorldMembers {
   readonly stepper = new Stepper(this);
   /** The current simulated time. Negative during the warm-up of a scenario with `start: settled`. */
   nowUs: number;
+  /** Number of events processed so far. */
   events = 0;
   /** Event budget. `run` throws if it is exceeded. */
   mostEvents = Infinity;
@@ -261,6 +265,7 @@ export class World extends DeprecatedWorldMembers {
     return this.schedule.peekTime() - this.leadUs;
   }
 
+  /** Number of scheduled events. */
   get pending(): number {
     return this.schedule.size;
   }

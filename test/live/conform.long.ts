@@ -170,7 +170,7 @@ describe('R9-1: five suites run against any node, live', function () {
     expect(ended(report, 'not tested'), told).to.deep.equal(['pull-update-roll-back']);
     expect(report.verdict).to.equal('not fully tested');
     expect(told).to.include(
-      'pulls a model on request (R7.2-1): not tested, because the tester has no key of a publisher whom the node knows: --publisher names its folder, which is publishers/1 where',
+      'pulls a model on request (R7.2-1): not tested, because the tester has no trusted publisher key; pass its folder with --publisher',
     );
   });
 
