@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url';
 const PAGE = fileURLToPath(new URL('page', import.meta.url));
 const OUT = fileURLToPath(new URL('../dist/viz/page', import.meta.url));
 
-/** Bundles the page, with the outlines of the world's land, into a folder that can be served as it is. */
+/** Bundles the dashboard, including the world map outlines, into a folder of static files. */
 export async function buildPage(outFolder = OUT): Promise<void> {
   mkdirSync(outFolder, { recursive: true });
   await build({

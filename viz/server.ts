@@ -1,3 +1,4 @@
+/** The dashboard server. It serves the bundle from page/, and a JSON API over the sources in data/ and why/. */
 import express, { type NextFunction, type Request, type Response } from 'express';
 import { existsSync } from 'node:fs';
 import { createServer, type Server } from 'node:http';
@@ -18,41 +19,41 @@ import { explainIn, SUBJECTS } from './why/why.ts';
 import { rowOf, ViewError, type RequestRow, type View } from './data/view.ts';
 
 export interface ViewOptions {
-  /** The folder of a run, or a source that is alive. */
+  /** The path of a run folder, or a live source. */
   readonly source: string | FrameSource;
-  /** 0 to 65535; 0 takes any that is free. */
+  /** 0 to 65535; 0 picks a free port. */
   readonly port: number;
-  /** Which address to listen on. Default 127.0.0.1: this machine only. */
+  /** The address to listen on. Default: 127.0.0.1. */
   readonly host?: string;
-  /** Where the built page lies. Default: dist/viz/page. */
+  /** The folder of the built dashboard. Default: dist/viz/page. */
   readonly pageFolder?: string;
 }
 
 export interface ServedView {
-  /** `http://127.0.0.1:4173/`. */
+  /** E.g. `http://127.0.0.1:4173/`. */
   readonly url: string;
   close(): Promise<void>;
 }
 
-/** Something else listens on the port that was asked for. */
+/** The requested port is already in use. */
 export class PortTaken extends ViewError {}
 
-/** At most so many requests in one answer. */
+/** Maximum number of requests in one response. */
 const MAX_REQUESTS = 1_000;
-/** A screen is no wider. */
+/** Maximum number of latency buckets, which exceeds the pixel width of a screen. */
 const MAX_PARTS = 5_000;
-/** Live stories go to the page in bundles, one in so long. */
+/** Interval at which completed live requests are sent to the dashboard in a batch. */
 const BUNDLE_MS = 250;
 const MAX_BUNDLE = 500;
 
 /**
- * Serves the window on a run or on a live federation until it is closed.
- * @throws ViewError if the run cannot be shown, the page is not built, or the port cannot be had
+ * Starts the dashboard server for a run or a live federation.
+ * @throws ViewError if the run is unreadable, the dashboard is not built, or the port is unavailable
  */
 export async function serveView(options: ViewOptions): Promise<ServedView> {
   const pageFolder = options.pageFolder ?? findPageFolder();
   if (!existsSync(`${pageFolder}/main.js`))
-    throw new ViewError(`${pageFolder}: the page is not built; npm run build builds it`);
+    throw new ViewError(`${pageFolder}: the dashboard is not built; run npm run build`);
   const { source } = options;
   const run = typeof source === 'string' ? await RunView.open(source) : null;
   const view: View = run ?? new LiveView(source as FrameSource);
@@ -62,7 +63,7 @@ export async function serveView(options: ViewOptions): Promise<ServedView> {
   const sockets = new SocketServer(server, {
     serveClient: false,
     allowRequest: (request, decide) => {
-      // A page of another site must not listen in through the user's own browser.
+      // Reject cross-origin WebSockets, so that other sites cannot read data through the user's browser.
       const { origin, host: asked } = request.headers;
       const isOfSite = origin === undefined || hostOf(origin) === asked;
       decide(null, isOfSite && isHostAllowed(request, names));
@@ -93,7 +94,7 @@ function hostOf(origin: string): string | null {
 }
 
 function findPageFolder(): string {
-  // Beside this file once it is compiled; from the sources, where the build puts it.
+  // The bundle is next to this file in a build, and in dist/ when running from source.
   const beside = fileURLToPath(new URL('page', import.meta.url));
   return existsSync(`${beside}/main.js`)
     ? beside
@@ -103,14 +104,14 @@ function findPageFolder(): string {
 function listen(server: Server, port: number, host: string): Promise<void> {
   return new Promise((resolve, reject) => {
     server.once('error', (error: NodeJS.ErrnoException) => {
-      if (error.code === 'EADDRINUSE') reject(new PortTaken(`${host}:${port}: something else listens there`));
+      if (error.code === 'EADDRINUSE') reject(new PortTaken(`${host}:${port}: the port is already in use`));
       else reject(new ViewError(`${host}:${port}: ${error.message}`));
     });
     server.listen(port, host, () => resolve());
   });
 }
 
-/** Sends what a live source pushes to every page that is open. */
+/** Broadcasts a live source's updates to all connected dashboards. Returns a function that stops it. */
 function relayNews(source: FrameSource, sockets: SocketServer): () => void {
   let bundle: RequestRow[] = [];
   const timer = setInterval(() => {
@@ -129,7 +130,7 @@ function relayNews(source: FrameSource, sockets: SocketServer): () => void {
   };
 }
 
-/** What the page may load and whom it may call: only its own server. */
+/** Restricts the dashboard to resources from its own server. */
 const CONTENT_POLICY =
   "default-src 'self'; img-src 'self' data:; style-src 'self' 'unsafe-inline'; frame-ancestors 'none'";
 
@@ -141,7 +142,7 @@ function createApp(view: View, pageFolder: string, names: readonly string[]): ex
     else
       response
         .status(403)
-        .json({ error: `this page is not served as ${request.headers.host}: use its address` });
+        .json({ error: `the host name ${request.headers.host} is not allowed; use the server's IP address` });
   });
   app.use((_request, response, next) => {
     response.set({
@@ -199,20 +200,21 @@ function createApp(view: View, pageFolder: string, names: readonly string[]): ex
     response.json(await view.decisions());
   });
   app.get('/api/money', async (_request, response) => {
-    if (!(view instanceof LiveView)) throw new QueryError('api/summary tells of the money of a run');
+    if (!(view instanceof LiveView))
+      throw new QueryError('for a recorded run, billing data is in api/summary');
     response.json(await view.money());
   });
   app.get('/api/affairs', async (request, response) => {
-    if (!(view instanceof RunView)) throw new QueryError('what is alive has not recorded why');
+    if (!(view instanceof RunView)) throw new QueryError('explanations are only available for recorded runs');
     response.json(viewStatus(await view.histories(spanOf(request).untilUs), view.header));
   });
   app.get('/api/events', async (_request, response) => {
     response.json(view instanceof RunView ? await view.events() : []);
   });
   app.get('/api/why', async (request, response) => {
-    if (!(view instanceof RunView)) throw new QueryError('what is alive has not recorded why');
+    if (!(view instanceof RunView)) throw new QueryError('explanations are only available for recorded runs');
     const subject = SUBJECTS.find((one) => one === textIn(request, 'subject'));
-    if (subject === undefined) throw new QueryError(`subject: ${SUBJECTS.join(', ')} is expected`);
+    if (subject === undefined) throw new QueryError(`subject: expected one of ${SUBJECTS.join(', ')}`);
     const { untilUs } = spanOf(request);
     const reasons = await explainIn(view, { subject, name: textIn(request, 'name') ?? '', atUs: untilUs });
     if ('names' in reasons) response.status(404).json({ error: `there is no such ${subject}` });
@@ -251,17 +253,17 @@ function numberIn(request: Request, name: string, absent: number, least: number,
   if (text === null) return absent;
   const value = Number(text);
   if (/^\d+$/.test(text) && value >= least && value <= most) return value;
-  throw new QueryError(`${name}=${text}: a whole number from ${least} to ${most} is expected`);
+  throw new QueryError(`${name}=${text}: expected an integer from ${least} to ${most}`);
 }
 
 function textIn(request: Request, name: string): string | null {
   const value = request.query[name];
   if (value === undefined || value === '') return null;
   if (typeof value === 'string') return value;
-  throw new QueryError(`${name}: one value is expected`);
+  throw new QueryError(`${name}: expected a single value`);
 }
 
-/** One JSON array, written as its elements come. Frames are much alike: compressed they are a twentieth. */
+/** Streams frames as a JSON array. Frames are repetitive, so gzip shrinks them about 20 times. */
 async function sendArray(request: Request, response: Response, frames: AsyncIterable<Frame>): Promise<void> {
   response.type('application/json').vary('Accept-Encoding');
   const text = Readable.from(jsonArray(frames));

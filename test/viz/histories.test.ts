@@ -80,7 +80,11 @@ describe('pods, models and trust, as they are shown', function () {
       return { node: `france/${node}`, region: 'eu/fr', reason: '', code: 'holder' };
     });
     // As earlier runs have it.
-    others[2] = { node: 'france/host-3', region: 'eu/fr', reason: 'is to have a copy' } as (typeof others)[0];
+    others[2] = {
+      node: 'france/host-3',
+      region: 'eu/fr',
+      reason: 'is assigned a replica but does not have it yet',
+    } as (typeof others)[0];
     histories.take({ ...fact, timeUs: 1, node: 'france/host-1', what: 'pod-placed', others });
     for (const node of ['france/host-1', 'france/host-2', 'france/host-4'])
       histories.take({ ...fact, timeUs: 2, node, what: 'pod-kept', others: [] });
@@ -140,7 +144,7 @@ describe('pods, models and trust, as they are shown', function () {
     const page = await openPage(pods, 80);
     const summary = JSON.parse(readFileSync(join(folder, 'pods', 'summary.json'), 'utf8')) as Summary;
     const { ended } = summary.pods!;
-    expect(Object.keys(ended)).to.include.members(['written', 'read', 'deletion asked for']);
+    expect(Object.keys(ended)).to.include.members(['written', 'read', 'deletion requested']);
     for (const [end, count] of Object.entries(ended)) {
       for (const column of ['so-far', 'total'])
         expect(await page.locator(`[data-test="${column}-pod:${end}"]`).getAttribute('data-value')).to.equal(
@@ -148,8 +152,8 @@ describe('pods, models and trust, as they are shown', function () {
         );
       expect(await page.locator(`path[data-series="pod:${end}"]`).getAttribute('d')).to.include('L');
     }
-    expect(await page.locator('.counters').innerText()).not.to.include('by the gateway asked');
-    expect(await page.locator('.controls .unit').textContent()).to.include('requests of pods ended');
+    expect(await page.locator('.counters').innerText()).not.to.include('by the gateway itself');
+    expect(await page.locator('.controls .unit').textContent()).to.include('pod requests ended');
     await page.close();
   });
 

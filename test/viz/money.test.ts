@@ -108,12 +108,12 @@ describe('the view of money', function () {
     expect(await page.textContent(at('meter-begun'))).to.include(`${begunSoon} of ${lifelines}`);
     expect(await page.locator('.flows .at-abroad').count()).to.equal(0);
     expect(await page.textContent(at('prices'))).to.equal(
-      'An account costs 8.00 EUR a month, with 2 answers a day. A thousand tokens more cost 20.00.',
+      'An account costs 8.00 EUR a month, with 2 answers a day. Further use costs, per thousand tokens, 20.00.',
     );
     expect(await page.locator(`${at('fifths')} tbody tr`).count()).to.equal(5);
     await page.locator(at('playhead')).focus();
     await page.keyboard.press('End');
-    await page.waitForSelector(`${at('month')}:has-text("Paid abroad, whatever for5.00")`);
+    await page.waitForSelector(`${at('month')}:has-text("Spent abroad (all purposes)5.00")`);
     await page.waitForSelector('.flows .at-abroad');
     const wide = await page.$eval('html', ({ scrollWidth, clientWidth }) => scrollWidth - clientWidth);
     expect(wide).to.equal(0);
@@ -136,7 +136,7 @@ describe('the view of money', function () {
 
   itLong('tells the fixed charge that is billed where the tariff changes within a month', async () => {
     const page = await openAt('dear-tariff', 200);
-    expect(await page.textContent(at('month'))).to.include('Charged whatever is used1,800.00');
+    expect(await page.textContent(at('month'))).to.include('Fixed charges1,800.00');
     expect(await page.textContent(at('prices'))).to.match(/costs 3\.00 .* pay 60\.00 EUR for this month/);
   });
 
@@ -147,7 +147,7 @@ describe('the view of money', function () {
 
   itLong('does not say that nobody asked while requests are open', async () => {
     const page = await openAt('lifelines-hold', 48.9);
-    expect(await page.textContent(at('lifelines'))).to.include('No other request of this day has ended.');
+    expect(await page.textContent(at('lifelines'))).to.include('No other request completed on this day.');
   });
 
   it('is offered live as soon as people pay, follows the books, and leaves out what nobody knows', async () => {

@@ -175,7 +175,7 @@ describe('the page, in a browser', function () {
     await page.waitForSelector(at('story-outcome'));
     expect(await page.getAttribute(at('story-outcome'), 'data-outcome')).to.equal('CLUSTER_UNREACHABLE');
     const text = await page.textContent(at('story'));
-    expect(text).to.contain('turns to the federation').and.to.contain('cluster out of reach');
+    expect(text).to.contain('tries the federation').and.to.contain('cluster out of reach');
     expect(await page.locator(at('hop')).count()).to.be.above(0);
     await page.keyboard.press('Escape');
     await settle();
@@ -276,11 +276,11 @@ describe('the page, in a browser', function () {
         awaited: [[0, 1]],
       });
       const [first, second] = nodes.map(({ name }) => name.split('/')[1]!);
-      await watched.waitForSelector(`${at('reasons')}:has-text("Copies are missing at ${second} (down).")`);
+      await watched.waitForSelector(`${at('reasons')}:has-text("Replicas are missing on ${second} (down).")`);
       await watched.click(at('back'));
       await watched.waitForSelector(`${at('entry-node')}:has-text("3 pods")`);
       expect(await rows.locator('span').allTextContents()).to.deep.equal([
-        ...[first, '3 pods', `2 with too few copies · 1 deletion not confirmed by ${second}`],
+        ...[first, '3 pods', `2 under-replicated · 1 deletion not confirmed by ${second}`],
         ...[second, 'down', ''],
       ]);
     } finally {

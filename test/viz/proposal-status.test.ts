@@ -100,7 +100,7 @@ describe('how a proposal stands at a moment', () => {
     expect(voters(28)).to.deep.equal([
       ...['yes: operator 1', 'operator 1 votes for: operator 2', 'no: operator 3', 'no ballot: operator 4'],
     ]);
-    expect(voters(30)).to.include('two different ballots, which count for nobody: operator 3');
+    expect(voters(30)).to.include('void (conflicting ballots): operator 3');
   });
 
   it('says what a change of the protocol waits for, once it is voted for', () => {
@@ -120,8 +120,8 @@ describe('how a proposal stands at a moment', () => {
     ];
     const tellAt = (second: number): string[] =>
       tellWaiting({ ...decisionsOf(change), proposals }, change, second * SECOND_US);
-    const unready = (count: number): string => `It waits for more clusters to be ready: ${count} of 2 are.`;
-    const programs = (count: number): string => `It waits for 2 programs that can do it: so far ${count}.`;
+    const unready = (count: number): string => `It waits for more clusters to be ready (${count} of 2 are.`;
+    const programs = (count: number): string => `It waits for 2 implementations (${count}.`;
     expect([44, 46, 56, 66, 71, 76].map(tellAt)).to.deep.equal([
       [],
       [programs(0), unready(0)],

@@ -113,7 +113,7 @@ describe('the page, on any screen and by keyboard', function () {
     await page.click('[data-cluster="france"] .plate');
     await page.waitForSelector(`${at('reasons')}:has-text("2 of 2 nodes up")`);
     await page.click(`${at('reasons')} [data-name="france/compute"]`);
-    await page.waitForSelector(`${at('reasons')}:has-text("It runs, and is ready since")`);
+    await page.waitForSelector(`${at('reasons')}:has-text("It is running, and has been ready since")`);
     await page.click(at('back'));
     await page.waitForSelector(`${at('reasons')}:has-text("2 of 2 nodes up")`);
     await page.keyboard.press('Escape');
@@ -136,7 +136,7 @@ describe('the page, on any screen and by keyboard', function () {
       expect(await focused()).to.equal(expected);
     }
     expect(await page.locator(':focus').getAttribute('aria-label')).to.match(
-      /^Laboratoire.* – Institut.*; [\d.]+ envelopes a second/,
+      /^Laboratoire.* – Institut.*; [\d.]+ envelopes per second/,
     );
     await page.keyboard.press('Enter');
     await page.waitForSelector(`${at('reasons')}:has-text("envelopes a second")`);
@@ -197,7 +197,7 @@ describe('the page, on any screen and by keyboard', function () {
     const live = await serveView({ source, port: 0, pageFolder });
     const watched = await openPage(live.url);
     await watched.click('[data-node="france/compute"]');
-    await watched.waitForSelector(`${at('reasons')}:has-text("given up by its cluster")`);
+    await watched.waitForSelector(`${at('reasons')}:has-text("declared dead by its cluster")`);
     expect(await watched.textContent(at('reasons')))
       .to.include('0:01.5  given up')
       .and.include('0:01.2  went down');

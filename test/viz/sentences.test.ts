@@ -53,13 +53,13 @@ describe('the story of a request', () => {
   it('is told in sentences, each candidate that was passed over once', () => {
     const told = tellSteps(answered, naming);
     expect(told.map(({ text }) => text)).to.deep.equal([
-      'gateway-1 takes the request.',
-      'Nobody is left in France: gateway-1 turns to the federation, through bridge-1.',
+      'gateway-1 accepts the request.',
+      'No candidate is left in France: gateway-1 tries the federation, through bridge-1.',
       'bridge-1 carries it to Korea: asks bridge-1 in Korea.',
-      'bridge-1 gets no answer from bridge-1 in Korea.',
+      'bridge-1 times out waiting for bridge-1 in Korea.',
       'bridge-1 carries it to Korea: asks bridge-2 in Korea.',
       'bridge-2 in Korea asks compute-2 in Korea.',
-      'gateway-1 hands the user the answer of compute-2 in Korea.',
+      'gateway-1 returns the answer from compute-2 in Korea.',
     ]);
     expect(told.map(({ struck }) => struck.map(({ who, reason }) => `${who}: ${reason}`))).to.deep.equal([
       [],
@@ -93,7 +93,7 @@ describe('the story of a request', () => {
       'bridge-1 is refused by bridge-1 in Korea: every node that could have answered was full.',
     );
     // What an earlier version recorded says nothing of it.
-    expect(refuses({ refusal: undefined })).to.equal('bridge-1 gets no answer from bridge-1 in Korea.');
+    expect(refuses({ refusal: undefined })).to.equal('bridge-1 times out waiting for bridge-1 in Korea.');
   });
 
   it('says what whoever is asked was then in the eyes of its cluster', () => {
@@ -137,7 +137,7 @@ describe('a gateway that is its own bridge', () => {
   it('turns to the federation, and is not said to answer the request', () => {
     const steps = [step(3_000, 'france/door-1', 'asked', { stage: 'federation' })];
     expect(tellSteps({ ...answered, outcome: 'NO_ELIGIBLE_NODE', steps }, naming)[0]!.text).to.equal(
-      'Nobody in France offers the model: door-1 turns to the federation, as its own bridge.',
+      'Nobody in France offers the model: door-1 tries the federation, as its own bridge.',
     );
   });
 });

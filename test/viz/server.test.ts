@@ -172,7 +172,10 @@ describe('the server of the page', () => {
       body: { error: 'there is no request r0x' },
     });
     const { status, body } = await get<{ error: string }>('api/requests?limit=0');
-    expect([status, body.error]).to.deep.equal([400, 'limit=0: a whole number from 1 to 1000 is expected']);
+    expect([status, body.error]).to.deep.equal([
+      400,
+      'limit=0: expected an integer from 1 to 1000 is expected',
+    ]);
     expect((await get('api/frames?from=soon')).status).to.equal(400);
     expect((await get('api/nothing')).status).to.equal(404);
   });
@@ -192,8 +195,8 @@ describe('the server of the page', () => {
   });
 
   it('refuses a folder that is not there, or not that of a run', async () => {
-    expect(await rejection(join(folder, 'gone'))).to.match(/gone: there is no such folder/);
-    expect(await rejection(pageFolder)).to.match(/not the folder of a run: it has no frames.jsonl/);
+    expect(await rejection(join(folder, 'gone'))).to.match(/gone: no such folder/);
+    expect(await rejection(pageFolder)).to.match(/not a run folder: frames.jsonl is missing/);
   });
 
   it('refuses a broken line before the last, and names it', async () => {
@@ -203,7 +206,7 @@ describe('the server of the page', () => {
     writeFileSync(join(path, 'frames.jsonl'), lines.join('\n'));
     expect(await rejection(path)).to.match(/frames\.jsonl, line 5: /);
     writeFileSync(join(path, 'frames.jsonl'), '{"format":9}\n');
-    expect(await rejection(path)).to.match(/line 1: the header of a run in format 1 is expected/);
+    expect(await rejection(path)).to.match(/line 1: expected a run header in format 1/);
   });
 
   it('shows a run that was interrupted: torn last lines, no summary', async () => {
@@ -239,7 +242,7 @@ describe('the server of the page', () => {
     const port = Number(new URL(served.url).port);
     let message = '';
     await serveView({ source: run, port, pageFolder }).catch((error: Error) => (message = error.message));
-    expect(message).to.equal(`127.0.0.1:${port}: something else listens there`);
+    expect(message).to.equal(`127.0.0.1:${port}: the port is already in use`);
   });
 
   it('turns away a socket that a page of another site opens', async () => {

@@ -42,7 +42,7 @@ describe('watershed view', function () {
   it('exits with 64 for a folder that is not there', async () => {
     const { child, errors } = view('nowhere');
     expect(await exitCode(child)).to.equal(64);
-    expect(errors()).to.equal('nowhere: there is no such folder\n');
+    expect(errors()).to.equal('nowhere: no such folder\n');
   });
 
   it('shows the newest run until it is interrupted, and a second one says how to get a port', async () => {
@@ -66,7 +66,7 @@ describe('watershed view', function () {
     running = child;
     expect(await exitCode(second.child)).to.equal(64);
     expect(second.errors()).to.equal(
-      `127.0.0.1:${port}: something else listens there; use --port 0 to pick a free port\n`,
+      `127.0.0.1:${port}: the port is already in use; use --port 0 to pick a free port\n`,
     );
     child.kill('SIGINT');
     expect(await exitCode(child), errors()).to.equal(0);

@@ -56,7 +56,7 @@ describe('why people got what they got', function () {
   it('an agent, and who was given a pod, by the same names', async () => {
     const facts = linesOf<Fact>('facts.jsonl');
     const agent = facts.find(({ what }) => what === 'agent-begun')!;
-    expect(await why('agent', agent.subject)).to.include(`It is at work on ${agent.about}: `);
+    expect(await why('agent', agent.subject)).to.include(`It is running on ${agent.about}: `);
     const given = facts.find(
       ({ what, why }) => what === 'pod-given' && /^(agent a|request r)\d+,/.test(why),
     )!;

@@ -51,7 +51,7 @@ describe('why things are as they are', function () {
   it('a pod: who has it since when and from whom, and why nobody else has it', async () => {
     const told = (await whyEachPod(29 * SECOND_US)).find((text) => text.includes('It lies on'))!;
     expect(told).to.match(/It lies on france\/host-\d, france\/host-\d and france\/host-\d\./);
-    expect(told).to.match(/france\/host-\d since 0:\d\d\.\d: its owner wrote there\./);
+    expect(told).to.match(/france\/host-\d since 0:\d\d\.\d: written by its owner\./);
     expect(told).to.match(/france\/host-\d since 0:\d\d\.\d: brought by france\/host-\d\./);
     expect(told).to.include('version 1 of its policy: in eu/fr');
     expect(told).to.include('Not france/abroad: in americas/us-east, which the policy does not allow.');
@@ -62,8 +62,8 @@ describe('why things are as they are', function () {
     const told = (await whyEachPod()).filter((text) => text.includes('under-replicated'));
     expect(told).not.to.deep.equal([]);
     for (const text of told) {
-      expect(text).to.include('It is under-replicated: 2 of 3 copies are where they are to be.');
-      expect(text).to.include('Only 2 of its hosts may hold it and are there');
+      expect(text).to.include('It is under-replicated: 2 of 3 replicas are in place.');
+      expect(text).to.include('Only 2 allowed are there');
       expect(text).to.match(
         /Not france\/host-1: is not there \(down since 0:30\.0: crash france\/host-1\)\./,
       );
@@ -83,11 +83,13 @@ describe('why things are as they are', function () {
 
   it('a node: down, suspected and given up by whom, and its level of trust', async () => {
     const told = await why(pods, 'node', 'france/host-1');
-    expect(told).to.include('It is down since 0:30.0: crash france/host-1.');
+    expect(told).to.include('It has been down since 0:30.0: crash france/host-1.');
     expect(told).to.match(/Suspected: france\/\S+ said so at 0:\d\d\.\d, since it answers no probe/);
-    expect(told).to.match(/Its cluster holds it for dead: france\/\S+ said so at 0:\d\d\.\d/);
+    expect(told).to.match(/Its cluster has declared it dead: france\/\S+ said so at 0:\d\d\.\d/);
     expect(told).to.include('the lower of the two holds, verified');
-    expect(await why(pods, 'node', 'france/host-2')).to.include('It runs, and is ready since 0:00');
+    expect(await why(pods, 'node', 'france/host-2')).to.include(
+      'It is running, and has been ready since 0:00',
+    );
   });
 
   it('a model: which version runs where, and why it was rolled back', async () => {

@@ -1,6 +1,6 @@
 import type { Frame } from '../../sim/record/frame.ts';
 
-/** One frame for several that follow one another: counts are added up, and the state is that of the last. */
+/** Merges consecutive frames: counts are summed, and the state is taken from the last frame. */
 export function mergeFrames(frames: readonly Frame[]): Frame {
   const last = frames[frames.length - 1];
   if (frames.length === 1) return last;
@@ -32,10 +32,7 @@ function addCounts(sums: Record<string, number>, counts: Readonly<Record<string,
   for (const [name, count] of Object.entries(counts)) sums[name] = (sums[name] ?? 0) + count;
 }
 
-/**
- * Halves the older half of a list of frames by merging them in pairs. A window that has been open for long
- * keeps every total and all of the recent detail in bounded room.
- */
+/** Merges the older half of the frames in pairs. This bounds memory while keeping all totals and recent detail. */
 export function thinFrames(frames: readonly Frame[]): Frame[] {
   const kept = frames.slice(frames.length >> 1);
   const older = frames.slice(0, frames.length >> 1);

@@ -6,31 +6,29 @@ import { thinFrames } from './frame-merge.ts';
 export type OnFrame = (frame: Frame) => void;
 export type OnStory = (story: RequestStory) => void;
 
-/** A federation that is being watched while it runs: what has been seen so far, and news. */
+/** The dashboard's data source for a live federation: recent history, plus a subscription for updates. */
 export interface FrameSource {
   readonly header: FrameHeader;
-  /** In order of time, bounded; whoever bounds it keeps the sums over all frames (see `mergeFrames`). */
+  /** In time order. Old frames are merged to bound the list, which preserves totals (see `mergeFrames`). */
   readonly frames: readonly Frame[];
-  /** The latest that ended, in order of their ends, bounded. */
+  /** Traces of the most recently completed requests, sorted by end time. Bounded. */
   readonly stories: readonly RequestStory[];
-  /** What operators have proposed and decided so far. */
   readonly decisions: Decisions;
-  /** What has become of money so far. */
   readMoney(): Promise<Money>;
-  /** Calls back for each new frame and story until the function that it returns is called. */
+  /** Subscribes to new frames and request traces. Returns a function that unsubscribes. */
   subscribe(onFrame: OnFrame, onStory: OnStory): () => void;
 }
 
 export interface MemoryBounds {
-  /** At least 4. Above it the older half is merged in pairs. */
+  /** At least 4. Above this limit, the older half of the frames is merged in pairs. */
   readonly maxFrames: number;
-  /** Above it the oldest are forgotten. */
+  /** Above this limit, the oldest request traces are dropped. */
   readonly maxStories: number;
 }
 
 const DEFAULT_BOUNDS: MemoryBounds = { maxFrames: 7_200, maxStories: 20_000 };
 
-/** A source in memory, fed by whoever watches the federation. */
+/** An in-memory source, fed by the live recorder. */
 export class MemoryFrameSource implements FrameSource {
   readonly header: FrameHeader;
   decisions: Decisions = { proposals: [], rules: [] };
@@ -53,7 +51,7 @@ export class MemoryFrameSource implements FrameSource {
     return this.heldStories;
   }
 
-  /** @throws RangeError if the frame is not later than the one before, or does not fit the header */
+  /** @throws RangeError if the frame is not later than the previous one, or its node count differs from the header's */
   pushFrame(frame: Frame): void {
     const last = this.heldFrames.at(-1);
     if (last !== undefined && frame.timeUs <= last.timeUs)
@@ -69,7 +67,7 @@ export class MemoryFrameSource implements FrameSource {
   pushStory(story: RequestStory): void {
     this.heldStories.push(story);
     const excess = this.heldStories.length - this.bounds.maxStories;
-    // In larger bites, because each moves the whole list.
+    // Trim in batches, because each splice moves the whole array.
     if (excess > this.bounds.maxStories >> 4) this.heldStories.splice(0, excess);
     for (const [, onStory] of this.subscribers) onStory(story);
   }

@@ -1,48 +1,48 @@
 import type { Fact } from '../../sim/record/frame.ts';
 
-/** A pod as facts tell of it, up to some moment. */
+/** A pod's history, reconstructed from the recorded facts. */
 export interface PodHistory {
   readonly name: string;
-  /** Who has a copy on disk: since when, and who brought it; null: its owner wrote there. */
+  /** Replicas by host, with the time stored and the source node. `by` is null if the owner wrote to that host. */
   readonly copies: Map<string, { readonly sinceUs: number; readonly by: string | null }>;
-  /** Copies that have gone, in order. */
+  /** Removed replicas, in time order. */
   readonly gone: { readonly node: string; readonly atUs: number; readonly why: string }[];
-  /** Where it is to be, as the one says that spoke last. */
+  /** The most recent placement computed by any host. */
   placed: Fact | null;
-  /** Each time that somebody else than its owner was given it. */
+  /** Reads by users other than the owner. */
   readonly given: Fact[];
-  /** The last time that a host did not take a copy, by host. */
+  /** Each host's most recent refusal to store a replica. */
   readonly declined: Map<string, Fact>;
-  /** What the deletion waits for, as was said last; and when that was first asked for. */
+  /** The latest report of the hosts that have not confirmed the deletion. */
   pending: Fact | null;
   deletionSinceUs: number | null;
   deletedUs: number | null;
 }
 
-/** A model on one node. */
+/** A model's history on one node. */
 export interface ModelHistory {
-  /** The version that runs there, by what was said last: null where nothing was. */
+  /** The running version, or null if there is none. */
   version: string | null;
   readonly facts: Fact[];
 }
 
-/** What members hold of a node, and what befell it. */
+/** A node's history, including what other members reported about it. */
 export interface NodeHistory {
-  /** The level that an index node worked out last, and why; null: none did. */
+  /** The latest trust level computed by an index node, or null if there is none. */
   level: Fact | null;
   readonly facts: Fact[];
-  /** By index node: the last that it has said of whether it lists the node. */
+  /** Each index node's latest report of adding this node to its directory or removing it. */
   readonly listings: Map<string, Fact>;
 }
 
-/** What facts come to, up to some moment: facts are taken in their order. */
+/** Replays recorded facts, in time order, into histories of pods, models, nodes and agents. */
 export class Histories {
   readonly pods = new Map<string, PodHistory>();
-  /** By model, by node. */
+  /** Keyed by model, then by node. */
   readonly models = new Map<string, Map<string, ModelHistory>>();
   readonly nodes = new Map<string, NodeHistory>();
   readonly agents = new Map<string, Fact[]>();
-  /** By node: each time that it went by another value than before, in order. */
+  /** Each node's setting changes, in time order. */
   readonly settings = new Map<string, Fact[]>();
 
   take(fact: Fact): void {
@@ -107,7 +107,7 @@ export class Histories {
     if (model === undefined) byNode.set(fact.node, (model = { version: null, facts: [] }));
     const isUnfit = fact.what === 'model-refused' && /^version \w+ does not fit /.test(fact.why);
     const isOver = (isUnfit || fact.what === 'model-gone') && versionIn(fact.why) === model.version;
-    // A node that starts takes up what is on its disk before it looks whether that fits.
+    // A starting node reports a stored model as running before it checks that the model fits. Drop that report.
     if (isOver && isUnfit && model.facts.at(-1)?.what === 'model-runs') model.facts.pop();
     model.facts.push(fact);
     if (fact.what === 'model-runs') model.version = versionIn(fact.why);
@@ -125,7 +125,7 @@ export class Histories {
     }
     node.facts.push(fact);
     if (fact.what === 'level') node.level = fact;
-    // An index node that stops forgets whom it has listed.
+    // An index node loses its directory when it stops.
     if (fact.what === 'down') for (const { listings } of this.nodes.values()) listings.delete(fact.node);
     if (fact.what !== 'down' || !/\bwipe /.test(fact.why)) return;
     for (const pod of this.pods.values()) this.lose(pod, fact.node, fact.timeUs, 'its disk was wiped');
@@ -138,12 +138,12 @@ function add(facts: Map<string, Fact[]>, key: string, fact: Fact): void {
   else known.push(fact);
 }
 
-/** `version 3` at the beginning of a reason. */
+/** Extracts `3` from a reason that starts with `version 3`. */
 function versionIn(text: string): string | null {
   return /^version (\w+)/.exec(text)?.[1] ?? null;
 }
 
-/** How many copies a pod is to have at the moment, of those that it would have at best; and whether it has them. */
+/** Returns a pod's assigned hosts, those still lacking a replica, and whether the pod is under-replicated. */
 export function standingOf(
   pod: PodHistory,
   most: number,
@@ -158,13 +158,13 @@ function holdersIn(placed: Fact | null): string[] {
   return (placed?.others ?? []).filter((other) => placementOf(other) === 'holder').map(({ node }) => node);
 }
 
-/** Earlier runs have recorded the sentence alone. */
+/** Older runs recorded only the reason text, without a code. */
 const EARLIER_CODES: Readonly<Record<string, string>> = {
   'is to have a copy': 'holder',
   'its region is not allowed': 'region',
 };
 
-/** How a pod host stands to a pod: a code of `pod-placed`. */
+/** Returns a host's placement code from a `pod-placed` fact, e.g. `holder`. */
 export function placementOf({ code, reason }: Fact['others'][number]): string | undefined {
   return code ?? EARLIER_CODES[reason];
 }

@@ -1,30 +1,29 @@
 import type { RequestRow } from './view.ts';
 
-/** How long answers took, µs; null where there was none. */
+/** Latency percentiles, or null if no request was answered. */
 export interface Latencies {
   readonly p50Us: number | null;
   readonly p95Us: number | null;
 }
 
-/** Answers that came in one part of a span of time. */
+/** Latencies of the requests answered in one time bucket. */
 export interface LatencyPart extends Latencies {
   readonly count: number;
-  /** The request that waited longest for its answer. */
   readonly slowest: { readonly id: string; readonly endedUs: number; readonly spanUs: number } | null;
 }
 
-/** Which answers: those that came between two moments, µs, both included, in so many parts of equal length. */
+/** Selects requests answered between two times (inclusive), split into `parts` equal buckets. */
 export interface LatencyQuery {
   readonly fromUs: number;
   readonly untilUs: number;
   readonly parts: number;
-  /** Home cluster of the user, or null for any. */
+  /** The user's home cluster, or null for any. */
   readonly cluster: string | null;
-  /** Null for any. */
+  /** Null matches any model. */
   readonly model: string | null;
 }
 
-/** Takes requests in any order, and tells how long answers took in each part of a span of time. */
+/** Computes latency percentiles per time bucket. Requests may be added in any order. */
 export class LatencyParts {
   private readonly query: LatencyQuery;
   private readonly spansUs: number[][];

@@ -3,20 +3,20 @@ import type { FileHandle } from 'node:fs/promises';
 import { ViewError } from './view.ts';
 
 export interface Line {
-  /** From 1. */
+  /** Starts at 1. */
   readonly number: number;
   /** In bytes. */
   readonly offset: number;
   readonly bytes: number;
   readonly text: string;
-  /** False for the last line of a file that does not end in a line feed: its writer was interrupted. */
+  /** False for a last line without a line feed, which means that the writer was interrupted. */
   readonly isWhole: boolean;
 }
 
 const LINE_FEED = 10;
 const CHUNK_BYTES = 1 << 18;
 
-/** The lines of a file, one at a time, from a byte where a line begins. Empty lines are left out. */
+/** Yields a file's non-empty lines. `startByte` must be the start of a line. */
 export async function* readLines(file: string | FileHandle, startByte = 0): AsyncGenerator<Line> {
   let rest: Buffer[] = [];
   let offset = startByte;
@@ -44,7 +44,7 @@ export async function* readLines(file: string | FileHandle, startByte = 0): Asyn
     yield { number: number + 1, offset, bytes: last.length, text: last.toString('utf8'), isWhole: false };
 }
 
-/** A stream that is left early would close the file, which others read too. */
+/** Uses positional reads, because abandoning a read stream would close the shared file handle. */
 async function* readChunks(file: FileHandle, startByte: number): AsyncGenerator<Buffer> {
   for (let position = startByte; ;) {
     const { buffer, bytesRead } = await file.read(Buffer.alloc(CHUNK_BYTES), 0, CHUNK_BYTES, position);
@@ -54,7 +54,7 @@ async function* readChunks(file: FileHandle, startByte: number): AsyncGenerator<
   }
 }
 
-/** The object in a line; null for a last line that was torn. */
+/** Parses a line as a JSON object. Returns null for a truncated last line. */
 export function parseLine(path: string, line: Line): Record<string, unknown> | null {
   try {
     const value: unknown = JSON.parse(line.text);
@@ -63,5 +63,5 @@ export function parseLine(path: string, line: Line): Record<string, unknown> | n
     if (!line.isWhole) return null;
     throw new ViewError(`${path}, line ${line.number}: ${(error as Error).message}`);
   }
-  throw new ViewError(`${path}, line ${line.number}: an object is expected`);
+  throw new ViewError(`${path}, line ${line.number}: expected a JSON object`);
 }

@@ -7,7 +7,7 @@ import { LatencyParts, type LatencyPart, type LatencyQuery } from './latencies.t
 import type { Money } from './money.ts';
 import { isWanted, rowOf, type FrameQuery, type RequestQuery, type RequestRow, type View } from './view.ts';
 
-/** What a live source has seen so far. */
+/** Answers dashboard queries from a live federation's `FrameSource`. */
 export class LiveView implements View {
   readonly summary = null;
   readonly id = randomBytes(8).toString('hex');

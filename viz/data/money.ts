@@ -1,7 +1,7 @@
 import type { LifelinesTold } from '../../sim/checks/lifelines.ts';
 import type { FifthTold, MoneyTold, TariffTold } from '../../sim/checks/money.ts';
 
-/** What live nodes do not know, or tell operators alone; or what runs of earlier versions do not tell. */
+/** Fields that may be missing: live nodes do not publish them, and older runs did not record them. */
 type Untold =
   | 'fromOthersMicros'
   | 'toOthersMicros'
@@ -12,7 +12,7 @@ type Untold =
   | 'lifelines'
   | 'lifelinesRefused';
 
-/** How a month or a day is called: `2026-12`. Absent where they have lengths of their own. */
+/** A calendar label such as `2026-12`. Absent if the scenario sets its own month or day length. */
 interface Named {
   readonly name?: string;
 }
@@ -20,12 +20,12 @@ interface Named {
 export type MonthOfMoney = Omit<MoneyTold, Untold> & Partial<Pick<MoneyTold, Untold>> & Named;
 export type DayOfLifelines = LifelinesTold & Named;
 
-/** What became of money, cluster by cluster: in sums, which anybody may know. */
+/** Billing data per cluster. It contains only public aggregates. */
 export interface Money {
   readonly money: readonly MonthOfMoney[];
   readonly lifelines: readonly DayOfLifelines[];
-  /** In order of time; live also one that is announced. Runs of earlier versions do not tell. */
+  /** In time order. Live data also includes announced tariffs. Absent in older runs. */
   readonly tariffs?: readonly TariffTold[];
-  /** Absent live: there nobody knows what people earn. */
+  /** Income quintiles. Absent in live mode, where incomes are unknown. */
   readonly fifths?: readonly FifthTold[];
 }

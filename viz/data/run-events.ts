@@ -14,20 +14,20 @@ export type EventKind =
   | 'decision'
   | 'contested';
 
-/** Something that happened once, for the timeline and the list of events. */
+/** An event on the timeline and in the event list. */
 export interface RunEvent {
   readonly atUs: number;
   readonly kind: EventKind;
   readonly text: string;
-  /** Of what `why` tells more; null: of nothing. */
+  /** The subject to open in the inspector, if any. */
   readonly subject: { readonly kind: Fact['sort'] | 'request' | 'proposal'; readonly name: string } | null;
-  /** Of `trust`: the level from then on, 1 … 4. */
+  /** For `trust` events, the new level (1 to 4). */
   readonly level?: number;
 }
 
 const LEVELS = ['', 'experimental', 'peer', 'community', 'verified'];
 
-/** What happened in a run, in the order of time: promises that were broken, and the turns that its facts tell of. */
+/** Returns a run's invariant violations and notable state changes, in time order. */
 export function findEvents(
   facts: readonly Fact[],
   breaches: readonly ToldBreach[],
@@ -43,7 +43,7 @@ export function findEvents(
   return [...violations, ...told].sort((left, right) => left.atUs - right.atUs);
 }
 
-/** What operators have decided, and where two entries of a chain have contradicted each other. */
+/** Returns an event for each decision and for each conflict in a decision log. */
 export function findDecisions({ proposals }: Decisions, header: FrameHeader): RunEvent[] {
   return proposals.flatMap(({ id, cluster, title, entries }) => {
     const label = labelOfCluster(header, cluster);
@@ -66,7 +66,7 @@ class Teller {
     this.levels = new Map(nodes.map(({ name, trust }) => [name, trust]));
   }
 
-  /** Null: nothing has changed by it that is worth an event. */
+  /** Returns the event for a fact, or null if the fact is not notable. */
   take(fact: Fact): RunEvent | null {
     const isAsked = this.isToBeDeleted(fact);
     this.histories.take(fact);
@@ -77,13 +77,13 @@ class Teller {
     if (what === 'level') return this.takeLevel(fact);
     if (what === 'model-runs')
       return this.isFirstOfVersion(fact) ? tell('release', `${name} on ${node}: ${why}`) : null;
-    if (what === 'model-proven') return tell('release', `${name} is tried on ${node}, and good: ${why}`);
-    if (what === 'model-back') return tell('rollback', `${name} goes back on ${node}: ${why}`);
+    if (what === 'model-proven') return tell('release', `${name} passed its canary trial on ${node}: ${why}`);
+    if (what === 'model-back') return tell('rollback', `${name} rolled back on ${node}: ${why}`);
     if (what === 'pod-deleted')
       return this.histories.pods.get(name)?.deletedUs === atUs
-        ? tell('certificate', `${name} is deleted, and that is certified`)
+        ? tell('certificate', `${name} was deleted, and the deletion is certified`)
         : null;
-    if (what === 'pod-pending' && !isAsked) return tell('deletion', `${name} is to be deleted: ${why}`);
+    if (what === 'pod-pending' && !isAsked) return tell('deletion', `${name} is pending deletion: ${why}`);
     return null;
   }
 
@@ -94,11 +94,11 @@ class Teller {
   private takeLevel({ subject: name, level, timeUs: atUs, why }: Fact): RunEvent | null {
     if (this.levels.get(name) === level) return null;
     this.levels.set(name, level);
-    const text = `${name} is worth ${LEVELS[level]}${why === '' ? '' : `: ${why}`}`;
+    const text = `${name} now has trust level ${LEVELS[level]}${why === '' ? '' : `: ${why}`}`;
     return { atUs, kind: 'trust', text, subject: { kind: 'node', name }, level };
   }
 
-  /** What was there when the nodes started is no release. */
+  /** Returns true the first time a version runs, unless it was already installed when the run started. */
   private isFirstOfVersion({ subject, node, timeUs }: Fact): boolean {
     const key = `${subject} ${this.histories.models.get(subject)?.get(node)?.version ?? ''}`;
     if (this.versions.has(key)) return false;
@@ -107,5 +107,5 @@ class Teller {
   }
 }
 
-/** By then all nodes that start with the run have said what they have. */
+/** By this time, all initial nodes have reported their installed models. */
 const STARTED_US = 1_000_000;

@@ -14,10 +14,10 @@ import { parseLine, readLines } from './line-file.ts';
 import { StoryFile } from './trace-file.ts';
 import { ViewError, type FrameQuery, type RequestQuery, type RequestRow, type View } from './view.ts';
 
-/** They are read later, and held open until then: the next run of the scenario puts its own under these names. */
+/** Files that are read lazily. They are held open because rerunning the scenario replaces them. */
 const HELD = ['frames.jsonl', 'facts.jsonl', 'pod-requests.jsonl', 'proposals.jsonl', 'rules.jsonl'];
 
-/** A run's folder. Only an index is held: frames and stories are read from the files when asked for. */
+/** Answers dashboard queries from a run folder. Frames and request traces are indexed, and read on demand. */
 export class RunView implements View {
   readonly header: FrameHeader;
   readonly summary: unknown;
@@ -26,7 +26,7 @@ export class RunView implements View {
   private readonly frameTimesUs: readonly number[];
   private readonly frameOffsets: readonly number[];
   private readonly folder: string;
-  /** Read when they are first asked for, and kept. */
+  /** Loaded on first use and cached. */
   private facts: Promise<Recorded<Fact>> | null = null;
   private ofPods: Promise<readonly PodStory[]> | null = null;
   private decided: Promise<Decisions> | null = null;
@@ -49,13 +49,12 @@ export class RunView implements View {
     this.folder = parts.folder;
   }
 
-  /** @throws ViewError if the folder is not there, is not that of a run, or holds a broken line before the last */
+  /** @throws ViewError if the folder is missing, is not a run, or has a malformed line other than a truncated last one */
   static async open(folder: string): Promise<RunView> {
     if (!existsSync(folder) || !statSync(folder).isDirectory())
-      throw new ViewError(`${folder}: there is no such folder`);
+      throw new ViewError(`${folder}: no such folder`);
     const framesPath = join(folder, 'frames.jsonl');
-    if (!existsSync(framesPath))
-      throw new ViewError(`${folder}: not the folder of a run: it has no frames.jsonl`);
+    if (!existsSync(framesPath)) throw new ViewError(`${folder}: not a run folder: frames.jsonl is missing`);
     const { header, timesUs, offsets } = await indexFrames(framesPath);
     return new RunView({
       header,
@@ -68,7 +67,7 @@ export class RunView implements View {
     });
   }
 
-  /** The digest, which equal runs share; of one that did not come to its end, a hash of what it began with. */
+  /** The run's digest, or a hash of its header if the run did not finish. */
   get id(): string {
     const { digest } = (this.summary ?? {}) as Partial<Summary>;
     return digest ?? createHash('sha256').update(JSON.stringify(this.header)).digest('hex').slice(0, 16);
@@ -108,7 +107,7 @@ export class RunView implements View {
     return await this.storyFile.story(id);
   }
 
-  /** What was asked of pods, in the order in which it ended. Runs of earlier versions have not recorded it. */
+  /** Returns pod request traces, sorted by end time. Older runs have none. */
   podStories(): Promise<readonly PodStory[]> {
     this.ofPods ??= this.readIfThere<PodStory>('pod-requests.jsonl');
     return this.ofPods;
@@ -119,24 +118,23 @@ export class RunView implements View {
     return this.decided;
   }
 
-  /** Of those that have ended, in order of their ends. */
+  /** Ids of the completed requests, sorted by end time. */
   get requestNames(): readonly string[] {
     return this.storyFile.names;
   }
 
-  /** Whether the run has recorded why things are as they are. */
   get hasFacts(): boolean {
     return this.files.has('facts.jsonl');
   }
 
-  /** When the last frame was taken, µs; 0 where there is none. */
+  /** The time of the last frame, or 0 if there are no frames. */
   get endUs(): number {
     return this.frameTimesUs.at(-1) ?? 0;
   }
 
   /**
-   * Up to when it is recorded why, µs: to the end, or to the last fact of a file of which the rest is missing. @throws ViewError if
-   * the run did not record it
+   * Returns Infinity if facts.jsonl is complete, or else the time of its last fact.
+   * @throws ViewError if the run has no facts.jsonl
    */
   async factsUntilUs(): Promise<number> {
     const { items: facts, isTorn } = await this.readFacts();
@@ -144,7 +142,7 @@ export class RunView implements View {
     return !isTorn && facts.length >= wanted ? Infinity : (facts.at(-1)?.timeUs ?? 0);
   }
 
-  /** Whether stories that were written are missing now. */
+  /** True if requests.jsonl has fewer lines than the run wrote. */
   get lacksStories(): boolean {
     return this.storyFile.names.length < (this.written?.requests ?? 0);
   }
@@ -171,13 +169,13 @@ export class RunView implements View {
   private async readFacts(): Promise<Recorded<Fact>> {
     if (!this.hasFacts)
       throw new ViewError(
-        `${this.folder}: this run has not recorded why: it has no facts.jsonl, as runs of earlier versions; run it again`,
+        `${this.folder}: facts.jsonl is missing (older versions did not write it); run the scenario again`,
       );
     this.facts ??= this.read<Fact>('facts.jsonl');
     return this.facts;
   }
 
-  /** What happened, in the order of time; of a run that did not record why, only which promises were broken. */
+  /** Returns the run's events in time order. Without facts.jsonl, these are only violations and decisions. */
   async events(): Promise<readonly RunEvent[]> {
     const { breaches = [] } = (this.summary ?? {}) as Partial<Summary>;
     const facts = this.hasFacts ? (await this.readFacts()).items : [];
@@ -186,7 +184,10 @@ export class RunView implements View {
     return events.sort((left, right) => left.atUs - right.atUs);
   }
 
-  /** How pods, models and nodes stood at a moment. @throws ViewError if the run did not record it */
+  /**
+   * Replays the recorded facts up to a time.
+   * @throws ViewError if the run has no facts.jsonl
+   */
   async histories(untilUs: number): Promise<Histories> {
     const histories = new Histories();
     for (const fact of (await this.readFacts()).items) {
@@ -196,7 +197,7 @@ export class RunView implements View {
     return histories;
   }
 
-  /** All of them, in the order in which they ended. */
+  /** Yields all request traces, sorted by end time. */
   stories(): AsyncGenerator<RequestStory> {
     return this.storyFile.stories();
   }
@@ -242,14 +243,13 @@ async function indexFrames(
 
 function headerIn(path: string, value: Record<string, unknown>): FrameHeader {
   if (value['format'] !== 1 || !Array.isArray(value['nodes']) || !Array.isArray(value['clusters']))
-    throw new ViewError(`${path}, line 1: the header of a run in format 1 is expected`);
+    throw new ViewError(`${path}, line 1: expected a run header in format 1`);
   return value as unknown as FrameHeader;
 }
 
-/** What a file holds, an object a line. */
+/** The contents of a JSON Lines file. */
 interface Recorded<T> {
   readonly items: readonly T[];
-  /** Whether the file ends in the middle of a line. */
   readonly isTorn: boolean;
 }
 

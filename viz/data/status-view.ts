@@ -1,20 +1,20 @@
 import type { FrameHeader } from '../../sim/record/frame.ts';
 import { placementOf, standingOf, type Histories, type ModelHistory, type PodHistory } from './histories.ts';
 
-/** How pods, models and trust stand at a moment, for the page and for summaries. */
+/** The status of pods, models and trust at one time, for the dashboard and run summaries. */
 export interface StatusView {
   readonly pods: readonly PodRow[];
   readonly models: readonly ModelRow[];
   readonly trust: readonly TrustRow[];
 }
 
-/** Whether all is well with a pod, or what it waits for. */
+/** `kept` means fully replicated, and `short` means under-replicated. */
 export type PodState = 'unwritten' | 'kept' | 'short' | 'lost' | 'deleting' | 'deleted';
 
 export interface PodRow {
   readonly name: string;
   readonly state: PodState;
-  /** All pod hosts that the one who looks after it has before it: whether each has a copy, and why it is to have none. */
+  /** The hosts considered in the latest placement, plus any others that hold a replica. */
   readonly hosts: readonly {
     readonly node: string;
     readonly region: string;
@@ -22,9 +22,9 @@ export interface PodRow {
     readonly isWanted: boolean;
     readonly isAllowed: boolean;
   }[];
-  /** Copies where they are to be, and how many there are to be. */
+  /** The number of replicas on assigned hosts, and the target number. */
   readonly copies: readonly [there: number, wanted: number];
-  /** Whom a deletion waits for. */
+  /** Hosts that have not confirmed a pending deletion. */
   readonly missing: readonly string[];
   readonly rule: string;
 }
@@ -32,7 +32,7 @@ export interface PodRow {
 export interface ModelRow {
   readonly model: string;
   readonly cluster: string;
-  /** Of a model that moves; null: one that is there for good. */
+  /** Null for a preinstalled, unversioned model. */
   readonly version: string | null;
   readonly nodes: readonly string[];
 }
@@ -40,7 +40,7 @@ export interface ModelRow {
 export interface TrustRow {
   readonly node: string;
   readonly cluster: string;
-  /** What it is worth by now, 1 … 4, what it claims, and why it is not that. */
+  /** The effective trust level (1 to 4). `why` explains any difference from the claimed level. */
   readonly level: number;
   readonly claimed: number;
   readonly why: string;
@@ -62,11 +62,11 @@ function podRow(name: string, pod: PodHistory | undefined, { copiesOfPods = 3, n
     node: other.node,
     region: other.region,
     has: pod.copies.has(other.node),
-    // What is to be deleted nobody is to have any more.
+    // A pod that is being deleted has no assigned hosts.
     isWanted: pod.deletionSinceUs === null && wanted.includes(other.node),
     isAllowed: placementOf(other) !== 'region',
   }));
-  // Who has a copy and was not before the one that spoke last.
+  // Hosts that have a replica but are missing from the latest placement.
   const others = [...pod.copies.keys()].filter((node) => !placed.some((host) => host.node === node));
   const regionOf = (node: string): string => nodes.find((one) => one.name === node)?.region ?? '';
   const strays = others.map((node) => ({

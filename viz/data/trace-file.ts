@@ -5,7 +5,7 @@ import { LatencyParts, type LatencyPart, type LatencyQuery } from './latencies.t
 import { parseLine, readLines } from './line-file.ts';
 import { isWanted, rowOf, ViewError, type RequestQuery, type RequestRow } from './view.ts';
 
-/** What requests are chosen by without reading their stories, in the order of the file, which is that of their ends. */
+/** Columns for filtering requests without reading their traces. Rows are in file order, which is by end time. */
 interface StoryIndex {
   readonly ids: string[];
   readonly askedUs: number[];
@@ -17,7 +17,7 @@ interface StoryIndex {
   readonly bytes: number[];
 }
 
-/** The requests of a run: stories are read from requests.jsonl when they are asked for. */
+/** An index over requests.jsonl that reads request traces on demand. */
 export class StoryFile {
   private readonly file: FileHandle | null;
   private readonly index: StoryIndex;
@@ -31,13 +31,16 @@ export class StoryFile {
     this.longestUs = index.endedUs.reduce((most, us, row) => Math.max(most, us - index.askedUs[row]), 0);
   }
 
-  /** Without the file there are no requests. @throws ViewError if it holds a broken line before the last */
+  /**
+   * Opens and indexes the file. A missing file counts as empty.
+   * @throws ViewError if it has a malformed line other than a truncated last one
+   */
   static async open(path: string): Promise<StoryFile> {
     const index = await indexStories(path);
     return new StoryFile(existsSync(path) ? await open(path) : null, index);
   }
 
-  /** In order of their ends. */
+  /** Request ids, sorted by end time. */
   get names(): readonly string[] {
     return this.index.ids;
   }
@@ -45,7 +48,7 @@ export class StoryFile {
   async requests(query: RequestQuery): Promise<readonly RequestRow[]> {
     const { askedUs, endedUs } = this.index;
     const wanted: number[] = [];
-    // None that ended later than the longest could last was open at `untilUs`.
+    // A request that was open at `untilUs` ended at most `longestUs` later.
     const lastUs = query.untilUs + (query.isOpen ? this.longestUs : 0);
     const firstUs = query.isOpen ? query.untilUs : query.fromUs;
     for (let row = countUpTo(endedUs, lastUs) - 1; row >= 0 && endedUs[row] >= firstUs; row--) {
@@ -98,7 +101,7 @@ export class StoryFile {
   }
 }
 
-/** How many of the ascending values are at most `limit`. */
+/** Counts the values in a sorted array that are at most `limit`. */
 function countUpTo(values: readonly number[], limit: number): number {
   let low = 0;
   let high = values.length;
@@ -127,7 +130,7 @@ async function indexStories(path: string): Promise<StoryIndex> {
     if (value === null) continue;
     const { id, askedUs, endedUs, outcome, cluster, model } = value as unknown as RequestStory;
     if (typeof id !== 'string' || typeof endedUs !== 'number' || endedUs < (index.endedUs.at(-1) ?? 0))
-      throw new ViewError(`${path}, line ${line.number}: not a request, or not in order of the ends`);
+      throw new ViewError(`${path}, line ${line.number}: not a request, or not sorted by end time`);
     index.ids.push(id);
     index.askedUs.push(askedUs);
     index.endedUs.push(endedUs);

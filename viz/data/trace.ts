@@ -3,21 +3,21 @@ import { join } from 'node:path';
 import { readLines } from './line-file.ts';
 import { ViewError } from './view.ts';
 
-/** An envelope that was handled, as a line of trace.jsonl tells it. */
+/** A line of trace.jsonl: one handled envelope. */
 export interface Traced {
   readonly event: number;
-  /** The event in which it was sent. */
+  /** The event that sent the envelope. */
   readonly cause: number;
   readonly timeUs: number;
   readonly kind: string;
   readonly from: string;
   readonly to: string;
-  /** `request r108`; null, or absent in older runs: it is on nobody's account. */
+  /** The activity that caused the envelope, e.g. `request r108`. Null if there is none; absent in older runs. */
   readonly account?: string | null;
   readonly body: unknown;
 }
 
-/** Where lines are that tell of events, in order of these. */
+/** Byte offsets of trace lines, sorted by event number. */
 interface Index {
   readonly events: number[];
   readonly causes: number[];
@@ -27,8 +27,8 @@ interface Index {
 const HEAD = /^\{"event":(\d+),"cause":(\d+),/;
 
 /**
- * What led to an event of a run, from its beginning on: each envelope was sent when the one before it was handled.
- * @throws ViewError if the run has no trace, or nothing was handled in that event
+ * Returns an event's causal chain, oldest first. Each envelope was sent while handling the previous one.
+ * @throws ViewError if the run has no trace, or the event handled no envelope
  */
 export async function traceBack(run: string, event: number): Promise<Traced[]> {
   const path = join(run, 'trace.jsonl');
@@ -47,7 +47,7 @@ export async function traceBack(run: string, event: number): Promise<Traced[]> {
   let row = index.events.lastIndexOf(event);
   if (row < 0) {
     const before = index.events.at(-1);
-    const nearest = before === undefined ? '' : `; the last before it is ${before}`;
+    const nearest = before === undefined ? '' : `; the nearest earlier event is ${before}`;
     throw new ViewError(`no envelope was handled in event ${event} of ${run}${nearest}`);
   }
   const chain: Traced[] = [];
@@ -60,10 +60,10 @@ export async function traceBack(run: string, event: number): Promise<Traced[]> {
 
 async function readAt(path: string, offset: number): Promise<Traced> {
   for await (const { text } of readLines(path, offset)) return JSON.parse(text) as Traced;
-  throw new ViewError(`${path} has changed while it was read`);
+  throw new ViewError(`${path} changed while it was being read`);
 }
 
-/** Of ascending numbers, where this one is; −1: nowhere. */
+/** Returns the index of `event` in a sorted array, or −1. */
 function findRow(events: readonly number[], event: number): number {
   let [low, high] = [0, events.length - 1];
   while (low <= high) {

@@ -6,68 +6,65 @@ import { OPEN } from '../words/outcomes.ts';
 /** A request without its steps. */
 export type RequestRow = Omit<RequestStory, 'steps'>;
 
-/** Why something is as it is. */
+/** The output of `watershed why`. */
 export interface Explanation {
-  /** A title, and sentences. */
+  /** A title, followed by sentences. */
   readonly lines: readonly string[];
-  /** Of a pod: what was asked of it last. */
+  /** For a pod, its most recent requests. */
   readonly asked?: readonly AskedOfPod[];
 }
 
-/** A request that tells more of itself by its name. */
+/** A one-line summary of a pod request, with the id of its trace. */
 export interface AskedOfPod {
   readonly id: string;
   readonly text: string;
 }
 
 export interface FrameQuery {
-  /** µs, both ends included. */
+  /** Both ends of the range are inclusive. */
   readonly fromUs: number;
   readonly untilUs: number;
-  /** So many frames that follow one another become one. */
+  /** The number of consecutive frames to merge into one. */
   readonly every: number;
 }
 
-/** Which requests: those that ended last come first, where nothing else is said. */
+/** A filter for requests. By default, results are sorted by end time, newest first. */
 export interface RequestQuery {
-  /** They ended between these two moments, µs, both included. */
+  /** The range of end times, inclusive. */
   readonly fromUs: number;
   readonly untilUs: number;
-  /** Instead those that were asked by `untilUs` and had not ended by then. */
+  /** If true, selects the requests still in progress at `untilUs` instead. */
   readonly isOpen: boolean;
   /** OK or an error code, or null for any. */
   readonly outcome: string | null;
-  /** Home cluster of the user, or null for any. */
+  /** The user's home cluster, or null for any. */
   readonly cluster: string | null;
-  /** Null for any. */
+  /** Null matches any model. */
   readonly model: string | null;
-  /** First those that took longest from the question to the end. */
   readonly isSlowestFirst: boolean;
   readonly limit: number;
 }
 
-/** What the server shows, whether it lies in a folder or is happening now. */
+/** The dashboard server's data source. `RunView` reads a run folder, and `LiveView` reads a live federation. */
 export interface View {
   readonly header: FrameHeader;
-  /** Another one for each run and each live federation: by it a page notices that something else is served by now. */
+  /** Identifies the run or live federation, so that an open dashboard can detect that the source changed. */
   readonly id: string;
-  /** Null while it runs, and for a run that did not come to its end. */
+  /** Null for a live federation or an unfinished run. */
   readonly summary: unknown;
   readonly frameCount: number;
   frames(query: FrameQuery): AsyncIterable<Frame>;
   requests(query: RequestQuery): Promise<readonly RequestRow[]>;
   latencies(query: LatencyQuery): readonly LatencyPart[];
   story(id: string): Promise<RequestStory | null>;
-  /** What operators have proposed and decided so far. */
   decisions(): Promise<Decisions>;
 }
 
-/** A folder that cannot be shown: what is wrong with it, in words for whoever asked. */
+/** A user-facing error: the run cannot be read or served. */
 export class ViewError extends Error {
   override readonly name = 'ViewError';
 }
 
-/** Whether a request is one of those asked for. */
 export function isWanted(
   request: Pick<RequestRow, 'askedUs' | 'endedUs' | 'outcome' | 'cluster' | 'model'>,
   query: RequestQuery,
@@ -76,7 +73,7 @@ export function isWanted(
   if (query.outcome !== null && outcome !== query.outcome) return false;
   if (query.cluster !== null && cluster !== query.cluster) return false;
   if (query.model !== null && model !== query.model) return false;
-  // One that had no outcome when the run ended has only waited.
+  // A request with the outcome OPEN never completed, whatever its recorded end time.
   if (query.isOpen) return askedUs <= query.untilUs && (endedUs > query.untilUs || outcome === OPEN);
   return endedUs >= query.fromUs && endedUs <= query.untilUs;
 }

@@ -8,20 +8,20 @@ import type { RunEvent } from '../data/run-events.ts';
 import type { Explanation, RequestRow } from '../data/view.ts';
 import type { RunSummary } from './store.ts';
 
-/** A long run is shown in at most so many frames. */
+/** The server merges frames so that a long run fits within this limit. */
 const MOST_FRAMES = 7_200;
 
-/** The run, or the live federation, that was served when the page was opened: it shows no other. */
+/** The id of the run or live federation that was being served when the dashboard loaded. */
 export let runId = '';
 
-/** The server does not answer: what is shown is the last that came. */
+/** The server is unreachable, or now serves another run. Callers keep showing the last data received. */
 export class NotHeard extends Error {
   override readonly name = 'NotHeard';
 }
 
 let onHeard: (isHeard: boolean) => void = () => undefined;
 
-/** Calls back with each answer, and each time that there was none. */
+/** Registers a listener that is told after each fetch whether the server responded. */
 export function watchLine(listener: (isHeard: boolean) => void): void {
   onHeard = listener;
 }
@@ -29,20 +29,20 @@ export function watchLine(listener: (isHeard: boolean) => void): void {
 async function ask(path: string): Promise<Response> {
   const response = await fetch(path).catch(() => null);
   onHeard(response !== null);
-  if (response === null) throw new NotHeard('The server does not answer.');
+  if (response === null) throw new NotHeard('The server is not responding.');
   checkRun(response);
   return response;
 }
 
-/** What is served at an address may have changed since: nothing of that belongs into what is shown. */
+/** Reloads the dashboard if the server now serves a different run, so that data from two runs is never mixed. */
 function checkRun(response: Response): void {
   const id = response.headers.get('Watershed-Run') ?? '';
   if (runId === '') runId = id;
   if (id === runId) return;
-  // What the address names is of the one before.
+  // The URL fragment refers to the previous run.
   history.replaceState(null, '', location.pathname);
   location.reload();
-  throw new NotHeard('Something else is served here by now.');
+  throw new NotHeard('The server is now serving a different run.');
 }
 
 export async function fetchHeader(): Promise<FrameHeader & { readonly frameCount: number }> {
@@ -54,25 +54,23 @@ export async function fetchFrames(frameCount: number): Promise<Frame[]> {
   return (await fetchJson(`api/frames?every=${every}`)) as Frame[];
 }
 
-/** Null for a run that has not ended. */
+/** Returns null if the run did not finish. */
 export async function fetchSummary(): Promise<RunSummary | null> {
   const response = await ask('api/summary');
   return response.ok ? ((await response.json()) as RunSummary) : null;
 }
 
-/** Stands for the requests that wait, where an outcome is expected. */
+/** A pseudo-outcome that selects requests still in progress. */
 export const WAITING = 'waiting';
 
-/** Which requests, and in which order. */
 export interface RowsWanted {
-  /** When they ended; or, of those that wait, the moment at which they do. */
+  /** The range of end times. For `WAITING`, `untilUs` is the time at which the requests are in progress. */
   readonly fromUs?: number;
   readonly untilUs: number;
   readonly outcome?: string | undefined;
   /** Home cluster. */
   readonly from?: string | undefined;
   readonly model?: string | undefined;
-  /** First those that ended last, or those that took longest. */
   readonly order: 'last' | 'slowest';
 }
 
@@ -84,7 +82,7 @@ export async function fetchRows(wanted: RowsWanted, limit: number): Promise<Requ
   return (await fetchJson(`api/requests?${query}`)) as RequestRow[];
 }
 
-/** How long answers took that came in each of so many equal parts of a span of time. */
+/** Fetches latency percentiles for `parts` equal buckets of a time range. */
 export async function fetchLatencyParts(
   [fromUs, untilUs]: readonly [number, number],
   parts: number,
@@ -94,7 +92,7 @@ export async function fetchLatencyParts(
   return (await fetchJson(`api/latencies/parts?${query}`)) as LatencyPart[];
 }
 
-/** Times are whole microseconds; what is undefined is left out. */
+/** Builds a query string. Numbers are rounded down, and undefined values are omitted. */
 function queryOf(values: Readonly<Record<string, string | number | undefined>>): URLSearchParams {
   const query = new URLSearchParams();
   for (const [name, value] of Object.entries(values))
@@ -102,7 +100,7 @@ function queryOf(values: Readonly<Record<string, string | number | undefined>>):
   return query;
 }
 
-/** How long the answers took that came up to a moment. */
+/** Fetches latency percentiles of all requests answered up to a time. */
 export async function fetchLatencies(untilUs: number): Promise<Latencies> {
   return (await fetchJson(`api/latencies?until=${Math.floor(untilUs)}`)) as Latencies;
 }
@@ -111,7 +109,7 @@ export async function fetchDecisions(): Promise<Decisions> {
   return (await fetchJson('api/decisions')) as Decisions;
 }
 
-/** Of a live federation. */
+/** Live mode only. A recorded run has its billing data in the summary. */
 export async function fetchMoney(): Promise<Money> {
   return (await fetchJson('api/money')) as Money;
 }
@@ -128,7 +126,7 @@ export async function fetchStatus(untilUs: number): Promise<StatusView> {
   return (await fetchJson(`api/affairs?until=${Math.floor(untilUs)}`)) as StatusView;
 }
 
-/** Why a pod, a model or a node is as it is. */
+/** Fetches the `watershed why` explanation of a subject. */
 export async function fetchReasons(subject: string, name: string, untilUs: number): Promise<Explanation> {
   const query = new URLSearchParams({ subject, name, until: String(Math.floor(untilUs)) });
   return (await fetchJson(`api/why?${query}`)) as Explanation;
@@ -136,9 +134,9 @@ export async function fetchReasons(subject: string, name: string, untilUs: numbe
 
 export interface News {
   frame(frame: Frame): void;
-  /** Requests have ended. */
+  /** Called when requests have completed. */
   requests(): void;
-  /** The line to the server is up, or down and being tried again. */
+  /** Called when the WebSocket connects or disconnects. It reconnects automatically. */
   line(isUp: boolean): void;
 }
 

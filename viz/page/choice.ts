@@ -1,6 +1,6 @@
 import type { Store } from './store.ts';
 
-/** A choice among some values, which stands in the address under the name of an option; without it the first holds. The entries may become more. */
+/** Creates a dropdown bound to a URL option. The first entry is the default, and entries may be added later. */
 export function drawChoice(
   { store, signal }: { readonly store: Store; readonly signal: AbortSignal },
   option: string,

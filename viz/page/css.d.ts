@@ -1,2 +1,2 @@
-/** The bundler puts style sheets that are imported into `main.css`. */
+/** The bundler collects imported style sheets into `main.css`. */
 declare module '*.css';

@@ -1,4 +1,4 @@
-/** What proposals would change, and what has come of them, in sentences. */
+/** Describes proposals, their changes and their outcomes in English. */
 import type {
   Decisions,
   ProposalStory,
@@ -28,9 +28,9 @@ const UNITS = [
   [1_000, 'ms'],
 ] as const;
 
-/** `20 s`, `7 d`; fractions of a second come of proportions, and nobody minds them. */
+/** Formats a duration, e.g. `20 s` or `7 d`. Durations of 10 s or more are rounded to whole seconds. */
 export function sayDuration(us: number | null): string {
-  if (us === null || us === Number.MAX_SAFE_INTEGER) return 'for good';
+  if (us === null || us === Number.MAX_SAFE_INTEGER) return 'permanent';
   if (us === 0) return '0 s';
   const rounded = us >= 10_000_000 ? Math.round(us / 1_000_000) * 1_000_000 : us;
   const [size, unit] = UNITS.find(([of]) => rounded % of === 0) ?? [1_000, 'ms'];
@@ -41,7 +41,7 @@ export function sayShare(ppm: number): string {
   return SHARE_NAMES[ppm] ?? `${Math.round(ppm / 100) / 100} %`;
 }
 
-/** By the end of a name one sees what its number counts. */
+/** Formats a setting's value. The suffix of the setting's name (`Us`, `Ppm`) gives the unit. */
 export function sayValue({ what, name }: ToldChange, value: number | null): string {
   if (value === null) return 'as configured';
   const [off, on] = SWITCHES[what] ?? [];
@@ -52,22 +52,22 @@ export function sayValue({ what, name }: ToldChange, value: number | null): stri
   return ofWhat.endsWith('Ppm') ? sayShare(value) : String(value);
 }
 
-/** What 0 and 1 mean. */
+/** Labels for the values 0 and 1 of each on/off setting. */
 const SWITCHES: Readonly<Record<string, readonly [off: string, on: string]>> = {
-  export: ['to nobody', 'as peerings say'],
-  peering: ['suspended', 'in force'],
-  model: ['may not run', 'may run'],
-  release: ['may not run', 'may run'],
+  export: ['disabled', 'as set by peerings'],
+  peering: ['suspended', 'active'],
+  model: ['blocked', 'allowed'],
+  release: ['blocked', 'allowed'],
   join: ['not followed', 'followed'],
-  node: ['no member', 'may be a member'],
+  node: ['excluded', 'eligible for membership'],
   tariff: ['not in force', 'in force'],
   protocol: ['not in the protocol', 'in the protocol'],
-  cluster: ['not asked', 'asked whether it is ready'],
+  cluster: ['not counted for readiness', 'counted for readiness'],
   ready: ['no', 'yes'],
-  objection: ['taken back', 'made'],
+  objection: ['withdrawn', 'raised'],
 };
 
-/** What a change is about. */
+/** Names the setting or operator that a change affects. */
 export function sayThing({ what, name, operator }: ToldChange): string {
   if (operator !== null) return operator;
   switch (what) {
@@ -76,7 +76,7 @@ export function sayThing({ what, name, operator }: ToldChange): string {
       return `${wordsOf(field)}, track ${track}`;
     }
     case 'threshold':
-      return 'operators that admit a node';
+      return 'operator signatures needed to admit a node';
     case 'export':
       return `export of ${name}`;
     case 'peering':
@@ -96,13 +96,13 @@ export function sayThing({ what, name, operator }: ToldChange): string {
       return `${wordsOf(parameter)}, at ${end}`;
     }
     case 'election':
-      return `how seats are filled: ${wordsOf(name)}`;
+      return `council elections: ${wordsOf(name)}`;
     default:
       return what === 'parameter' ? wordsOf(name) : name;
   }
 }
 
-/** `passUnheardPpm` as `pass unheard`. */
+/** Converts `passUnheardPpm` to `pass unheard`. */
 function wordsOf(name: string): string {
   return name.replace(/(Us|Ppm|Bytes)$/, '').replace(/[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`);
 }
@@ -110,23 +110,23 @@ function wordsOf(name: string): string {
 export function sayChange(change: ToldChange, { proposals }: Decisions): string {
   const { what, name, value, before } = change;
   if (what === 'admit-operator') return `${change.operator} becomes an operator`;
-  if (what === 'remove-operator') return `${change.operator} is no operator any more`;
-  if (what === 'stand') return `${change.operator} stands for a seat in the council`;
-  if (what === 'seat') return `${change.operator} has the seat ${name.split('@')[0]} of the council`;
-  if (what === 'recall') return `whoever has the seat ${name.split('@')[0]} of the council loses it`;
+  if (what === 'remove-operator') return `${change.operator} is removed as an operator`;
+  if (what === 'stand') return `${change.operator} is a candidate for the council`;
+  if (what === 'seat') return `${change.operator} takes council seat ${name.split('@')[0]}`;
+  if (what === 'recall') return `the holder of council seat ${name.split('@')[0]} is recalled`;
   if (what === 'implementation') {
     const [protocol, program] = name.split(' ');
-    return `${program} can do ${protocol}, says ${change.operator}, who has made it`;
+    return `${program} implements ${protocol}, according to its maintainer ${change.operator}`;
   }
   if (what === 'confirm')
-    return `what “${proposals.find(({ id }) => id === name)?.title ?? name}” has decided stays for good`;
+    return `the decision “${proposals.find(({ id }) => id === name)?.title ?? name}” becomes permanent`;
   const instead = before === null || before === value ? '' : ` instead of ${sayValue(change, before)}`;
   return `${sayThing(change)}: ${sayValue(change, value)}${instead}`;
 }
 
 export const STANDING_LABELS: Readonly<Record<Standing, string>> = {
   later: 'not proposed yet',
-  discussed: 'discussed',
+  discussed: 'in discussion',
   voting: 'voting',
   counting: 'being counted',
   passed: 'passed',
@@ -137,13 +137,13 @@ export const STANDING_LABELS: Readonly<Record<Standing, string>> = {
   dropped: 'dropped',
 };
 
-/** `Why did it pass?`, as far as it is known at a moment. */
+/** Returns the heading above the explanation of a proposal's status. */
 export function askWhy(standing: Standing): string {
   if (standing === 'passed') return 'Why did it pass?';
-  return standing === 'rejected' || standing === 'no quorum' ? 'Why did it fail?' : 'How does it stand?';
+  return standing === 'rejected' || standing === 'no quorum' ? 'Why did it fail?' : 'Current status';
 }
 
-/** What has come of a proposal by a moment, and why; or what it waits for. */
+/** Explains a proposal's status at the given time. */
 export function tellStanding(decisions: Decisions, proposal: ProposalStory, atUs: number): string[] {
   const { opensUs, closesUs, droppedUs, proposedUs } = proposal;
   const standing = findStanding(proposal, atUs);
@@ -153,27 +153,25 @@ export function tellStanding(decisions: Decisions, proposal: ProposalStory, atUs
     untilUs === closesUs
       ? []
       : [
-          `Others led at ${formatClock(closesUs)} than shortly before, so ballots were extended to ${formatClock(untilUs)}.`,
+          `The lead changed shortly before ${formatClock(closesUs)}, so voting was extended to ${formatClock(untilUs)}.`,
         ];
   switch (standing) {
     case 'later':
-      return [`It is proposed at ${formatClock(proposedUs)}.`];
+      return [`It will be proposed at ${formatClock(proposedUs)}.`];
     case 'discussed':
       return [
-        `It is discussed. Ballots begin at ${formatClock(opensUs)} and end at ${formatClock(closesUs)}.`,
+        `It is in discussion. Voting opens at ${formatClock(opensUs)} and closes at ${formatClock(closesUs)}.`,
       ];
     case 'dropped':
       return [
-        `Nobody holds it since ${formatClock(droppedUs!)}: its author is no operator any more, or has proposed too much at once.`,
+        `It was dropped at ${formatClock(droppedUs!)}: its author is no longer an operator, or has too many open proposals.`,
       ];
     case 'overruled':
-      return [
-        'Nodes that count had signed another decision in its place, and operators have chosen that one.',
-      ];
+      return ['Validators signed a conflicting decision, and the operators chose that one.'];
     case 'voting':
-      return [...extended, `Ballots end at ${formatClock(untilUs)}.`, ...tellForecast(tally)];
+      return [...extended, `Voting closes at ${formatClock(untilUs)}.`, ...tellForecast(tally)];
     case 'counting':
-      return [...extended, `Ballots ended at ${formatClock(untilUs)}.`, tellPolls(decisions, proposal, atUs)];
+      return [...extended, `Voting closed at ${formatClock(untilUs)}.`, tellPolls(decisions, proposal, atUs)];
     default:
       return [...extended, ...tellCount(decisions, proposal, findCount(proposal, atUs)!, atUs)];
   }
@@ -184,12 +182,13 @@ function tellForecast(tally: ToldTally | null): string[] {
   const { yes, no, abstained, votesNeeded, yesNeeded } = tally;
   const missing = votesNeeded - (yes + no + abstained);
   const soFar = `So far ${tellVotes(tally)}.`;
-  if (missing > 0) return [soFar, `It waits for ${countOf(missing, 'more vote')}: it takes ${votesNeeded}.`];
+  if (missing > 0)
+    return [soFar, `It needs ${countOf(missing, 'more vote')} to reach the quorum of ${votesNeeded}.`];
   return [
     soFar,
     yes >= yesNeeded
       ? 'If nobody else votes, it passes.'
-      : `If nobody else votes, it fails: of these it takes ${yesNeeded} yes.`,
+      : `If nobody else votes, it fails: it needs ${countOf(yesNeeded, 'yes vote')}.`,
   ];
 }
 
@@ -201,9 +200,10 @@ function tellVotes({ yes, no, abstained, electorate }: ToldTally): string {
 function tellPolls(decisions: Decisions, { cluster, polls }: ProposalStory, atUs: number): string {
   const { quorum = 0, operators = [] } = findRules(decisions, cluster, atUs) ?? {};
   const heard = new Set(polls.filter((poll) => poll.atUs <= atUs).map(({ operator }) => operator));
-  if (heard.size >= quorum) return 'Enough nodes have said which ballots they have: they agree on the count.';
+  if (heard.size >= quorum)
+    return 'Enough validators have reported their ballots, and are now agreeing on the result.';
   const silent = operators.filter(({ name }) => !heard.has(name)).map(({ node }) => node);
-  return `${heard.size} of the ${quorum} nodes that it takes have said which ballots they have. It waits for ${silent.join(', ')}.`;
+  return `${heard.size} of the ${quorum} required validators have reported their ballots. Waiting for ${silent.join(', ')}.`;
 }
 
 function tellCount(decisions: Decisions, proposal: ProposalStory, count: ToldEntry, atUs: number): string[] {
@@ -214,32 +214,32 @@ function tellCount(decisions: Decisions, proposal: ProposalStory, count: ToldEnt
   const whys = [
     when,
     votes,
-    `It takes ${countOf(votesNeeded, 'vote')}, ${hasQuorum ? 'and there were enough' : 'so there were too few'}.`,
+    `The quorum of ${countOf(votesNeeded, 'vote')} was ${hasQuorum ? 'reached' : 'not reached'}.`,
     ...(hasQuorum
       ? [
-          `Of so many it takes ${yesNeeded} yes, ${yes >= yesNeeded ? 'and there were enough' : 'so it was rejected'}.`,
+          `At this turnout it needed ${countOf(yesNeeded, 'yes vote')}, so it ${yes >= yesNeeded ? 'passed' : 'was rejected'}.`,
         ]
       : []),
   ];
   if (isContested(count, atUs))
     return [
-      `There are two entries in place ${height} of the chain: nodes that count have signed twice.`,
-      'Neither is in force until operators have chosen one.',
+      `Validators signed two conflicting entries at position ${height} of the decision log.`,
+      'Neither takes effect until the operators choose one.',
       `This one says “${outcome}”. ${votes}`,
     ];
   if (contestedUs !== null && contestedUs <= atUs)
-    whys.push('There was another entry in its place, and operators have chosen this one.');
+    whys.push('There was a conflicting entry, and the operators chose this one.');
   return outcome === 'passed' ? [...whys, tellEffect(decisions, proposal, atUs)] : whys;
 }
 
-/** Whether what it has decided holds at a moment. */
+/** Describes whether a passed proposal is in force at the given time. */
 function tellEffect(decisions: Decisions, { id, cluster, changes }: ProposalStory, atUs: number): string {
-  if (changes.every(({ what }) => what === 'confirm')) return 'What it confirms stays in force.';
+  if (changes.every(({ what }) => what === 'confirm')) return 'The confirmed decision stays in force.';
   const settings = findRules(decisions, cluster, atUs)?.settings ?? [];
   const own = settings.filter((setting) => setting.proposal === id);
   if (own.length > 0) {
     const { fromUs, untilUs } = own[0];
-    return `It is in force since ${formatClock(fromUs)}${untilUs === null ? '' : `, until ${formatClock(untilUs)} unless it is confirmed`}.`;
+    return `It has been in force since ${formatClock(fromUs)}${untilUs === null ? '' : `, until ${formatClock(untilUs)} unless it is confirmed`}.`;
   }
   const all = decisions.rules
     .filter((rules) => rules.cluster === cluster)
@@ -247,15 +247,15 @@ function tellEffect(decisions: Decisions, { id, cluster, changes }: ProposalStor
     .filter((setting) => setting.proposal === id);
   if (all.length === 0) return 'It is not in force yet.';
   return all[0].fromUs <= atUs
-    ? 'It is not in force any more: it has run out, or another decision has taken its place.'
-    : `It is in force from ${formatClock(all[0].fromUs)} on.`;
+    ? 'It is no longer in force: it expired, or a later decision replaced it.'
+    : `It takes effect at ${formatClock(all[0].fromUs)}.`;
 }
 
-/** Who has voted how, a line for each answer. */
+/** Lists the voters, with one line per choice. */
 export function tellVoters(decisions: Decisions, proposal: ProposalStory, atUs: number): string[] {
   const lines = new Map<string, string[]>();
   for (const { name, said, to } of findVoters(decisions, proposal, atUs)) {
-    const label = said === 'delegates' ? `${to} votes for` : SAID_LABELS[said];
+    const label = said === 'delegates' ? `delegated to ${to}` : SAID_LABELS[said];
     lines.set(label, [...(lines.get(label) ?? []), name]);
   }
   return [...lines].map(([label, names]) => `${label}: ${names.join(', ')}`);
@@ -266,6 +266,6 @@ export const SAID_LABELS = {
   no: 'no',
   abstains: 'abstains',
   delegates: 'delegates',
-  twice: 'two different ballots, which count for nobody',
-  nothing: 'no ballot',
+  twice: 'void (conflicting ballots)',
+  nothing: 'not voted',
 } as const;

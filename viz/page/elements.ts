@@ -1,4 +1,4 @@
-/** Small elements that lists of the page are made of. */
+/** DOM building blocks for the dashboard's lists. */
 import { countOf } from '../words/sentences.ts';
 import type { Store } from './store.ts';
 
@@ -9,7 +9,7 @@ export function textOf(className: string, text: string): HTMLSpanElement {
   return span;
 }
 
-/** An item that says something instead of listing something. */
+/** Creates a list item that shows a message, such as an empty state. */
 export function messageOf(text: string): HTMLLIElement {
   const item = document.createElement('li');
   item.className = 'message';
@@ -17,7 +17,7 @@ export function messageOf(text: string): HTMLLIElement {
   return item;
 }
 
-/** An item with a button that opens something: see `openOnClick`. */
+/** Creates a list item whose button opens a subject in the inspector (see `openOnClick`). */
 export function rowOf(subject: string, name: string): { item: HTMLLIElement; button: HTMLButtonElement } {
   const item = document.createElement('li');
   const button = document.createElement('button');
@@ -30,7 +30,7 @@ export function rowOf(subject: string, name: string): { item: HTMLLIElement; but
   return { item, button };
 }
 
-/** Has rows of a list open what they are about, at the moment that they tell of if they do. */
+/** Makes a click on a row select the row's subject and seek to its time, if it has one. */
 export function openOnClick(list: HTMLElement, store: Store): void {
   list.addEventListener('click', (event) => {
     const row = (event.target as Element).closest<HTMLElement>('[data-subject], [data-at]');
@@ -41,7 +41,7 @@ export function openOnClick(list: HTMLElement, store: Store): void {
   });
 }
 
-/** Over a group of items: what they are, and how many, as `3` or `3 hosts`. */
+/** Creates a group heading with a count, e.g. `3` or `3 hosts`. */
 export function headingOf(text: string, count: number, what = ''): HTMLElement {
   const item = document.createElement('li');
   item.className = 'entry-heading';
@@ -49,14 +49,14 @@ export function headingOf(text: string, count: number, what = ''): HTMLElement {
   return item;
 }
 
-/** Puts other content into an element. Whoever had the focus there has it again if it is still listed. */
+/** Replaces an element's children, and restores the focus if the focused item is still listed. */
 export function redraw(parent: Element, content: readonly Node[]): void {
   const focused = parent.contains(document.activeElement) ? document.activeElement : null;
   parent.replaceChildren(...content);
   if (focused !== null) findAgain(parent, focused)?.focus({ preventScroll: true });
 }
 
-/** The button of what an element was the button of, before the list was drawn anew. */
+/** Finds the element that replaced `element` in a redraw, by matching data attributes. */
 export function findAgain(within: ParentNode, element: Element): HTMLElement | null {
   const keys = ['id', 'subject', 'name', 'at'].flatMap((key) => {
     const value = element.getAttribute(`data-${key}`);

@@ -2,7 +2,7 @@ import { type ScaleLinear, type Selection } from 'd3';
 import { formatClock } from '../words/clock.ts';
 import type { Happening } from './store.ts';
 
-/** Events of one kind that stand at one place of the timeline. */
+/** A timeline marker for nearby events of the same kind. */
 export interface EventMark {
   readonly x: number;
   readonly kind: Happening['kind'];
@@ -10,22 +10,22 @@ export interface EventMark {
 }
 
 export const EVENT_LABELS: Readonly<Record<Happening['kind'], string>> = {
-  violation: 'promise broken',
+  violation: 'invariant violated',
   release: 'release',
   rollback: 'rolled back',
-  deletion: 'deletion asked for',
+  deletion: 'deletion requested',
   certificate: 'deletion certified',
   trust: 'trust changed',
   decision: 'decided',
-  contested: 'two decisions in one place',
+  contested: 'conflicting decisions',
   joined: 'joined',
-  dead: 'given up',
+  dead: 'declared dead',
   left: 'left',
-  back: 'back',
+  back: 'rejoined',
   down: 'went down',
-  up: 'up again',
+  up: 'came back up',
 };
-/** Those who are gone point down, those who come point up; each kind has a shape as well as a colour. */
+/** Shapes distinguish the kinds without relying on colour. Departures point down, and arrivals point up. */
 const SHAPES: Readonly<Record<Happening['kind'], string>> = {
   violation: 'M-4.5,-3L-3,-4.5L0,-1.5L3,-4.5L4.5,-3L1.5,0L4.5,3L3,4.5L0,1.5L-3,4.5L-4.5,3L-1.5,0Z',
   release: 'M0,-5L5,0L0,5L-5,0Z',
@@ -43,12 +43,11 @@ const SHAPES: Readonly<Record<Happening['kind'], string>> = {
   up: 'M0,-4L4,3H-4Z',
 };
 const MEMBERS: readonly Happening['kind'][] = ['joined', 'dead', 'left', 'back', 'down', 'up'];
-/** Marks of one kind that are nearer are one, px. */
+/** Markers of the same kind are merged if they are closer than this, in px. */
 const PITCH = 10;
-/** So many are told. */
+/** Maximum number of events in a tooltip. */
 const MOST_TOLD = 8;
 
-/** Gathers what happened at about one time. */
 function gatherEvents(events: readonly Happening[], x: (timeUs: number) => number): EventMark[] {
   const marks: { x: number; kind: Happening['kind']; events: Happening[] }[] = [];
   const last = new Map<Happening['kind'], (typeof marks)[number]>();
@@ -62,11 +61,10 @@ function gatherEvents(events: readonly Happening[], x: (timeUs: number) => numbe
       last.set(event.kind, mark);
     }
   }
-  // What is worst is drawn last, over the others.
+  // Draw violations last, so that they appear on top.
   return marks.sort((left, right) => Number(left.kind === 'violation') - Number(right.kind === 'violation'));
 }
 
-/** Draws what happened when, in a row of its own. */
 export function drawEventMarks(
   parent: Selection<SVGGElement, unknown, null, undefined>,
   events: readonly Happening[],

@@ -3,7 +3,7 @@ import { textOf } from './elements.ts';
 import { EVENT_LABELS } from './event-marks.ts';
 import type { Happening, ShownFault, Subject } from './store.ts';
 
-/** What happened, or a fault that came. */
+/** An event or an injected fault in the event list. */
 export interface EventRow {
   readonly atUs: number;
   readonly kind: Happening['kind'] | 'fault';
@@ -15,7 +15,7 @@ export function eventOfFault({ atUs, number, label, name = label }: ShownFault):
   return { atUs, kind: 'fault', text: name, subject: { kind: 'fault', name: String(number) } };
 }
 
-/** A row that goes to the moment of an event, and opens what it is about. */
+/** Creates a row that seeks to the event and opens its subject when clicked. */
 export function drawEvent({ atUs, kind, text, subject }: EventRow): HTMLElement {
   const item = document.createElement('li');
   const button = document.createElement('button');

@@ -3,7 +3,7 @@ import { formatClock } from '../words/clock.ts';
 import type { ShownFault } from './store.ts';
 import { clipText, widthOf } from './text-width.ts';
 
-/** A fault on the timeline: from where to where, and in which lane. */
+/** A fault's bar on the timeline. */
 export interface Band {
   readonly fault: ShownFault;
   readonly lane: number;
@@ -11,7 +11,7 @@ export interface Band {
   readonly x2: number;
 }
 
-/** What is written once for all faults of one name that stand side by side. */
+/** A label shared by adjacent faults with the same name. */
 interface Label {
   readonly text: string;
   readonly lane: number;
@@ -19,7 +19,7 @@ interface Label {
   readonly isInside: boolean;
 }
 
-/** Faults of one name, of which no two overlap. */
+/** Non-overlapping faults with the same name. */
 interface Row {
   readonly text: string;
   readonly bands: { readonly fault: ShownFault; readonly x1: number; readonly x2: number }[];
@@ -28,10 +28,10 @@ interface Row {
 export const LANE_HEIGHT = 17;
 const MOST_LANES = 4;
 const FONT_SIZE = 12;
-/** Between a band and its label, px. */
+/** Gap between a band and its label, in px. */
 const GAP = 6;
 
-/** Sorts faults into lanes, in which those of one name share a label. What finds no lane of its own shares the last. */
+/** Assigns faults to lanes. Faults with the same name share a label, and any overflow goes into the last lane. */
 export function arrangeFaults(
   faults: readonly ShownFault[],
   x: ScaleLinear<number, number>,
@@ -59,10 +59,10 @@ function rowsOf(faults: readonly ShownFault[], x: ScaleLinear<number, number>): 
   const inOrder = [...faults].sort((one, other) => one.atUs - other.atUs);
   for (const fault of inOrder) {
     const x1 = Math.max(left, x(fault.atUs));
-    // The scale makes NaN of Infinity.
+    // The d3 scale maps Infinity to NaN.
     const end = fault.untilUs === null ? right : x(fault.untilUs);
     const x2 = Math.min(right, Math.max(x1 + 3, end));
-    // Not in the part of the run that is shown.
+    // Skip faults outside the visible range.
     if (x1 >= right || x2 <= left || end < left) continue;
     const text = nameOfFault(fault);
     const row = rows.find((one) => one.text === text && one.bands.at(-1)!.x2 <= x1);
@@ -72,12 +72,11 @@ function rowsOf(faults: readonly ShownFault[], x: ScaleLinear<number, number>): 
   return rows;
 }
 
-/** As its author calls it, or by what it does. */
 function nameOfFault({ name, label }: ShownFault): string {
   return name ?? label;
 }
 
-/** In the first band that has room for it, or behind one, or in front of the first; cut short where there is none at all. */
+/** Places a label inside the first band that fits it, or else after a band. Truncates the label if neither fits. */
 function placeLabel(text: string, bands: Row['bands'], right: number): Omit<Label, 'lane'> | null {
   const width = widthOf(text, FONT_SIZE);
   const inside = bands.find(({ x1, x2 }) => x2 - x1 >= width + 2 * GAP);

@@ -1,13 +1,13 @@
-/** What a council decides holds in the clusters that follow it, unless their operators have decided otherwise (R8.2-4). */
+/** A council's decisions apply in the clusters that follow it, unless a cluster overrides them (R8.2-4). */
 import type { Decisions, RulesStory, ToldSetting } from '../../sim/record/decisions.ts';
 import { findRules } from './proposal-status.ts';
 
-/** What a council can decide for clusters; the rest is about itself. */
+/** The kinds of council decision that affect clusters. Other kinds concern only the council. */
 const ACTING = ['parameter', 'limit', 'export', 'peering', 'model', 'release', 'protocol'];
 
 export interface Guidance {
   readonly held: readonly ToldSetting[];
-  /** What the cluster has decided otherwise. */
+  /** Council decisions that the cluster has overridden. */
   readonly refused: readonly ToldSetting[];
 }
 

@@ -2,10 +2,10 @@ import type { FrameHeader } from '../../sim/record/frame.ts';
 import { revealSide } from './inspector/side.ts';
 import type { Store } from './store.ts';
 
-/** A sign beside the word, so that the colour of a verdict is not all that tells it. */
+/** Symbols that distinguish the verdicts without relying on colour. */
 const SIGNS: Readonly<Record<string, string>> = { pass: '✓', violated: '✕', stalled: '‖', live: '●' };
 
-/** The line at the top: what is shown, whether it is real, and what came of it. */
+/** Draws the header: the scenario name, the data source and the verdict. */
 export function drawMasthead(store: Store): void {
   const { header, summary } = store;
   document.title = `${header.name} – Watershed`;
@@ -23,7 +23,7 @@ export function drawMasthead(store: Store): void {
   const button = document.createElement('button');
   button.type = 'button';
   button.textContent = `${SIGNS[verdict] ?? '?'} ${verdict}`;
-  button.title = 'What happened, and why this is the verdict';
+  button.title = 'Show the events and the reasons for this verdict';
   button.addEventListener('click', () => {
     store.select(null);
     store.showView('map');
@@ -34,12 +34,12 @@ export function drawMasthead(store: Store): void {
   facts.append(fact);
 }
 
-/** Both look alike on the map: which it is has to be said. */
+/** Says whether the data is simulated or live, because both look the same on the map. */
 function describeSource({ source, startedWallMs, nodes }: FrameHeader): string {
   if (source === 'run') return 'simulated';
   const since =
     startedWallMs === undefined ? '' : ` since ${new Date(startedWallMs).toTimeString().slice(0, 5)}`;
-  return `${nodes.length} real nodes${since}`;
+  return `${nodes.length} live nodes${since}`;
 }
 
 function factOf(name: string, value: string): HTMLElement {
@@ -53,26 +53,24 @@ function factOf(name: string, value: string): HTMLElement {
   return fact;
 }
 
-/** Whether what is shown as live is still heard. */
+/** Shows the state of the connection to a live federation's server. */
 export function showLine(isUp: boolean): void {
   const verdict = document.querySelector<HTMLElement>('.verdict')!;
   verdict.className = `verdict ${isUp ? 'live' : 'interrupted'}`;
   verdict.dataset['value'] = isUp ? 'live' : 'interrupted';
-  verdict.querySelector('button')!.textContent = isUp ? '● live' : '? not heard';
-  showNotice(
-    isUp ? null : 'The line to the server is down; trying again. What is shown is the last that came.',
-  );
+  verdict.querySelector('button')!.textContent = isUp ? '● live' : '? disconnected';
+  showNotice(isUp ? null : 'Connection to the server lost; reconnecting. Showing the last data received.');
 }
 
-const SILENCE = 'The server does not answer. What is shown is the last that came.';
+const SILENCE = 'The server is not responding. Showing the last data received.';
 
-/** Whether the server of a recorded run does not answer. */
+/** Shows or clears the warning that a recorded run's server is not responding. */
 export function showSilence(isSilent: boolean): void {
   const isShown = document.querySelector('.notice')!.textContent === SILENCE;
   if (isSilent !== isShown) showNotice(isSilent ? SILENCE : null);
 }
 
-/** A line under the bar: something that the user should know, or null for nothing. */
+/** Shows a notice below the header. Null hides it. */
 export function showNotice(text: string | null): void {
   const notice = document.querySelector<HTMLElement>('.notice')!;
   notice.hidden = text === null;

@@ -1,7 +1,7 @@
 import type { Frame } from '../../sim/record/frame.ts';
 import type { Happening, Store } from './store.ts';
 
-/** Of these a run is about where nothing goes wrong in it, the first most of all. */
+/** Event kinds to open on if the run has no faults or violations, most interesting first. */
 const TURNS: readonly Happening['kind'][] = [
   'rollback',
   'trust',
@@ -11,17 +11,17 @@ const TURNS: readonly Happening['kind'][] = [
   'release',
   'dead',
 ];
-/** What had just begun is seen better a little later. */
+/** Delay after a fault starts, so that its effects are visible. */
 const LATER_US = 1_000_000;
 
 /**
- * The moment at which a run tells most of itself: the first broken promise; else when most was wrong at once; else the last turn that it
- * took; else its busiest moment.
+ * Chooses the time at which the dashboard opens. In order of preference: the first violation, the worst moment during a
+ * fault, a notable event, or the peak load.
  */
 export function findTellingMoment(store: Store): number {
   const { happenings, frames, faults } = store;
   const violation = happenings.find(({ kind }) => kind === 'violation');
-  // Its traces are in the next frame.
+  // The effects of the violation appear in the next frame.
   if (violation !== undefined)
     return frames.find(({ timeUs }) => timeUs >= violation.atUs)?.timeUs ?? violation.atUs;
   const during = frames.filter(({ timeUs }) =>
@@ -36,14 +36,14 @@ export function findTellingMoment(store: Store): number {
   return findMost(frames, ({ loads }) => sumOf(loads))?.timeUs ?? store.startUs;
 }
 
-/** How much is wrong: links that are cut, nodes that are not up, and what ended badly meanwhile. */
+/** Scores a frame by its partitioned links, nodes that are not up, and failure rate. */
 function harmIn({ states, cuts, outcomes }: Frame): number {
   const { OK = 0, ...errors } = outcomes;
   const failed = sumOf(Object.values(errors));
   return cuts.length + states.filter((state) => state !== 'up').length + failed / (OK + failed + 1);
 }
 
-/** The first of those of which there is most; null where there is nothing of it. */
+/** Returns the first frame with the highest score, or null if no score is positive. */
 function findMost(frames: readonly Frame[], measure: (frame: Frame) => number): Frame | null {
   let most = 0;
   let best: Frame | null = null;

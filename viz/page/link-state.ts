@@ -1,25 +1,25 @@
 import type { Frame, FrameHeader } from '../../sim/record/frame.ts';
 
-/** Which ways something is wrong; `onward`: from left to right. */
+/** The directions that a failure affects. `onward` is from `left` to `right`. */
 type Direction = 'none' | 'onward' | 'back' | 'both';
 
-/** A peering between two clusters, and what passes on it at a moment. */
+/** The state and traffic of a peering between two clusters at one time. */
 export interface LinkState {
   readonly left: number;
   readonly right: number;
-  /** Which ways nothing passes. */
+  /** The directions that are partitioned. */
   cut: Direction;
-  /** Which ways no bridge is heard by the other side. */
+  /** The directions in which the receiving cluster has no session with any bridge of the sender. */
   silence: Direction;
-  /** Envelopes a second, sent and lost, both directions. */
+  /** Envelope rates, summed over both directions. */
   sentPerSecond: number;
   lostPerSecond: number;
 }
 
-/** What passes is averaged over so many frames: a link does not flicker. */
+/** Traffic is averaged over this many frames, so that links do not flicker. */
 export const SMOOTHED_FRAMES = 8;
 
-/** The peerings of a header, in its order, before anything is known of them. */
+/** Returns an initial state for each peering, in header order. */
 export function linkStatesOf({ clusters, peerings }: FrameHeader): LinkState[] {
   const indexOf = (name: string): number => clusters.findIndex((cluster) => cluster.name === name);
   return peerings.map(([left, right]) => ({
@@ -32,22 +32,21 @@ export function linkStatesOf({ clusters, peerings }: FrameHeader): LinkState[] {
   }));
 }
 
-/** The peering of that name, before anything is known of it. */
+/** Returns the initial state of the named peering. */
 export function findLink(header: FrameHeader, name: string): LinkState | undefined {
   return linkStatesOf(header).find((link) => nameOfLink(header, link) === name);
 }
 
-/** What a peering is called, on the page and in its address. */
+/** Returns a peering's id, as used in the DOM and the URL. */
 export function nameOfLink({ clusters }: FrameHeader, { left, right }: LinkState): string {
   return `${clusters[left].name}|${clusters[right].name}`;
 }
 
-/** Who peers with whom, for people. */
 export function titleOfLink({ clusters }: FrameHeader, { left, right }: LinkState): string {
   return `${clusters[left].label} – ${clusters[right].label}`;
 }
 
-/** Sets `cut` and `silence` of each link, by one frame; null: nothing is known. */
+/** Sets each link's `cut` and `silence` from a frame. A null frame clears them. */
 export function findCuts(links: readonly LinkState[], frame: Frame | null): void {
   const cuts = new Set(frame?.cuts.map(([from, to]) => `${from} ${to}`));
   const silent = new Set(frame?.silent?.map(([by, of]) => `${of} ${by}`));
@@ -63,7 +62,7 @@ function directionOf({ left, right }: LinkState, pairs: ReadonlySet<string>): Di
   return onward && back ? 'both' : onward ? 'onward' : back ? 'back' : 'none';
 }
 
-/** Sets what passes on each link, averaged over the last frames up to that one. */
+/** Sets each link's traffic rates, averaged over the frames that end at `index`. */
 export function measureTraffic(
   links: readonly LinkState[],
   { periodUs }: FrameHeader,
@@ -90,17 +89,16 @@ export function measureTraffic(
   }
 }
 
-/** What is to be said of a link, a line each. */
 export function describeLink({ clusters }: FrameHeader, link: LinkState): string[] {
   const { left, right, cut, silence, sentPerSecond, lostPerSecond } = link;
   const [a, b] = [clusters[left].label, clusters[right].label];
-  const lines = [`${sentPerSecond.toFixed(1)} envelopes a second`];
+  const lines = [`${sentPerSecond.toFixed(1)} envelopes per second`];
   if (lostPerSecond > 0) lines.push(`${lostPerSecond.toFixed(1)} of them lost`);
-  if (cut === 'both') lines.push('cut: nothing passes');
-  if (cut === 'onward') lines.push(`cut: nothing passes to ${b}`);
-  if (cut === 'back') lines.push(`cut: nothing passes to ${a}`);
-  if (silence === 'both') lines.push('no session: neither hears a bridge of the other');
-  if (silence === 'onward') lines.push(`no session: ${b} hears no bridge of ${a}`);
-  if (silence === 'back') lines.push(`no session: ${a} hears no bridge of ${b}`);
+  if (cut === 'both') lines.push('partitioned in both directions');
+  if (cut === 'onward') lines.push(`partitioned: no traffic reaches ${b}`);
+  if (cut === 'back') lines.push(`partitioned: no traffic reaches ${a}`);
+  if (silence === 'both') lines.push('no session in either direction');
+  if (silence === 'onward') lines.push(`no session: ${b} receives nothing from the bridges of ${a}`);
+  if (silence === 'back') lines.push(`no session: ${a} receives nothing from the bridges of ${b}`);
   return lines;
 }

@@ -4,13 +4,13 @@ import { fetchDecisions } from './api.ts';
 
 let last: Decisions | null = null;
 
-/** Those of a run are read once; what is alive goes on. */
+/** Loads a recorded run's decisions once, and a live federation's on every call. */
 export async function loadDecisions({ isLive }: Store): Promise<Decisions> {
   if (last === null || isLive) last = await fetchDecisions();
   return last;
 }
 
-/** As they were when somebody loaded them last. */
+/** Looks up a proposal in the most recently loaded decisions. */
 export function findProposal(id: string): ProposalStory | undefined {
   return last?.proposals.find((one) => one.id === id);
 }

@@ -1,3 +1,4 @@
+/** Dashboard entry point. `Store` holds the data and UI state. The views, timeline and inspector subscribe to it. */
 import './style.css';
 import { followAddress } from './url-state.ts';
 import { followSelection } from './inspector/side.ts';
@@ -38,7 +39,7 @@ function followNews(store: Store): void {
     requests: () => store.tell('requests'),
     line: (isUp) => {
       showLine(isUp);
-      // What was pushed before the line stood, or while it was down.
+      // Fetch the frames that were pushed while the socket was not connected.
       if (isUp) void catchUp(store);
     },
   });
@@ -50,5 +51,5 @@ async function catchUp(store: Store): Promise<void> {
 }
 
 start().catch((error: unknown) => {
-  showNotice(`The page could not be shown: ${error instanceof Error ? error.message : String(error)}`);
+  showNotice(`The dashboard failed to load: ${error instanceof Error ? error.message : String(error)}`);
 });

@@ -2,7 +2,7 @@ import type { Frame, FrameHeader, NodeState, MembershipView } from '../../sim/re
 import { countOf, shortOf } from '../words/sentences.ts';
 import type { Subject } from './store.ts';
 
-/** The type by which a node is drawn: the first of these that it has. */
+/** A node with several types is drawn as the first matching type in this list. */
 export const MAIN_TYPES = ['gateway', 'compute', 'bridge', 'index', 'pod-host'] as const;
 
 export const TRUST_LABELS = ['', 'experimental', 'peer', 'community', 'verified'];
@@ -11,24 +11,24 @@ export const STATE_LABELS: Readonly<Record<NodeState, string>> = {
   up: 'up',
   starting: 'starting',
   down: 'down',
-  paused: 'frozen',
+  paused: 'paused',
 };
 
-/** What most of its cluster think of a node. */
+/** Labels for a node's membership state, as seen by the majority of its cluster. */
 export const MEMBERSHIP_LABELS: Readonly<Record<MembershipView, string>> = {
   suspect: 'suspected by its cluster',
-  dead: 'given up by its cluster',
+  dead: 'declared dead by its cluster',
   left: 'has left its cluster',
 };
 
-/** The nodes of a cluster, or those of a type in it, by their places in the header. */
+/** Returns the header indexes of a cluster's nodes, optionally filtered by type. */
 export function nodesOf({ nodes }: FrameHeader, cluster: string, type?: string): number[] {
   return nodes.flatMap((node, i) =>
     node.cluster === cluster && (type === undefined || node.types.includes(type)) ? [i] : [],
   );
 }
 
-/** The cluster that is selected, or in which the node lies that is; undefined: something else is selected, or nothing. */
+/** Returns the selected cluster or the selected node's cluster, or undefined for any other selection. */
 export function clusterOf({ nodes }: FrameHeader, selection: Subject | null): string | undefined {
   if (selection?.kind === 'cluster') return selection.name;
   return nodes.find(({ name }) => selection?.kind === 'node' && name === selection.name)?.cluster;
@@ -43,12 +43,12 @@ export function membershipIn(frame: Frame | null | undefined, node: number): Mem
   return frame?.regards?.find(([about]) => about === node)?.[1] ?? null;
 }
 
-/** What a pod host keeps; undefined: it is none, or has not said. */
+/** Returns a host's pod counts, or undefined if the node has reported none. */
 export function podsIn(frame: Frame | null, node: number): NonNullable<Frame['pods']>[number] | undefined {
   return frame?.pods?.find(([of]) => of === node);
 }
 
-/** What is to be said of a node, a line each; the first is its name. */
+/** Returns a node's tooltip lines, starting with its name. */
 export function describeNode(
   header: FrameHeader,
   node: number,
@@ -71,11 +71,10 @@ export function describeNode(
   return lines;
 }
 
-/** What a pod host has on its disk, and what of it is to be looked after. */
 function describePods([, held, short, deleting]: readonly number[]): string {
   return [
-    `keeps ${countOf(held, 'pod')}`,
-    ...(short === 0 ? [] : [`${short} with too few copies`]),
+    `stores ${countOf(held, 'pod')}`,
+    ...(short === 0 ? [] : [`${short} under-replicated`]),
     ...(deleting === 0 ? [] : [`${deleting} being deleted`]),
   ].join(', ');
 }

@@ -3,30 +3,30 @@ import { formatClock, formatCount } from '../words/clock.ts';
 import { colourOf, endOfSeries, isOfPods, labelOf, PLACE_LABELS, type Place } from '../words/outcomes.ts';
 import type { Store } from './store.ts';
 
-/** Requests that ended from one moment to the next, by series. */
+/** Counts of the requests completed in a time interval, by series. */
 export interface Bin {
   readonly fromUs: number;
   readonly untilUs: number;
   readonly counts: readonly number[];
 }
 
-/** Spans of time that read well on an axis. */
+/** Round intervals for the time axis. */
 const NICE_US = [
   1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1_800, 3_600, 7_200, 21_600, 43_200, 86_400,
 ].map((seconds) => seconds * 1_000_000);
 
-/** At least so wide is a bin, px. */
+/** Minimum bin width, in px. */
 const BIN_WIDTH = 5;
 
 export function niceSpanAbove(spanUs: number): number {
   return NICE_US.find((nice) => nice >= spanUs) ?? Math.ceil(spanUs / 86_400e6) * 86_400e6;
 }
 
-/** Folds the frames of a part of the run into bins of equal length; those of a run's last, shorter bin count as they are. */
+/** Groups frames into bins of equal length. A shorter final bin is not scaled up. */
 export function binFrames(store: Store, spanUs: number, fromUs: number, lastUs: number): Bin[] {
   const { frames, series, startUs } = store;
   const bins: Bin[] = [];
-  // Whole bins, whatever part of the first is shown.
+  // Align to a bin boundary, even if the first bin is only partly visible.
   const binFromUs = startUs + Math.floor((fromUs - startUs) / spanUs) * spanUs;
   let before = frames.findLastIndex(({ timeUs }) => timeUs <= binFromUs);
   for (let i = before + 1; i < frames.length && frames[i].timeUs <= lastUs + spanUs; i++) {
@@ -40,7 +40,7 @@ export function binFrames(store: Store, spanUs: number, fromUs: number, lastUs: 
   return bins;
 }
 
-/** The stacked chart over the timeline's own axis of time. */
+/** Draws the stacked chart of outcomes on the timeline. */
 export function drawOutcomes(
   parent: Selection<SVGGElement, unknown, null, undefined>,
   store: Store,
@@ -75,7 +75,7 @@ export function drawOutcomes(
       .y1((bin) => y(below(bin) + bin.counts[s]))
       .curve(curveStepAfter);
     const last = bins.at(-1);
-    // A step needs its end: the last bin once more, from where it ends.
+    // Repeat the last bin at its end time to close the step curve.
     const steps = last === undefined ? [] : [...bins, { ...last, fromUs: last.untilUs }];
     parent
       .append('path')
@@ -85,15 +85,15 @@ export function drawOutcomes(
       .attr('d', layer(steps));
   });
   document.querySelector('.controls .unit')!.textContent =
-    `${describeEnded(store)} ended, per ${formatBin(spanUs)}`;
+    `${describeEnded(store)} completed per ${formatBin(spanUs)}`;
   return bins;
 }
 
-/** What the chart counts, as far as there is any. */
+/** Names the kinds of request that the chart counts. */
 function describeEnded({ ofPods, series, sums }: Store): string {
   if (ofPods.length === 0) return 'requests';
   const hasOthers = series.some((name) => !isOfPods(name) && (sums.get(name)?.at(-1) ?? 0) > 0);
-  return hasOthers ? 'requests, also of pods,' : 'requests of pods';
+  return hasOthers ? 'model and pod requests' : 'pod requests';
 }
 
 function formatBin(spanUs: number): string {
@@ -102,7 +102,7 @@ function formatBin(spanUs: number): string {
   return seconds < 3_600 ? `${seconds / 60} min` : `${seconds / 3_600} h`;
 }
 
-/** A bin in words, for the tooltip. */
+/** Returns a bin's tooltip lines. */
 export function describeBin(store: Store, bin: Bin): string[] {
   const { series, startUs } = store;
   const lines = [`${formatClock(bin.fromUs - startUs)} – ${formatClock(bin.untilUs - startUs)}`];

@@ -1,24 +1,24 @@
 import type { Store } from './store.ts';
 
-/** One way to look at what is served, with a tab and an address of its own. `views.ts` lists them. */
+/** A dashboard view, with its own tab and URL. Views are registered in views.ts. */
 export interface PageView {
-  /** In the address. */
+  /** Identifies the view in the URL. */
   readonly id: string;
-  /** On its tab. */
+  /** The tab's text. */
   readonly label: string;
-  /** Whether what is served has data for it; if not, it is not offered. Asked again with each new frame. */
+  /** Returns true if there is data for this view; otherwise its tab is hidden. Called again for each new frame. */
   isFor(store: Store): boolean;
-  /** Draws itself, and again whenever the store tells of a change. What it has put into its place is removed for it. */
+  /** Renders the view and subscribes to the store. The caller removes the view's elements when it closes. */
   mount(place: Place): void;
 }
 
-/** Where a view is, and what it knows. */
+/** The containers and state that a view is mounted with. */
 export interface Place {
   readonly store: Store;
-  /** Above the timeline. */
+  /** The main area, above the timeline. */
   readonly main: HTMLElement;
-  /** Beside it, for lists: it takes no room while it is empty. What is selected stands there instead. */
+  /** The side panel, for lists. It collapses when empty, and the inspector replaces it during a selection. */
   readonly side: HTMLElement;
-  /** Aborted when another view comes: for `store.onChange`, and for all that would go on without the elements. */
+  /** Aborted when the view closes. Pass it to `store.onChange`, and use it to stop timers and observers. */
   readonly signal: AbortSignal;
 }

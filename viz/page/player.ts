@@ -3,15 +3,15 @@ import type { Store } from './store.ts';
 
 const SPEEDS = [1, 2, 5, 10, 30, 60, 120];
 const MINUTE_US = 60_000_000;
-/** Minutes that can be shown, and of what is alive are shown at first. */
+/** Timeline zoom levels, in minutes. */
 const SPANS = [1, 5, 15, 60, 360, 1_440];
 const LIVE_MINUTES = 15;
-/** A whole run is first offered in about so many seconds. */
+/** The default speed is the slowest one that plays the whole run within this time. */
 const COMFORTABLE_SECONDS = 45;
 const PLAY = '<svg viewBox="0 0 16 16" aria-hidden="true"><path d="M4 2.5v11l9-5.5z"/></svg>';
 const PAUSE = '<svg viewBox="0 0 16 16" aria-hidden="true"><path d="M4 2.5h3v11H4zM9 2.5h3v11H9z"/></svg>';
 
-/** Play and pause, speed, the clock, and the keys. */
+/** Playback controls: play and pause, speed, the clock and keyboard shortcuts. */
 export class Player {
   private readonly store: Store;
   private readonly play = document.createElement('button');
@@ -52,7 +52,7 @@ export class Player {
     return choice;
   }
 
-  /** How much of the run the timeline shows. */
+  /** Creates the timeline zoom dropdown. */
   private drawSpan(): HTMLElement[] {
     const { store } = this;
     const spans = SPANS.filter(
@@ -60,7 +60,7 @@ export class Player {
     );
     if (spans.length === 0) return [];
     const choice = document.createElement('select');
-    choice.setAttribute('aria-label', 'Shown on the timeline');
+    choice.setAttribute('aria-label', 'Timeline range');
     choice.dataset['test'] = 'span';
     choice.append(
       new Option(store.isLive ? 'from the start' : 'whole run', ''),
@@ -114,7 +114,7 @@ export class Player {
     const target = event.target as Element;
     if (event.defaultPrevented) return;
     if (event.ctrlKey || event.metaKey || event.altKey || target.closest('select') !== null) return;
-    // A focused button is pressed with the space bar; that is not ours.
+    // Let the space bar activate a focused button.
     if (event.key === ' ' && target.closest('button:not(.play)') !== null) return;
     const stride = event.shiftKey ? 10 : 1;
     const onSlider: Readonly<Record<string, () => void>> = {
@@ -144,7 +144,7 @@ export class Player {
       this.play.dataset['state'] = String(isPlaying);
       this.play.innerHTML = isPlaying ? PAUSE : PLAY;
       this.play.setAttribute('aria-label', isPlaying ? 'Pause' : 'Play');
-      this.play.title = `${isPlaying ? 'Pause' : 'Play'} (space); arrows step by a frame, with shift by ten`;
+      this.play.title = `${isPlaying ? 'Pause' : 'Play'} (space); arrow keys step one frame, or ten with Shift`;
     }
     this.play.disabled = isLive && isFollowing;
     this.newest.setAttribute('aria-pressed', String(isFollowing));

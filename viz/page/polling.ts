@@ -1,6 +1,6 @@
 /**
- * Asks the server for what is shown, and again when that has changed meanwhile: one question at a time, with a pause between two.
- * Returns what is to be called whenever the answer may have changed. A signal ends it.
+ * Returns a throttled trigger for `ask`. Calls never overlap and are at least `pauseMs` apart. Triggers during a call
+ * cause one more call, unless `signal` is aborted.
  */
 export function askAgain(ask: () => Promise<void>, pauseMs: number, signal?: AbortSignal): () => void {
   let isAsking = false;

@@ -1,4 +1,4 @@
-/** How proposals, and what is in force, stood at a moment. */
+/** Computes the status of proposals and rules at a given time. */
 import type {
   Decisions,
   ProposalStory,
@@ -9,8 +9,9 @@ import type {
 } from '../../sim/record/decisions.ts';
 
 /**
- * `later`: it has not been proposed yet. `contested`: there are two entries in one place of the chain; `overruled`: operators
- * have chosen the other. */
+ * `later`: not proposed yet. `contested`: the decision log has a conflicting entry at the same position. `overruled`:
+ * the operators chose the conflicting entry.
+ */
 export type Standing =
   | 'later'
   | 'discussed'
@@ -23,7 +24,7 @@ export type Standing =
   | 'overruled'
   | 'dropped';
 
-/** The entry that decides on it, if there is one by then; one that extends its ballot decides nothing. */
+/** Returns the log entry that has decided the proposal by `atUs`, or null. Voting extensions do not count. */
 export function findCount({ entries }: ProposalStory, atUs: number): ToldEntry | null {
   const heard = entries.filter((entry) => entry.atUs <= atUs && entry.outcome !== 'extended');
   return heard.findLast((entry) => entry.stands || !isSettled(entry, atUs)) ?? null;
@@ -33,18 +34,18 @@ function isSettled({ settledUs }: ToldEntry, atUs: number): boolean {
   return settledUs !== null && settledUs <= atUs;
 }
 
-/** Whether neither it nor another entry in its place holds. */
+/** Returns true if the entry is in a conflict that the operators have not resolved by `atUs`. */
 export function isContested(entry: ToldEntry, atUs: number): boolean {
   return entry.contestedUs !== null && entry.contestedUs <= atUs && !isSettled(entry, atUs);
 }
 
-/** When its ballots end, as far as was known then. */
+/** Returns the voting deadline as it was known at `atUs`. */
 export function endOf({ closesUs, extendedUs, entries }: ProposalStory, atUs: number): number {
   const isExtended = entries.some((entry) => entry.outcome === 'extended' && entry.atUs <= atUs);
   return isExtended ? (extendedUs ?? closesUs) : closesUs;
 }
 
-/** Whether operators vote on it: what others have decided or done is only noted. */
+/** Returns false for proposals that are only recorded, such as a decision made by another body. */
 export function isVotedOn({ opensUs, closesUs, said }: ProposalStory): boolean {
   return closesUs > opensUs || said.length > 0;
 }
@@ -60,23 +61,23 @@ export function findStanding(proposal: ProposalStory, atUs: number): Standing {
   return atUs < endOf(proposal, atUs) ? 'voting' : 'counting';
 }
 
-/** What its ballots come to by then. */
+/** Returns the latest tally at `atUs`, or null if there is none. */
 export function findTally(proposal: ProposalStory, atUs: number): ToldTally | null {
   return findCount(proposal, atUs) ?? proposal.tallies.findLast((tally) => tally.atUs <= atUs) ?? null;
 }
 
-/** What is in force in a cluster; null: its operators have agreed on nothing yet. */
+/** Returns the rules in force in a cluster, or null if it has no charter yet. */
 export function findRules({ rules }: Decisions, cluster: string, atUs: number): RulesStory | null {
   return rules.findLast((one) => one.cluster === cluster && one.sinceUs <= atUs) ?? null;
 }
 
-/** What an operator has said by then. `twice`: two different things, so it counts for nobody. */
+/** An operator's vote. `twice` means that the operator cast conflicting ballots, which are void. */
 export type Said = ToldBallot['choice'] | 'twice' | 'nothing';
 
 export interface Voter {
   readonly name: string;
   readonly said: Said;
-  /** Who votes for it, where it delegates. */
+  /** The delegate, if the vote is delegated. */
   readonly to: string | null;
   readonly atUs: number | null;
 }

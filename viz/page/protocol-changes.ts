@@ -1,9 +1,9 @@
-/** A change of the protocol is in force some time after operators have voted for it: what it waits for until then. */
+/** Explains which conditions a passed protocol change must still meet before it takes effect. */
 import type { Decisions, ProposalStory, ToldChange } from '../../sim/record/decisions.ts';
 import { formatClock } from '../words/clock.ts';
 import { findCount, findRules } from './proposal-status.ts';
 
-/** So many programs must be able to do it, and so large a share of the clusters be ready. */
+/** The number of implementations, and the share of ready clusters, that a change needs. */
 const PROGRAMS = 2;
 const READY = 0.8;
 
@@ -13,7 +13,7 @@ interface Noted extends ToldChange {
   readonly author: string;
 }
 
-/** Nothing, if it waits for nothing or is no such change. */
+/** Returns one sentence per unmet condition, or an empty list if the proposal is not a pending protocol change. */
 export function tellWaiting(decisions: Decisions, proposal: ProposalStory, atUs: number): string[] {
   const change = proposal.changes.find(({ what, value }) => what === 'protocol' && value === 1);
   const count = findCount(proposal, atUs);
@@ -36,19 +36,19 @@ export function tellWaiting(decisions: Decisions, proposal: ProposalStory, atUs:
   const timelockUs = rules?.tracks.find(({ name }) => name === proposal.track)?.timelockUs ?? 0;
   const commentUs = (objections.at(-1) ?? count).atUs + timelockUs;
   const waits = [
-    ...objectors.map((name) => `${name}, who objects`),
+    ...objectors.map((name) => `${name} to withdraw an objection`),
     ...(objectors.length === 0 && commentUs > atUs
-      ? [`objections until about ${formatClock(commentUs)}`]
+      ? [`the objection period to end at about ${formatClock(commentUs)}`]
       : []),
-    ...(programs.size < PROGRAMS ? [`${PROGRAMS} programs that can do it: so far ${programs.size}`] : []),
+    ...(programs.size < PROGRAMS ? [`${PROGRAMS} implementations (${programs.size} so far)`] : []),
     ...(ready.length === 0 || ready.length < READY * asked.length
-      ? [`more clusters to be ready: ${ready.length} of ${asked.length} are`]
+      ? [`more clusters to be ready (${ready.length} of ${asked.length} so far)`]
       : []),
   ];
-  return waits.map((what) => `It waits for ${what}.`);
+  return waits.map((what) => `It is waiting for ${what}.`);
 }
 
-/** What has been decided on a chain by then, in that order. */
+/** Returns the changes that have passed in a cluster's decision log by `atUs`, in log order. */
 function notedBy({ proposals }: Decisions, cluster: string, atUs: number): Noted[] {
   return proposals
     .filter((one) => one.cluster === cluster)
@@ -65,7 +65,7 @@ function notedBy({ proposals }: Decisions, cluster: string, atUs: number): Noted
     .sort((left, right) => left.height - right.height);
 }
 
-/** Of whom the last word is yes. */
+/** Returns the keys whose most recent change has the value 1. */
 function onAtLast(all: readonly Noted[], of: (one: Noted) => string): string[] {
   const last = new Map(all.map((one) => [of(one), one.value]));
   return [...last].filter(([, value]) => value === 1).map(([name]) => name);

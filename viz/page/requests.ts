@@ -1,4 +1,4 @@
-/** What all lists of requests have in common. */
+/** Filters and actions shared by the request lists. */
 import type { FrameHeader } from '../../sim/record/frame.ts';
 import type { RequestRow } from '../data/view.ts';
 import { drawChoice } from './choice.ts';
@@ -13,26 +13,26 @@ export function drawOutcomeChoice(place: Place): HTMLSelectElement {
   return drawChoice(place, 'outcome', 'Outcome', () => [
     ['All outcomes', ''],
     ...['OK', ...store.errors].map((code) => [labelOf(code), code] as const),
-    // Whoever waits in a live federation has no story yet.
+    // A live request has no trace until it completes.
     ...(store.isLive ? [] : [['waiting', WAITING] as const]),
   ]);
 }
 
 export function drawHomeChoice(place: Place): HTMLSelectElement {
   return drawChoice(place, 'from', 'Home cluster', () => [
-    ['from everywhere', ''],
+    ['All clusters', ''],
     ...place.store.header.clusters.map(({ name, label }) => [`from ${label}`, name] as const),
   ]);
 }
 
-/** Shows the story of a request, and the moment at which it ended. */
+/** Opens a request's trace and seeks to its end. */
 export function openRequest(store: Store, { id, endedUs }: RequestRow): void {
   store.isPlaying = false;
   store.select({ kind: 'request', name: id });
   store.moveTo(store.frames.find(({ timeUs }) => timeUs >= endedUs)?.timeUs ?? endedUs);
 }
 
-/** From which cluster it came, and to which it went if that is another. */
+/** Returns a request's home cluster, followed by the serving cluster if that differs. */
 export function wayOf(header: FrameHeader, { cluster, server }: RequestRow): string {
   const there = header.nodes.find(({ name }) => name === server)?.cluster ?? cluster;
   const home = labelOfCluster(header, cluster);

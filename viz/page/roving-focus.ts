@@ -1,7 +1,8 @@
 type Item = HTMLElement | SVGElement;
 
 /**
- * Makes many items one stop of the tab key: two keys lead from one to the next. Returns what is to be called when they were drawn anew.
+ * Implements a roving tabindex: the items form one tab stop, and two keys move the focus between them. Returns a
+ * function to call after the items are redrawn.
  */
 export function rove(
   parent: Element,
@@ -13,7 +14,7 @@ export function rove(
   const mark = (): void => {
     const items = [...parent.querySelectorAll<Item>(selector)];
     const selected = items.find((item) => item.getAttribute('aria-selected') === 'true');
-    // Of tabs it is the open one that is reached, whoever has opened it.
+    // In a tab list, the tab stop follows the selected tab, even if it was selected by other means.
     if (selected !== undefined && !parent.contains(document.activeElement)) current = selected;
     else if (current === null || !items.includes(current)) current = items[0] ?? null;
     for (const item of items) item.setAttribute('tabindex', item === current ? '0' : '-1');

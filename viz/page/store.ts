@@ -6,7 +6,7 @@ import { isOfPods, PLACES, podSeriesOf } from '../words/outcomes.ts';
 import { labelOfCluster, shortOf } from '../words/sentences.ts';
 import { TimeWindow } from './time-window.ts';
 
-/** What a summary tells the page. */
+/** The fields of summary.json that the dashboard uses. */
 export interface RunSummary extends Partial<Money> {
   readonly verdict: string;
   readonly reasons?: readonly string[];
@@ -20,27 +20,27 @@ export interface RunSummary extends Partial<Money> {
   };
   readonly latencyMs?: Readonly<Record<'p50' | 'p95', number | null>>;
   readonly pods?: { readonly ended: Readonly<Record<string, number>> };
-  /** When each fault of the header came and ended. Runs of earlier versions do not tell. */
+  /** The actual start and end of each fault in the header. Absent in older runs. */
   readonly faults?: readonly { readonly beganUs?: number | null; readonly endedUs?: number | null }[];
 }
 
-/** A fault that came, by its place among all that were planned, from 1. */
+/** An injected fault. `number` is its position among the planned faults, starting at 1. */
 export interface ShownFault extends PlannedFault {
   readonly number: number;
 }
 
-/** An event of the run, or of a member in the eyes of its cluster. */
+/** A run event or a membership change. */
 export type Happening = Omit<RunEvent, 'kind'> & { readonly kind: EventKind | MemberChange['what'] };
 
-/** Whatever can be opened beside a view: a node, a request, a pod. `inspector/subjects.ts` lists the kinds. */
+/** Something that the inspector can show, e.g. a node or a pod. inspector/subjects.ts lists the kinds. */
 export interface Subject {
   readonly kind: string;
   readonly name: string;
 }
 
 /**
- * What has changed. `moment`: what is to be seen at the position, which moves much more often. `story`: that of the request that is
- * selected has come, or is no longer shown.
+ * The part of the store that changed. `position` fires on every seek, but `moment` only if the visible state changes.
+ * `story` fires when the selected request's trace is loaded or cleared.
  */
 export type Aspect =
   | 'frames'
@@ -54,43 +54,40 @@ export type Aspect =
   | 'view'
   | 'options';
 
-/** A page that stays open keeps so many frames; older ones are merged in pairs. */
+/** Above this limit, older frames are merged in pairs. */
 const MAX_FRAMES = 7_200;
 
-/**
- * What the page knows and where the user is in it. Whoever draws listens; changes within one frame of the
- * screen are told together.
- */
+/** The dashboard's data and UI state. Change notifications are batched per animation frame. */
 export class Store {
   readonly header: FrameHeader;
   readonly summary: RunSummary | null;
-  /** Faults at the times at which they came: those that wait for an event no plan knows. */
+  /** Faults with their actual times, which the plan cannot give for faults triggered by an event. */
   readonly faults: readonly ShownFault[];
   private readonly events: readonly RunEvent[];
   private readonly trustEvents: readonly RunEvent[];
-  /** Times count from the start of the run, or of the federation that is alive. */
+  /** Times are relative to the start of the run or live federation. */
   readonly startUs = 0;
   private held: Frame[] = [];
-  /** Requests that have ended, by all frames. */
+  /** The number of completed requests in all frames. */
   private ended = 0;
-  /** What ended up to and with each frame, by series: places, error codes as they appear, and what was asked of pods. */
+  /** Cumulative counts per frame for each series: serving locations, error codes and pod request outcomes. */
   sums = new Map<string, number[]>();
-  /** How many requests there had been up to and with each frame: one that waited where a node died never ends, and was asked all the same. */
+  /** Cumulative submitted requests per frame. It never decreases, even if a crash loses open requests. */
   totals: number[] = [];
   positionUs = 0;
   isPlaying = false;
-  /** Keep to the newest frame. */
+  /** If true, the position follows the newest frame. */
   isFollowing: boolean;
   speed = 10;
-  /** Which view is shown, by its id; empty: the first that there is. */
+  /** The id of the open view. Empty selects the first available view. */
   view = '';
-  /** What views were told by the user, as `outcome` → `OVERLOADED`: it stands in the address. */
+  /** View options that are stored in the URL, e.g. `outcome` → `OVERLOADED`. */
   options: Readonly<Record<string, string>> = {};
-  /** What is open beside the view. */
+  /** The subject shown in the inspector. */
   selection: Subject | null = null;
-  /** Of the request that is selected, once it is there. */
+  /** The selected request's trace, once loaded. */
   story: RequestStory | null = null;
-  /** What was open before, while nothing was closed. */
+  /** The stack of earlier selections, for the Back button. */
   private readonly openBefore: Subject[] = [];
   readonly window = new TimeWindow();
   private readonly listeners = new Set<(changed: ReadonlySet<Aspect>) => void>();
@@ -122,22 +119,22 @@ export class Store {
     return this.header.source === 'live';
   }
 
-  /** The last moment of which something is known. */
+  /** The time of the last frame. */
   get endUs(): number {
     return this.frames.at(-1)?.timeUs ?? this.startUs + this.header.periodUs;
   }
 
-  /** Up to where the timeline reaches. */
+  /** The end of the timeline. */
   get untilUs(): number {
     return this.isLive ? this.endUs : Math.max(this.header.durationUs, this.endUs);
   }
 
-  /** The frame at the position: the last that is not later, or −1 before the first. */
+  /** The index of the last frame at or before the playback position, or −1. */
   get index(): number {
     return this.indexAt(this.positionUs);
   }
 
-  /** All that happened, in the order of time. */
+  /** All events and membership changes, in time order. */
   get happenings(): readonly Happening[] {
     const { nodes } = this.header;
     const ofMembers = this.frames.flatMap(({ changes = [] }) =>
@@ -151,7 +148,7 @@ export class Store {
     return [...this.events, ...ofMembers].sort((left, right) => left.atUs - right.atUs);
   }
 
-  /** What each node is worth at the position, 1 … 4, in the order of the header. */
+  /** Each node's trust level (1 to 4) at the playback position, in header order. */
   get trusts(): readonly number[] {
     const levels = new Map<string, number>();
     for (const { atUs, subject, level } of this.trustEvents)
@@ -159,12 +156,11 @@ export class Store {
     return this.header.nodes.map(({ name, trust }) => levels.get(name) ?? trust);
   }
 
-  /** The frame that shows a moment, if there is one. */
   frameAt(timeUs: number): Frame | null {
     return this.frames[this.indexAt(timeUs)] ?? null;
   }
 
-  /** The last frame that is not later, or −1. */
+  /** Returns the index of the last frame at or before `timeUs`, or −1. */
   indexAt(timeUs: number): number {
     let low = 0;
     let high = this.frames.length;
@@ -176,17 +172,17 @@ export class Store {
     return low - 1;
   }
 
-  /** In the order in which they are drawn: places, error codes and then pods, each by how many there are. */
+  /** The chart's series in drawing order: serving locations, error codes, then pod request outcomes. */
   get series(): string[] {
     return [...PLACES, ...this.errors, ...this.ofPods];
   }
 
-  /** Codes of the errors in which requests ended, the most frequent first. */
+  /** The error codes that occurred, most frequent first. */
   get errors(): string[] {
     return this.namesWhere((name) => !isOfPods(name) && !(PLACES as readonly string[]).includes(name));
   }
 
-  /** Series of what was asked of pods, the most frequent first. */
+  /** The series of pod request outcomes, most frequent first. */
   get ofPods(): string[] {
     return this.namesWhere(isOfPods);
   }
@@ -207,7 +203,7 @@ export class Store {
     this.goAlong();
   }
 
-  /** Takes all that the server holds, and keeps what was pushed while it was being fetched. */
+  /** Replaces the frames with the fetched ones, keeping any that were pushed during the fetch. */
   replaceFrames(fetched: readonly Frame[]): void {
     const lastUs = fetched.at(-1)?.timeUs ?? -1;
     this.setFrames([...fetched, ...this.held.filter(({ timeUs }) => timeUs > lastUs)]);
@@ -222,17 +218,17 @@ export class Store {
     this.tell('frames', 'position', 'moment');
   }
 
-  /** Goes to a moment; a live page stops following unless that is the newest. */
+  /** Seeks to a time. In live mode, seeking before the newest frame stops following. */
   moveTo(timeUs: number): void {
     const { startUs, endUs } = this;
-    // The timeline of a run that was stopped reaches further than anything is known.
+    // Clamp to the last frame, because an interrupted run's timeline extends beyond its data.
     this.positionUs = Math.min(Math.max(timeUs, startUs), endUs);
     if (this.isLive) this.isFollowing = this.positionUs >= this.endUs;
     if (this.window.keep(this.positionUs)) this.tell('window');
     this.tell('position');
   }
 
-  /** Forward or back by frames. */
+  /** Moves forward or back by `count` frames. */
   step(count: number): void {
     const index = Math.min(Math.max(this.index + count, -1), this.frames.length - 1);
     this.isPlaying = false;
@@ -244,7 +240,7 @@ export class Store {
     this.tell('playback');
   }
 
-  /** Shows so much of the run on the timeline; null: all. */
+  /** Sets the duration visible on the timeline. Null shows the whole run. */
   zoom(spanUs: number | null): void {
     this.window.zoom(spanUs, this.positionUs);
     if (this.isFollowing) this.window.follow(this.endUs);
@@ -256,17 +252,17 @@ export class Store {
     this.tell('playback');
   }
 
-  /** Opens something beside the view, whatever view it is; null: nothing is open any more. The story of a request is fetched if it is not given. */
+  /** Opens a subject in the inspector, or closes it if null. A request's trace is fetched unless it is passed in. */
   select(subject: Subject | null, story: RequestStory | null = null): void {
     const { selection, openBefore } = this;
     if (isSame(selection, subject)) return;
     if (isSame(openBefore.at(-1) ?? null, subject)) openBefore.pop();
-    // Whoever goes through a list of one kind wants to return to the list.
+    // Consecutive selections of the same kind are not stacked, so that Back returns to their list.
     else if (selection !== null && selection.kind !== subject?.kind) openBefore.push(selection);
     this.open(subject, story);
   }
 
-  /** To what was open before, or to the lists. */
+  /** Returns to the previous selection, or to the lists. */
   goBack(): void {
     this.open(this.openBefore.pop() ?? null, null);
   }
@@ -293,14 +289,14 @@ export class Store {
     this.tell('options');
   }
 
-  /** Changes those that are named; null takes one away. */
+  /** Updates the given options. Null removes an option. */
   setOptions(changes: Readonly<Record<string, string | null>>): void {
     const all = Object.entries({ ...this.options, ...changes });
     this.options = Object.fromEntries(all.filter((entry): entry is [string, string] => entry[1] !== null));
     this.tell('options');
   }
 
-  /** Calls back after changes, until the signal says that whoever listens is gone. */
+  /** Subscribes to changes until `signal` is aborted. */
   onChange(listener: (changed: ReadonlySet<Aspect>) => void, signal?: AbortSignal): void {
     this.listeners.add(listener);
     signal?.addEventListener('abort', () => this.listeners.delete(listener));
@@ -311,7 +307,7 @@ export class Store {
     for (const aspect of aspects) this.changed.add(aspect);
   }
 
-  /** Equal where the same is to be seen. */
+  /** A key that changes whenever the visible state changes. */
   private get moment(): string {
     return `${this.index} ${this.trustEvents.filter(({ atUs }) => atUs <= this.positionUs).length}`;
   }
@@ -334,7 +330,7 @@ export class Store {
     for (const frame of frames) this.count(frame);
   }
 
-  /** Takes one more frame, and adds what it counts to the sums. */
+  /** Appends a frame and updates the cumulative counts. */
   private count(frame: Frame): void {
     const i = this.held.push(frame) - 1;
     const counts = { ...frame.servedBy, ...frame.outcomes } as Record<string, number>;

@@ -1,11 +1,9 @@
-/** A cell: text, or something to press. */
 export type Cell = string | HTMLElement;
 
-/** How the cells of a column are laid out. */
 export interface Layout {
-  /** To the right. */
+  /** Right-aligns the column. */
   readonly isNumber?: true;
-  /** Where there is little room it is left out: `much`, first of all; `some`, on a phone. */
+  /** Hides the column on narrow screens: `much` is hidden first, and `some` only on phones. */
   readonly needs?: 'some' | 'much';
 }
 
@@ -41,7 +39,7 @@ export function cellOf(tag: 'th' | 'td', { isNumber, needs }: Layout, content: C
   return cell;
 }
 
-/** What opens something, see `openOnClick`. */
+/** Creates a link that opens a subject in the inspector (see `openOnClick`). */
 export function linkOf(subject: string, name: string, text: string): HTMLButtonElement {
   const button = document.createElement('button');
   button.type = 'button';

@@ -1,12 +1,12 @@
 const context = document.createElement('canvas').getContext('2d')!;
 
-/** How wide a text is in the font of the page, px. */
+/** Measures text in the dashboard's font, in px. */
 export function widthOf(text: string, size: number, weight = 400): number {
   context.font = `${weight} ${size}px ${getComputedStyle(document.body).fontFamily}`;
   return context.measureText(text).width;
 }
 
-/** The text, or as much of it as there is room for; nothing where that would tell nothing. */
+/** Truncates text to fit a width. Returns an empty string if too few characters would remain. */
 export function clipText(text: string, width: number, size: number, weight = 400): string {
   if (widthOf(text, size, weight) <= width) return text;
   let length = text.length;

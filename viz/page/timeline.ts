@@ -11,10 +11,10 @@ type Layer = Selection<SVGGElement, unknown, null, undefined>;
 const LEFT = 44;
 const RIGHT = 28;
 const AXIS_HEIGHT = 20;
-/** Between two texts on the axis, px. */
+/** Minimum distance between axis labels, in px. */
 const TICK_PITCH = 90;
 
-/** Time from left to right: faults above, outcomes below, and where the user is. */
+/** The timeline: faults at the top, request outcomes below, and the playhead. */
 export class Timeline {
   private readonly store: Store;
   private readonly svg: Selection<SVGSVGElement, unknown, HTMLElement, unknown>;
@@ -62,7 +62,7 @@ export class Timeline {
     this.head
       .attr('role', 'slider')
       .attr('tabindex', 0)
-      .attr('aria-label', 'Moment shown')
+      .attr('aria-label', 'Playback position')
       .attr('data-test', 'playhead');
     this.head.append('path').attr('class', 'line').attr('d', `M0,2V${this.bottom}`);
     this.head.append('path').attr('class', 'knob').attr('d', `M-6,0H6V6L0,12L-6,6Z`);
@@ -119,7 +119,7 @@ export class Timeline {
     svg.on('pointermove', (event: PointerEvent) => {
       if (svg.node()!.hasPointerCapture(event.pointerId)) {
         hideTip();
-        // Whoever drags from a fault goes through time.
+        // A drag that starts on a fault seeks instead of selecting the fault.
         if (event.movementX !== 0) pressed = null;
         seek(event);
       } else this.explain(event);

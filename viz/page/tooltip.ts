@@ -1,4 +1,3 @@
-/** The small text beside the pointer. */
 const tip = document.querySelector<HTMLElement>('.tip')!;
 
 export function showTip(lines: readonly string[], event: { clientX: number; clientY: number }): void {

@@ -4,17 +4,16 @@ import { findTellingMoment } from './initial-time.ts';
 import type { ViewSwitch } from './view-switch.ts';
 import { fetchStory, runId } from './api.ts';
 
-/** Between two changes of the address while it plays, ms. */
+/** Minimum delay between URL updates during playback. */
 const PAUSE_MS = 400;
-/** What an address says that is no option of a view. */
+/** URL parameters that are not view options. */
 const OWN = ['run', 'view', 't', 'select'];
-/** Earlier addresses, which named no view, said what is selected as `node=france/front`. */
+/** Older URLs have no `view` parameter, and give the selection as e.g. `node=france/front`. */
 const EARLIER_KINDS = ['request', 'pod', 'model', 'node', 'agent', 'cluster', 'link', 'pod-request'];
 
 /**
- * Keeps the run, the view, the moment, what the view was told and what is selected in the address, as in
- * `#run=a1ed9d216f0d71d5&view=map&t=540&select=request:r3626`, so that a colleague can be sent to what one has found; and goes there when
- * the page is opened with one, or the address changes. Without one it opens where the run tells most.
+ * Synchronises the store with the URL fragment in both directions, so that links can be shared. Example:
+ * `#run=a1ed9d216f0d71d5&view=map&t=540&select=request:r3626`. If the URL has no time, `findTellingMoment` picks one.
  */
 export async function followAddress(store: Store, views: ViewSwitch): Promise<void> {
   const isMomentNamed = await goThere(store, views);
@@ -29,7 +28,7 @@ export async function followAddress(store: Store, views: ViewSwitch): Promise<vo
   store.onChange((changed) => {
     if (pageOf(store) !== opened) {
       opened = pageOf(store);
-      // So that the browser's way back closes what was opened, and returns to the view before.
+      // Add a history entry, so that the browser's Back button restores the previous view and selection.
       if (opened !== pageIn(location.hash, store.view)) history.pushState(null, '', hashOf(store));
     }
     if (!changed.has('position') && !changed.has('options')) return;
@@ -41,13 +40,13 @@ export async function followAddress(store: Store, views: ViewSwitch): Promise<vo
   window.addEventListener('popstate', () => void goThere(store, views));
 }
 
-/** Returns whether the address names a moment. */
+/** Applies the URL to the store. Returns true if the URL determines a time. */
 async function goThere(store: Store, views: ViewSwitch): Promise<boolean> {
   const wanted = new URLSearchParams(location.hash.slice(1));
   const run = wanted.get('run');
   if (run !== null && run !== runId) {
     showNotice(
-      `This link is to another run, ${run}. What is served here is ${store.header.name}, ${runId}, so the link was not followed.`,
+      `This link is to another run, ${run}. This server is showing ${store.header.name}, ${runId}, so the link was ignored.`,
     );
     return false;
   }
@@ -61,7 +60,7 @@ async function goThere(store: Store, views: ViewSwitch): Promise<boolean> {
   const atUs = Number.isFinite(seconds) ? seconds * 1_000_000 : story?.endedUs;
   const view = wanted.get('view') ?? store.view;
   if (views.offers(view)) store.showView(view);
-  else showNotice(`There is nothing to be seen here under “${view}”, which the address names.`);
+  else showNotice(`The view “${view}” in the URL is not available for this run.`);
   store.replaceOptions(optionsIn(wanted));
   if (atUs !== undefined) store.moveTo(atUs);
   store.select(isMissing ? null : subject, story);
@@ -86,11 +85,11 @@ function hashOf(store: Store): string {
   if (!isFollowing) parts.set('t', String(Math.round(positionUs / 100_000) / 10));
   for (const [name, value] of Object.entries(options)) parts.set(name, value);
   if (selection !== null) parts.set('select', `${selection.kind}:${selection.name}`);
-  // These two may stand there as they are, and are read more easily.
+  // Colons and slashes are legal in a fragment, and easier to read unescaped.
   return `#${parts.toString().replaceAll('%3A', ':').replaceAll('%2F', '/')}`;
 }
 
-/** What stands in the way back of the browser: the view, and what is selected. */
+/** Returns the state that gets its own browser history entry: the view and the selection. */
 function pageOf({ view, selection }: Store): string {
   return JSON.stringify([view, selection?.kind, selection?.name]);
 }

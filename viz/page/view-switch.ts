@@ -2,7 +2,7 @@ import type { PageView } from './page-view.ts';
 import { rove } from './roving-focus.ts';
 import type { Store } from './store.ts';
 
-/** A row of tabs for the views that have something to show, and the one that is open. */
+/** Shows a tab for each view that has data, and mounts the selected view. */
 export class ViewSwitch {
   private readonly store: Store;
   private readonly views: readonly PageView[];
@@ -35,7 +35,7 @@ export class ViewSwitch {
     const offered = this.views.filter((view) => view.isFor(store));
     const view = offered.find(({ id }) => id === store.view) ?? offered[0];
     store.view = view.id;
-    // Live, what a view is about may come only after a while.
+    // In live mode, a view's data may arrive later.
     if (offered.length !== this.offered.length) this.drawTabs(offered);
     this.offered = offered;
     for (const tab of this.tabs.querySelectorAll<HTMLElement>('button'))

@@ -4,9 +4,9 @@ import { mapView } from './views/map/map-view.ts';
 import { moneyView } from './views/money/money-view.ts';
 import { requestsView } from './views/requests/requests-view.ts';
 
-/** In the order of their tabs. The first that has data is shown where an address names none. */
+/** In tab order. The default view is the first one that has data. */
 export const VIEWS: readonly PageView[] = [
-  // One a line.
+  // One view per line.
   mapView,
   requestsView,
   decisionsView,

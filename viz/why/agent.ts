@@ -1,9 +1,9 @@
 import type { Fact } from '../../sim/record/frame.ts';
 import { at, gather, listOf } from './format.ts';
 
-/** Why an agent is where it is, or does not act, in sentences. */
+/** Explains an agent's history and current state. */
 export function tellAgent(facts: readonly Fact[]): string[] {
-  if (facts.length === 0) return ['Nobody had asked for it by then.'];
+  if (facts.length === 0) return ['The agent had not been requested by then.'];
   return facts.flatMap((fact) => [`${at(fact.timeUs)}  ${tellStep(fact)}`, ...tellOwners(fact)]);
 }
 
@@ -11,15 +11,15 @@ function tellStep({ what, about, why }: Fact): string {
   const host = about ?? 'nobody';
   switch (what) {
     case 'agent-asking':
-      return 'It waits until the owners of the pods that it is to be given have consented.';
+      return 'It is waiting for consent from the owners of its input pods.';
     case 'agent-sent':
-      return `Its owner has asked ${host} to have it begun, and has not heard that it has.`;
+      return `Its owner has asked ${host} to start it, and has no confirmation yet.`;
     case 'agent-refused':
-      return `It never began: ${why}.`;
+      return `It never started: ${why}.`;
     case 'agent-begun':
-      return `It is at work on ${host}: ${why}.`;
+      return `It is running on ${host}: ${why}.`;
     default:
-      return `It has ended on ${host}, ${what.replace('agent-', '')}: ${why}.`;
+      return `It ended on ${host}, ${what.replace('agent-', '')}: ${why}.`;
   }
 }
 

@@ -1,6 +1,6 @@
 import { formatClock } from '../words/clock.ts';
 
-/** `a`, `a and b`, `a, b and c`. */
+/** Joins names as `a`, `a and b` or `a, b and c`. */
 export function listOf(names: readonly string[]): string {
   if (names.length < 2) return names.join('');
   return `${names.slice(0, -1).join(', ')} and ${names[names.length - 1]}`;
@@ -10,7 +10,7 @@ export function at(timeUs: number): string {
   return formatClock(timeUs, true);
 }
 
-/** Names that share a reason, in one line each. */
+/** Groups names by reason. */
 export function gather<T>(
   items: readonly T[],
   reasonOf: (item: T) => string,

@@ -2,9 +2,9 @@ import type { Fact, FrameHeader, FrameNode } from '../../sim/record/frame.ts';
 import type { Histories } from '../data/histories.ts';
 import { at, listOf } from './format.ts';
 
-/** Which index nodes of its cluster list a node, so that it is asked at all, and why the others do not. */
+/** Explains which index nodes list a node in their directory, and why the others do not. */
 export function tellListing(node: FrameNode, histories: Histories, { nodes }: FrameHeader): string[] {
-  // Runs of earlier versions have not recorded it.
+  // Older runs did not record listings.
   if ([...histories.nodes.values()].every(({ listings }) => listings.size === 0)) return [];
   const known = histories.nodes.get(node.name);
   const indexNodes = nodes.filter(
@@ -25,18 +25,20 @@ function reasonOf(node: FrameNode, index: string, facts: readonly Fact[], { node
   const lastOf = (of: readonly Fact[]): Fact | undefined =>
     of.findLast(({ what }) => what === 'down' || what === 'ready');
   const ownState = lastOf(nodes.get(index)?.facts ?? []);
-  if (ownState?.what === 'down') return `${index} is down itself`;
+  if (ownState?.what === 'down') return `${index} itself is down`;
   if (node.isAdmitted === false) return 'the operators of its cluster have not admitted it';
   const last = facts.findLast(({ what }) => what in CAUSES);
   if (last !== undefined) return `${CAUSES[last.what]} (${last.node} at ${at(last.timeUs)})`;
-  return facts.some(({ what }) => what === 'ready') ? 'it has not heard from it' : 'it has not been ready';
+  return facts.some(({ what }) => what === 'ready')
+    ? 'no announcement has arrived'
+    : 'the node has never been ready';
 }
 
 const CAUSES: Readonly<Record<string, string>> = {
   down: 'it is down',
-  ready: 'it has not heard from it since it was ready',
-  dead: 'it was given up',
+  ready: 'no announcement has arrived since the node became ready',
+  dead: 'it was declared dead',
   left: 'it has left its cluster',
-  expired: 'its admission has run out',
+  expired: 'its admission has expired',
   quarantined: 'it is quarantined',
 };

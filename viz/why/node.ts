@@ -4,10 +4,10 @@ import { tellListing } from './listing.ts';
 import { at, gather, listOf } from './format.ts';
 
 const LEVELS = ['none', 'experimental', 'peer', 'community', 'verified'];
-/** Of what befell a node the last so many are told. */
+/** Maximum number of history entries shown. */
 const MOST_STEPS = 24;
 
-/** Why members think of a node what they do: whether it is there, at which level of trust, and whether it is asked. */
+/** Explains a node's availability, its trust level, and why requests skipped it. */
 export function tellNode(
   name: string,
   histories: Histories,
@@ -20,16 +20,16 @@ export function tellNode(
   const lines = [...tellPresence(history?.facts ?? []), ...tellListing(node, histories, header)];
   if (claimed !== undefined && attested !== undefined)
     lines.push(
-      `It claims to be ${LEVELS[claimed]}, and its attestations say ${LEVELS[attested]}: the lower of the two holds, ${LEVELS[node.trust]}.`,
+      `It claims trust level ${LEVELS[claimed]} and is attested as ${LEVELS[attested]}. The lower level applies: ${LEVELS[node.trust]}.`,
     );
   const level = history?.level ?? null;
   if (level !== null)
     lines.push(
-      `By what is vouched for and observed it is worth ${LEVELS[level.level]} since ${at(level.timeUs)}, by the word of ${level.node}${level.why === '' ? '' : `: ${level.why}`}.`,
+      `Based on vouches and observations, its trust level has been ${LEVELS[level.level]} since ${at(level.timeUs)}, according to ${level.node}${level.why === '' ? '' : `: ${level.why}`}.`,
     );
   lines.push(...tellRejections(rejections));
   const steps = (history?.facts ?? []).filter(({ what }) => what !== 'level');
-  if (steps.length > 0) lines.push('What was noted of it:');
+  if (steps.length > 0) lines.push('History:');
   for (const fact of steps.slice(-MOST_STEPS)) lines.push(`  ${at(fact.timeUs)}  ${tellStep(fact)}`);
   return lines;
 }
@@ -40,55 +40,55 @@ function tellPresence(facts: readonly Fact[]): string[] {
     ['suspected', 'dead', 'left', 'refuted', 'ready'].includes(what),
   );
   const lines: string[] = [];
-  if (state === undefined) lines.push('It has not been ready.');
+  if (state === undefined) lines.push('It has never been ready.');
   else if (state.what === 'down')
-    lines.push(`It is down since ${at(state.timeUs)}${state.why === '' ? '' : `: ${state.why}`}.`);
-  else lines.push(`It runs, and is ready since ${at(state.timeUs)}.`);
+    lines.push(`It has been down since ${at(state.timeUs)}${state.why === '' ? '' : `: ${state.why}`}.`);
+  else lines.push(`It is running, and has been ready since ${at(state.timeUs)}.`);
   if (membership?.what === 'suspected') lines.push(`Its cluster suspects it: ${reasonOf(membership)}.`);
-  if (membership?.what === 'dead') lines.push(`Its cluster holds it for dead: ${reasonOf(membership)}.`);
-  if (membership?.what === 'left') lines.push('It has left its cluster, and said so.');
+  if (membership?.what === 'dead') lines.push(`Its cluster has declared it dead: ${reasonOf(membership)}.`);
+  if (membership?.what === 'left') lines.push('It left its cluster gracefully.');
   return lines;
 }
 
 function reasonOf({ node, why, others, timeUs }: Fact): string {
   const accusers = others.map((other) => other.node).filter((name) => name !== node);
-  const on = accusers.length === 0 ? '' : ` on the word of ${listOf(accusers)}`;
-  return `${node} said so at ${at(timeUs)}${on}${why === '' ? '' : `, since ${why.startsWith('suspected') ? 'it was ' : ''}${why}`}`;
+  const on = accusers.length === 0 ? '' : ` (also suspected by ${listOf(accusers)})`;
+  return `reported by ${node} at ${at(timeUs)}${on}${why === '' ? '' : `, because ${why.startsWith('suspected') ? 'it was ' : ''}${why}`}`;
 }
 
 function tellStep(fact: Fact): string {
   const { what, node, why } = fact;
   switch (what) {
     case 'ready':
-      return 'It is ready.';
+      return 'Became ready.';
     case 'down':
-      return `It stops${why === '' ? '' : `: ${why}`}.`;
+      return `Stopped${why === '' ? '' : `: ${why}`}.`;
     case 'suspected':
       return `Suspected: ${reasonOf(fact)}.`;
     case 'dead':
-      return `Given up: ${reasonOf(fact)}.`;
+      return `Declared dead: ${reasonOf(fact)}.`;
     case 'left':
-      return `${node} hears that it has left.`;
+      return `${node} learned that it had left.`;
     case 'refuted':
-      return 'It denies that it is gone.';
+      return 'Refuted a report that it had failed.';
     case 'ejected':
-      return `${node} passes it over for a while: it has failed too often in a row.`;
+      return `${node} ejected it temporarily after consecutive failures.`;
     case 'quarantined':
-      return `${node} holds proof that it said two things under one version: nobody is sent there any more.`;
+      return `${node} quarantined it for signing conflicting announcements with the same version.`;
     case 'lied':
-      return `${node} was handed something by it that no publisher has signed, and asks it no more for that.`;
+      return `${node} received model data from it that no publisher signed, and stopped using it as a source.`;
     case 'alone':
       return `${node} warns: it is the only ${why}.`;
     case 'expired':
-      return `${node} holds its admission for run out: it is no member any more.`;
+      return `${node} removed it because its admission expired.`;
     case 'corrupt':
-      return 'What its disk kept is damaged: it starts as one without a past.';
+      return 'Its stored state is corrupt, so it started with empty state.';
     default:
-      return 'Its disk does not read or write: it tries again.';
+      return 'A disk read or write failed and will be retried.';
   }
 }
 
-/** How often a node was passed over, by reason, with an example. */
+/** Counts the requests that skipped a node, by reason, with an example request for each reason. */
 export class Rejections {
   readonly counts = new Map<string, { count: number; example: string }>();
   asked = 0;
@@ -108,13 +108,15 @@ export class Rejections {
 }
 
 function tellRejections({ counts, asked }: Rejections): string[] {
-  const lines = asked > 0 ? [`It was asked to serve ${asked === 1 ? 'once' : `${asked} times`}.`] : [];
+  const lines =
+    asked > 0 ? [`It was selected for a request ${asked === 1 ? 'once' : `${asked} times`}.`] : [];
   const rows = [...counts].sort(([, left], [, right]) => right.count - left.count);
   for (const { names } of gather(
     rows,
     () => '',
-    ([reason, { count, example }]) => `${reason} (${count === 1 ? 'once' : `${count} times`}, as ${example})`,
+    ([reason, { count, example }]) =>
+      `${reason} (${count === 1 ? 'once' : `${count} times`}, e.g. ${example})`,
   ))
-    lines.push(`Requests passed it over: ${listOf(names)}.`);
+    lines.push(`Reasons it was skipped: ${listOf(names)}.`);
   return lines;
 }

@@ -7,16 +7,16 @@ import { at } from './format.ts';
 const WHAT: Readonly<Record<PodStory['what'], string>> = {
   write: 'to write',
   read: 'to read',
-  rule: 'to set another policy of',
+  rule: 'to change the policy of',
   delete: 'to delete',
-  log: 'to take over the receipts of',
+  log: 'to collect the receipts of',
 };
 
-/** Why a request about a pod was done, or not, in sentences. */
+/** Explains the outcome of a pod request. */
 export function tellPodRequest(story: PodStory): string[] {
   const { pod, what, isOwner, gateway, askedUs, outcome, detail, steps } = story;
-  const who = isOwner ? 'Its owner' : 'Somebody else than its owner';
-  // What was heard last says nothing of what another may have done before.
+  const who = isOwner ? 'The owner' : 'A user other than the owner';
+  // Omit the last host's error for an unknown outcome, because an earlier host may have applied the request.
   const isDoubtful = outcome === 'UNKNOWN_OUTCOME';
   const why = detail === '' || isDoubtful ? reasonOf(outcome) : detail;
   return [
@@ -24,20 +24,20 @@ export function tellPodRequest(story: PodStory): string[] {
     outcome === OPEN
       ? `It was still open when the run ended, ${spanOf(story)} later.`
       : isDone(story)
-        ? `It was done after ${spanOf(story)}: ${outcome}.`
-        : `It ended after ${spanOf(story)} in ${outcome}: ${why}.`,
+        ? `It succeeded after ${spanOf(story)}: ${outcome}.`
+        : `It failed after ${spanOf(story)} with ${outcome}: ${why}.`,
     ...tellSteps(steps, isDone(story)),
   ];
 }
 
-/** The same in a line, for a list. */
+/** Summarises a pod request in one line. */
 export function tellBriefly(story: PodStory): string {
   const { askedUs, what, isOwner, outcome } = story;
   const end = outcome === OPEN ? `${what}, still open` : isDone(story) ? outcome : `${what}: ${outcome}`;
-  return `${at(askedUs)}  ${end}${isOwner ? '' : ', for somebody else'}, after ${spanOf(story)}`;
+  return `${at(askedUs)}  ${end}${isOwner ? '' : ', by another user'}, after ${spanOf(story)}`;
 }
 
-/** Errors are named by their codes, and what was done in words. */
+/** Failures have upper-case error codes, and successes have lower-case descriptions. */
 function isDone({ outcome }: PodStory): boolean {
   return !/^[A-Z_]+$/.test(outcome);
 }

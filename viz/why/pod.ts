@@ -2,13 +2,12 @@ import type { Fact } from '../../sim/record/frame.ts';
 import { placementOf, standingOf, type Histories, type PodHistory } from '../data/histories.ts';
 import { at, gather, listOf } from './format.ts';
 
-/** Copies that have gone are told of the last few. */
+/** Maximum number of removed replicas shown. */
 const MOST_GONE = 6;
 
-/** Why a pod is where it is, in sentences. */
+/** Explains a pod's placement, replication and deletion status. */
 export function tellPod(pod: PodHistory | undefined, histories: Histories, copies: number): string[] {
-  if (pod === undefined)
-    return ['Nothing was noted of it: nobody had written it by then, so no host had a copy.'];
+  if (pod === undefined) return ['The pod had not been written by then, so no host had a replica.'];
   const lines = [...tellDeletion(pod, histories), ...tellCopies(pod)];
   if (pod.deletionSinceUs === null)
     lines.push(...tellPlacement(pod, histories), ...tellShortage(pod, histories, copies));
@@ -20,36 +19,38 @@ function tellDeletion(pod: PodHistory, histories: Histories): string[] {
   if (deletionSinceUs === null) return [];
   if (deletedUs !== null)
     return [
-      `Its owner has deleted it. That was certified at ${at(deletedUs)}: every pod host that there ever was had confirmed that no copy is left.`,
+      `Its owner deleted it. The deletion was certified at ${at(deletedUs)}: every current and former pod host confirmed that it has no replica.`,
     ];
-  const lines = [`Its owner asked at ${at(deletionSinceUs)} that it be deleted; that is not certified.`];
+  const lines = [
+    `Its owner requested deletion at ${at(deletionSinceUs)}. The deletion is not certified yet.`,
+  ];
   if (pending === null) return lines;
-  lines.push(`As of ${at(pending.timeUs)}, ${pending.node} waits: ${pending.why}.`);
+  lines.push(`As of ${at(pending.timeUs)}, ${pending.node} is waiting: ${pending.why}.`);
   for (const { node, reason } of pending.others)
     lines.push(`  ${node} ${reason}${stateOf(node, histories)}.`);
   return lines;
 }
 
 function tellCopies({ copies, deletedUs }: PodHistory): string[] {
-  if (copies.size === 0) return deletedUs === null ? ['No host has a copy.'] : [];
+  if (copies.size === 0) return deletedUs === null ? ['No host has a replica.'] : [];
   return [
-    `It lies on ${listOf([...copies.keys()])}.`,
+    `It is stored on ${listOf([...copies.keys()])}.`,
     ...[...copies].map(
       ([node, { sinceUs, by }]) =>
-        `  ${node} since ${at(sinceUs)}: ${by === null ? 'its owner wrote there' : by === node ? 'it was on its disk after a crash' : `brought by ${by}`}.`,
+        `  ${node} since ${at(sinceUs)}: ${by === null ? 'written by its owner' : by === node ? 'recovered from disk after a crash' : `replicated from ${by}`}.`,
     ),
   ];
 }
 
 function tellPlacement({ placed, copies }: PodHistory, histories: Histories): string[] {
-  if (placed === null) return copies.size === 0 ? [] : ['No host has said yet where it is to be.'];
+  if (placed === null) return copies.size === 0 ? [] : ['No host has computed its placement yet.'];
   const lines = [
-    `Where it may be says ${placed.why}. As of ${at(placed.timeUs)}, ${placed.node} goes by that:`,
+    `Its placement follows ${placed.why}. As of ${at(placed.timeUs)}, ${placed.node} places it as follows:`,
   ];
   const holders = placed.others.filter((other) => placementOf(other) === 'holder');
   if (holders.length > 0)
     lines.push(
-      `  ${listOf(holders.map(({ node }) => node))}: first in the pod's own order of those that may hold it and are there.`,
+      `  ${listOf(holders.map(({ node }) => node))}: ranked highest for this pod among the allowed, available hosts.`,
     );
   const others = placed.others.filter((other) => !holders.includes(other));
   for (const { names, reason } of gather(
@@ -71,19 +72,19 @@ function tellShortage(pod: PodHistory, histories: Histories, most: number): stri
   const { wanted, lacking, isShort } = standingOf(pod, most);
   if (!isShort) return [];
   const lines = [
-    `It is under-replicated: ${pod.copies.size - countStray(pod, wanted)} of ${most} copies are where they are to be.`,
+    `It is under-replicated: ${pod.copies.size - countStray(pod, wanted)} of ${most} replicas are in place.`,
   ];
   if (wanted.length < most)
     lines.push(
-      `  Only ${wanted.length} of its hosts may hold it and ${wanted.length === 1 ? 'is' : 'are'} there: fewer copies rather than one where it may not be.`,
+      `  Only ${wanted.length} allowed ${wanted.length === 1 ? 'host is' : 'hosts are'} available. The policy takes priority over the replica count.`,
     );
   for (const node of lacking) {
     const declined = pod.declined.get(node);
     const why =
       declined === undefined
-        ? 'has not taken a copy yet'
-        : `did not take one at ${at(declined.timeUs)}: ${declined.why}`;
-    lines.push(`  ${node} is to have a copy, and ${why}${stateOf(node, histories)}.`);
+        ? 'has not stored it yet'
+        : `declined it at ${at(declined.timeUs)}: ${declined.why}`;
+    lines.push(`  ${node} is assigned a replica, but ${why}${stateOf(node, histories)}.`);
   }
   return lines;
 }
@@ -96,26 +97,26 @@ function tellGone({ gone }: PodHistory): string[] {
   const told = gone.slice(-MOST_GONE);
   const left = gone.length - told.length;
   return [
-    ...told.map(({ node, atUs, why }) => `${node} had a copy until ${at(atUs)}: ${why}.`),
-    ...(left > 0 ? [`${left} other ${left === 1 ? 'copy has' : 'copies have'} gone before that.`] : []),
+    ...told.map(({ node, atUs, why }) => `${node} had a replica until ${at(atUs)}: ${why}.`),
+    ...(left > 0 ? [`${left} other ${left === 1 ? 'replica was' : 'replicas were'} removed earlier.`] : []),
   ];
 }
 
-/** Uses by others are told of the last few. */
+/** Maximum number of reads by other users shown. */
 const MOST_GIVEN = 12;
 
 function tellGiven({ given }: PodHistory): string[] {
-  // Runs of earlier versions have not recorded it: nothing is concluded from silence.
+  // Older runs did not record reads, so an empty list does not prove that there were none.
   if (given.length === 0) return [];
   const told = given.slice(-MOST_GIVEN);
   const left = given.length - told.length;
   return [
-    `Others were given it ${given.length === 1 ? 'once' : `${given.length} times`}${left > 0 ? `; the last ${told.length}` : ''}:`,
-    ...told.map(({ timeUs, node, about, why }) => `  ${at(timeUs)}  by ${node}, through ${about}: ${why}.`),
+    `Other users read it ${given.length === 1 ? 'once' : `${given.length} times`}${left > 0 ? `; the last ${told.length}` : ''}:`,
+    ...told.map(({ timeUs, node, about, why }) => `  ${at(timeUs)}  from ${node}, through ${about}: ${why}.`),
   ];
 }
 
-/** What is known of a node that matters to whoever waits for it. */
+/** Returns a suffix such as ` (down since 1:23.4)` if the node is down, or else an empty string. */
 function stateOf(node: string, { nodes }: Histories): string {
   const last = nodes.get(node)?.facts.findLast(({ what }) => what === 'down' || what === 'ready');
   if (last?.what !== 'down') return '';

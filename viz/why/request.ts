@@ -2,7 +2,7 @@ import type { RequestStory, StoryStep } from '../../sim/record/frame.ts';
 import { OPEN, reasonOf } from '../words/outcomes.ts';
 import { at, gather, listOf } from './format.ts';
 
-/** Why a request was answered as it was, or not at all, in sentences. */
+/** Explains the outcome of an inference request. */
 export function tellRequest(story: RequestStory): string[] {
   const { cluster, gateway, model, askedUs, endedUs, outcome, server, servedBy, detail } = story;
   const seconds = ((endedUs - askedUs) / 1_000_000).toFixed(1);
@@ -12,12 +12,12 @@ export function tellRequest(story: RequestStory): string[] {
       ? `It was still open when the run ended, ${seconds} s later.`
       : outcome === 'OK'
         ? `It was answered after ${seconds} s by ${server ?? 'nobody'} (${servedBy ?? 'nowhere'}).`
-        : `It ended after ${seconds} s in ${outcome}: ${reasonOf(outcome)}${detail === '' ? '' : ` (${detail})`}.`,
+        : `It failed after ${seconds} s with ${outcome}: ${reasonOf(outcome)}${detail === '' ? '' : ` (${detail})`}.`,
     ...tellSteps(story.steps, outcome === 'OK'),
   ];
 }
 
-/** What was noted, a line each; who was passed over is named once for each reason. */
+/** Describes each step of a request trace. A skipped node is listed only once per reason. */
 export function tellSteps(steps: readonly StoryStep[], isAnswered: boolean): string[] {
   const lines: string[] = [];
   const told = new Set<string>();
@@ -32,7 +32,7 @@ export function tellSteps(steps: readonly StoryStep[], isAnswered: boolean): str
       (one) => one.reason,
       (one) => one.node,
     ))
-      lines.push(`    Passed over: ${listOf(names)}: ${reason}.`);
+      lines.push(`    Skipped ${listOf(names)}: ${reason}.`);
   }
   return lines;
 }
@@ -40,13 +40,15 @@ export function tellSteps(steps: readonly StoryStep[], isAnswered: boolean): str
 function tellStep({ what, node, about, stage, refusal }: StoryStep, isAnswered: boolean): string {
   switch (what) {
     case 'opened':
-      return `${node} takes it.`;
+      return `${node} accepts the request.`;
     case 'asked':
       return `${node} asks ${about ?? 'itself'}, stage ${stage}.`;
     case 'struck':
-      if (about === null) return `${node} finds nobody, stage ${stage}.`;
-      return `${about} ${refusal === null ? 'does not answer' : `refuses: ${refusal}`}, as ${node} says.`;
+      if (about === null) return `${node} finds no candidate, stage ${stage}.`;
+      return `${about} ${refusal === null ? 'times out' : `refuses: ${refusal}`} (reported by ${node}).`;
     case 'outcome':
-      return isAnswered ? `${node} hands out the answer of ${about ?? 'its own'}.` : `${node} gives up.`;
+      return isAnswered
+        ? `${node} returns the answer from ${about ?? 'its own model'}.`
+        : `${node} gives up.`;
   }
 }

@@ -1,3 +1,4 @@
+/** Implements `watershed why`. It replays a run's recorded facts, and one module per subject turns them into text. */
 import type { Histories } from '../data/histories.ts';
 import { RunView } from '../data/run-view.ts';
 import { ViewError, type Explanation } from '../data/view.ts';
@@ -17,18 +18,21 @@ export interface Question {
   readonly run: string;
   readonly subject: Subject;
   readonly name: string;
-  /** As things stood then, µs; null: at the end. */
+  /** The time to explain, or null for the end of the run. */
   readonly atUs: number | null;
-  /** Of a node: one thing that it goes by, as `retries`. Absent: all that is known of it. */
+  /** For a node, restricts the explanation to one setting, e.g. `retries`. */
   readonly setting?: string;
 }
 
-/** Where nothing is called so, what there is instead. */
+/** An explanation, or the list of valid names if the requested name does not exist. */
 export type Reasons = Explanation | { readonly names: readonly string[] };
 
 const MOST_ASKED = 12;
 
-/** Why a pod, a model, a node, a request or an agent of a run is as it is, by what was recorded. @throws ViewError if the run did not record it */
+/**
+ * Explains the state of a pod, model, node, request or agent in a recorded run.
+ * @throws ViewError if the run lacks the necessary records
+ */
 export async function explain({ run, ...question }: Question): Promise<Reasons> {
   const view = await RunView.open(run);
   try {
@@ -38,14 +42,14 @@ export async function explain({ run, ...question }: Question): Promise<Reasons> 
   }
 }
 
-/** @throws ViewError if the run did not record it */
+/** @throws ViewError if the run lacks the necessary records */
 export async function explainIn(
   view: RunView,
   { subject, name, atUs, setting }: Omit<Question, 'run'>,
 ): Promise<Reasons> {
   const { header, endUs } = view;
   if (subject === 'request') {
-    // A story has an end: it is told as a whole.
+    // A request is always explained in full, regardless of `atUs`.
     const title = `request ${name} of ${header.name}, seed ${header.seed}`;
     const story = await view.story(name);
     if (story !== null) return { lines: [title, ...tellRequest(story)] };
@@ -56,17 +60,17 @@ export async function explainIn(
   }
   const wantedUs = Math.min(atUs ?? endUs, endUs);
   const recordedUs = await view.factsUntilUs();
-  if (recordedUs === 0) throw new ViewError('facts.jsonl of this run holds nothing whole; run it again');
-  // Of what came after the last that is known nothing is concluded from silence.
+  if (recordedUs === 0) throw new ViewError('facts.jsonl has no complete record; run the scenario again');
+  // Stop at the last recorded fact, because a truncated file says nothing about later times.
   const untilUs = Math.min(wantedUs, recordedUs);
   const histories = await view.histories(untilUs);
   const names = namesOf(subject, view, histories);
   if (!names.includes(name)) return { names };
   const title = [
-    `${name}, as it stood at ${at(untilUs)} of ${header.name}, seed ${header.seed}`,
+    `${name}, as of ${at(untilUs)} in ${header.name}, seed ${header.seed}`,
     ...(untilUs < wantedUs
       ? [
-          `facts.jsonl breaks off there, and the run went on to ${at(endUs)}: of what came after, nothing is known.`,
+          `facts.jsonl is truncated at that time, although the run continued to ${at(endUs)}. Later events are unknown.`,
         ]
       : []),
   ];
@@ -85,7 +89,7 @@ export async function explainIn(
   const settings = histories.settings.get(name) ?? [];
   if (setting !== undefined) return { lines: [...title, ...tellSetting(name, setting, settings)] };
   if (view.lacksStories)
-    title.push('Lines of requests.jsonl are missing: what was noted with those is not counted.');
+    title.push('requests.jsonl is incomplete, so the request counts below may be too low.');
   const rejections = new Rejections();
   for await (const story of view.stories()) if (story.endedUs <= untilUs) rejections.take(name, story);
   return { lines: [...title, ...tellNode(name, histories, header, rejections), ...tellSettings(settings)] };

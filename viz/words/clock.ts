@@ -1,4 +1,4 @@
-/** 83_400_000 as `1:23`, or with tenths as `1:23.4`; from an hour on, `1:02:03`. */
+/** Formats 83_400_000 µs as `1:23`, or `1:23.4` with tenths. Times of an hour or more look like `1:02:03`. */
 export function formatClock(timeUs: number, withTenths = false): string {
   const unitUs = withTenths ? 100_000 : 1_000_000;
   const units = Math.max(0, Math.floor(timeUs / unitUs));
@@ -9,7 +9,7 @@ export function formatClock(timeUs: number, withTenths = false): string {
   return withTenths ? `${text}.${units % 10}` : text;
 }
 
-/** A span: `3 ms`, `0.34 s`, `12.3 s`, `2 min 5 s`. */
+/** Formats a duration, e.g. `3 ms`, `0.34 s`, `12.3 s` or `2 min 5 s`. */
 export function formatSpan(spanUs: number): string {
   if (spanUs < 100_000) return `${Math.round(spanUs / 1_000)} ms`;
   if (spanUs < 9_995_000) return `${(spanUs / 1_000_000).toFixed(2)} s`;
@@ -18,7 +18,7 @@ export function formatSpan(spanUs: number): string {
   return `${Math.floor(seconds / 60)} min ${seconds % 60} s`;
 }
 
-/** The clock in words, for those who listen. */
+/** Formats a time for screen readers. */
 export function speakClock(timeUs: number): string {
   const seconds = Math.max(0, Math.floor(timeUs / 1_000_000));
   const minutes = Math.floor(seconds / 60);

@@ -1,17 +1,17 @@
-/** Where a request was served, nearest first: how the chart splits those that ended well. */
+/** Where a request was served, nearest first. The chart splits successful requests by these values. */
 export const PLACES = ['local', 'cluster', 'federation'] as const;
 export type Place = (typeof PLACES)[number];
 
 export const PLACE_LABELS: Readonly<Record<Place, string>> = {
-  local: 'by the gateway asked',
+  local: 'by the gateway itself',
   cluster: 'in the home cluster',
   federation: 'by another cluster',
 };
 
-/** Stands for the outcome of a request that had none when the run ended. */
+/** The pseudo-outcome of a request that was still in progress when the run ended. */
 export const OPEN = 'OPEN';
 
-/** Why a request ended badly, as a sentence without its full stop. */
+/** An explanation of each error code, without a full stop. */
 const REASONS: Readonly<Record<string, string>> = {
   NO_CAPABLE_NODE: 'no node was found that can run the model',
   NO_ELIGIBLE_NODE: 'nodes that can run the model exist, but the request may not go to any of them',
@@ -19,12 +19,12 @@ const REASONS: Readonly<Record<string, string>> = {
   DEADLINE_EXCEEDED: 'no answer came before the deadline',
   CLUSTER_UNREACHABLE: 'the clusters that might have answered could not be reached',
   TRUST_TOO_LOW: 'no node that can run the model is trusted enough',
-  CONSENT_REQUIRED: 'the consent that this needs was not given',
-  UNKNOWN_MODEL: 'nobody knows a model of that name',
-  NOT_ADMITTED: 'the asker is not admitted',
+  CONSENT_REQUIRED: 'the required consent was not given',
+  UNKNOWN_MODEL: 'no node knows a model of that name',
+  NOT_ADMITTED: 'the caller is not admitted',
   NOT_READY: 'the cluster was not ready to answer',
-  UNKNOWN_OUTCOME: 'whoever held it fell silent, so nobody can say what became of it',
-  INTERNAL: 'something broke inside',
+  UNKNOWN_OUTCOME: 'the node handling it stopped responding, so the outcome is unknown',
+  INTERNAL: 'an internal error occurred',
   INVALID_REQUEST: 'the request was invalid, for example too long for the model',
   CANCELLED: 'the user cancelled it before a model started on it',
 };
@@ -33,18 +33,19 @@ export function reasonOf(outcome: string): string {
   return REASONS[outcome] ?? 'it was refused';
 }
 
-/** `CLUSTER_UNREACHABLE` as `cluster unreachable`. */
+/** Converts `CLUSTER_UNREACHABLE` to `cluster unreachable`. */
 export function labelOf(outcome: string): string {
   if (outcome === 'OK') return 'answered';
   if (outcome === OPEN) return 'still open at the end';
+  if (outcome === 'deletion asked for') return 'deletion requested';
   return outcome.toLowerCase().replaceAll('_', ' ');
 }
 
 const POD = 'pod:';
-/** How what is asked of a pod ends well, each with its colour. */
+/** The successful outcomes of pod requests. Each has its own colour. */
 const POD_ENDS = ['written', 'written, fragile', 'read', 'policy set', 'deletion asked for'];
 
-/** The series of what was asked of pods and ended so. */
+/** Returns the series name for a pod request outcome. */
 export function podSeriesOf(how: string): string {
   return POD + how;
 }
@@ -53,12 +54,12 @@ export function isOfPods(series: string): boolean {
   return series.startsWith(POD);
 }
 
-/** How that ended of which a series of pods tells. */
+/** The inverse of `podSeriesOf`. */
 export function endOfSeries(series: string): string {
   return series.slice(POD.length);
 }
 
-/** The colour of a series of the chart: a place, an error code, or an end of what pods were asked. Defined, for light and dark, in colours.css. */
+/** Returns the CSS colour of a chart series. colours.css defines the light and dark variants. */
 export function colourOf(series: string): string {
   if (isOfPods(series)) {
     const end = endOfSeries(series);

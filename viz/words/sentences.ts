@@ -2,42 +2,39 @@ import type { FrameHeader, RequestStory, StoryStep } from '../../sim/record/fram
 import { formatSpan } from './clock.ts';
 import { OPEN, reasonOf } from './outcomes.ts';
 
-/** One step of a story, to be read. */
+/** One step of a request trace, as displayed. */
 export interface Sentence {
   readonly timeUs: number;
   readonly text: string;
-  /** Where it was tried: in the words of §5.3. */
+  /** The routing stage: local, cluster or federation. */
   readonly stage: StoryStep['stage'];
   readonly tone: 'plain' | 'good' | 'bad';
-  /** Who was passed over since the last sentence, and why. */
+  /** The candidates skipped since the previous step, with reasons. */
   readonly struck: readonly { readonly who: string; readonly reason: string }[];
-  /** What its cluster thought of whoever the sentence is about; null: that it was there. */
+  /** A remark on the target node's membership state, or null if its cluster considered it alive. */
   readonly aside: string | null;
 }
 
 export interface Naming {
-  /** Label of the cluster of that name. */
   labelOf(cluster: string): string;
-  /** Cluster of the node of that name; null for one that the header does not know. */
+  /** Returns a node's cluster, or null if the node is not in the header. */
   clusterOf(node: string): string | null;
-  /** What a node was then in the eyes of its cluster; null: alive, or nobody knows. */
+  /** Describes a node's membership state at a time. Returns null if it was alive or its state is unknown. */
   membershipOf?(node: string, timeUs: number): string | null;
 }
 
-/** What became of it, in one sentence. */
 export function tellOutcome(story: RequestStory, naming: Naming): string {
   const span = formatSpan(story.endedUs - story.askedUs);
-  if (story.outcome === OPEN) return `Still open when the run ended, ${span} after it was asked.`;
-  if (story.outcome !== 'OK') return `Refused after ${span}: ${reasonOf(story.outcome)}.`;
+  if (story.outcome === OPEN) return `Still open when the run ended, ${span} after it was submitted.`;
+  if (story.outcome !== 'OK') return `Failed after ${span}: ${reasonOf(story.outcome)}.`;
   return `Answered after ${span} by ${whereOf(story.server ?? '', story.cluster, naming)}.`;
 }
 
-/** Who asked whom for what, in one sentence. */
 export function tellQuestion(story: RequestStory, naming: Naming): string {
   return `A user of ${naming.labelOf(story.cluster)} asked ${shortOf(story.gateway)} for ${story.model}.`;
 }
 
-/** Each step as a sentence; a candidate that was passed over is named once, when it was first noted. */
+/** Describes each step of a trace. A skipped candidate is listed only the first time for each reason. */
 export function tellSteps(story: RequestStory, naming: Naming): Sentence[] {
   const told = new Set<string>();
   return story.steps.map((step) => {
@@ -55,14 +52,14 @@ export function tellSteps(story: RequestStory, naming: Naming): Sentence[] {
   });
 }
 
-/** Who is asked, or answers nothing, may be known to be gone, or not yet. */
+/** Notes whether the step's target was suspected or declared dead at the time. */
 function tellMembershipView({ what, about, timeUs }: StoryStep, naming: Naming): string | null {
   if (about === null || what === 'outcome') return null;
   const membership = naming.membershipOf?.(about, timeUs) ?? null;
-  return membership === null ? null : `${shortOf(about)} was then ${membership}.`;
+  return membership === null ? null : `${shortOf(about)} at that time: ${membership}.`;
 }
 
-/** Nodes of one cluster that were passed over for one reason, in one line. */
+/** Groups skipped nodes by cluster and reason. */
 function gatherRejected(rejected: StoryStep['struck'], naming: Naming): Sentence['struck'] {
   const lines = new Map<string, { cluster: string; reason: string; nodes: string[] }>();
   for (const { node, cluster, reason } of rejected) {
@@ -86,22 +83,22 @@ function tellStep(
   const about = step.about === null ? null : whereOf(step.about, story.cluster, naming);
   switch (step.what) {
     case 'opened':
-      return { text: `${who} takes the request.`, tone: 'plain' };
+      return { text: `${who} accepts the request.`, tone: 'plain' };
     case 'asked':
       return { text: tellAsked(step, who, about, story, naming), tone: 'plain' };
     case 'struck':
       return { text: tellRejected(step, who, about ?? 'itself'), tone: 'bad' };
     case 'outcome':
       return story.outcome === 'OK'
-        ? { text: `${who} hands the user the answer of ${about ?? 'its own'}.`, tone: 'good' }
+        ? { text: `${who} returns the answer from ${about ?? 'its own model'}.`, tone: 'good' }
         : { text: `${who} gives up: ${reasonOf(story.outcome)}.`, tone: 'bad' };
   }
 }
 
-/** A refusal is an answer, too. Runs of earlier versions do not tell it from silence. */
+/** Distinguishes a refusal from a timeout. Older runs did not record refusals, so theirs appear as timeouts. */
 function tellRejected({ refusal }: StoryStep, who: string, about: string): string {
   return (refusal ?? null) === null
-    ? `${who} gets no answer from ${about}.`
+    ? `${who} times out waiting for ${about}.`
     : `${who} is refused by ${about}: ${reasonOf(refusal!)}.`;
 }
 
@@ -112,52 +109,51 @@ function tellAsked(
   story: RequestStory,
   naming: Naming,
 ): string {
-  if (about === null && step.stage !== 'federation') return `${who} tries to answer it itself.`;
+  if (about === null && step.stage !== 'federation') return `${who} tries to serve it locally.`;
   const [here, there] = [naming.clusterOf(step.node), naming.clusterOf(step.about ?? step.node)];
-  if (here !== there && there !== null)
-    return `${who} carries it to ${naming.labelOf(there)}: asks ${about}.`;
+  if (here !== there && there !== null) return `${who} forwards it to ${about}.`;
   if (step.stage === 'federation') {
-    // A bridge is known only from the index's answer, so without strikes that answer named nobody.
+    // Bridges come from an index lookup. If no candidate was skipped, that lookup found no local compute node.
     const home = naming.labelOf(story.cluster);
     const nobody =
-      step.struck.length === 0 ? `Nobody in ${home} offers the model` : `Nobody is left in ${home}`;
+      step.struck.length === 0 ? `No node in ${home} offers the model` : `No candidate is left in ${home}`;
     const isFirst =
       story.steps.find(({ what, stage }) => what === 'asked' && stage === 'federation') === step;
     const bridge = about === null ? 'as its own bridge' : `through ${about}`;
     return isFirst
-      ? `${nobody}: ${who} turns to the federation, ${bridge}.`
-      : `${who} turns to the federation again, ${bridge}.`;
+      ? `${nobody}: ${who} tries the federation, ${bridge}.`
+      : `${who} tries the federation again, ${bridge}.`;
   }
   return `${who} asks ${about}${here === story.cluster ? ', in the same cluster' : ''}.`;
 }
 
-/** `compute-1` at home, `compute-1 in Korea` elsewhere. */
+/** Returns `compute-1` for a node in the home cluster, and `compute-1 in Korea` for any other. */
 function whereOf(node: string, home: string, naming: Naming): string {
   const cluster = naming.clusterOf(node);
   if (cluster === null) return node === '' ? 'nobody' : node;
   return cluster === home ? shortOf(node) : `${shortOf(node)} in ${naming.labelOf(cluster)}`;
 }
 
-/** `korea/compute-1` as `compute-1`. */
+/** Converts `korea/compute-1` to `compute-1`. */
 export function shortOf(node: string): string {
   return node.slice(node.lastIndexOf('/') + 1);
 }
 
-/** What a cluster is called on the page; one that the header does not know has only its name. */
+/** Returns a cluster's display label, or its name if it is not in the header. */
 export function labelOfCluster({ clusters }: Pick<FrameHeader, 'clusters'>, name: string): string {
   return clusters.find((one) => one.name === name)?.label ?? name;
 }
 
-/** `1 node`, `2 nodes`. */
+/** Formats a count, e.g. `1 node` or `2 nodes`. */
 export function countOf(count: number, what: string): string {
   return `${count} ${what}${count === 1 ? '' : 's'}`;
 }
 
-/** From whom to whom a request went, for the map. */
+/** One hop of a request's route on the map. */
 export interface Hop {
   readonly from: string;
   readonly to: string;
-  /** `answered`: on the way of the answer; `vain`: asked, and passed over later or without an answer. */
+  /** `answered` if the hop led to the answer, and `vain` if the attempt failed or was abandoned. */
   readonly fate: 'answered' | 'vain';
 }
 
@@ -177,7 +173,7 @@ export function hopsOf(story: RequestStory): Hop[] {
   return keepWayOf(story, hops);
 }
 
-/** Of the answered ones only those that lie on the way from the gateway to the server; the rest were in vain. */
+/** Marks as `vain` every hop that is not on the path from the gateway to the serving node. */
 function keepWayOf(story: RequestStory, hops: readonly Hop[]): Hop[] {
   const way = new Set<Hop>();
   let at = story.gateway;

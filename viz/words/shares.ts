@@ -1,4 +1,4 @@
-/** What shares of votes are called, in parts per million. */
+/** Names of common voting thresholds, keyed by parts per million. */
 export const SHARE_NAMES: Readonly<Record<number, string>> = {
   333_333: 'a third',
   500_001: 'more than half',

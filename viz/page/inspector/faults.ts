@@ -8,31 +8,31 @@ import { paragraphOf } from './members.ts';
 
 const MOST_ROWS = 100;
 
-/** A fault: when it acted, how requests ended meanwhile and how before, and what else happened. */
+/** Describes a fault: its time span, request outcomes before, during and after it, and concurrent events. */
 export function drawFault(store: Store, name: string): HTMLElement[] {
   const fault = store.faults.find(({ number }) => String(number) === name);
-  if (fault === undefined) return [paragraphOf('It has not come in this run.')];
+  if (fault === undefined) return [paragraphOf('This fault was not injected in this run.')];
   const untilUs = Math.min(fault.untilUs ?? Infinity, store.endUs);
   const meanwhile = store.happenings.filter(({ atUs }) => atUs >= fault.atUs && atUs <= untilUs);
   const list = document.createElement('ol');
   list.className = 'rows entry-rows';
   list.append(
-    headingOf('While it acted', meanwhile.length, 'event'),
+    headingOf('During the fault', meanwhile.length, 'event'),
     ...meanwhile.slice(0, MOST_ROWS).map(drawEvent),
   );
   return [
-    // What has no name of its own has this for a title.
+    // An unnamed fault already has its label as the panel title, so skip that line.
     ...describeFault(fault, store.startUs)
       .slice(fault.name === undefined ? 1 : 0)
       .map((line) => paragraphOf(line)),
     ...tellEnds(store, 'Before', store.startUs, fault.atUs),
-    ...(untilUs > fault.atUs ? tellEnds(store, 'Meanwhile', fault.atUs, untilUs) : []),
-    ...(untilUs < store.endUs ? tellEnds(store, 'Afterwards', untilUs, store.endUs) : []),
+    ...(untilUs > fault.atUs ? tellEnds(store, 'During', fault.atUs, untilUs) : []),
+    ...(untilUs < store.endUs ? tellEnds(store, 'After', untilUs, store.endUs) : []),
     list,
   ];
 }
 
-/** How requests ended from one moment to another, to the frame. */
+/** Summarises the request outcomes between two times, at frame resolution. */
 function tellEnds(store: Store, when: string, fromUs: number, untilUs: number): HTMLElement[] {
   const [before, last] = [fromUs, untilUs].map((timeUs) => store.indexAt(timeUs));
   const countOf = (series: string): number => store.sumAt(series, last) - store.sumAt(series, before);
@@ -44,7 +44,7 @@ function tellEnds(store: Store, when: string, fromUs: number, untilUs: number): 
   const share = `${((100 * answered) / all).toFixed(1)} %`;
   const span = `${formatClock(fromUs - store.startUs)} – ${formatClock(untilUs - store.startUs)}`;
   return [
-    paragraphOf(`${when}, ${span}: of ${formatCount(all)} requests ${share} were answered.`),
+    paragraphOf(`${when}, ${span}: ${share} of ${formatCount(all)} requests were answered.`),
     ...errors.map(([code, count]) => paragraphOf(`${formatCount(count)} ${labelOf(code)}`, 'under')),
   ];
 }

@@ -4,10 +4,7 @@ import { nodesOf, podsIn, STATE_LABELS } from '../nodes.ts';
 import { countOf, shortOf } from '../../words/sentences.ts';
 import type { Store } from '../store.ts';
 
-/**
- * Pods of nodes that run, at the position: each host by how many copies it has, and what of them is to be looked after. Which pods those
- * are hosts tell nobody but their owners.
- */
+/** Lists the pod hosts of a live federation with their replica counts. Hosts reveal pod names only to owners. */
 export function drawLivePods(store: Store): HTMLElement[] {
   const rows = store.header.clusters.flatMap(({ name, label }) => {
     const hosts = nodesOf(store.header, name, 'pod-host');
@@ -15,7 +12,10 @@ export function drawLivePods(store: Store): HTMLElement[] {
       ? []
       : [headingOf(label, hosts.length, 'host'), ...hosts.map((host) => drawHost(store, host))];
   });
-  return [...rows, messageOf('Which pods these are, hosts tell their owners only: watershed pod where NAME')];
+  return [
+    ...rows,
+    messageOf('Pod names are private. Owners can locate a pod with: watershed pod where NAME'),
+  ];
 }
 
 function drawHost(store: Store, host: number): HTMLElement {
@@ -26,7 +26,7 @@ function drawHost(store: Store, host: number): HTMLElement {
   const [, held = 0, short = 0, deleting = 0] = counts ?? [];
   if (short + deleting > 0) button.dataset['state'] = deleting > 0 ? 'deleting' : 'short';
   const told = [
-    ...(short === 0 ? [] : [`${short} with too few copies`]),
+    ...(short === 0 ? [] : [`${short} under-replicated`]),
     ...(deleting === 0
       ? []
       : [`${countOf(deleting, 'deletion')} not confirmed by ${awaitedBy(store, host)}`]),
@@ -42,7 +42,7 @@ function drawHost(store: Store, host: number): HTMLElement {
   return item;
 }
 
-/** What a pod host waits for at the position, in sentences. */
+/** Explains why a host has under-replicated pods or pending deletions. */
 export function tellShortage(store: Store, host: number): string[] {
   const { header } = store;
   const frame = frameOf(store);
@@ -55,8 +55,8 @@ export function tellShortage(store: Store, host: number): string[] {
       .map((one) => `${nameOf(store, one)} (${STATE_LABELS[frame.states[one]]})`);
     told.push(
       away.length === 0
-        ? 'Copies are being made, or a policy permits no more.'
-        : `Copies are missing at ${away.join(', ')}.`,
+        ? 'Replication is in progress, or a policy allows no more replicas.'
+        : `Replicas are missing on ${away.join(', ')}.`,
     );
   }
   if (deleting > 0) told.push(`Deletions are certified once confirmed by ${awaitedBy(store, host)}.`);

@@ -7,7 +7,7 @@ import { describeNode, nodesOf, MEMBERSHIP_LABELS, membershipIn, STATE_LABELS } 
 import { countOf, shortOf } from '../../words/sentences.ts';
 import type { Store } from '../store.ts';
 
-/** A cluster at the position: how many of its nodes are up, and each of them, to be asked about. */
+/** Describes a cluster and lists its nodes. */
 export function drawCluster(store: Store, name: string): HTMLElement[] {
   const { header, index, frames, positionUs } = store;
   const cluster = header.clusters.find((one) => one.name === name);
@@ -17,13 +17,13 @@ export function drawCluster(store: Store, name: string): HTMLElement[] {
   const up = nodes.filter((node) => frame?.states[node] === 'up').length;
   const jobs = nodes.reduce((sum, node) => sum + (frame?.loads[node] ?? 0), 0);
   return [
-    paragraphOf(`${cluster.region}, as it stood at ${formatClock(positionUs, true)}`, 'as-of'),
-    paragraphOf(`${up} of ${countOf(nodes.length, 'node')} up, ${countOf(jobs, 'job')} at work or waiting.`),
+    paragraphOf(`${cluster.region}, as of ${formatClock(positionUs, true)}`, 'as-of'),
+    paragraphOf(`${up} of ${countOf(nodes.length, 'node')} up, ${countOf(jobs, 'job')} running or queued.`),
     listNodes(store, nodes),
   ];
 }
 
-/** What passes between two clusters at the position, and the bridges that it passes through. */
+/** Describes the traffic between two clusters and lists their bridges. */
 export function drawLink(store: Store, name: string): HTMLElement[] {
   const { header, index, frames, positionUs } = store;
   const link = findLink(header, name);
@@ -38,13 +38,13 @@ export function drawLink(store: Store, name: string): HTMLElement[] {
     return list;
   });
   return [
-    paragraphOf(`as it stood at ${formatClock(positionUs, true)}`, 'as-of'),
+    paragraphOf(`as of ${formatClock(positionUs, true)}`, 'as-of'),
     ...describeLink(header, link).map((line) => paragraphOf(line)),
     ...lists,
   ];
 }
 
-/** Nodes by their places in the header, each to be asked about. */
+/** Lists nodes, given by their indexes in the header, as clickable rows. */
 function listNodes({ header, index, frames, trusts }: Store, nodes: readonly number[]): HTMLElement {
   const frame = frames[index] ?? null;
   const list = document.createElement('ol');
@@ -73,7 +73,7 @@ function listNodes({ header, index, frames, trusts }: Store, nodes: readonly num
   return list;
 }
 
-/** A node that is alive: how it is, and what befell it. Why, only recorded runs tell. */
+/** Describes a live node's state and events. Full explanations exist only for recorded runs. */
 export function drawLiveNode(store: Store, name: string): HTMLElement[] {
   const { header, index, frames, trusts, positionUs } = store;
   const node = header.nodes.findIndex((one) => one.name === name);
@@ -81,7 +81,7 @@ export function drawLiveNode(store: Store, name: string): HTMLElement[] {
   const [, ...lines] = describeNode(header, node, trusts[node], frames[index] ?? null);
   const past = store.happenings.filter(({ atUs, subject }) => atUs <= positionUs && subject?.name === name);
   return [
-    paragraphOf(`as it stood at ${formatClock(positionUs, true)}`, 'as-of'),
+    paragraphOf(`as of ${formatClock(positionUs, true)}`, 'as-of'),
     ...lines.map((line) => paragraphOf(line)),
     ...tellShortage(store, node).map((line) => paragraphOf(line)),
     ...past.map(({ atUs, kind }) =>

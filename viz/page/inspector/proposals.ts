@@ -12,7 +12,7 @@ export function titleOfProposal(id: string): string | undefined {
   return findProposal(id)?.title;
 }
 
-/** What operators were asked, what has come of it by the position and why, and who has voted how. */
+/** Describes a proposal's changes, status, votes and comments at the playback position. */
 export async function drawProposal(store: Store, id: string): Promise<HTMLElement[]> {
   const decisions = await loadDecisions(store);
   const proposal = findProposal(id);
@@ -21,14 +21,11 @@ export async function drawProposal(store: Store, id: string): Promise<HTMLElemen
   const { positionUs, header } = store;
   const comments = (proposal.comments ?? []).filter(({ atUs }) => atUs <= positionUs);
   return [
-    paragraphOf(
-      `${labelOfCluster(header, cluster)}, as it stood at ${formatClock(positionUs, true)}`,
-      'as-of',
-    ),
-    paragraphOf(`${author} proposed it at ${formatClock(proposedUs)}, on the track ${track}:`),
+    paragraphOf(`${labelOfCluster(header, cluster)}, as of ${formatClock(positionUs, true)}`, 'as-of'),
+    paragraphOf(`${author} proposed it at ${formatClock(proposedUs)}, on the ${track} track:`),
     ...changes.map((change) => paragraphOf(sayChange(change, decisions), 'under')),
     ...(isVotedOn(proposal) ? drawVote(decisions, proposal, positionUs) : [tellNoted(proposal, positionUs)]),
-    ...(comments.length === 0 ? [] : [headingOfText('What operators say')]),
+    ...(comments.length === 0 ? [] : [headingOfText('Comments')]),
     ...comments.map(({ atUs, operator, text }) =>
       paragraphOf(`${operator}, at ${formatClock(atUs)}: “${text}”`, 'comment'),
     ),
@@ -41,7 +38,7 @@ function drawVote(decisions: Decisions, proposal: ProposalStory, atUs: number): 
   return [
     headingOfText(askWhy(findStanding(proposal, atUs))),
     ...stands.map((line) => paragraphOf(line)),
-    ...(voters.length === 0 ? [] : [headingOfText('Who has voted how')]),
+    ...(voters.length === 0 ? [] : [headingOfText('Votes')]),
     ...voters.map((line) => paragraphOf(line)),
   ];
 }
@@ -50,8 +47,8 @@ function tellNoted(proposal: ProposalStory, atUs: number): HTMLElement {
   const count = findCount(proposal, atUs);
   return paragraphOf(
     count === null
-      ? 'Nobody votes on that. It has yet to be noted.'
-      : `Nobody votes on that. It was noted at ${formatClock(count.atUs)}, as decision ${count.height}.`,
+      ? 'This needs no vote. It has not been recorded yet.'
+      : `This needs no vote. It was recorded at ${formatClock(count.atUs)}, as decision ${count.height}.`,
   );
 }
 

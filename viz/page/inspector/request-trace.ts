@@ -12,7 +12,7 @@ const STAGE_LABELS: Readonly<Record<Sentence['stage'], string>> = {
   federation: 'In the federation',
 };
 
-/** The story of the selected request, instead of the figures and the list. */
+/** The side panel that shows the selected request's trace. */
 export class Story {
   private readonly store: Store;
   private readonly panel = document.querySelector<HTMLElement>('.story')!;
@@ -38,12 +38,12 @@ export class Story {
     });
   }
 
-  /** Whoever selects a request knows its name, but mostly not its story. */
+  /** Fetches the trace, since a selection usually carries only the request id. */
   private async fetch(): Promise<void> {
     const { selection, story } = this.store;
     if (selection?.kind !== 'request' || story !== null) return;
     const fetched = await fetchStory(selection.name).catch((error: Error) => error);
-    // Something else may be selected by now.
+    // The selection may have changed during the fetch.
     if (this.store.selection !== selection) return;
     if (!(fetched instanceof Error)) this.store.setStory(fetched);
     else this.panel.replaceChildren(textOf('p', 'when', fetched.message));
@@ -53,7 +53,7 @@ export class Story {
     const { selection, story: selected } = this.store;
     this.panel.hidden = selection?.kind !== 'request';
     if (this.panel.hidden) this.panel.replaceChildren();
-    // From one request to the next the panel would flicker if it were emptied.
+    // Keep the previous trace until the next one loads, to avoid flicker.
     if (selected === null) return;
     const steps = document.createElement('ol');
     steps.className = 'steps';
@@ -91,7 +91,7 @@ function drawSteps(sentences: readonly Sentence[], story: RequestStory): HTMLLIE
     const item = document.createElement('li');
     item.className = sentence.tone;
     item.dataset['test'] = 'step';
-    // The first note of a request and its outcome belong to no stage of the search.
+    // The first and last steps belong to no routing stage.
     const isEdge = i === 0 || i === sentences.length - 1;
     if (!isEdge && sentence.stage !== stage) {
       stage = sentence.stage;

@@ -3,7 +3,7 @@ import type { Store } from '../store.ts';
 
 const side = document.querySelector<HTMLElement>('.side')!;
 
-/** What is selected takes the place of the lists. The focus goes there, and afterwards back to where it came from. */
+/** Replaces the side lists with the inspector while something is selected, and restores the focus afterwards. */
 export function followSelection(store: Store): void {
   const back = side.querySelector<HTMLElement>('.back')!;
   let opener: Element | null = null;
@@ -23,7 +23,7 @@ export function followSelection(store: Store): void {
   });
 }
 
-/** On a narrow screen the lists stand below the map. */
+/** Scrolls to the side panel, which is below the map on narrow screens. */
 export function revealSide(): void {
   side.scrollIntoView({ block: 'start' });
 }

@@ -9,14 +9,14 @@ import { drawProposal, titleOfProposal } from './proposals.ts';
 import { drawFault } from './faults.ts';
 import { drawCluster, drawLink, drawLiveNode, paragraphOf } from './members.ts';
 
-/** What is to be read of one kind of subject, at the position of the store. */
+/** Renders one kind of subject in the inspector, as of the playback position. */
 interface SubjectKind {
-  /** Without it the name is the title. */
+  /** The title defaults to the subject's name. */
   titleOf?(header: FrameHeader, name: string): string | undefined;
   tell(store: Store, name: string): readonly HTMLElement[] | Promise<readonly HTMLElement[]>;
 }
 
-/** All kinds that can be selected, but for requests, of which `story.ts` tells. */
+/** All selectable kinds except requests, which request-trace.ts renders. */
 export const SUBJECTS: Readonly<Record<string, SubjectKind>> = {
   cluster: {
     titleOf: labelOfCluster,
@@ -46,22 +46,22 @@ export const SUBJECTS: Readonly<Record<string, SubjectKind>> = {
   'pod-request': { tell: (store, name) => tellReasons(store, 'request', name) },
 };
 
-/** Why it is so, as `watershed why` says it. */
+/** Renders the output of `watershed why` for a subject. */
 async function tellReasons(store: Store, subject: string, name: string): Promise<HTMLElement[]> {
   const { lines, asked = [] } = await fetchReasons(subject, name, store.positionUs);
-  // What is indented belongs to the line above. The first says as of when the others hold.
+  // The first line gives the time. An indented line belongs to the line above it.
   const paragraphs = lines.map((line, i) =>
     paragraphOf(line.trim(), i === 0 ? 'as-of' : line.startsWith('  ') ? 'under' : ''),
   );
   return asked.length === 0 ? paragraphs : [...paragraphs, listAsked(asked)];
 }
 
-/** Requests about a pod, the last first, each with a story of its own. */
+/** Lists a pod's recent requests, newest first, each linked to its trace. */
 function listAsked(asked: readonly AskedOfPod[]): HTMLElement {
   const list = document.createElement('ol');
   list.className = 'rows entry-rows';
   list.append(
-    headingOf('Asked of it last', asked.length),
+    headingOf('Recent requests', asked.length),
     ...asked.toReversed().map(({ id, text }) => {
       const { item, button } = rowOf('pod-request', id);
       button.append(textOf('entry-name', id), textOf('entry-detail', text));

@@ -5,10 +5,10 @@ import type { Store, Subject } from '../store.ts';
 import { paragraphOf } from './members.ts';
 import { SUBJECTS } from './subjects.ts';
 
-/** Between two questions to the server while it plays, ms. */
+/** Minimum delay between fetches during playback. */
 const PAUSE_MS = 300;
 
-/** What is selected, if it is no request, and why it is as it is at the position: asked again whenever either changes. */
+/** The inspector for any selection other than a request. It refreshes when the selection or position changes. */
 export class WhyPanel {
   private readonly store: Store;
   private readonly panel = document.querySelector<HTMLElement>('.reasons')!;
@@ -50,9 +50,9 @@ export class WhyPanel {
     const { subject } = this;
     if (subject === null) return;
     const content = await this.tell(subject);
-    // Something else may be selected by now.
+    // The selection may have changed during the fetch.
     if (this.subject !== subject) return;
-    // What a subject is called may have come with what there is to say of it.
+    // The title may have been loaded together with the content.
     this.showTitle(subject);
     redraw(this.text, content);
     this.markRows();
@@ -61,7 +61,9 @@ export class WhyPanel {
   private async tell({ kind, name }: Subject): Promise<readonly HTMLElement[]> {
     try {
       return (
-        (await SUBJECTS[kind]?.tell(this.store, name)) ?? [paragraphOf(`Nothing is known of a ${kind} here.`)]
+        (await SUBJECTS[kind]?.tell(this.store, name)) ?? [
+          paragraphOf(`No details are available for “${kind}”.`),
+        ]
       );
     } catch (error) {
       return [paragraphOf((error as Error).message)];

@@ -6,15 +6,15 @@ import { tableOf } from '../../table.ts';
 
 const LEFT = 30;
 const RIGHT = 20;
-/** Of a line of text above it. */
+/** Line height of the labels above the chart, in px. */
 const LINE = 13;
 const BOTTOM = 20;
-/** At least so far apart are two ticks, px. */
+/** Minimum distance between ticks, in px. */
 const TICK_PITCH = 80;
 
 type Scale = ScaleLinear<number, number>;
 
-/** Ballots on one proposal over its time, beside what it takes. What lies after the moment shown is pale. */
+/** Draws a proposal's votes over time against its thresholds. The part after the playback position is faded. */
 export function drawBallots(svg: SVGSVGElement, proposal: ProposalStory, atUs: number): void {
   const { width, height } = svg.getBoundingClientRect();
   const [fromUs, untilUs] = spanOf(proposal);
@@ -75,14 +75,14 @@ export function drawBallots(svg: SVGSVGElement, proposal: ProposalStory, atUs: n
       .attr('d', `M${nowX},${top - 4}V${height - BOTTOM}`);
 }
 
-/** From its first day to some time after its last. */
+/** Returns the chart's time range: from the proposal until shortly after its last event. */
 function spanOf({ proposedUs, opensUs, closesUs, extendedUs, entries }: ProposalStory): [number, number] {
   const fromUs = Math.min(proposedUs, opensUs);
   const lastUs = Math.max(closesUs, extendedUs ?? 0, ...entries.map(({ atUs }) => atUs));
   return [fromUs, lastUs + 0.06 * (lastUs - fromUs) + 1];
 }
 
-/** What ballots came to, each time that it changed, and what was decided on that. */
+/** Returns a proposal's tallies and log entries in time order. */
 function stepsOf({ tallies, entries }: ProposalStory): (ToldTally | ToldEntry)[] {
   return [...tallies, ...entries].sort((left, right) => left.atUs - right.atUs);
 }
@@ -121,16 +121,16 @@ interface Turn {
   readonly text: string;
 }
 
-/** When ballots ended, were extended, and were counted. */
+/** Returns markers for the voting deadline, its extension and the decisions. */
 function turnsOf({ closesUs, extendedUs, entries }: ProposalStory): Turn[] {
   return [
-    { atUs: closesUs, text: 'end of ballots' },
-    ...(extendedUs === null ? [] : [{ atUs: extendedUs, text: 'end after extension' }]),
+    { atUs: closesUs, text: 'voting closes' },
+    ...(extendedUs === null ? [] : [{ atUs: extendedUs, text: 'extended voting closes' }]),
     ...entries.map(({ atUs, outcome, height }) => ({ atUs, text: `decision ${height}: ${outcome}` })),
   ].sort((left, right) => left.atUs - right.atUs);
 }
 
-/** Each with a line of text to its left, the last on top: so no line crosses a text. */
+/** Labels are to the left of their markers, with the latest on top, so that no marker crosses a label. */
 function drawTurns(svg: SVGSVGElement, turns: readonly Turn[], x: Scale, height: number): void {
   const group = select(svg).append('g').attr('class', 'turns');
   turns.forEach(({ atUs, text }, i) => {
@@ -144,26 +144,26 @@ function drawTurns(svg: SVGSVGElement, turns: readonly Turn[], x: Scale, height:
   });
 }
 
-/** For those who cannot see it. */
+/** Returns the chart's text for screen readers. */
 function describe({ title, tallies, entries }: ProposalStory): string {
   const last = entries.at(-1) ?? tallies.at(-1);
   if (last === undefined) return `${title}: no ballots`;
   const { yes, no, electorate, votesNeeded, yesNeeded } = last;
-  return `Ballots on ${title}: in the end ${yes} yes and ${no} no of ${electorate}, where ${votesNeeded} had to vote and ${yesNeeded} to say yes`;
+  return `Ballots on ${title}: finally ${yes} yes and ${no} no of ${electorate}, with a quorum of ${votesNeeded} and ${yesNeeded} yes needed`;
 }
 
-/** The same in figures. */
+/** Returns the chart's data as a table. */
 export function listBallots(proposal: ProposalStory): HTMLTableElement {
   return tableOf(
-    'Ballots as they came',
+    'Ballots in order of arrival',
     [
-      { heading: 'At', isNumber: true },
-      { heading: 'What happened' },
+      { heading: 'Time', isNumber: true },
+      { heading: 'Event' },
       { heading: 'Yes', isNumber: true },
       { heading: 'No', isNumber: true },
       { heading: 'Abstained', isNumber: true },
-      { heading: 'Must vote', isNumber: true },
-      { heading: 'Must say yes', isNumber: true },
+      { heading: 'Quorum', isNumber: true },
+      { heading: 'Yes needed', isNumber: true },
     ],
     stepsOf(proposal).map((step) => {
       const own = proposal.said.filter(({ atUs }) => atUs === step.atUs);

@@ -14,7 +14,7 @@ import { countOf, shortOf } from '../../../words/sentences.ts';
 import type { Store } from '../../store.ts';
 import { linkOf, tableOf } from '../../table.ts';
 
-/** What a cluster goes by at the position, since when and by which decision; who decides, and how. */
+/** Draws a cluster's decided settings, operators and voting rules at the playback position. */
 export function drawInForce(
   store: Store,
   decisions: Decisions,
@@ -23,9 +23,7 @@ export function drawInForce(
 ): HTMLElement[] {
   const rules = findRules(decisions, cluster, store.positionUs);
   if (rules === null)
-    return [
-      messageOf('Its operators have not agreed yet how they decide: nodes go by what they were given.'),
-    ];
+    return [messageOf('The operators have not signed a charter yet. Nodes use their configured settings.')];
   const { held, refused } = findGuidance(decisions, rules, store.positionUs);
   const selected = store.selection?.kind === 'node' ? store.selection.name : null;
   return [
@@ -33,7 +31,7 @@ export function drawInForce(
     ...tellUnheard(store, cluster),
     ...tellRefused(refused),
     rules.settings.length === 0
-      ? messageOf('Nothing has been decided yet: nodes go by what they were configured with.')
+      ? messageOf('No decisions are in force. Nodes use their configured settings.')
       : drawSettings(rules.settings, held, decisions.proposals),
     drawOperators(rules, store.positionUs, selected, shown !== undefined && isVotedOn(shown) ? shown : null),
     drawTracks(rules.tracks),
@@ -47,7 +45,7 @@ function messageOf(text: string): HTMLElement {
   return message;
 }
 
-/** Entries that contradict each other, each with a way to its story. */
+/** Warns of conflicting log entries, with links to their proposals. */
 function tellContested({ proposals }: Decisions, cluster: string, atUs: number): HTMLElement[] {
   const contested = proposals
     .filter((one) => one.cluster === cluster)
@@ -58,7 +56,7 @@ function tellContested({ proposals }: Decisions, cluster: string, atUs: number):
     );
   if (contested.length === 0) return [];
   const message = messageOf(
-    'Nodes that count have signed two decisions in one place. None of these holds until operators have chosen: ',
+    'Validators signed conflicting decisions. None takes effect until the operators choose one: ',
   );
   message.classList.add('unheard');
   message.dataset['test'] = 'contested';
@@ -66,7 +64,7 @@ function tellContested({ proposals }: Decisions, cluster: string, atUs: number):
   return [message];
 }
 
-/** Who still goes by what was in force before. */
+/** Lists the nodes that have not received the latest decisions. */
 function tellUnheard({ header, frames, index }: Store, cluster: string): HTMLElement[] {
   const own = nodesOf(header, cluster);
   const late = (frames[index]?.behind ?? []).filter(([node]) => own.includes(node));
@@ -74,16 +72,16 @@ function tellUnheard({ header, frames, index }: Store, cluster: string): HTMLEle
   const names = late.map(
     ([node, lacks]) => `${shortOf(header.nodes[node].name)} (${countOf(lacks, 'decision')})`,
   );
-  const message = messageOf(`These have yet to hear what was decided last: ${names.join(', ')}`);
+  const message = messageOf(`Nodes missing the latest decisions: ${names.join(', ')}`);
   message.classList.add('unheard');
   message.dataset['test'] = 'unheard';
   return [message];
 }
 
-/** What the council wants and the cluster does not. */
+/** Lists the council decisions that the cluster overrides. */
 function tellRefused(refused: readonly ToldSetting[]): HTMLElement[] {
   if (refused.length === 0) return [];
-  const message = messageOf('This cluster keeps to its own decision, while the council has decided: ');
+  const message = messageOf('This cluster overrides these council decisions: ');
   message.dataset['test'] = 'refused';
   const links = refused.map((one) =>
     linkOf('proposal', one.proposal, `${sayThing(one)}: ${sayValue(one, one.value)}`),
@@ -92,20 +90,20 @@ function tellRefused(refused: readonly ToldSetting[]): HTMLElement[] {
   return [message];
 }
 
-/** @param held what a council has decided for the cluster */
+/** @param held council decisions that apply to the cluster */
 function drawSettings(
   own: readonly ToldSetting[],
   held: readonly ToldSetting[],
   proposals: readonly ProposalStory[],
 ): HTMLElement {
   const table = tableOf(
-    'In force by decision',
+    'Decisions in force',
     [
-      { heading: 'What' },
-      { heading: 'Is' },
-      { heading: 'Was', needs: 'some' },
+      { heading: 'Setting' },
+      { heading: 'Value' },
+      { heading: 'Previous', needs: 'some' },
       { heading: 'Since', isNumber: true },
-      { heading: 'By' },
+      { heading: 'Proposal' },
     ],
     [...own, ...held].map((setting) => {
       const { what, value, before, fromUs, untilUs, proposal } = setting;
@@ -114,7 +112,7 @@ function drawSettings(
       const is = isOfOperator
         ? what === 'admit-operator'
           ? 'operator'
-          : 'no operator'
+          : 'removed'
         : sayValue(setting, value);
       return [
         sayThing(setting),
@@ -136,7 +134,7 @@ function drawOperators(
   proposal: ProposalStory | null,
 ): HTMLElement {
   const table = tableOf(
-    `Operators: it takes ${threshold} to admit a node, and the nodes of ${quorum} to count ballots`,
+    `Operators (${threshold} needed to admit a node, ${quorum} validators to count ballots)`,
     [
       { heading: 'Operator' },
       { heading: 'Validator' },
@@ -149,7 +147,7 @@ function drawOperators(
       votesFromUs <= atUs
         ? 'may vote'
         : operators.some((other) => other.name !== name && other.node === node)
-          ? 'none, its node counts for another'
+          ? 'none: shares a validator with another operator'
           : `from ${formatClock(votesFromUs)}`,
       ...(proposal === null ? [] : [describeVote(proposal, name, atUs)]),
     ]),
@@ -172,21 +170,21 @@ function describeVote({ said }: ProposalStory, operator: string, atUs: number): 
 
 function drawTracks(tracks: readonly ToldTrack[]): HTMLElement {
   return tableOf(
-    'How questions are decided',
+    'Voting rules',
     [
       { heading: 'Track' },
       { heading: 'Decides', needs: 'some' },
-      { heading: 'Ballots for' },
-      { heading: 'Must vote' },
+      { heading: 'Voting period' },
+      { heading: 'Quorum' },
       { heading: 'Passes with' },
-      { heading: 'Lasts', needs: 'some' },
+      { heading: 'Duration', needs: 'some' },
     ],
     tracks.map(({ name, decides, ballotUs, endsEarly, quorumPpm, passPpm, yesPpm, lastsUs }) => [
       name,
       decides.map((what) => what.replaceAll('-', ' ')).join(', '),
       `${sayDuration(ballotUs)}${endsEarly ? ' at most' : ''}`,
       sayShare(quorumPpm),
-      yesPpm > passPpm ? `${sayShare(yesPpm)} of all` : `${sayShare(passPpm)} of yes and no`,
+      yesPpm > passPpm ? `${sayShare(yesPpm)} of all operators` : `${sayShare(passPpm)} of yes and no votes`,
       sayDuration(lastsUs),
     ]),
   );

@@ -14,10 +14,10 @@ import './decisions.css';
 import { drawInForce } from './current-rules.ts';
 import { drawProposals } from './proposal-list.ts';
 
-/** Between two questions to the server, ms. */
+/** Minimum delay between fetches. */
 const PAUSE_MS = 1_000;
 const MOST_ROWS = 300;
-/** Whatever changes of these, all is drawn anew. */
+/** Store changes that trigger a full redraw. */
 const REDRAWN = ['moment', 'selection', 'options', 'window'] as const;
 
 const MAIN = `
@@ -27,10 +27,10 @@ const MAIN = `
       <figcaption>
         <strong></strong>
         <span class="yes">yes</span><span class="no">no</span><span class="abstained">abstained</span>
-        <span class="votes-needed">so many must vote</span><span class="yes-needed">so many must say yes</span>
+        <span class="votes-needed">quorum</span><span class="yes-needed">yes votes needed</span>
       </figcaption>
       <svg role="img"></svg>
-      <details><summary>In figures</summary></details>
+      <details><summary>Show as table</summary></details>
     </figure>
     <div class="columns">
       <div class="proposals" data-test="proposals"></div>
@@ -38,7 +38,7 @@ const MAIN = `
     </div>
   </section>`;
 
-/** What operators have proposed and decided, and what is in force by it at the moment shown. */
+/** The Decisions view: proposals, a chart of their votes, and the rules in force at the playback position. */
 export const decisionsView: PageView = {
   id: 'decisions',
   label: 'Decisions',
@@ -79,7 +79,7 @@ class DecisionsPage {
     return this.place.main.querySelector<T>(selector)!;
   }
 
-  /** Clusters whose operators decide together. */
+  /** The clusters that have a charter. */
   private get clusters(): string[] {
     return [...new Set(this.decisions.rules.map(({ cluster }) => cluster))];
   }
@@ -103,7 +103,7 @@ class DecisionsPage {
     this.draw();
   }
 
-  /** What is selected elsewhere lies in one of the clusters. */
+  /** Switches to the cluster that the selection belongs to. */
   private followSelection(): void {
     const { store } = this.place;
     const { selection } = store;
@@ -128,7 +128,7 @@ class DecisionsPage {
     );
   }
 
-  /** Those of the cluster that were open in the part of the run that the timeline shows. */
+  /** The cluster's proposals that were open during the timeline's visible range. */
   private get proposals(): ProposalStory[] {
     const { store } = this.place;
     const [fromUs, untilUs] = store.window.range(store.startUs, store.untilUs);
@@ -138,7 +138,7 @@ class DecisionsPage {
       .slice(-MOST_ROWS);
   }
 
-  /** What is selected; or what is voted on at the position, or was last. */
+  /** The proposal to chart: the selected one, or else one that is being voted on, or else the last one voted on. */
   private get shown(): ProposalStory | undefined {
     const { selection, positionUs } = this.place.store;
     const { proposals } = this;

@@ -7,13 +7,13 @@ import { linkOf, tableOf } from '../../table.ts';
 
 const COLUMNS = [
   { heading: 'Proposal' },
-  { heading: 'It would change', needs: 'some' },
+  { heading: 'Changes', needs: 'some' },
   { heading: 'State' },
   { heading: 'Ballots', needs: 'some' },
   { heading: 'Decided', isNumber: true, needs: 'much' },
 ] as const;
 
-/** Proposals of a cluster as they stood at a moment: each opens its story. */
+/** Draws a table of proposals with their status at `atUs`. Each title links to the inspector. */
 export function drawProposals(
   decisions: Decisions,
   proposals: readonly ProposalStory[],
@@ -28,7 +28,7 @@ export function drawProposals(
       const isVoted = isVotedOn(proposal);
       const state = textOf(
         'standing',
-        isVoted || standing !== 'passed' ? STANDING_LABELS[standing] : 'noted',
+        isVoted || standing !== 'passed' ? STANDING_LABELS[standing] : 'recorded',
       );
       state.dataset['standing'] = standing;
       state.dataset['test'] = 'standing';
@@ -54,7 +54,7 @@ export function drawProposals(
   return table;
 }
 
-/** Yes and no among all operators, and a mark where yes suffices. */
+/** Draws the votes as shares of the electorate, with a mark at the number of yes votes needed. */
 function drawBar(proposal: ProposalStory, atUs: number): HTMLElement | string {
   const tally = findTally(proposal, atUs);
   if (tally === null) return '';
@@ -73,7 +73,7 @@ function drawBar(proposal: ProposalStory, atUs: number): HTMLElement | string {
   const mark = textOf('needed', '');
   mark.style.left = share(yesNeeded);
   bar.append(mark);
-  const told = `${yes} yes, ${no} no of ${electorate}; it takes ${yesNeeded} yes`;
+  const told = `${yes} yes, ${no} no of ${electorate}; ${yesNeeded} yes needed`;
   bar.title = told;
   bar.role = 'img';
   bar.ariaLabel = told;

@@ -1,4 +1,4 @@
-/** A curve between two points that bows to the north, as routes on maps do. */
+/** A quadratic Bézier curve that bows northwards, like a flight route. */
 export interface Arc {
   readonly x1: number;
   readonly y1: number;
@@ -8,7 +8,7 @@ export interface Arc {
   readonly y2: number;
 }
 
-/** How far an arc's control point is off the straight line, as a share of the length: more where it is long, px. */
+/** The control point's offset from the straight line, as a share of the length. Longer arcs bow more. */
 const LEAST_BOW = 0.1;
 const BOW_PER_PX = 0.00026;
 const MOST_BOW = 0.34;
@@ -16,7 +16,7 @@ const MOST_BOW = 0.34;
 export function arcBetween(x1: number, y1: number, x2: number, y2: number): Arc {
   const [dx, dy] = [x2 - x1, y2 - y1];
   const bow = Math.min(LEAST_BOW + BOW_PER_PX * Math.hypot(dx, dy), MOST_BOW);
-  // The side is chosen by direction from west to east, so that both directions share one curve.
+  // Choose the side by west-east direction, so that A→B and B→A give the same curve.
   const side = dx >= 0 ? 1 : -1;
   return { x1, y1, cx: (x1 + x2) / 2 + side * dy * bow, cy: (y1 + y2) / 2 - side * dx * bow, x2, y2 };
 }
@@ -25,7 +25,7 @@ export function pathOf({ x1, y1, cx, cy, x2, y2 }: Arc): string {
   return `M${r(x1)},${r(y1)}Q${r(cx)},${r(cy)} ${r(x2)},${r(y2)}`;
 }
 
-/** The point at `t` from 0 to 1, and the direction there in degrees. */
+/** Returns the point at `t` (0 to 1) and the tangent's angle in degrees. */
 export function pointOn({ x1, y1, cx, cy, x2, y2 }: Arc, t: number): { x: number; y: number; angle: number } {
   const s = 1 - t;
   const x = s * s * x1 + 2 * s * t * cx + t * t * x2;
@@ -35,11 +35,11 @@ export function pointOn({ x1, y1, cx, cy, x2, y2 }: Arc, t: number): { x: number
   return { x, y, angle: (Math.atan2(dy, dx) * 180) / Math.PI };
 }
 
-/** The part of an arc between two of its points. */
+/** Returns the segment of an arc between two values of `t`. */
 export function partOf(arc: Arc, from: number, to: number): Arc {
   const start = pointOn(arc, from);
   const end = pointOn(arc, to);
-  // The control point of a part is where the tangents of its ends meet: for a quadratic, the blend of both.
+  // The segment's control point is the intersection of the tangents at its ends.
   const blend = (a: number, b: number, c: number): number =>
     (1 - from) * (1 - to) * a + ((1 - from) * to + from * (1 - to)) * b + from * to * c;
   return {

@@ -9,13 +9,13 @@ interface Row {
   readonly label: string;
   readonly hint: string;
   readonly className: string;
-  /** In the chart; null: it is not in it. */
+  /** The series colour, or null if the row is not in the chart. */
   readonly colour: string | null;
-  /** Up to the position, and in all. */
+  /** The count up to the playback position, and the total. */
   readonly counts: readonly [number, number];
 }
 
-/** How many requests ended how: so far, and in the whole run; and the same of what pods were asked. It is the legend of the chart too. */
+/** Tables of request outcomes, so far and for the whole run. They also serve as the timeline chart's legend. */
 export class Counters {
   private readonly store: Store;
   private readonly requests: HTMLTableElement;
@@ -92,7 +92,7 @@ function rowsOf(store: Store): Row[] {
     counts: [soFar, all],
   });
   return [
-    row('total', 'asked', 'total', totalAt(index), requests?.total ?? totalAt(newest)),
+    row('total', 'submitted', 'total', totalAt(index), requests?.total ?? totalAt(newest)),
     row('open', 'waiting', 'open', openAt(index), openAt(newest)),
     row('ok', 'answered', 'sum', sumOf(PLACES, index), requests?.ok ?? sumOf(PLACES, newest)),
     ...PLACES.map((place) =>
@@ -104,7 +104,7 @@ function rowsOf(store: Store): Row[] {
         requests?.servedBy[place] ?? store.sumAt(place, newest),
       ),
     ),
-    row('refused', 'refused', 'sum', sumOf(errors, index), refusedIn(store, errors, newest)),
+    row('refused', 'failed', 'sum', sumOf(errors, index), refusedIn(store, errors, newest)),
     ...errors.map((code) =>
       row(
         `error-${code}`,

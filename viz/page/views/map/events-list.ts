@@ -5,7 +5,7 @@ import type { Happening, Store } from '../../store.ts';
 
 const MOST_ROWS = 200;
 
-/** What is wrong with the whole run, then what else had happened by the position, the last first. */
+/** Lists the run's violations, then the other events up to the playback position, newest first. */
 export function drawEvents(store: Store): HTMLElement[] {
   const violations = store.happenings.filter(({ kind }) => kind === 'violation');
   const happened = [...store.happenings, ...store.faults.map(eventOfFault)]
@@ -17,16 +17,16 @@ export function drawEvents(store: Store): HTMLElement[] {
     ...drawVerdict(store, violations),
     headingOf(`Up to ${formatClock(store.positionUs, true)}`, happened.length, 'event'),
     ...rows.map(drawEvent),
-    ...(rest === 0 ? [] : [messageOf(`and ${rest} before`)]),
+    ...(rest === 0 ? [] : [messageOf(`and ${rest} earlier`)]),
   ];
 }
 
-/** Why it is no pass. The reasons of a verdict begin with the promises that were broken. */
+/** Lists the reasons for a failed verdict. `summary.reasons` starts with the violations, which are shown as events. */
 function drawVerdict({ summary }: Store, violations: readonly Happening[]): HTMLElement[] {
   const reasons = summary?.reasons?.slice(violations.length) ?? [];
   if (summary === null || reasons.length + violations.length === 0) return [];
   return [
-    headingOf(`The whole run: ${summary.verdict}`, violations.length, 'broken promise'),
+    headingOf(`Verdict: ${summary.verdict}`, violations.length, 'violation'),
     ...violations.map(drawEvent),
     ...reasons.map((reason) => {
       const item = messageOf(reason);

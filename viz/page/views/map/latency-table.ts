@@ -4,13 +4,13 @@ import type { Store } from '../../store.ts';
 import { fetchLatencies, NotHeard } from '../../api.ts';
 
 const ROWS = [
-  ['p50Us', 'p50', 'half answered within'],
-  ['p95Us', 'p95', '95 % answered within'],
+  ['p50Us', 'p50', 'median latency'],
+  ['p95Us', 'p95', 'p95 latency'],
 ] as const;
-/** Between two questions to the server while it plays, ms. */
+/** Minimum delay between fetches during playback. */
 const PAUSE_MS = 500;
 
-/** How long answers took: up to the position, and in the whole run. */
+/** Draws latency percentiles up to the playback position and for the whole run. */
 export function drawLatencies(store: Store, signal: AbortSignal): HTMLTableElement {
   const table = document.createElement('table');
   table.createTBody();

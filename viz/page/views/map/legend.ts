@@ -2,7 +2,6 @@ import { MOST_DRAWN } from './links.ts';
 import { MAIN_TYPES, TRUST_LABELS } from '../../nodes.ts';
 import { nameOfType, shapeOf } from './node-marks.ts';
 
-/** Shapes, shades and strokes of the map, and what each means. */
 export function drawLegend(parent: HTMLElement, linkCount: number): void {
   const item = (className: string, content: string, label: string): string =>
     `<span class="item"><svg class="mark ${className}" viewBox="-8 -8 16 16" aria-hidden="true">${content}</svg>${label}</span>`;
@@ -16,24 +15,24 @@ export function drawLegend(parent: HTMLElement, linkCount: number): void {
   const regarded = '<circle class="shape" r="3.5"/><circle class="regard" r="6.5"/>';
   const states = [
     item('trust-3" data-state="starting', '<circle class="shape" r="4.5"/>', 'starting'),
-    item('trust-3" data-state="paused', '<path class="frozen" d="M-2,-4V4M2,-4V4"/>', 'frozen'),
+    item('trust-3" data-state="paused', '<path class="frozen" d="M-2,-4V4M2,-4V4"/>', 'paused'),
     item('trust-3" data-state="down', cross, 'down'),
     item('trust-3" data-regard="suspect', regarded, 'suspected'),
-    item('trust-3" data-regard="dead', regarded, 'given up'),
+    item('trust-3" data-regard="dead', regarded, 'declared dead'),
   ];
   const links = [
-    item('link" data-cut="both', '<path class="line" d="M-8,0H8"/>', 'cut link'),
+    item('link" data-cut="both', '<path class="line" d="M-8,0H8"/>', 'partitioned'),
     item('link" data-silent="both', '<path class="line" d="M-8,0H8"/>', 'no session'),
   ];
-  // Whoever sees no link between two clusters must not conclude that there is none.
-  if (linkCount > MOST_DRAWN) links.push(`of ${linkCount}, the ${MOST_DRAWN} busiest`);
+  // Say that links are omitted, so that a missing line is not mistaken for a missing peering.
+  if (linkCount > MOST_DRAWN) links.push(`busiest ${MOST_DRAWN} of ${linkCount} shown`);
   const row = (name: string, items: string[]): string =>
     `<div class="row"><span class="what">${name}</span>${items.join('')}</div>`;
   const shares = (
     [
       ['up', 'up'],
       ['starting', 'starting'],
-      ['paused', 'frozen'],
+      ['paused', 'paused'],
       ['down', 'down'],
     ] as const
   ).map(([state, label]) => item('', `<circle class="share ${state}" r="5" stroke-width="4"/>`, label));

@@ -18,9 +18,9 @@ export interface Link extends LinkState {
   readonly arc: Arc;
 }
 
-/** From this share on a link that is not cut is drawn as lossy. */
+/** A link is drawn as lossy above this loss rate. */
 const LOSSY_SHARE = 0.02;
-/** So many links are drawn at once. */
+/** Maximum number of links drawn. */
 export const MOST_DRAWN = 150;
 const LEAST_WIDTH = 0.8;
 const MOST_WIDTH = 5;
@@ -34,7 +34,7 @@ export function linksOf(header: FrameHeader, layout: MapLayout): Link[] {
 
 type Groups = Selection<SVGGElement, Link, SVGGElement, unknown>;
 
-/** The links of a map, drawn once and updated with each frame. */
+/** Draws the links between clusters and updates them for each frame. */
 export class Links {
   private readonly header: FrameHeader;
   private readonly links: readonly Link[];
@@ -42,8 +42,8 @@ export class Links {
   private groups!: Groups;
   private readonly scale: number;
   /**
-   * Envelopes a second of the quietest link seen that was not silent, and of the busiest: widths lie between
-   * them, for what is always sent to keep a session alive would else hide what requests add.
+   * The lowest non-zero and the highest envelope rate seen. Line widths are scaled between them, because keep-alive
+   * traffic would otherwise hide the differences caused by requests.
    */
   private quietest = Infinity;
   private busiest = 0;
@@ -98,7 +98,7 @@ export class Links {
     return groups;
   }
 
-  /** Where there are more than anybody can tell apart: those on which something is wrong, then the busiest. */
+  /** Chooses which links to draw if there are too many: failed links first, then the busiest. */
   private choose(): readonly Link[] {
     if (this.links.length <= MOST_DRAWN) return this.links;
     const isWrong = ({ cut, silence }: Link): number => Number(cut !== 'none' || silence !== 'none');
@@ -107,7 +107,7 @@ export class Links {
       .slice(0, MOST_DRAWN);
   }
 
-  /** Returns whether links were drawn anew: of very many only some are. */
+  /** Updates the links for a frame. Returns true if the set of drawn links may have changed. */
   update(frames: readonly Frame[], index: number): boolean {
     this.measure(frames, index);
     findCuts(this.links, index < 0 ? null : frames[index]);
@@ -119,26 +119,26 @@ export class Links {
       .attr('aria-label', (link) => this.describe(link).join('; '))
       .classed('lossy', ({ sentPerSecond, lostPerSecond }) => lostPerSecond > LOSSY_SHARE * sentPerSecond);
     this.groups.select<SVGPathElement>('.line').style('stroke-width', (link) => {
-      // Where all carry about the same, none shall look busy.
+      // A minimum range keeps links with similar traffic from looking busy.
       const range = Math.max(this.busiest - this.quietest, this.busiest / 4, 1e-9);
       const share = Math.min(Math.max((link.sentPerSecond - this.quietest) / range, 0), 1);
       if (this.links.length > MOST_DRAWN) return `${scale * LEAST_WIDTH}px`;
       return `${(scale * (LEAST_WIDTH + (MOST_WIDTH - LEAST_WIDTH) * share)).toFixed(2)}px`;
     });
     this.groups.select<SVGGElement>('.sign').attr('transform', ({ arc, cut }) => {
-      // Several links of one cluster are cut together: signs stand where the arcs have parted.
+      // Put the symbol at the midpoint, where the links from one cluster are furthest apart.
       const { x, y, angle } = pointOn(arc, 0.5);
       return `translate(${x.toFixed(1)},${y.toFixed(1)}) rotate(${(cut === 'back' ? angle + 180 : angle).toFixed(1)})`;
     });
     return this.links.length > MOST_DRAWN;
   }
 
-  /** How many links pass, and are of no use: at least one side hears nobody. */
+  /** The number of links that are not partitioned but lack a session in at least one direction. */
   get silentCount(): number {
     return this.links.filter(({ cut, silence }) => cut === 'none' && silence !== 'none').length;
   }
 
-  /** How many links pass nothing in at least one direction. */
+  /** The number of links that are partitioned in at least one direction. */
   get cutCount(): number {
     return this.links.filter(({ cut }) => cut !== 'none').length;
   }

@@ -10,7 +10,6 @@ import { fetchStatus, NotHeard } from '../../api.ts';
 import { drawEvents } from './events-list.ts';
 import { RequestList } from './request-list.ts';
 
-/** What is listed beside the map. */
 type Tab = 'requests' | 'events' | 'pods' | 'models' | 'trust';
 
 const TAB_LABELS: Readonly<Record<Tab, string>> = {
@@ -22,22 +21,19 @@ const TAB_LABELS: Readonly<Record<Tab, string>> = {
 };
 const POD_STATES: Readonly<Record<PodState, string>> = {
   unwritten: 'not written yet',
-  kept: 'kept',
+  kept: 'fully replicated',
   short: 'under-replicated',
-  lost: 'no copy left',
-  deleting: 'deletion waits',
+  lost: 'all replicas lost',
+  deleting: 'deletion pending',
   deleted: 'deleted, certified',
 };
-/** What is not well comes first. */
+/** Problems are listed first. */
 const POD_ORDER: readonly PodState[] = ['lost', 'short', 'deleting', 'kept', 'deleted', 'unwritten'];
 const LEVELS = ['', 'experimental', 'peer', 'community', 'verified'];
-/** Between two questions to the server while it plays, ms. */
+/** Minimum delay between fetches during playback. */
 const PAUSE_MS = 300;
 
-/**
- * Beside the map, at the position: requests, events, where pods are against where they may be, which version of a model runs where, and who
- * is trusted how far.
- */
+/** The tabbed lists beside the map: requests, events, pod placement, model versions and trust levels. */
 export class Lists {
   private readonly store: Store;
   private readonly offered: readonly Tab[];
@@ -132,7 +128,7 @@ export class Lists {
         : this.tab === 'models'
           ? this.drawModels(view.models)
           : this.drawTrust(view.trust);
-    this.fill(rows.length === 0 ? [messageOf('There is nothing of it in this run.')] : rows);
+    this.fill(rows.length === 0 ? [messageOf('Nothing to list for this run.')] : rows);
   }
 
   private drawPods(pods: readonly PodRow[]): HTMLElement[] {
@@ -196,7 +192,7 @@ export class Lists {
     return [4, 3, 2, 1].flatMap((level) => {
       const those = nodes.filter((one) => one.level === level);
       if (those.length === 0) return [];
-      // Of those who are what they claim to be nobody need read one by one.
+      // List a node individually only if its level has an explanation or differs from its claim.
       const told = those.filter(({ why, claimed }) => why !== '' || claimed !== level);
       return [
         headingOf(LEVELS[level], those.length, 'node'),
@@ -218,7 +214,7 @@ export class Lists {
     return item;
   }
 
-  /** As attested: so many in each cluster. */
+  /** Summarises the remaining nodes as a count per cluster. */
   private drawRest(those: readonly TrustRow[], told: readonly TrustRow[]): HTMLElement[] {
     const rest = new Map<string, number>();
     for (const one of those) if (!told.includes(one)) rest.set(one.cluster, (rest.get(one.cluster) ?? 0) + 1);
@@ -232,15 +228,15 @@ export class Lists {
   }
 }
 
-/** The first is the one that is shown first. */
+/** Returns the tabs that have data. The first is the default. */
 function tabsFor({ header, isLive, summary }: Store): Tab[] {
   if (isLive) {
     const hasPods = header.nodes.some(({ types }) => types.includes('pod-host'));
     return ['requests', ...(hasPods ? ['pods' as const] : []), 'events'];
   }
-  // Runs of earlier versions have not recorded why.
+  // Older runs did not record the facts that the other tabs need.
   if (header.models === undefined) return ['requests', 'events'];
-  // Where nobody asks models for anything, there is no request to be listed.
+  // Hide the Requests tab if the run has only pod requests.
   const isAsked = summary?.requests.total !== 0 || header.pods === undefined;
   const hasModels =
     (header.models ?? []).length > 0 && header.nodes.some(({ types }) => types.includes('compute'));
@@ -254,13 +250,13 @@ function tabsFor({ header, isLive, summary }: Store): Tab[] {
 }
 
 function noteOf({ state, hosts, copies: [there, wanted], missing }: PodRow): string {
-  if (state === 'short' || state === 'lost') return `${there} of ${wanted} copies`;
-  if (state === 'deleting') return `for ${missing.map(shortOf).join(', ')}`;
-  return state === 'kept' ? `${hosts.filter(({ has }) => has).length} copies` : '';
+  if (state === 'short' || state === 'lost') return `${there} of ${wanted} replicas`;
+  if (state === 'deleting') return `waiting for ${missing.map(shortOf).join(', ')}`;
+  return state === 'kept' ? `${hosts.filter(({ has }) => has).length} replicas` : '';
 }
 
 function describeHost(has: boolean, isWanted: boolean, isAllowed: boolean): string {
-  if (!isAllowed) return 'has a copy, and must erase it';
-  if (has) return isWanted ? 'has a copy' : 'has a copy that is not needed there any more';
-  return 'is to have a copy';
+  if (!isAllowed) return 'holds a replica that it must erase';
+  if (has) return isWanted ? 'holds a replica' : 'holds a surplus replica';
+  return 'is assigned a replica but does not have it yet';
 }

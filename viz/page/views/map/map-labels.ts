@@ -1,7 +1,7 @@
 import type { ClusterPlace } from './map-layout.ts';
 import { clipText, widthOf } from '../../text-width.ts';
 
-/** Where the name of a cluster stands: its lines, none where there is no room, and the middle of the first. */
+/** A cluster's label. `x` and `y` give the centre of the first line, and `lines` is empty if there is no room. */
 export interface Label {
   readonly lines: readonly string[];
   readonly x: number;
@@ -15,14 +15,14 @@ export interface Box {
   readonly bottom: number;
 }
 
-/** A name that is longer is broken into lines, in widths of a character. */
+/** The width at which names wrap, as a multiple of the font size. */
 const MOST_WIDTH = 13;
 const MOST_LINES = 3;
 const GAP = 3;
-/** So much of a name may lie over something else. */
+/** The maximum share of a label's area that may overlap other elements. */
 const MOST_COVERED = 0.1;
 
-/** Names below their clusters; where they would cover others or what else stands there, or leave the map, at another side. */
+/** Places each label on the side of its cluster with the least overlap, preferably below it. */
 export function placeLabels(
   places: readonly ClusterPlace[],
   names: readonly string[],
@@ -57,14 +57,14 @@ export function placeLabels(
     }));
     const covered = boxes.map((box) => taken.reduce((sum, other) => sum + sharedArea(box, other), 0));
     const best = covered.indexOf(Math.min(...covered));
-    // Where names would hide one another the pointer tells the rest.
+    // Omit a label that overlaps too much. The tooltip still shows the name.
     if (covered[best] > MOST_COVERED * wide * high) return { lines: [], x, y };
     taken.push(boxes[best]);
     return { lines, x: middles[best][0], y: boxes[best].top + (fontSize * LINE_HEIGHT) / 2 };
   });
 }
 
-/** Of the size of the font. */
+/** A multiple of the font size. */
 export const LINE_HEIGHT = 1.15;
 
 function breakName(name: string, width: number, fontSize: number): string[] {

@@ -4,12 +4,12 @@ import { mainTypeRank, nodesOf } from '../../nodes.ts';
 
 export interface Mark {
   readonly node: number;
-  /** From the middle of its cluster, px. */
+  /** Offset from the cluster's centre, in px. */
   readonly dx: number;
   readonly dy: number;
 }
 
-/** Where a cluster is drawn: its anchor is its place on earth, its middle as near to that as there is room. */
+/** A cluster's position. The anchor is its geographic location, and its centre is moved from there to avoid overlap. */
 export interface ClusterPlace {
   readonly cluster: number;
   readonly anchorX: number;
@@ -25,21 +25,21 @@ export interface MapLayout {
   readonly height: number;
   readonly projection: GeoProjection;
   readonly places: readonly ClusterPlace[];
-  /** How large marks and texts are: 1 on a small map. */
+  /** Scale factor for markers and text; 1 on a small map. */
   readonly scale: number;
-  /** There is no room for marks of nodes: each cluster is one. */
+  /** True if there is no room for node markers, so that each cluster is drawn as one marker. */
   readonly isCompact: boolean;
 }
 
-/** Degrees shown around the outermost clusters, and at least in all. */
+/** The margin around the outermost clusters, and the minimum extent of the map. */
 const MARGIN_DEGREES = 12;
 const LEAST_DEGREES = 40;
-/** Where the land ends in the north. */
+/** The northernmost latitude with land. */
 const POLE_LATITUDE = 84;
-/** Between two marks of a ring, and two rings, px at scale 1. */
+/** Spacing between markers and between rings, in px at scale 1. */
 const MARK_PITCH = 12.5;
 const LABEL_HEIGHT = 15;
-/** Clusters that would cover more of the map than this are drawn without their nodes. */
+/** The map switches to compact mode if clusters would cover more than this share of it. */
 const MOST_COVERED = 0.2;
 
 export function layOutMap(header: FrameHeader, width: number, height: number): MapLayout {
@@ -92,7 +92,7 @@ function fitProjection(header: FrameHeader, width: number, height: number, scale
     ],
     frame,
   );
-  // No empty sky above the pole where there is earth to show below.
+  // Shift the map up to avoid empty space above the pole.
   const [x, y] = projection.translate();
   const sky = projection([(west + east) / 2, POLE_LATITUDE])?.[1] ?? 0;
   const room = (projection([(west + east) / 2, north])?.[1] ?? 0) - inset;
@@ -104,13 +104,13 @@ function widen(least: number, most: number, limit: number): [number, number] {
   return [Math.max(least - margin, -limit), Math.min(most + margin, limit)];
 }
 
-/** Nodes of one kind stand together, entry to the cluster first. */
+/** Sorts nodes by type, gateways first. */
 function orderByType(header: FrameHeader, nodes: readonly number[]): number[] {
   const rank = (node: number): number => mainTypeRank(header.nodes[node].types);
   return [...nodes].sort((left, right) => rank(left) - rank(right) || left - right);
 }
 
-/** Marks on rings around the middle; from about 150 on they stand closer, so that no cluster covers a continent. */
+/** Arranges markers in concentric rings. Above 150 nodes the spacing shrinks, to limit the cluster's size. */
 function arrangeMarks(nodes: readonly number[], scale: number): { radius: number; marks: Mark[] } {
   const pitch = MARK_PITCH * scale * Math.min(1, Math.sqrt(150 / Math.max(nodes.length, 1)));
   const marks: Mark[] = [];
@@ -133,7 +133,7 @@ function arrangeMarks(nodes: readonly number[], scale: number): { radius: number
   return { radius: ringRadius - pitch + 10 * scale, marks };
 }
 
-/** All in the middle, where what is said of a node still leads. */
+/** Puts all nodes at the cluster's centre, so that request routes still have end points. */
 function withoutMarks(marks: readonly Mark[], scale: number): { radius: number; marks: Mark[] } {
   return {
     radius: (9 + 3 * Math.log10(marks.length + 1)) * Math.max(scale, 1),
@@ -141,7 +141,7 @@ function withoutMarks(marks: readonly Mark[], scale: number): { radius: number; 
   };
 }
 
-/** Moves clusters apart that would cover one another, as little as need be; the same each time. */
+/** Moves overlapping clusters apart with a deterministic force simulation. */
 function spread(
   anchors: readonly (readonly [number, number])[],
   rings: readonly { radius: number }[],
@@ -151,7 +151,7 @@ function spread(
 ): { x: number; y: number }[] {
   const label = LABEL_HEIGHT * scale;
   const bodies = anchors.map(([x, y], i) => ({
-    // Two at one place need a direction in which to part.
+    // A small offset gives clusters at the same location a direction in which to separate.
     x: x + (i % 2 === 0 ? -0.5 : 0.5),
     y: y + label / 2,
     anchorX: x,

@@ -12,15 +12,15 @@ const MAP = `
     <p class="spoken" aria-live="polite" data-test="map-text"></p>
   </section>`;
 const SIDE = `
-  <section class="counters" aria-label="Figures"></section>
-  <div class="tabs" role="tablist" aria-label="What is listed"></div>
+  <section class="counters" aria-label="Statistics"></section>
+  <div class="tabs" role="tablist" aria-label="Lists"></div>
   <section class="entries" id="entries" role="tabpanel" hidden></section>
   <section class="requests" id="requests" role="tabpanel">
     <div class="filters"></div>
     <ol class="rows" data-test="requests"></ol>
   </section>`;
 
-/** Where everything is and how it is at a moment, with figures and lists beside it. */
+/** The Map view: the federation's state at the playback position, with statistics and lists beside it. */
 export const mapView: PageView = {
   id: 'map',
   label: 'Map',

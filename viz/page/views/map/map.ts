@@ -22,7 +22,7 @@ const LAND = feature(topology, topology.objects.land);
 
 type Layer = Selection<SVGGElement, unknown, null, undefined>;
 
-/** The world, its clusters and nodes, and what passes between them at the position in time. */
+/** Draws clusters, nodes and links on a world map. */
 export class WorldMap {
   private readonly store: Store;
   private readonly section: HTMLElement;
@@ -41,7 +41,7 @@ export class WorldMap {
     this.svg = select(this.section.querySelector('svg')!);
     this.text = this.section.querySelector('.spoken')!;
     drawLegend(this.section.querySelector('.legend')!, store.header.peerings.length);
-    // Not on the drawing itself: whatever listens for the focus in SVG can be given it.
+    // Listen on the section, because a focus listener would make the SVG element itself focusable.
     const stops = ['g.link', '.cluster'].map((items) => rove(this.section, items, ['ArrowUp', 'ArrowDown']));
     this.markStops = () => stops.forEach((mark) => mark());
     const resizing = new ResizeObserver(() => this.draw());
@@ -57,7 +57,7 @@ export class WorldMap {
     }, signal);
   }
 
-  /** A click opens the node, the cluster or the link; so do the keys that press buttons. */
+  /** Selects a node, cluster or link on click, Enter or Space. */
   private listenToPointer(): void {
     const { store } = this;
     const open = (target: Element): void => {
@@ -168,7 +168,7 @@ export class WorldMap {
     ) as typeof this.marks;
   }
 
-  /** On the map, where the legend lies over it. */
+  /** The legend's bounding box, in map coordinates. */
   private get legendBox(): Box {
     const map = this.svg.node()!.getBoundingClientRect();
     const { left, right, top, bottom } = this.section.querySelector('.legend')!.getBoundingClientRect();
@@ -220,7 +220,7 @@ export class WorldMap {
     drawRoute(this.route, this.store.story, this.store.header, this.layout);
   }
 
-  /** Says in words what the map shows; while it plays this would only be noise. */
+  /** Updates the summary for screen readers, except during playback, when it would change too often. */
   private speak(): void {
     const { isPlaying, isFollowing, header } = this.store;
     if (isPlaying || isFollowing) return;
@@ -229,9 +229,8 @@ export class WorldMap {
     const { cutCount, silentCount } = this.links;
     const silent = silentCount === 0 ? '' : ` ${silentCount} without a session.`;
     const doubted = this.frame?.regards?.length ?? 0;
-    const regarded =
-      doubted === 0 ? '' : ` ${doubted} suspected, given up or gone in the eyes of their clusters.`;
-    this.text.textContent = `${up}, ${cutCount} of ${header.peerings.length} links cut.${silent}${regarded}`;
+    const regarded = doubted === 0 ? '' : ` ${doubted} suspected, declared dead or departed.`;
+    this.text.textContent = `${up}, ${cutCount} of ${header.peerings.length} links partitioned.${silent}${regarded}`;
   }
 
   private describe(cluster: number): string[] {
@@ -242,7 +241,7 @@ export class WorldMap {
     const lines = [label, `${region}, ${countOf(nodes.length, 'node')}`];
     if (frame === null) return lines;
     const jobs = nodes.reduce((sum, node) => sum + frame.loads[node], 0);
-    lines.push(`${countOf(jobs, 'job')} at work or waiting`);
+    lines.push(`${countOf(jobs, 'job')} running or queued`);
     for (const node of nodes) {
       const state = frame.states[node];
       const membership = membershipIn(frame, node);

@@ -22,7 +22,7 @@ const SHAPES: readonly SymbolType[] = [
   symbolCircle,
 ];
 
-/** Areas by type, px² at scale 1: shapes of one area do not look of one size. */
+/** Symbol area per node type, in px² at scale 1. The areas differ so that the shapes look equally large. */
 const AREAS = [34, 48, 44, 38, 42];
 
 export function shapeOf(rank: number, scale: number): string {
@@ -35,7 +35,7 @@ export function nameOfType(rank: number): string {
 
 type Group = Selection<SVGGElement, Mark, SVGGElement, unknown>;
 
-/** Draws the marks of one cluster's nodes; their states come with `updateMarks`. */
+/** Draws the markers for a cluster's nodes. `updateMarks` sets their state. */
 export function drawMarks(
   parent: Selection<SVGGElement, unknown, null, undefined>,
   header: FrameHeader,

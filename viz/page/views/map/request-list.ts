@@ -11,10 +11,10 @@ import type { Store } from '../../store.ts';
 import { fetchRows, NotHeard } from '../../api.ts';
 
 const MOST_ROWS = 100;
-/** Between two questions to the server while it plays, ms. */
+/** Minimum delay between fetches during playback. */
 const PAUSE_MS = 250;
 
-/** Requests that ended up to the position, or that wait there, the last that ended first; a click tells the story of one. */
+/** Lists the requests completed or waiting at the playback position, newest first. A click opens the trace. */
 export class RequestList {
   private readonly store: Store;
   private readonly rows: HTMLElement;
@@ -54,7 +54,7 @@ export class RequestList {
   private draw(rows: readonly RequestRow[], positionUs: number): void {
     this.shown = rows;
     const isFiltered = this.store.options['outcome'] !== undefined;
-    const none = isFiltered ? 'None up to here.' : 'No request has ended yet.';
+    const none = isFiltered ? 'No matching requests so far.' : 'No request has completed yet.';
     redraw(
       this.rows,
       rows.length === 0 ? [messageOf(none)] : rows.map((row) => this.drawRow(row, positionUs)),
@@ -76,7 +76,7 @@ export class RequestList {
     if (!isWaiting) swatch.style.background = colourOf(seriesOf(row.outcome, row.servedBy));
     const shown = isWaiting ? 'waiting' : labelOf(row.outcome);
     const spanUs = (isWaiting ? positionUs : row.endedUs) - row.askedUs;
-    // Where it will go is not known while it waits.
+    // Do not reveal the serving cluster while the request is still waiting.
     const way = wayOf(this.store.header, isWaiting ? { ...row, server: null } : row);
     button.append(
       swatch,

@@ -9,7 +9,7 @@ interface Point {
   readonly y: number;
 }
 
-/** Draws the way of one request over the map: whom it was carried to, in which order, and where in vain. */
+/** Draws a request's route on the map as numbered hops, including failed attempts. */
 export function drawRoute(
   parent: Selection<SVGGElement, unknown, null, undefined>,
   story: RequestStory | null,
@@ -53,9 +53,9 @@ function drawHop(
     .attr('class', 'head')
     .attr('d', `M${-wing},${-wing * 0.6}L0,0L${-wing},${wing * 0.6}`)
     .attr('transform', `translate(${tip.x.toFixed(1)},${tip.y.toFixed(1)}) rotate(${tip.angle.toFixed(1)})`);
-  // Inside a cluster there is no room for a number.
+  // Short hops have no room for a number.
   if (length < 70 * scale) return;
-  // Two ways between the same clusters lie close together; their numbers need not.
+  // Stagger the numbers, because hops between the same clusters nearly coincide.
   const middle = pointOn(arc, 0.35 + 0.1 * (number % 4));
   const badge = group
     .append('g')
@@ -81,7 +81,7 @@ function drawRing(
     .attr('r', (what === 'struck' ? 6.5 : 8) * scale);
 }
 
-/** Middle of each node's mark on the map. */
+/** Returns the centre of each node's marker. */
 function pointsOf(header: FrameHeader, layout: MapLayout): Map<string, Point> {
   const points = new Map<string, Point>();
   for (const { x, y, marks } of layout.places) {

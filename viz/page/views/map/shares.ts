@@ -2,12 +2,12 @@ import { type Selection } from 'd3';
 import type { Frame, NodeState } from '../../../../sim/record/frame.ts';
 import type { ClusterPlace } from './map-layout.ts';
 
-/** In the order in which they stand on the ring, from the top. */
+/** In clockwise order on the ring, from the top. */
 const STATES: readonly NodeState[] = ['up', 'starting', 'paused', 'down'];
 
 type Clusters = Selection<SVGGElement, ClusterPlace, SVGGElement, unknown>;
 
-/** Where there is no room for marks of nodes: a ring that tells which share of a cluster is up. */
+/** In compact mode, draws each cluster as a ring that shows the share of its nodes in each state. */
 export function drawShares(clusters: Clusters, scale: number): void {
   for (const state of STATES)
     clusters

@@ -2,9 +2,9 @@ import { area, curveBumpX, select } from 'd3';
 import { formatMoney } from '../../../words/money.ts';
 import { amountAt, PLACES, type Flow, type Place } from './flows.ts';
 
-/** How wide a place is, px. */
+/** Width of a box in the diagram, in px. */
 const WIDTH = 12;
-/** Above each place, for what it is called and how much that is. */
+/** Height reserved above each box for its label and amount, in px. */
 const LABEL = 34;
 const LINE = 14;
 const LAST = Math.max(...PLACES.map(({ column }) => column));
@@ -13,12 +13,12 @@ interface Box extends Place {
   readonly micros: number;
   readonly x: number;
   readonly y: number;
-  /** How much of its height flows have taken, on either side. */
+  /** The height already used by flows on each side of the box. */
   left: number;
   right: number;
 }
 
-/** A Sankey diagram: how thick a flow is says how much it is. */
+/** Draws a Sankey diagram, in which a flow's thickness is proportional to its amount. */
 export function drawFlows(svg: SVGSVGElement, flows: readonly Flow[], about: string): void {
   const { width, height } = svg.getBoundingClientRect();
   const root = select(svg).attr('viewBox', `0 0 ${width} ${height}`).attr('aria-label', about);
@@ -65,7 +65,7 @@ export function drawFlows(svg: SVGSVGElement, flows: readonly Flow[], about: str
   }
 }
 
-/** Where each place is, and how many px a millionth is high: the fullest column fits. */
+/** Returns the boxes and the scale (px per millionth of the currency) at which the fullest column fits. */
 function layOut(flows: readonly Flow[], width: number, height: number): [Map<string, Box>, number] {
   const used = PLACES.map((place) => ({ ...place, micros: amountAt(flows, place.id) })).filter(
     ({ micros }) => micros > 0,

@@ -3,24 +3,19 @@ import { formatCount } from '../../../words/clock.ts';
 import { roundPercent } from '../../../words/shares.ts';
 import { textOf } from '../../elements.ts';
 
-/** So many in a hundred lifelines are to begin within 5 s. */
+/** The percentage of lifeline requests that should start within 5 s. */
 const TARGET = 99;
 
-/** Whether what everybody needs most went before all else on a day. */
+/** Draws two meters that show whether lifeline requests had priority over other requests on a day. */
 export function drawGauge(day: DayOfLifelines): HTMLElement[] {
   const { lifelines, begunSoon, others, othersRefused } = day;
   return [
     lifelines === 0
-      ? textOf('message', 'No lifeline of this day has ended.')
-      : drawMeter('begun', 'of lifelines began within 5 s', begunSoon, lifelines, TARGET),
+      ? textOf('message', 'No lifeline request completed on this day.')
+      : drawMeter('begun', 'of lifeline requests started within 5 s', begunSoon, lifelines, TARGET),
     others === 0
-      ? textOf('message', 'No other request of this day has ended.')
-      : drawMeter(
-          'refused',
-          'of other requests were refused because there was too much to do',
-          othersRefused,
-          others,
-        ),
+      ? textOf('message', 'No other request completed on this day.')
+      : drawMeter('refused', 'of other requests were rejected due to overload', othersRefused, others),
   ];
 }
 

@@ -14,7 +14,7 @@ import { flowsOf } from './flows.ts';
 import { drawGauge } from './lifeline-gauge.ts';
 import './money.css';
 
-/** Between two questions to the server, ms. */
+/** Minimum delay between fetches. */
 const PAUSE_MS = 1_000;
 
 const MAIN = `
@@ -22,7 +22,7 @@ const MAIN = `
     <div class="columns">
       <figure class="flows" data-test="flows">
         <div class="filters" hidden></div>
-        <figcaption><strong>Where money comes from and goes</strong> <span></span></figcaption>
+        <figcaption><strong>Income and spending</strong> <span></span></figcaption>
         <svg role="img"></svg>
       </figure>
       <div>
@@ -39,11 +39,11 @@ const MAIN = `
     </div>
   </section>`;
 
-/** What becomes of money in a cluster in the month, and of lifelines on the day, of the moment shown. */
+/** The Money view: a cluster's finances for the month, and lifeline service for the day, at the playback position. */
 export const moneyView: PageView = {
   id: 'money',
   label: 'Money',
-  // Runs of earlier versions do not tell enough.
+  // Older runs lack the data for this view.
   isFor: ({ summary, frames }) => frames.at(-1)?.isPriced === true || (summary?.lifelines ?? []).length > 0,
   mount: (place) => {
     place.main.innerHTML = MAIN;
@@ -106,7 +106,7 @@ class MoneyPage {
     const cluster = drawChoice(this.place, 'cluster', 'Cluster', () =>
       this.clusters.map((name) => [labelOfCluster(header, name), name] as const),
     );
-    // Live, the books reach back to before the timeline.
+    // A live ledger can include months from before the timeline starts.
     const month = drawChoice(this.place, 'month', 'Month', () => {
       const names = this.ofCluster(this.money.money).flatMap(({ name }) => name ?? []);
       return names.reverse().map((name, i) => [name, i === 0 ? '' : name] as const);
@@ -114,7 +114,7 @@ class MoneyPage {
     this.find('.filters').append(cluster, month);
   }
 
-  /** Where there is nothing to choose from there is no choice. */
+  /** Hides dropdowns that have fewer than two entries. */
   private showFilters(): void {
     const filters = this.find('.filters');
     const choices = [...filters.querySelectorAll('select')];
@@ -126,7 +126,7 @@ class MoneyPage {
     return all.filter(({ cluster }) => cluster === this.cluster);
   }
 
-  /** What is selected elsewhere lies in one of the clusters. */
+  /** Switches to the cluster that the selection belongs to. */
   private followSelection(): void {
     const { store } = this.place;
     const found = clusterOf(store.header, store.selection);
@@ -134,7 +134,7 @@ class MoneyPage {
       store.setOptions({ cluster: found });
   }
 
-  /** Of the cluster, the month or day in which the position is, and when that is. */
+  /** Returns the cluster's month or day that contains the playback position, with its label. */
   private findSpan<T extends MonthOfMoney | DayOfLifelines>(spans: readonly T[]): [T | undefined, string] {
     const { positionUs, endUs } = this.place.store;
     const own = this.ofCluster(spans);
@@ -145,7 +145,7 @@ class MoneyPage {
     return [own[i], `from ${formatClock(from)} to ${formatClock(until)}`];
   }
 
-  /** While it plays, months and days stay what they are for many frames. */
+  /** Redraws a month or day only if it changed, since playback calls this for every frame. */
   private draw(): void {
     const { money, lifelines } = this.money;
     const chosen = this.ofCluster(money).filter(
@@ -159,7 +159,7 @@ class MoneyPage {
     if (month !== undefined) this.drawPrices(month);
   }
 
-  /** At the moment shown, or at the end of a month that was chosen. Live also what is announced. */
+  /** Shows the tariff at the playback position or the end of the chosen month, and any announced live tariff. */
   private drawPrices(month: MonthOfMoney): void {
     const { header, isLive, positionUs, endUs } = this.place.store;
     const months = this.ofCluster(this.money.money);
@@ -168,7 +168,7 @@ class MoneyPage {
     const tariff = tariffs.findLast(({ fromUs }) => fromUs <= positionUs && fromUs < endOfMonthUs);
     const next = isLive ? tariffs.find(({ fromUs }) => fromUs > endUs) : undefined;
     const told = tariff === undefined ? [] : [describePrices(tariff, month.currency)];
-    // Use is charged by the tariff of its date, an account by that with which its month began.
+    // Usage is charged at the current tariff, but the fixed charge comes from the tariff at the start of the month.
     const first = tariffs.findLast(({ fromUs }) => fromUs <= month.fromUs) ?? tariffs[0];
     if (tariff !== undefined && first.fixedMicros !== tariff.fixedMicros)
       told.push(
@@ -183,14 +183,14 @@ class MoneyPage {
 
   private drawDay(day: DayOfLifelines, when: string): void {
     const isCut = day.name !== undefined && day.fromUs < 0;
-    this.find('.lifelines h2 span').textContent = `of the day ${when}${isCut ? ', since the start' : ''}`;
+    this.find('.lifelines h2 span').textContent = `for the day ${when}${isCut ? ', since the start' : ''}`;
     this.find('.meters').replaceChildren(...drawGauge(day));
   }
 
   private drawMonth(month: MonthOfMoney, when: string): void {
     const label = labelOfCluster(this.place.store.header, month.cluster);
     this.find('.flows figcaption span').textContent =
-      `in ${label}, in the month ${when}, in ${month.currency}`;
+      `in ${label}, for the month ${when}, in ${month.currency}`;
     this.find('.figures').replaceChildren(listMonth(month));
     const { fifths } = this.money;
     this.find('.fifths').hidden = fifths === undefined;
@@ -202,43 +202,43 @@ class MoneyPage {
   private drawChart(): void {
     const { month } = this;
     if (month === undefined) return;
-    const about = `${formatMoney(month.incomeMicros)} ${month.currency} came in; the table beside has all figures`;
+    const about = `${formatMoney(month.incomeMicros)} ${month.currency} of income; see the table for details`;
     drawFlows(this.find<SVGSVGElement>('.flows svg'), flowsOf(month), about);
   }
 }
 
-/** The same in figures, and what is left of earlier months. */
+/** Returns a table of the month's flows and closing balances. */
 function listMonth(month: MonthOfMoney): HTMLTableElement {
   const flows = flowsOf(month).map(({ means, micros }) => [means, micros] as const);
   const { reserveMicros } = month;
   const others = [
     ['Cash at the end of the month', month.cashMicros ?? 0],
-    ['Meant for new machines, in all', Math.max(0, reserveMicros)],
-    ['Paid for new machines beyond what was meant for them', Math.max(0, -reserveMicros)],
-    ['Paid beyond what it costs elsewhere', month.overpaidMicros ?? 0],
-    ['Owed for longer than notice allows', month.arrearsMicros ?? 0],
+    ['Hardware reserve', Math.max(0, reserveMicros)],
+    ['Hardware spending in excess of the reserve', Math.max(0, -reserveMicros)],
+    ['Paid above market price', month.overpaidMicros ?? 0],
+    ['Arrears past the notice period', month.arrearsMicros ?? 0],
   ] as const;
   return tableOf(
-    'The month in figures',
-    [{ heading: 'What' }, { heading: month.currency, isNumber: true }],
+    'Monthly totals',
+    [{ heading: 'Item' }, { heading: month.currency, isNumber: true }],
     [...flows, ...others]
       .filter(([, micros]) => micros !== 0)
       .map(([what, micros]) => [what, formatMoney(micros)]),
   );
 }
 
-const FIFTHS = ['least', 'less', 'middle', 'more', 'most'];
+const FIFTHS = ['lowest', 'second', 'middle', 'fourth', 'highest'];
 
 function listFifths(fifths: readonly FifthTold[], currency: string): HTMLTableElement {
   return tableOf(
-    `What people pay and get by income, over the whole run, in ${currency}`,
+    `Payments and service by income quintile, whole run, in ${currency}`,
     [
-      { heading: 'Earn' },
-      { heading: 'a month', isNumber: true, needs: 'some' },
-      { heading: 'Each paid', isNumber: true },
-      { heading: 'of income', isNumber: true },
+      { heading: 'Quintile' },
+      { heading: 'Monthly income', isNumber: true, needs: 'some' },
+      { heading: 'Paid per person', isNumber: true },
+      { heading: 'Share of income', isNumber: true },
       { heading: 'Answers', isNumber: true },
-      { heading: 'Too dear to ask', isNumber: true },
+      { heading: 'Skipped due to cost', isNumber: true },
     ],
     fifths
       .filter(({ people }) => people > 0)

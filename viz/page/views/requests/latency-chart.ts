@@ -17,20 +17,20 @@ import type { Store } from '../../store.ts';
 import { hideTip, showTip } from '../../tooltip.ts';
 import { fetchLatencyParts, NotHeard } from '../../api.ts';
 
-/** As on the timeline, so that one moment lies below the other. */
+/** The side margins match the timeline's, so that the two time axes line up. */
 const LEFT = 44;
 const RIGHT = 28;
 const BOTTOM = 8;
 const TOP = 8;
-/** At least so wide is a part, px, and so high the room between two ticks. */
+/** Minimum bucket width and minimum distance between ticks, in px. */
 const PART_WIDTH = 12;
 const TICK_PITCH = 20;
-/** Between two questions to the server, ms. */
+/** Minimum delay between fetches. */
 const PAUSE_MS = 500;
 
 type Part = LatencyPart & { readonly fromUs: number; readonly untilUs: number };
 
-/** How long answers took, over the part of the run that the timeline shows; a click tells the story of the slowest. */
+/** Charts latency over the timeline's visible range. A click opens the trace of the bucket's slowest request. */
 export class LatencyChart {
   private readonly store: Store;
   private readonly svg: Selection<SVGSVGElement, unknown, null, undefined>;
@@ -159,7 +159,7 @@ export class LatencyChart {
   }
 }
 
-/** 1, 2 and 5 of each power of ten, or where there is no room for those only the powers. */
+/** Returns ticks at 1, 2 and 5 times each power of ten, or only at the powers if space is short. */
 function ticksOf(y: ScaleLogarithmic<number, number>): number[] {
   const powers = [3, 4, 5, 6, 7, 8, 9].map((power) => 10 ** power);
   const isRoomy = y(1_000) - y(2_000) >= TICK_PITCH;
@@ -172,17 +172,17 @@ function describePart({ fromUs, untilUs, count, p50Us, p95Us, slowest }: Part, s
   return [
     `${formatClock(fromUs - startUs)} – ${formatClock(untilUs - startUs)}`,
     `${formatCount(count)} answered`,
-    `half within ${formatSpan(p50Us!)}, 95 % within ${formatSpan(p95Us!)}`,
-    `slowest: ${slowest!.id}, ${formatSpan(slowest!.spanUs)}; click for its story`,
+    `median ${formatSpan(p50Us!)}, p95 ${formatSpan(p95Us!)}`,
+    `slowest: ${slowest!.id}, ${formatSpan(slowest!.spanUs)}; click for its trace`,
   ];
 }
 
-/** For those who cannot see it. */
+/** Returns the chart's text for screen readers. */
 function describeAll(answered: readonly Part[]): string {
-  if (answered.length === 0) return 'No answers here';
+  if (answered.length === 0) return 'No answered requests in this range';
   const slowest = answered.reduce((one, other) =>
     other.slowest!.spanUs > one.slowest!.spanUs ? other : one,
   );
   const medians = answered.map(({ p50Us }) => p50Us!);
-  return `How long answers took: the medians lie between ${formatSpan(Math.min(...medians))} and ${formatSpan(Math.max(...medians))}, the slowest took ${formatSpan(slowest.slowest!.spanUs)}`;
+  return `Latency: the median is between ${formatSpan(Math.min(...medians))} and ${formatSpan(Math.max(...medians))}, the slowest took ${formatSpan(slowest.slowest!.spanUs)}`;
 }

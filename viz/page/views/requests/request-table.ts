@@ -12,13 +12,12 @@ import { cellOf, type Layout } from '../../table.ts';
 import { fetchRows, NotHeard, WAITING } from '../../api.ts';
 
 const MOST_ROWS = 200;
-/** Between two questions to the server while it plays, ms. */
+/** Minimum delay between fetches during playback. */
 const PAUSE_MS = 500;
 
-/** What is told of each request. */
 interface Column extends Layout {
   readonly heading: string | (() => HTMLElement);
-  /** Live, nobody but the node that answers knows it. */
+  /** Hides the column in live mode, where only the serving node has the data. */
   readonly isOfRuns?: true;
   draw(row: RequestRow, store: Store, longestUs: number): string | HTMLElement;
 }
@@ -26,12 +25,12 @@ interface Column extends Layout {
 const COLUMNS: readonly Column[] = [
   { heading: 'Outcome', draw: drawOutcome },
   {
-    heading: 'Took',
+    heading: 'Latency',
     isNumber: true,
     draw: ({ askedUs, endedUs }) => formatSpan(endedUs - askedUs),
   },
   { heading: nameShares, needs: 'some', isOfRuns: true, draw: drawShares },
-  { heading: 'From → answered in', draw: (row, { header }) => wayOf(header, row) },
+  { heading: 'Origin → serving cluster', draw: (row, { header }) => wayOf(header, row) },
   { heading: 'Answered by', needs: 'much', draw: ({ server }) => (server === null ? '' : shortOf(server)) },
   { heading: 'Model', needs: 'some', draw: ({ model }) => shortOf(model) },
   {
@@ -43,15 +42,15 @@ const COLUMNS: readonly Column[] = [
       `${formatCount(contextTokens ?? 0)} → ${formatCount(generatedTokens ?? 0)}`,
   },
   {
-    heading: 'Asked at',
+    heading: 'Submitted',
     needs: 'some',
     isNumber: true,
     draw: ({ askedUs }, { startUs }) => formatClock(askedUs - startUs, true),
   },
-  { heading: 'Id', needs: 'some', isNumber: true, draw: ({ id }) => id },
+  { heading: 'ID', needs: 'some', isNumber: true, draw: ({ id }) => id },
 ];
 
-/** The slowest requests that ended in the part of the run that the timeline shows, or the last; a click tells the story of one. */
+/** A table of the slowest or newest requests in the timeline's visible range. A click opens the trace. */
 export class RequestTable {
   private readonly store: Store;
   private readonly table: HTMLTableElement;
@@ -80,7 +79,7 @@ export class RequestTable {
       if (row !== undefined) openRequest(store, row);
     });
     store.onChange((changed) => {
-      // Only who waits depends on the moment.
+      // Only the `waiting` filter depends on the playback position.
       const isMoved = changed.has('position') && store.options['outcome'] === WAITING;
       if (isMoved || changed.has('options') || changed.has('window') || changed.has('requests'))
         this.refresh();
@@ -111,7 +110,7 @@ export class RequestTable {
 
   private draw(rows: readonly RequestRow[]): void {
     this.shown = rows;
-    if (rows.length === 0) return this.say('None here.');
+    if (rows.length === 0) return this.say('No matching requests in this range.');
     const longestUs = Math.max(...rows.map(({ askedUs, endedUs }) => endedUs - askedUs));
     redraw(
       this.table.tBodies[0],
@@ -145,7 +144,7 @@ export class RequestTable {
   }
 }
 
-/** The button reaches over the whole row. */
+/** CSS stretches this button over the whole row. */
 function drawOutcome({ id, outcome, servedBy }: RequestRow): HTMLElement {
   const button = document.createElement('button');
   button.type = 'button';
@@ -158,10 +157,10 @@ function drawOutcome({ id, outcome, servedBy }: RequestRow): HTMLElement {
   return button;
 }
 
-/** The parts of the time that a request took, each with its colour. */
+/** Returns the legend for the latency breakdown. */
 function nameShares(): HTMLElement {
   const names = document.createElement('span');
-  for (const name of ['on the way', 'waiting', 'computing']) {
+  for (const name of ['in transit', 'waiting', 'computing']) {
     const swatch = document.createElement('i');
     swatch.className = `swatch ${name.replaceAll(' ', '-')}`;
     names.append(swatch, name);
@@ -169,13 +168,13 @@ function nameShares(): HTMLElement {
   return names;
 }
 
-/** Where the time of an answered request went, beside that of the longest in the table. */
+/** Draws an answered request's latency breakdown, scaled to the slowest request in the table. */
 function drawShares(row: RequestRow, _store: Store, longestUs: number): HTMLElement {
   const { askedUs, endedUs, waitedUs = null, computedUs = null } = row;
   const bar = textOf('time-shares', '');
   if (waitedUs === null || computedUs === null) return bar;
   const shares = [
-    ['on the way', endedUs - askedUs - waitedUs - computedUs],
+    ['in transit', endedUs - askedUs - waitedUs - computedUs],
     ['waiting', waitedUs],
     ['computing', computedUs],
   ] as const;

@@ -11,15 +11,15 @@ const MAIN = `
     <div class="filters"></div>
     <figure class="latencies" data-test="latency-chart">
       <figcaption>
-        Time to the answer:
-        <span class="median">half within</span><span class="most">95 % within</span><span class="slowest">slowest</span>
+        Latency:
+        <span class="median">median</span><span class="most">p95</span><span class="slowest">slowest</span>
       </figcaption>
       <svg role="img"></svg>
     </figure>
     <div class="scroller"><table data-test="request-table"></table></div>
   </section>`;
 
-/** Which requests took long, when, and where their time went: of the part of the run that the timeline shows. */
+/** The Requests view: a latency chart and a request table for the timeline's visible range. */
 export const requestsView: PageView = {
   id: 'requests',
   label: 'Requests',
@@ -31,7 +31,7 @@ export const requestsView: PageView = {
     place.main.querySelector('.filters')!.append(
       drawChoice(place, 'order', 'Order', () => [
         ['slowest first', ''],
-        ['last first', 'last'],
+        ['newest first', 'last'],
       ]),
       drawOutcomeChoice(place),
       drawHomeChoice(place),
