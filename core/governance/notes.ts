@@ -38,7 +38,7 @@ export function noteSettings(step: GovernanceStep, state: Governance, before: In
     const late =
       lateUs < LATE_US
         ? ''
-        : `, in force for ${Math.round(lateUs / 1_000_000)} s before this node heard of it`;
+        : `, in force for ${Math.round(lateUs / 1_000_000)} s before this node received it`;
     const isBack = last !== undefined && heightOf(last) > heightOf(one);
     const why = isBack ? endOf(state, last) : `by ${nameDecision(state, one)}${late}`;
     noteSetting(step, state, one, last, why);
@@ -64,13 +64,13 @@ export function noteDivergences(
   };
   const { node, out } = step;
   for (const { own, council } of now.filter((one) => !isKnown(one))) {
-    const why = `${sayBy(own)} of the cluster, which holds; the council has decided: ${sayBy(council)}`;
+    const why = `${sayBy(own)} of the cluster overrides the council's decision: ${sayBy(council)}`;
     noteWhy(node, out, NOTE_DIVERGED, subjectOf(own), node.self, why);
   }
 }
 
 function endOf(state: Governance, last: Settled): string {
-  return `as ${nameDecision(state, last)} has run out`;
+  return `because ${nameDecision(state, last)} expired`;
 }
 
 function noteSetting(

@@ -132,7 +132,7 @@ export function accuse(
     NOTE_SUSPECTED,
     '',
     peer,
-    isOwn ? 'it answers no probe, nor those of others' : '',
+    isOwn ? 'direct and indirect probes timed out' : '',
     namesOf(accuser),
   );
   const isNew = membership.queue.drop(peer);
@@ -187,7 +187,7 @@ function namesOf(...accusers: readonly Peer[]): RejectedCandidate[] {
 export function declareDead(node: Node, membership: Membership, now: Now, out: Outbox, i: number): void {
   const { peer, accusers, startUs } = membership.suspicions[i];
   const row = membership.table.find(peer);
-  const why = `suspected for ${Math.round((now.monoUs - startUs) / 1_000)} ms, and not heard`;
+  const why = `suspected for ${Math.round((now.monoUs - startUs) / 1_000)} ms without a refutation`;
   noteWhy(node, out, NOTE_DEAD, '', peer, why, namesOf(...accusers));
   depart(node, membership, now, out, row, membership.table.incarnationAt(row), DEAD);
 }

@@ -248,7 +248,7 @@ function drop(node: Node, host: ModelHost, out: Outbox, model: string, current: 
     eraseHeld(node, host, out, host.pull.id);
   for (const one of [id, previous]) {
     if (one === '') continue;
-    noteGone(node, host, out, model, one, 'whoever runs this node has it removed');
+    noteGone(node, host, out, model, one, 'removed by the operator');
     eraseHeld(node, host, out, one);
     unload(node, host, out, one);
   }

@@ -33,11 +33,11 @@ export function noteRuns(
   const before = host.currents.get(name)?.id ?? '';
   const verdict = host.registry.verdicts.get(id);
   const pointer = host.registry.channels.get(name);
-  let reason = 'nothing ran before, and the publisher points at it';
-  if (isTrial) reason = `of those that run ${nameVersion(host, before)} this node is the one to try it`;
+  let reason = 'first deployment of the current release';
+  if (isTrial) reason = `this node is the canary among the nodes that run ${nameVersion(host, before)}`;
   else if (pointer?.id !== id)
-    reason = 'the publisher pointed at it before the present one, which may not run here';
-  else if (verdict?.isGood === true) reason = 'whoever tried it has found it good';
+    reason = 'the previous release is used, because the current one cannot run here';
+  else if (verdict?.isGood === true) reason = 'it passed its canary trial';
   const judge = verdict?.isGood === true ? verdict.judge : node.self;
   const after = before === '' ? '' : ` after ${nameVersion(host, before)}`;
   noteWhy(node, out, NOTE_MODEL_RUNS, name, judge, `${nameVersion(host, id)}${after}: ${reason}`);
@@ -47,7 +47,7 @@ export function noteRuns(
 export function noteStarted(node: Node, host: ModelHost, out: Outbox, name: string): void {
   const { id, isTrial } = host.currents.get(name)!;
   if (id === '') return;
-  const trial = isTrial ? ', and was being tried' : '';
+  const trial = isTrial ? ', with its canary trial unfinished' : '';
   const why = `${nameVersion(host, id)}: it was on disk when the node started${trial}`;
   noteWhy(node, out, NOTE_MODEL_RUNS, name, node.self, why);
 }
@@ -64,7 +64,7 @@ export function noteBack(
 ): void {
   const { judge } = host.registry.verdicts.get(id) ?? { judge: node.self };
   const landing =
-    to === '' ? 'to none: nothing that ran before is left' : `to ${nameVersion(host, previous)}`;
+    to === '' ? 'to none: no earlier version is available' : `to ${nameVersion(host, previous)}`;
   noteWhy(node, out, NOTE_MODEL_BACK, name, judge, `from ${nameVersion(host, id)} ${landing}: ${why}`);
 }
 
@@ -86,13 +86,13 @@ export function compareTallies(tried: ModelTally, before: ModelTally): string {
     const pace = us === 0 ? '' : `, ${work} in ${Math.round(us / 1_000)} ms`;
     return `${failures} of ${jobs} jobs failed${pace}`;
   };
-  return before.jobs === 0 ? speak(tried) : `${speak(tried)}; of the one before ${speak(before)}`;
+  return before.jobs === 0 ? speak(tried) : `${speak(tried)}; previous version: ${speak(before)}`;
 }
 
 export function notePulled(node: Node, host: ModelHost, out: Outbox, { id, holders }: Pull): void {
   const { liars } = host;
   const from = holders.filter(({ given }) => given > 0).map(({ peer }) => ({ peer, cluster: '', reason: 0 }));
-  const why = liars.length === 0 ? '' : `; ${liars.length} that sent something else left out`;
+  const why = liars.length === 0 ? '' : `; sources skipped for sending bad data: ${liars.length}`;
   const { name } = entryOf(host, id)!;
   noteWhy(node, out, NOTE_MODEL_PULLED, name, node.self, `${nameVersion(host, id)}${why}`, from);
 }

@@ -84,7 +84,7 @@ function look(
   if (current.id !== '' && isWithdrawn(host, current.id, now))
     stepBack(node, host, now, out, name, current, 'its publisher has withdrawn it');
   else if (current.id !== '' && isBad(host, current.id))
-    stepBack(node, host, now, out, name, current, 'whoever tried it has found it bad');
+    stepBack(node, host, now, out, name, current, 'it failed its canary trial');
   if (!current.isWanted) return NONE;
   if (current.isTrial) {
     judge(node, host, now, out, name, current);
@@ -122,7 +122,7 @@ function noteUnfit(node: Node, host: ModelHost, out: Outbox, name: string, curre
   const id = stableOf(host, name);
   if (id === null || id === current.unfit || wouldFit(node, entryOf(host, id)!.requiredMemoryBytes)) return;
   current.unfit = id;
-  const why = `${nameVersion(host, id)} does not fit into the accelerator's memory, of which a reserve stays free`;
+  const why = `${nameVersion(host, id)} does not fit into the accelerator's memory, excluding the reserve`;
   noteRefused(node, out, name, node.self, why);
 }
 
@@ -262,7 +262,7 @@ function settle(node: Node, host: ModelHost, now: Now, out: Outbox, current: Cur
   if (host.loads.every(({ id }) => id !== current.id)) preload(node, host, now, out, current);
   if (current.previous === '' || !isLoaded(host, current.id) || isAtWork(node, current.previous)) return;
   const name = entryOf(host, current.id)?.name ?? '';
-  noteGone(node, host, out, name, current.previous, `${nameVersion(host, current.id)} runs in its place`);
+  noteGone(node, host, out, name, current.previous, `${nameVersion(host, current.id)} replaced it`);
   eraseHeld(node, host, out, current.previous);
   host.tallies.delete(current.previous);
   current.previous = '';
@@ -334,7 +334,7 @@ export function pass(
   if (isGood) {
     noteProven(node, host, out, name, current.id, figures);
     storeCurrent(node, out, name, current);
-  } else stepBack(node, host, now, out, name, current, `this node has tried it: ${figures}`);
+  } else stepBack(node, host, now, out, name, current, `canary trial failed on this node: ${figures}`);
 }
 
 /** Stores and gossips a signed verdict. Returns false if no verdict is waiting for this signature. */

@@ -96,8 +96,8 @@ function placementOf(
 
 function describeRule({ law }: PodEntry, { selectors, required }: PlaceRule): string {
   const terms = law.policy!.terms;
-  const sealed = terms.policy.encryptionRequired ? ', sealed' : '';
-  const durable = required === null ? '' : `, its durable copies in ${required}`;
+  const sealed = terms.policy.encryptionRequired ? ', encrypted' : '';
+  const durable = required === null ? '' : `, durable replicas in ${required}`;
   return `version ${terms.version} of its policy: in ${selectors.join(', ')}${durable}${sealed}`;
 }
 
@@ -119,14 +119,14 @@ export function noteStored(
 }
 
 function reasonGone(node: Node, entry: PodEntry, isOver: boolean): string {
-  if (entry.law.deletion !== null) return 'its owner has deleted the pod';
-  if (isOver) return 'the time that its owner lets it be kept is over';
+  if (entry.law.deletion !== null) return 'its owner deleted the pod';
+  if (isOver) return 'its retention period ended';
   const rule = ruleOf(entry.law);
-  if (rule === null) return 'no policy of it is known here';
+  if (rule === null) return 'this host has no policy for it';
   const { region } = node.config.manifest;
-  if (!allowsStorage(rule, region)) return `${describeRule(entry, rule)}; this host lies in ${region}`;
-  if (isDeparting(node)) return 'this host leaves the cluster, and others have it';
-  return 'others are to hold it in its place, and have it';
+  if (!allowsStorage(rule, region)) return `${describeRule(entry, rule)}; this host is in ${region}`;
+  if (isDeparting(node)) return 'this host is leaving the cluster and has handed it over';
+  return 'the replica moved to another host';
 }
 
 /** Reports, once, a replica that has violated its policy for longer than `podMoveUs` (R6.1-6). */
@@ -141,7 +141,7 @@ export function noteAstray(node: Node, entry: PodEntry, now: Now, out: Outbox): 
   if (entry.astrayUs === 0) entry.astrayUs = Math.max(1, now.monoUs);
   if (entry.isAstrayTold || now.monoUs - entry.astrayUs < node.config.parameters.podMoveUs) return;
   entry.isAstrayTold = true;
-  const why = `${describeRule(entry, rule)}; it still lies in ${here.region}`;
+  const why = `${describeRule(entry, rule)}; a replica is still in ${here.region}`;
   noteWhy(node, out, NOTE_POD_ASTRAY, entry.pod, node.self, why);
 }
 
@@ -162,7 +162,7 @@ export function notePending(
     cluster: peer === node.self ? node.config.manifest.region : (pods.peerHosts.get(peer)?.region ?? ''),
     reason: absenceOf(node, peer),
   }));
-  const why = `${missing.length} of ${awaitedFor(pods, entry).length} pod hosts that there ever were have not confirmed`;
+  const why = `${missing.length} of ${awaitedFor(pods, entry).length} current and former pod hosts have not confirmed`;
   noteWhy(node, out, NOTE_POD_PENDING, entry.pod, node.self, why, others);
 }
 

@@ -44,7 +44,7 @@ export interface Standing {
 export function standingOf(grounds: Grounds, wallUs: number, rules: Parameters): Standing {
   const why: string[] = [];
   if (grounds.isGuilty)
-    return { level: EXPERIMENTAL, untilWallUs: NEVER_US, why: ['there is proof against it'] };
+    return { level: EXPERIMENTAL, untilWallUs: NEVER_US, why: ['there is proof of its misbehaviour'] };
   let level = Math.max(EXPERIMENTAL, grounds.attested);
   let untilWallUs = level > EXPERIMENTAL ? grounds.attestedUntilWallUs : NEVER_US;
   if (level > EXPERIMENTAL) why.push(`an attestor grants it level ${level}`);
@@ -64,7 +64,7 @@ export function standingOf(grounds: Grounds, wallUs: number, rules: Parameters):
     const { riseCommunityUs, communityUptimePpm } = rules;
     const lack = lackOf(grounds, backing, COMMUNITY, count, controllers, riseCommunityUs, communityUptimePpm);
     // Use the earliest expiry, because any of the vouches may be needed.
-    if (lack === null) stepTo(COMMUNITY, lastUntil(backing, COMMUNITY, 0), 'vouched for as of the community');
+    if (lack === null) stepTo(COMMUNITY, lastUntil(backing, COMMUNITY, 0), 'vouched for as a community node');
     else why.push(lack);
   }
   if (level === COMMUNITY) {
@@ -91,7 +91,7 @@ function keepBacking(
   for (const one of vouches) {
     const { vouch, voucherLevel, inForce, isGuilty } = one;
     if (!isInForce(vouch, wallUs) || vouch.voucher === vouch.subject) continue;
-    if (isGuilty) why.push('a voucher is guilty itself');
+    if (isGuilty) why.push('a voucher has misbehaved');
     else if (!mayDo(voucherLevel, 'vouch')) why.push('a voucher may not vouch');
     // If a node vouches for more than `maxVouches` nodes at once, all its vouches are ignored.
     else if (inForce > maxVouches) why.push(`a voucher vouches for ${inForce} nodes at once`);
@@ -116,9 +116,9 @@ function lackOf(
   const enough = backing.filter(({ vouch }) => vouch.level >= level);
   if (enough.length < count) return `${enough.length} of ${count} vouches for level ${level}`;
   const runBy = new Set(enough.map((one) => one.runBy));
-  if (runBy.size < controllers) return `its vouchers are of ${runBy.size} of ${controllers} organisations`;
+  if (runBy.size < controllers) return `its vouchers belong to ${runBy.size} of ${controllers} organisations`;
   if (observedUs < leastUs) return `observed for ${observedUs} of ${leastUs} µs`;
-  return uptimePpm < leastPpm ? `there for ${uptimePpm} of ${leastPpm} ppm of the time` : null;
+  return uptimePpm < leastPpm ? `up for ${uptimePpm} of ${leastPpm} ppm of the time` : null;
 }
 
 /** Returns when the last vouch of this level expires, or the first if `count` is 0. */

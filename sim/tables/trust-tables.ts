@@ -61,11 +61,11 @@ const EARNED: Codes = [
   [/^audited/, 'audit'],
 ];
 const LACKING: Codes = [
-  [/^there is proof against it/, 'proof'],
+  [/^there is proof /, 'proof'],
   [/^\d+ of \d+ vouches/, 'vouches'],
-  [/^its vouchers are of/, 'organisations'],
+  [/^its vouchers /, 'organisations'],
   [/^observed for/, 'time'],
-  [/^there for/, 'uptime'],
+  [/^(up|there) for/, 'uptime'],
   [/^no audit/, 'audit'],
 ];
 

@@ -113,9 +113,9 @@ describe('pods, models and trust, as they are shown', function () {
       histories.take({ ...fact, timeUs: 1, what, why, others: [] });
       return histories.models.get('m')!.get('france/first')!.version;
     };
-    expect(take('model-runs', 'version 2 after version 1: whoever tried it has found it good')).to.equal('2');
-    expect(take('model-gone', 'version 1: version 2 runs in its place')).to.equal('2');
-    expect(take('model-gone', 'version 2: whoever runs this node has it removed')).to.equal(null);
+    expect(take('model-runs', 'version 2 after version 1: it passed its canary trial')).to.equal('2');
+    expect(take('model-gone', 'version 1: version 2 replaced it')).to.equal('2');
+    expect(take('model-gone', 'version 2: removed by the operator')).to.equal(null);
   });
 
   it('models are told by cluster and version', async () => {

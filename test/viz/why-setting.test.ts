@@ -46,7 +46,7 @@ describe('why a node goes by a number', () => {
 
   it('and that it has heard of it late', async () => {
     expect(await why('france/node-4', 'retries', 70)).to.match(
-      /in force for \d+ s before this node heard of it/,
+      /in force for \d+ s before this node received it/,
     );
   });
 

@@ -76,7 +76,7 @@ describe('why things are as they are', function () {
     const pending = told.filter((text) => text.includes('is not certified'));
     expect(pending).not.to.deep.equal([]);
     for (const text of pending) {
-      expect(text).to.include('of 4 pod hosts that there ever were have not confirmed');
+      expect(text).to.include('of 4 current and former pod hosts have not confirmed');
       expect(text).to.include('france/host-1 is given up (down since 0:30.0: crash france/host-1).');
     }
   });
@@ -96,13 +96,13 @@ describe('why things are as they are', function () {
     const told = await why(models, 'model', 'lifeos/memory-retriever-v1', 80 * SECOND_US);
     expect(told).to.match(/Version 1 runs on france\/compute-1,.* and france\/mirror-2\./);
     expect(told).to.match(
-      /It runs version 2 after version 1: of those that run version 1 this node is the one/,
+      /It runs version 2 after version 1: this node is the canary among the nodes that run version 1 this node is the one/,
     );
     expect(told).to.match(
-      /It goes back from version 2 to version 1: this node has tried it: \d of \d+ jobs failed/,
+      /It goes back from version 2 to version 1: canary trial failed on this node: \d of \d+ jobs failed/,
     );
     expect(told).to.include(
-      'It has all of version 2, from france/mirror-1; 1 that sent something else left out.',
+      'It has all of version 2, from france/mirror-1; 1.',
     );
     const node = await why(models, 'node', 'france/mirror-2');
     expect(node).to.include('france/compute-3 was handed something by it that no publisher has signed');

@@ -112,7 +112,7 @@ export function onCertificateSigned(
   if (operation === undefined) return false;
   const { pod, atWallUs } = operation;
   pods.entries.get(pod)!.isCertified = true;
-  noteWhy(node, out, NOTE_POD_DELETED, pod, node.self, 'every pod host that there ever was has confirmed');
+  noteWhy(node, out, NOTE_POD_DELETED, pod, node.self, 'every current and former pod host has confirmed');
   const body: PodDeleted = { pod, isCertified: true, missing: [], by: node.self, atWallUs, signature };
   end(node, pods, operation, out, POD_DELETED, body);
   return true;

@@ -38,7 +38,7 @@ export function noteStaying(node: Node, out: Outbox): string[] {
       NOTE_POD_ASTRAY,
       pod,
       node.self,
-      'its host leaves the cluster, and no other has taken it',
+      'its host is leaving the cluster, and no other host has accepted it',
     );
   return staying.map(({ pod }) => pod);
 }

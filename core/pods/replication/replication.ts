@@ -145,7 +145,7 @@ export function onPodCopy(node: Node, pods: PodHost, now: Now, out: Outbox, enve
   const pod = podIdOf(node.pure, policy.terms.owner, policy.terms.number);
   const entry = learnMetadata(node, pods, now, out, { pod, policy, deletion: null, book: NO_CONSENT_LOG });
   if (entry === null) {
-    noteDeclined(node, out, pod, envelope.from, 'its policy does not hold here, or there is no room for it');
+    noteDeclined(node, out, pod, envelope.from, 'its policy is not valid here, or the host is full');
     answer(node, out, envelope, pod, revision, NOT_KEPT, null);
     return;
   }
@@ -154,7 +154,7 @@ export function onPodCopy(node: Node, pods: PodHost, now: Now, out: Outbox, enve
   const isFit = isOfUse && (!policy.terms.policy.encryptionRequired || isSealed(copy));
   const isAsked = byWallUs > 0 && now.wallUs < byWallUs + WALL_SKEW_BOUND_US;
   if (!isFit || !mayKeep(node, pods, entry, now, isAsked)) {
-    const why = isFit ? reasonNotKept(node, entry, now) : 'it was to be sealed, and is not';
+    const why = isFit ? reasonNotKept(node, entry, now) : 'the replica is plaintext but must be encrypted';
     noteDeclined(node, out, pod, envelope.from, why);
     answer(node, out, envelope, pod, revision, NOT_KEPT, entry);
     return;
@@ -174,7 +174,7 @@ export function onPodCopy(node: Node, pods: PodHost, now: Now, out: Outbox, enve
   const isRoom = bytesOf(joined) <= maxPodBytes && usedBytes(pods) + addedBytes <= availableBytes;
   const task = tellTask(TELL_KEPT, envelope.from, envelope.originBoot, envelope.n, revision);
   if (!isRoom || !queueTask(entry, task)) {
-    const why = isRoom ? 'too much waits for its disk' : `${bytesOf(joined)} bytes find no room`;
+    const why = isRoom ? 'the disk queue is full' : `no space for ${bytesOf(joined)} bytes`;
     noteDeclined(node, out, pod, envelope.from, why);
     answer(node, out, envelope, pod, revision, NOT_KEPT, entry);
     return;
@@ -192,14 +192,14 @@ function mayKeep(node: Node, pods: PodHost, entry: PodEntry, now: Now, isAsked: 
 
 function reasonNotKept(node: Node, entry: PodEntry, now: Now): string {
   const rule = ruleOf(entry.law);
-  if (rule === null || isOver(entry, now)) return 'it is no more';
+  if (rule === null || isOver(entry, now)) return 'the pod was deleted or has expired';
   if (node.pods!.isQuarantined) return 'this host is in quarantine';
   const { region } = node.config.manifest;
   const own = ownPlace(node, now);
-  if (rule.isSealed && !own.seals) return 'it declares no encryption';
-  if (allowsStorage(rule, region) && !mayHold(rule, own)) return 'it is not trusted enough to hold it';
+  if (rule.isSealed && !own.seals) return 'this host does not support encryption';
+  if (allowsStorage(rule, region) && !mayHold(rule, own)) return 'the trust level of this host is too low';
   return allowsStorage(rule, region)
-    ? 'no majority of pod hosts assures this one that it knows the newest policy'
+    ? 'this host has no policy lease'
     : `its policy does not allow ${region}`;
 }
 
