@@ -132,7 +132,7 @@ describe('the view of decisions', function () {
     await page.waitForSelector(`${at('reasons')} h3:has-text("Why did it fail?")`);
     const told = await page.textContent(at('reasons'));
     expect(told).to.include('3 of 3 operators voted: 1 yes, 2 no.');
-    expect(told).to.include('At this turnout it needed 2 yes, so it was rejected.');
+    expect(told).to.include('At this turnout it needed 2 yes votes, so it was rejected.');
     expect(told).to.match(/no: operator [13], operator [13]/);
     expect(page.url()).to.match(/select=proposal:[0-9a-f]{12}$/);
     await page.keyboard.press('Escape');

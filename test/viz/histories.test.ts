@@ -83,7 +83,7 @@ describe('pods, models and trust, as they are shown', function () {
     others[2] = {
       node: 'france/host-3',
       region: 'eu/fr',
-      reason: 'is assigned a replica but does not have it yet',
+      reason: 'is to have a copy',
     } as (typeof others)[0];
     histories.take({ ...fact, timeUs: 1, node: 'france/host-1', what: 'pod-placed', others });
     for (const node of ['france/host-1', 'france/host-2', 'france/host-4'])
@@ -144,7 +144,7 @@ describe('pods, models and trust, as they are shown', function () {
     const page = await openPage(pods, 80);
     const summary = JSON.parse(readFileSync(join(folder, 'pods', 'summary.json'), 'utf8')) as Summary;
     const { ended } = summary.pods!;
-    expect(Object.keys(ended)).to.include.members(['written', 'read', 'deletion requested']);
+    expect(Object.keys(ended)).to.include.members(['written', 'read', 'deletion asked for']);
     for (const [end, count] of Object.entries(ended)) {
       for (const column of ['so-far', 'total'])
         expect(await page.locator(`[data-test="${column}-pod:${end}"]`).getAttribute('data-value')).to.equal(
@@ -153,7 +153,7 @@ describe('pods, models and trust, as they are shown', function () {
       expect(await page.locator(`path[data-series="pod:${end}"]`).getAttribute('d')).to.include('L');
     }
     expect(await page.locator('.counters').innerText()).not.to.include('by the gateway itself');
-    expect(await page.locator('.controls .unit').textContent()).to.include('pod requests ended');
+    expect(await page.locator('.controls .unit').textContent()).to.include('pod requests completed');
     await page.close();
   });
 
@@ -166,13 +166,13 @@ describe('pods, models and trust, as they are shown', function () {
     expect(await first.locator('.host.has.wanted').count()).to.equal(2);
     expect(await first.locator('.host.forbidden').textContent()).to.equal('americas/us-east');
     await first.click();
-    await page.waitForSelector('[data-test="reasons"]:has-text("It is under-replicated: 2 of 3 copies")');
+    await page.waitForSelector('[data-test="reasons"]:has-text("It is under-replicated: 2 of 3 replicas")');
     // Beside it stands what was asked of it, each with its own story.
     const asked = page.locator('[data-test="entry-pod-request"]').first();
     const id = await asked.getAttribute('data-name');
     await asked.click();
     await page.waitForSelector(`[data-test="reasons"] h2:text-is("${id}")`);
-    await page.waitForSelector('[data-test="reasons"]:has-text("france/front takes it.")');
+    await page.waitForSelector('[data-test="reasons"]:has-text("france/front accepts the request.")');
     await page.click('[data-test="back"]');
     await page.waitForSelector('[data-test="reasons"]:has-text("It is under-replicated")');
     await page.click('[data-test="back"]');

@@ -108,7 +108,7 @@ describe('the view of money', function () {
     expect(await page.textContent(at('meter-begun'))).to.include(`${begunSoon} of ${lifelines}`);
     expect(await page.locator('.flows .at-abroad').count()).to.equal(0);
     expect(await page.textContent(at('prices'))).to.equal(
-      'An account costs 8.00 EUR a month, with 2 answers a day. Further use costs, per thousand tokens, 20.00.',
+      'An account costs 8.00 EUR a month and includes 2 answers a day. Further use costs, per thousand tokens, 20.00.',
     );
     expect(await page.locator(`${at('fifths')} tbody tr`).count()).to.equal(5);
     await page.locator(at('playhead')).focus();
@@ -177,7 +177,7 @@ describe('the view of money', function () {
     source.readMoney = async () => ({ money: [before!, now!], lifelines: [day], tariffs });
     source.pushFrame({ ...frame!, timeUs: 2_000_000, isPriced: true });
     await page.click(at('view-money'));
-    await page.waitForSelector(`${at('flows')}:has-text("in the month 2026-12, in EUR")`);
+    await page.waitForSelector(`${at('flows')}:has-text("for the month 2026-12, in EUR")`);
     expect(await page.textContent(at('meter-begun'))).to.include('2 of 3');
     expect(await page.isVisible(at('fifths'))).to.equal(false);
     expect(await page.textContent(at('prices'))).to.match(
@@ -190,7 +190,7 @@ describe('the view of money', function () {
     source.pushFrame({ ...frame!, timeUs: 3_000_000, isPriced: true });
     await page.waitForSelector(`${at('month')}:has-text("12,345.67")`);
     await page.selectOption(at('choice-month'), '2026-11');
-    await page.waitForSelector(`${at('flows')}:has-text("in the month 2026-11, in EUR")`);
+    await page.waitForSelector(`${at('flows')}:has-text("for the month 2026-11, in EUR")`);
     await live.close();
   });
 });

@@ -267,7 +267,7 @@ describe('the page, in a browser', function () {
       const rows = watched.locator(at('entry-node'));
       // It may be asked before any node has said how it is.
       await rows.first().click();
-      await watched.waitForSelector(`${at('reasons')}:has-text("as it stood")`);
+      await watched.waitForSelector(`${at('reasons')}:has-text("as of")`);
       source.pushFrame({
         ...{ timeUs: 1_000_000, loads: nodes.map(() => 0), cuts: [], traffic: [], outcomes: {}, open: 0 },
         servedBy: { local: 0, cluster: 0, federation: 0 },

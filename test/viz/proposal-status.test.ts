@@ -64,7 +64,7 @@ describe('how a proposal stands at a moment', () => {
     const entries = [entryOf(45, 'extended'), entryOf(65, 'rejected', { height: 2 })];
     const proposal = proposalOf({ extendedUs: 60 * SECOND_US, entries });
     expect(standings(proposal, 44, 50, 62, 70)).to.deep.equal(['counting', 'voting', 'counting', 'rejected']);
-    expect(tell(proposal, 50)).to.contain('so ballots were extended to 1:00');
+    expect(tell(proposal, 50)).to.contain('so voting was extended to 1:00');
   });
 
   it('is contested while two entries are in one place, and one of them is overruled in the end', () => {
@@ -74,16 +74,16 @@ describe('how a proposal stands at a moment', () => {
     );
     expect(standings(chosen!, 47, 55, 61)).to.deep.equal(['passed', 'contested', 'passed']);
     expect(standings(other!, 47, 55, 61)).to.deep.equal(['passed', 'contested', 'overruled']);
-    expect(tell(chosen!, 61)).to.contain('operators have chosen this one');
+    expect(tell(chosen!, 61)).to.contain('the operators chose this one');
   });
 
   it('says what it waits for', () => {
     const polls = [{ atUs: 41 * SECOND_US, operator: 'operator 2' }];
     const proposal = proposalOf({ polls });
-    expect(tell(proposal, 26)).to.contain('It waits for 1 more vote: it takes 2.');
+    expect(tell(proposal, 26)).to.contain('It needs 1 more vote to reach the quorum of 2.');
     expect(tell(proposal, 31)).to.contain('If nobody else votes, it passes.');
     expect(tell(proposal, 42)).to.match(
-      /1 of the 3 nodes .* waits for france\/node-1, france\/node-3, france\/node-4/,
+      /1 of the 3 required validators .* Waiting for france\/node-1, france\/node-3, france\/node-4/,
     );
   });
 
@@ -98,7 +98,12 @@ describe('how a proposal stands at a moment', () => {
     const voters = (second: number): string[] =>
       tellVoters(decisionsOf(proposal), proposal, second * SECOND_US);
     expect(voters(28)).to.deep.equal([
-      ...['yes: operator 1', 'operator 1 votes for: operator 2', 'no: operator 3', 'no ballot: operator 4'],
+      ...[
+        'yes: operator 1',
+        'delegated to operator 1: operator 2',
+        'no: operator 3',
+        'not voted: operator 4',
+      ],
     ]);
     expect(voters(30)).to.include('void (conflicting ballots): operator 3');
   });
@@ -120,12 +125,13 @@ describe('how a proposal stands at a moment', () => {
     ];
     const tellAt = (second: number): string[] =>
       tellWaiting({ ...decisionsOf(change), proposals }, change, second * SECOND_US);
-    const unready = (count: number): string => `It waits for more clusters to be ready (${count} of 2 are.`;
-    const programs = (count: number): string => `It waits for 2 implementations (${count}.`;
+    const unready = (count: number): string =>
+      `It is waiting for more clusters to be ready (${count} of 2 so far).`;
+    const programs = (count: number): string => `It is waiting for 2 implementations (${count} so far).`;
     expect([44, 46, 56, 66, 71, 76].map(tellAt)).to.deep.equal([
       [],
       [programs(0), unready(0)],
-      ['It waits for operator 2, who objects.', programs(1), unready(0)],
+      ['It is waiting for operator 2 to withdraw an objection.', programs(1), unready(0)],
       [unready(0)],
       [unready(1)],
       [],
@@ -164,10 +170,10 @@ describe('how a proposal stands at a moment', () => {
       'quorum, track policy: 50 % instead of a third',
     );
     expect(told('track', 'policy.lastsUs', Number.MAX_SAFE_INTEGER, 60_000_000)).to.contain(
-      'for good instead of 1 min',
+      'permanent instead of 1 min',
     );
     expect(told('limit', 'heartbeatUs.least', 500_000, null)).to.equal('heartbeat, at least: 500 ms');
-    expect(told('peering', 'japan', 0, 1)).to.equal('peering with japan: suspended instead of in force');
+    expect(told('peering', 'japan', 0, 1)).to.equal('peering with japan: suspended instead of active');
     expect(told('confirm', 'a1', null, null)).to.contain('“patience”');
   });
 });

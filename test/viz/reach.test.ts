@@ -139,7 +139,7 @@ describe('the page, on any screen and by keyboard', function () {
       /^Laboratoire.* – Institut.*; [\d.]+ envelopes per second/,
     );
     await page.keyboard.press('Enter');
-    await page.waitForSelector(`${at('reasons')}:has-text("envelopes a second")`);
+    await page.waitForSelector(`${at('reasons')}:has-text("envelopes per second")`);
     expect(await page.textContent(`${at('reasons')} h2`)).to.match(/^Laboratoire.* – Institut/);
     await page.keyboard.press('Escape');
     await page.waitForSelector(`${at('link')}:focus`);
@@ -199,7 +199,7 @@ describe('the page, on any screen and by keyboard', function () {
     await watched.click('[data-node="france/compute"]');
     await watched.waitForSelector(`${at('reasons')}:has-text("declared dead by its cluster")`);
     expect(await watched.textContent(at('reasons')))
-      .to.include('0:01.5  given up')
+      .to.include('0:01.5  declared dead')
       .and.include('0:01.2  went down');
     await live.close();
     await watched.waitForSelector(`${at('verdict')}[data-value="interrupted"]`);

@@ -55,9 +55,9 @@ describe('the story of a request', () => {
     expect(told.map(({ text }) => text)).to.deep.equal([
       'gateway-1 accepts the request.',
       'No candidate is left in France: gateway-1 tries the federation, through bridge-1.',
-      'bridge-1 carries it to Korea: asks bridge-1 in Korea.',
+      'bridge-1 forwards it to bridge-1 in Korea.',
       'bridge-1 times out waiting for bridge-1 in Korea.',
-      'bridge-1 carries it to Korea: asks bridge-2 in Korea.',
+      'bridge-1 forwards it to bridge-2 in Korea.',
       'bridge-2 in Korea asks compute-2 in Korea.',
       'gateway-1 returns the answer from compute-2 in Korea.',
     ]);
@@ -77,8 +77,8 @@ describe('the story of a request', () => {
   it('says when nobody at home offers the model, and why a request was refused', () => {
     const steps = answered.steps.map((noted) => ({ ...noted, struck: [] }));
     const refused = { ...answered, outcome: 'CLUSTER_UNREACHABLE', servedBy: null, server: null, steps };
-    expect(tellSteps(refused, naming)[1].text).to.match(/^Nobody in France offers the model: /);
-    expect(tellOutcome(refused, naming)).to.match(/^Refused after 2\.34 s: .* could not be reached\.$/);
+    expect(tellSteps(refused, naming)[1].text).to.match(/^No node in France offers the model: /);
+    expect(tellOutcome(refused, naming)).to.match(/^Failed after 2\.34 s: .* could not be reached\.$/);
     expect(hopsOf(refused).map(({ fate }) => fate)).to.deep.equal(['vain', 'vain', 'vain', 'vain']);
   });
 
@@ -101,7 +101,7 @@ describe('the story of a request', () => {
       node === 'korea/bridge-1' && timeUs > 5_000 ? 'suspected by its cluster' : null;
     const asides = tellSteps(answered, { ...naming, membershipOf }).map(({ aside }) => aside);
     expect(asides.filter((aside) => aside !== null)).to.deep.equal([
-      'bridge-1 was then suspected by its cluster.',
+      'bridge-1 at that time: suspected by its cluster.',
     ]);
     expect(tellSteps(answered, naming).every(({ aside }) => aside === null)).to.equal(true);
   });
@@ -137,7 +137,7 @@ describe('a gateway that is its own bridge', () => {
   it('turns to the federation, and is not said to answer the request', () => {
     const steps = [step(3_000, 'france/door-1', 'asked', { stage: 'federation' })];
     expect(tellSteps({ ...answered, outcome: 'NO_ELIGIBLE_NODE', steps }, naming)[0]!.text).to.equal(
-      'Nobody in France offers the model: door-1 tries the federation, as its own bridge.',
+      'No node in France offers the model: door-1 tries the federation, as its own bridge.',
     );
   });
 });

@@ -172,10 +172,7 @@ describe('the server of the page', () => {
       body: { error: 'there is no request r0x' },
     });
     const { status, body } = await get<{ error: string }>('api/requests?limit=0');
-    expect([status, body.error]).to.deep.equal([
-      400,
-      'limit=0: expected an integer from 1 to 1000 is expected',
-    ]);
+    expect([status, body.error]).to.deep.equal([400, 'limit=0: expected an integer from 1 to 1000']);
     expect((await get('api/frames?from=soon')).status).to.equal(400);
     expect((await get('api/nothing')).status).to.equal(404);
   });

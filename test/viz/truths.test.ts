@@ -77,10 +77,10 @@ describe('the page says only what is so', function () {
       name = (await podsAt(--seconds)).find((pod) => pod.state === 'kept' && gone.includes(pod.name))?.name;
     const page = await openPage(`${url}#t=${seconds}`);
     await page.click(`[data-name="${name}"]`);
-    await page.waitForSelector(`${at('reasons')}:has-text("It lies on")`);
+    await page.waitForSelector(`${at('reasons')}:has-text("It is stored on")`);
     await page.keyboard.press('End');
-    await page.waitForSelector(`${at('reasons')}:has-text("Its owner has deleted it")`);
-    expect(await page.textContent(at('reasons'))).not.to.include('It lies on');
+    await page.waitForSelector(`${at('reasons')}:has-text("Its owner deleted it")`);
+    expect(await page.textContent(at('reasons'))).not.to.include('It is stored on');
     await page.keyboard.press('Escape');
     await page.waitForSelector(at('reasons'), { state: 'hidden' });
   });
@@ -151,7 +151,7 @@ describe('the page says only what is so', function () {
     };
     const before = await serveView({ source: sourceUntil(180), port: 0, pageFolder });
     const page = await openPage(before.url);
-    expect(await page.textContent(at('source'))).to.include('real nodes');
+    expect(await page.textContent(at('source'))).to.include('live nodes');
     await page.waitForSelector(`${at('clock')}[data-us="180000000"]`);
     await before.close();
     await page.waitForSelector(`${at('verdict')}[data-value="interrupted"]`);
@@ -206,7 +206,7 @@ describe('the page says only what is so', function () {
     expect(open).not.to.have.length(0);
     const page = await openPage(`${await serve('short')}#request=${open[0].id}`);
     const text = await page.textContent(at('story'));
-    expect(text).to.include('Still open when the run ended').and.not.to.include('Refused');
+    expect(text).to.include('Still open when the run ended').and.not.to.include('Failed');
     await page.keyboard.press('Escape');
     await page.keyboard.press('End');
     await page.selectOption(at('choice-outcome'), 'waiting');

@@ -171,7 +171,7 @@ describe('views of the page', function () {
     expect(await page.isVisible('.views')).to.equal(false);
     push(2, 1);
     await page.click(at('view-requests'));
-    await page.waitForSelector(`${at('request-table')}:has-text("None here.")`);
+    await page.waitForSelector(`${at('request-table')}:has-text("No matching requests in this range.")`);
     const story = {
       ...{ id: 'live-1', askedUs: SECOND_US, endedUs: 2 * SECOND_US, gateway: 'france/front', model: 'a' },
       ...{ cluster: 'france', outcome: 'OK', servedBy: 'local' as const, server: 'france/compute' },

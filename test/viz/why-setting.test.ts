@@ -40,7 +40,7 @@ describe('why a node goes by a number', () => {
       /^retries at france\/node-1 since 0:4\d.*: 5 instead of 2, by “try-more” \(decision 1\)\.$/,
     );
     const last = await why('france/node-1', 'retries');
-    expect(last).to.include('5 instead of 0, as “calm-down” (decision 2) has run out.');
+    expect(last).to.include('5 instead of 0, because “calm-down” (decision 2) expired.');
     expect(last).to.include(': 0 instead of 5, by “calm-down” (decision 2)');
   });
 

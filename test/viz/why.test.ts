@@ -49,10 +49,10 @@ describe('why things are as they are', function () {
   }
 
   it('a pod: who has it since when and from whom, and why nobody else has it', async () => {
-    const told = (await whyEachPod(29 * SECOND_US)).find((text) => text.includes('It lies on'))!;
-    expect(told).to.match(/It lies on france\/host-\d, france\/host-\d and france\/host-\d\./);
+    const told = (await whyEachPod(29 * SECOND_US)).find((text) => text.includes('It is stored on'))!;
+    expect(told).to.match(/It is stored on france\/host-\d, france\/host-\d and france\/host-\d\./);
     expect(told).to.match(/france\/host-\d since 0:\d\d\.\d: written by its owner\./);
-    expect(told).to.match(/france\/host-\d since 0:\d\d\.\d: brought by france\/host-\d\./);
+    expect(told).to.match(/france\/host-\d since 0:\d\d\.\d: replicated from france\/host-\d\./);
     expect(told).to.include('version 1 of its policy: in eu/fr');
     expect(told).to.include('Not france/abroad: in americas/us-east, which the policy does not allow.');
     expect(told).not.to.include('under-replicated');
@@ -63,7 +63,7 @@ describe('why things are as they are', function () {
     expect(told).not.to.deep.equal([]);
     for (const text of told) {
       expect(text).to.include('It is under-replicated: 2 of 3 replicas are in place.');
-      expect(text).to.include('Only 2 allowed are there');
+      expect(text).to.include('Only 2 allowed hosts are available');
       expect(text).to.match(
         /Not france\/host-1: is not there \(down since 0:30\.0: crash france\/host-1\)\./,
       );
@@ -71,8 +71,8 @@ describe('why things are as they are', function () {
   });
 
   it('a deletion: certified when, or for whom it waits', async () => {
-    const told = (await whyEachPod()).filter((text) => text.includes('deleted'));
-    expect(told.some((text) => text.includes('That was certified at 0:2'))).to.equal(true);
+    const told = (await whyEachPod()).filter((text) => /delet(ed|ion)/.test(text));
+    expect(told.some((text) => text.includes('The deletion was certified at 0:2'))).to.equal(true);
     const pending = told.filter((text) => text.includes('is not certified'));
     expect(pending).not.to.deep.equal([]);
     for (const text of pending) {
@@ -84,9 +84,11 @@ describe('why things are as they are', function () {
   it('a node: down, suspected and given up by whom, and its level of trust', async () => {
     const told = await why(pods, 'node', 'france/host-1');
     expect(told).to.include('It has been down since 0:30.0: crash france/host-1.');
-    expect(told).to.match(/Suspected: france\/\S+ said so at 0:\d\d\.\d, since it answers no probe/);
-    expect(told).to.match(/Its cluster has declared it dead: france\/\S+ said so at 0:\d\d\.\d/);
-    expect(told).to.include('the lower of the two holds, verified');
+    expect(told).to.match(
+      /Suspected: reported by france\/\S+ at 0:\d\d\.\d, because direct and indirect probes/,
+    );
+    expect(told).to.match(/Its cluster has declared it dead: reported by france\/\S+ at 0:\d\d\.\d/);
+    expect(told).to.include('The lower level applies: verified');
     expect(await why(pods, 'node', 'france/host-2')).to.include(
       'It is running, and has been ready since 0:00',
     );
@@ -96,16 +98,16 @@ describe('why things are as they are', function () {
     const told = await why(models, 'model', 'lifeos/memory-retriever-v1', 80 * SECOND_US);
     expect(told).to.match(/Version 1 runs on france\/compute-1,.* and france\/mirror-2\./);
     expect(told).to.match(
-      /It runs version 2 after version 1: this node is the canary among the nodes that run version 1 this node is the one/,
+      /Started version 2 after version 1: this node is the canary among the nodes that run version 1/,
     );
     expect(told).to.match(
-      /It goes back from version 2 to version 1: canary trial failed on this node: \d of \d+ jobs failed/,
+      /Rolled back from version 2 to version 1: canary trial failed on this node: \d of \d+ jobs failed/,
     );
     expect(told).to.include(
-      'It has all of version 2, from france/mirror-1; 1.',
+      'Downloaded version 2, from france/mirror-1; sources skipped for sending bad data: 1.',
     );
     const node = await why(models, 'node', 'france/mirror-2');
-    expect(node).to.include('france/compute-3 was handed something by it that no publisher has signed');
+    expect(node).to.include('france/compute-3 received model data from it that no publisher signed');
   });
 
   it('a model does not run where it does not fit', async () => {
@@ -116,7 +118,7 @@ describe('why things are as they are', function () {
     expect(/Version 1 runs on .*/.exec(told)![0])
       .to.include('france/compute-1')
       .and.not.include('tiny');
-    expect(told).to.match(/tiny-1:\s+0:00\.0 +It does not do/);
+    expect(told).to.match(/tiny-1:\s+0:00\.0 +Deployment refused/);
   });
 
   it('where facts.jsonl breaks off the answer ends, too, and says so', async () => {
@@ -125,13 +127,13 @@ describe('why things are as they are', function () {
     const text = readFileSync(join(pods, 'facts.jsonl'), 'utf8');
     const lines = text.split('\n').slice(0, 60);
     const last = (JSON.parse(lines[59]) as { timeUs: number }).timeUs;
-    const warning = /facts\.jsonl breaks off there, and the run went on to 1:20\.0/;
+    const warning = /facts\.jsonl is truncated at that time, although the run continued to 1:20\.0/;
     // In the middle of a line, and at the end of one.
     for (const rest of [`${lines.join('\n')}\n{"ti`, `${lines.join('\n')}\n`]) {
       writeFileSync(join(cut, 'facts.jsonl'), rest);
       const told = await why(cut, 'pod', 'france/pod-8');
       expect(told).to.match(warning);
-      expect(told).to.include(`as it stood at ${at(last)} of`);
+      expect(told).to.include(`as of ${at(last)} in`);
       expect(await why(cut, 'pod', 'france/pod-8', last)).not.to.match(warning);
     }
     writeFileSync(join(cut, 'facts.jsonl'), '{"ti');
@@ -160,8 +162,9 @@ describe('why things are as they are', function () {
     } finally {
       console.error = error;
     }
-    expect(said).to.deep.equal([
-      `${pods} has no node france/hots-1; france/host-1?`,
+    // Long messages are wrapped onto indented lines.
+    expect(said.join('\n').replaceAll('\n  ', ' ').split('\n')).to.deep.equal([
+      `${pods} has no node france/hots-1; did you mean france/host-1?`,
       'pud: expected pod, model, node, request or agent; did you mean pod?',
       `${pods} has no model nothing-like-it; it has a, b`,
       '--at 9: expected a time with a unit, e.g. 90s or 5min',
@@ -175,7 +178,7 @@ describe('why things are as they are', function () {
       () => expect.fail('it answered'),
       (error: unknown) => {
         expect(error).to.be.instanceOf(ViewError);
-        expect((error as Error).message).to.include('this run has not recorded why');
+        expect((error as Error).message).to.include('facts.jsonl is missing');
       },
     );
   });
