@@ -43,6 +43,7 @@ export class DecisionReports {
     if (archive === null) return null;
     const wallUs = Date.now() * 1_000;
     stories.look(Math.max(0, wallUs - this.startedWallUs), wallUs, [archive]);
+    stories.findPrices([this.live.driver.node]);
     if (stories.revision === this.revision) return null;
     this.revision = stories.revision;
     return stories.told;

@@ -45,6 +45,7 @@ export class DecisionWatch {
       tellers.has(machine.peer) && machine.adversary === null ? (archive ?? []) : [],
     );
     stories.look(world.nowUs, WALL_EPOCH_US + world.nowUs, ofTellers);
+    stories.findPrices(members.map(({ node }) => node));
     // A node that sees a fork rolls back to before it, so lag is not meaningful.
     if (stories.isContested) return [];
     const most = Math.max(...archives.map(({ chain }) => chain.height));

@@ -55,6 +55,22 @@ export interface ToldChange {
   readonly before: number | null;
   /** The operator being admitted or removed. Null for other changes. */
   readonly operator: string | null;
+  /** The prices of a proposed tariff. Absent for other changes, in older runs, and if no node had the tariff. */
+  readonly prices?: ToldPrices;
+}
+
+/** The prices of a tariff. Amounts are in millionths of the currency. */
+export interface ToldPrices {
+  /** The currency code, e.g. `EUR`. */
+  readonly currency: string;
+  /** Monthly fee per account. */
+  readonly fixedMicros: number;
+  /** Free requests per day. */
+  readonly lifelineRequests: number;
+  /** Price tiers per 1,000 tokens, each up to a monthly token count. The last tier is unlimited. */
+  readonly blocks: readonly { readonly upToTokens: number; readonly microsPerThousand: number }[];
+  /** Price of 1,000 MiB-hours of pod storage. Null if storage is free. */
+  readonly storageMicros: number | null;
 }
 
 /** A ballot or a delegation. */

@@ -1,3 +1,5 @@
+import type { Node } from '../../core/feature/node.ts';
+import type { Ledger } from '../../core/economy/ledger/state.ts';
 import type { Archive } from '../../core/governance/documents/archive.ts';
 import {
   beginChain,
@@ -32,6 +34,7 @@ import type {
   ToldEntry,
   ToldPoll,
   ToldTally,
+  ToldPrices,
 } from './decisions.ts';
 import { shortNameOf, tellChange, tellRules, type Decided, type Naming } from './rule-histories.ts';
 
@@ -65,6 +68,8 @@ export class DecisionStories {
   private readonly delegations: { readonly atUs: number; readonly delegation: Delegation }[] = [];
   private readonly decided = new Map<string, Decided>();
   private readonly rules: RulesStory[] = [];
+  /** Prices of proposed tariffs, by tariff hash. */
+  private readonly prices = new Map<string, ToldPrices>();
   private rulesUntilWallUs = 0;
   private chain: Chain | null = null;
 
@@ -91,6 +96,20 @@ export class DecisionStories {
     }
   }
 
+  /** Looks up proposed tariffs in the nodes' ledgers. A proposal has only the hash, and the tariff may arrive later. */
+  findPrices(nodes: readonly Pick<Node, 'features'>[]): void {
+    for (const { story } of this.known.values())
+      for (const { what, name } of story.changes) {
+        if (what !== 'tariff' || this.prices.has(name)) continue;
+        const [tariff] = nodes.flatMap(
+          ({ features }) => (features['ledger'] as Ledger | null)?.documents.get(name)?.tariff ?? [],
+        );
+        if (tariff === undefined) continue;
+        const { currency, fixedMicros, lifelineRequests, blocks, storageMicros } = tariff;
+        this.prices.set(name, { currency, fixedMicros, lifelineRequests, blocks, storageMicros });
+      }
+  }
+
   /** True while the log has a fork that operators have not resolved. */
   get isContested(): boolean {
     return this.entries.some(isContested);
@@ -99,13 +118,17 @@ export class DecisionStories {
   /** A value that changes whenever the history does. */
   get revision(): string {
     const open = [...this.known.values()].filter(({ story }) => story.droppedUs === null).length;
-    return `${this.chain?.head} ${this.seen.size} ${open} ${this.rules.length}`;
+    return `${this.chain?.head} ${this.seen.size} ${open} ${this.rules.length} ${this.prices.size}`;
   }
 
   get told(): Decisions {
     const { chain } = this;
     const proposals = [...this.known.values()].map(({ story, entries }): ProposalStory => ({
       ...story,
+      changes: story.changes.map((change) => {
+        const prices = change.what === 'tariff' ? this.prices.get(change.name) : undefined;
+        return prices === undefined ? change : { ...change, prices };
+      }),
       said: [...story.said, ...this.delegationsFor(story, entries)],
       entries: entries.map(({ name, told, contestedUs, settledUs }) => ({
         ...told!,

@@ -6,6 +6,7 @@ import type { Page } from 'playwright-core';
 import type { Decisions } from '../../sim/record/decisions.ts';
 import type { Frame } from '../../sim/record/frame.ts';
 import { headerOf } from '../../sim/record/recorder.ts';
+import { loadScenario } from '../../sim/explore/load.ts';
 import { buildPage } from '../../viz/build.ts';
 import { MemoryFrameSource } from '../../viz/data/frame-source.ts';
 import { serveView, type ServedView } from '../../viz/server.ts';
@@ -74,6 +75,14 @@ describe('the view of decisions', function () {
     await page.waitForSelector('html[data-ready]');
     return page;
   }
+
+  it('shows the prices of a proposed tariff while it is voted on', async () => {
+    recordRun(join(folder, 'tariff'), loadScenario('scenarios/dear-tariff.yaml'), 105_000_000);
+    live = await serveView({ source: join(folder, 'tariff'), port: 0, pageFolder });
+    const page = await openPage('#view=decisions&t=104', live);
+    await page.waitForSelector(at('open-proposal'));
+    expect(await page.textContent(at('proposals'))).to.include('An account costs 3.00 EUR a month');
+  });
 
   it('shows a proposal while it is voted on, and the parameter that it changes when it does', async () => {
     const page = await openPage('#view=decisions&t=22');

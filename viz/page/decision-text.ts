@@ -7,6 +7,7 @@ import type {
   ToldTally,
 } from '../../sim/record/decisions.ts';
 import { formatClock } from '../words/clock.ts';
+import { describePrices } from '../words/money.ts';
 import { SHARE_NAMES } from '../words/shares.ts';
 import {
   endOf,
@@ -108,7 +109,8 @@ function wordsOf(name: string): string {
 }
 
 export function sayChange(change: ToldChange, { proposals }: Decisions): string {
-  const { what, name, value, before } = change;
+  const { what, name, value, before, prices } = change;
+  if (prices !== undefined) return `${sayThing(change)}: ${describePrices(prices, prices.currency)}`;
   if (what === 'admit-operator') return `${change.operator} becomes an operator`;
   if (what === 'remove-operator') return `${change.operator} is removed as an operator`;
   if (what === 'stand') return `${change.operator} is a candidate for the council`;

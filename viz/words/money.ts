@@ -15,7 +15,7 @@ function formatPrice(micros: number): string {
 }
 
 /** Describes a tariff's prices in English. */
-export function describePrices(tariff: Omit<TariffTold, 'fromUs'>, currency: string): string {
+export function describePrices(tariff: Omit<TariffTold, 'cluster' | 'fromUs'>, currency: string): string {
   const { fixedMicros, lifelineRequests, blocks, storageMicros } = tariff;
   const priced = blocks.map(({ upToTokens, microsPerThousand }, i) => {
     const where =
