@@ -77,9 +77,10 @@ describe('the view of decisions', function () {
   }
 
   it('shows the prices of a proposed tariff while it is voted on', async () => {
-    recordRun(join(folder, 'tariff'), loadScenario('scenarios/dear-tariff.yaml'), 105_000_000);
+    // The proposal is made at 100 s, the tariff reaches the ledger at 110 s, and voting closes at 120 s.
+    recordRun(join(folder, 'tariff'), loadScenario('scenarios/dear-tariff.yaml'), 116_000_000);
     live = await serveView({ source: join(folder, 'tariff'), port: 0, pageFolder });
-    const page = await openPage('#view=decisions&t=104', live);
+    const page = await openPage('#view=decisions&t=115', live);
     await page.waitForSelector(at('open-proposal'));
     expect(await page.textContent(at('proposals'))).to.include('An account costs 3.00 EUR a month');
   });
