@@ -53,7 +53,7 @@ export function testClusterDiscovery(driver: string, setUp: () => Promise<Discov
       const manifest = stage.manifestOf('newcomer');
       expect(await reasonOf(newcomer.joinCluster('atlantis', manifest))).to.match(/configured for france/);
       const other = { ...manifest, type: ['bridge' as const] };
-      expect(await reasonOf(newcomer.joinCluster('france', other))).to.match(/not the manifest/);
+      expect(await reasonOf(newcomer.joinCluster('france', other))).to.match(/the manifest differs/);
       expect(await reasonOf(newcomer.announceCapabilities(['gateway']))).to.match(/in no cluster/);
     });
 

@@ -145,7 +145,7 @@ describe('R9-1: five suites run against any node, simulated', function () {
       const read = readSignedReport(readFileSync(path, 'utf8'));
       expect(read.fault).to.equal(null);
       const changed = readFileSync(path, 'utf8').replace('"outcome": "passed"', '"outcome": "failed"');
-      expect(readSignedReport(changed).fault).to.match(/the signature is not that of/);
+      expect(readSignedReport(changed).fault).to.match(/^the signature of /);
       expect(readSignedReport('{}').fault).to.equal('no report of `watershed conform`');
       expect(readSignedReport('{').fault).to.match(/^no JSON/);
     } finally {
