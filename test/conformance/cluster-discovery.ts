@@ -54,7 +54,7 @@ export function testClusterDiscovery(driver: string, setUp: () => Promise<Discov
       expect(await reasonOf(newcomer.joinCluster('atlantis', manifest))).to.match(/configured for france/);
       const other = { ...manifest, type: ['bridge' as const] };
       expect(await reasonOf(newcomer.joinCluster('france', other))).to.match(/the manifest differs/);
-      expect(await reasonOf(newcomer.announceCapabilities(['gateway']))).to.match(/in no cluster/);
+      expect(await reasonOf(newcomer.announceCapabilities(['gateway']))).to.match(/has not joined a cluster/);
     });
 
     it('joinCluster is pending with a ticket, and resolves when operators have signed it', async () => {

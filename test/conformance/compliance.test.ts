@@ -145,8 +145,8 @@ describe('R9-1: five suites run against any node, simulated', function () {
       const read = readSignedReport(readFileSync(path, 'utf8'));
       expect(read.fault).to.equal(null);
       const changed = readFileSync(path, 'utf8').replace('"outcome": "passed"', '"outcome": "failed"');
-      expect(readSignedReport(changed).fault).to.match(/^the signature of /);
-      expect(readSignedReport('{}').fault).to.equal('no report of `watershed conform`');
+      expect(readSignedReport(changed).fault).to.match(/does not match this report/);
+      expect(readSignedReport('{}').fault).to.equal('not a report from `watershed conform`');
       expect(readSignedReport('{').fault).to.match(/^no JSON/);
     } finally {
       rmSync(folder, { recursive: true });

@@ -293,7 +293,7 @@ describe('promises to owners where nothing is amiss', () => {
     expect(misplacedCopies(world, world.machines)).to.deep.equal([]);
     records.set(key, world.machines[1].platter.records.get(key)!);
     expect(misplacedCopies(world, world.machines).join()).to.match(
-      /still lies on france\/abroad, where it may not/,
+      /is still stored on france\/abroad, which its policy forbids/,
     );
     records.delete(key);
   });
